@@ -8,6 +8,30 @@ use tessera_test_ports::free_ports;
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/privacyidea/compare.py");
 
+/// Consecutive seeds use the three old servers in turn.
+fn compare_verdicts(seeds: std::ops::Range<u64>) {
+    require_program(python(), &["-c", "import cryptography"]);
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/privacyidea/verdicts.py");
+    let arguments = ["-B", script, env!("CARGO_BIN_EXE_tessera")];
+    let seeds = seeds.map(|seed| seed.to_string());
+    assert!(Command::new(python()).args(arguments).args(seeds).status().unwrap().success());
+}
+
+#[test]
+#[ignore = "servers: needs privacyIDEA, eduMFA, slapd and Python with cryptography"]
+fn a_migration_changes_only_the_verdicts_that_it_announces() {
+    compare_verdicts(0..3);
+}
+
+mod soak {
+    #[test]
+    #[ignore = "soak: migrates 50 sites from privacyIDEA and eduMFA"]
+    fn migrations_change_only_the_verdicts_that_they_announce() {
+        let first = std::env::var("TESSERA_SITE_SEED").map_or(0, |seed| seed.parse().unwrap());
+        super::compare_verdicts(first..first + 50);
+    }
+}
+
 #[test]
 #[ignore = "servers: needs privacyIDEA, oathtool and Python with cryptography"]
 fn replies_differ_from_privacyidea_only_as_intended() {

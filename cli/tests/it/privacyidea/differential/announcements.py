@@ -1,0 +1,53 @@
+"""Decides whether the migration report has announced a difference."""
+
+import ipaddress
+import re
+
+from .tokens import Passkey
+
+
+def matches_any(patterns, names):
+    return any(pattern == name or re.fullmatch(pattern, name) for pattern in patterns for name in names)
+
+
+def effective_address(site, client):
+    trusted = site.settings.get("OverrideAuthorizationClient", "").replace(",", " ").split()
+    claimed = client.parameter or client.forwarded_for
+    return claimed if claimed and is_in_networks(client.address, trusted) else client.address
+
+
+def is_in_networks(address, networks):
+    return any(ipaddress.ip_address(address) in ipaddress.ip_network(network, strict=False) for network in networks)
+
+
+def covers(effect, site, comparison):
+    login = comparison.login
+    names_token = "serial" in login.subject or isinstance(login.token, Passkey)
+    realm = login.token.realm if names_token else login.realm
+    user, resolver = site.directory.resolve(login.user.login, realm)
+    user = user or login.user
+    tests = {
+        "realms": lambda realms: matches_any(realms, [realm]),
+        "resolvers": lambda resolvers: matches_any(resolvers, [resolver] if resolver else []),
+        "users": lambda users: matches_any(users, [user.login, *user.aliases]),
+        "user_ids": lambda ids: any(site.owner_ids.get(token.serial) in ids for token in user.tokens),
+        "serials": lambda serials: any(token.serial in serials for token in user.tokens),
+        "token_types": lambda types: any(token.type in types for token in ([login.token] if login.token else user.tokens)),
+        "clients": lambda networks: any(
+            is_in_networks(address, networks) for address in (login.client.address, effective_address(site, login.client))
+        ),
+        "only_side_by_side": lambda _: comparison.forwarded,
+        "only_locked_tokens": lambda _: (comparison.new if comparison.old.accepted else comparison.old).locked,
+    }
+    # An unknown restriction raises an error instead of being ignored.
+    return all(tests[name](value) for name, value in effect.items() if value and name != "direction")
+
+
+def announcing(findings, site, comparison):
+    """Returns the findings whose scope and direction both match."""
+    directions = ("either", "may_reject" if comparison.old.accepted else "may_accept")
+    return [
+        f"{finding['kind']}:{finding['name']}"
+        for finding in findings
+        if any(e["direction"] in directions and covers(e, site, comparison) for e in finding.get("affects", []))
+    ]
