@@ -88,11 +88,26 @@ impl<'t> Reader<'t> {
     ) -> Result<(), ImportError> {
         for row in csv_reader::rows(text) {
             let Some((line_number, cells)) = self.parsed.cells(row?) else { continue };
-            let named = self.parsed.rows.is_empty().then(|| Columns::from_header(&cells, mapping));
+            // Parsing every row as a header would be slow, and most serials have a digit.
+            let serial = self.columns.of(Field::Serial).and_then(|index| cells.get(index));
+            let may_be_header = self.parsed.rows.is_empty()
+                || !serial.is_some_and(|serial| serial.contains(char::is_numeric));
+            let named = may_be_header.then(|| Columns::from_header(&cells, mapping));
             let Some(mut columns) = named.flatten() else {
                 self.read_row(line_number, &cells)?;
                 continue;
             };
+            if !self.parsed.rows.is_empty() {
+                if (&columns.fields, columns.algorithm) == (&self.columns.fields, self.columns.algorithm)
+                    || self.header.as_ref().is_some_and(|(_, first)| *first == cells)
+                {
+                    continue;
+                }
+                return Err(ImportError::new(
+                    line_number,
+                    "a header must come first; remove the rows above it, or import them separately",
+                ));
+            }
             if let Some(name) = mapping.missing_from(&cells) {
                 return Err(ImportError::new(line_number, format!("the header has no column '{name:.60}'")));
             }

@@ -212,3 +212,14 @@ fn a_duo_list_of_yubikeys_is_recognized() {
         );
     }
 }
+
+#[test]
+fn a_header_below_other_rows_is_not_read_as_a_token() {
+    let part = "Serial,Seed,Period\nT2,$HEX,60";
+    assert_eq!(read(&format!("Serial,Seed,Period\nT1,$HEX,30\n{part}")).rows.len(), 2);
+    for above in ["Customer,Example", "Serial,Seed,Counter\nT1,$HEX,5"] {
+        assert!(
+            read_mapped(&format!("{above}\n{part}"), "").unwrap_err().contains("a header must come first")
+        );
+    }
+}

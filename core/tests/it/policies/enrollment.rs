@@ -91,7 +91,7 @@ cases! {
             let BatchReport { rows, added: coming } = site.state.run(request).unwrap();
             let letter = |row: &RowReport| match &row.outcome {
                 ImportOutcome::Created => 'c',
-                ImportOutcome::Replaced => 'r',
+                ImportOutcome::Replaced | ImportOutcome::Corrected(_) => 'r',
                 ImportOutcome::Unchanged => 'u',
                 ImportOutcome::Failed(why) if why.to_string().contains("its limit of 3") => 'f',
                 ImportOutcome::Failed(why) => panic!("{why}"),
