@@ -12,7 +12,7 @@ use tessera_core::decide::messages::compose::{
 use tessera_core::decision::{Refusal, Stop};
 use tessera_core::message::Providers;
 use tessera_core::message::template::{Mail, MessageValues};
-use tessera_core::record::{Channel, Key};
+use tessera_core::record::{Channel, InfoValue, Key};
 use tessera_core::secret::SecretText;
 use tessera_core::user::{ProviderName, RealmName, Serial};
 
@@ -67,9 +67,11 @@ impl Request for Message<'_> {
         let values = MessageValues { otp: &otp, serial: self.serial, transaction: "12345" };
         let options: BTreeMap<String, String> =
             self.options.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect();
+        let mut addressed = (*token).clone();
+        addressed.info.insert("to".into(), InfoValue::Text(self.stored.into()));
         Ok(ComposedMessage {
             providers: chosen,
-            to: address(cx, self.channel, &recipient, self.stored)?,
+            to: address(cx, self.channel, &recipient, &addressed, "to")?,
             sms: sms_text(cx, &recipient, &options)?.fill(values).expose().to_owned(),
             mail: mail_text(cx, &recipient)?.fill(values, None),
             can_trigger: may_trigger_sms(cx, &token)?,
