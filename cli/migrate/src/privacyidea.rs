@@ -2,6 +2,7 @@
 
 mod directory;
 mod features;
+mod login_rules;
 mod policies;
 mod providers;
 mod proxies;
@@ -45,5 +46,7 @@ pub(crate) async fn read(
         }
     }
     features::report(database, plan).await?;
-    tokens::read(database, installation, &directory, &servers, plan).await
+    tokens::read(database, installation, &directory, &servers, plan).await?;
+    login_rules::announce(&database.rows("policy").await?, plan);
+    Ok(())
 }

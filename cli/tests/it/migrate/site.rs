@@ -208,3 +208,19 @@ async fn each_token_keeps_its_number_gateway_and_realm() {
     let output = why.env("XDG_STATE_HOME", old.path("home")).output().unwrap();
     assert!(crate::support::stdout(&output).contains("no phone number"), "{output:?}");
 }
+
+#[tokio::test]
+async fn differences_in_fixed_login_rules_are_announced() {
+    let mut plan = plan_after(&[
+        "UPDATE policy SET action = 'otppin=none', active = 1 WHERE name = 'otppin_user'",
+        "UPDATE token SET maxfail = 2, failcount = 0 WHERE serial = 'OATH0002'",
+        "UPDATE token SET active = 1, (key_enc, key_iv) = (SELECT key_enc, key_iv FROM token WHERE serial = 'OATH0001')
+         WHERE serial = 'PPR0001'",
+    ])
+    .await;
+    assert_eq!(effects(&mut plan, Kind::Token, "PPR0001"), [MayReject]);
+    let locks = &plan.report.entry(Kind::Setting, "FailCounterIncOnFalsePin").affects;
+    assert_eq!(locks[0].logins.serials, ["OATH0002"]);
+    let pins = &plan.report.entry(Kind::Policy, "otppin_user").affects;
+    assert!(pins.iter().any(|effect| effect.logins.token_types == ["spass"]));
+}

@@ -1,0 +1,73 @@
+//! Announces the tokens for which Tessera's fixed login rules give another result than privacyIDEA's.
+
+use std::collections::BTreeMap;
+
+use tessera_client::Secret;
+use tessera_client::migration::MigratedToken;
+
+use crate::database::Row;
+use crate::names::split_list;
+use crate::plan::Plan;
+use crate::report::{Direction, Kind, Logins};
+
+/// With so few attempts left, ordinary typing errors decide whether a token locks.
+const FEW_ATTEMPTS: u32 = 3;
+/// A longer list means a site-wide limit, and would make the report unreadable.
+const SERIALS_MAX: usize = 100;
+
+pub(super) fn announce(policies: &[Row], plan: &mut Plan) {
+    failure_counting(plan);
+    twins(plan);
+    let has_no_pin = |policy: &&Row| {
+        policy.flag("active") && split_list(policy.text("action")).any(|action| action == "otppin=none")
+    };
+    for policy in policies.iter().filter(has_no_pin) {
+        if plan.tokens.iter().any(|token| token.active && token.token_type == "spass") {
+            let (realms, users) = (Logins::list(policy.text("realm")), Logins::list(policy.text("user")));
+            plan.report
+                .entry(Kind::Policy, policy.text("name"))
+                .note("spass tokens require their PIN, whereas the old server accepted an empty password")
+                .affect(Direction::Either, Logins { realms, users, ..Logins::with_token_types(&["spass"]) });
+        }
+    }
+}
+
+fn failure_counting(plan: &mut Plan) {
+    let is_near_lock = |token: &&MigratedToken| {
+        let left = token.fail_count_max.map(|limit| limit.saturating_sub(token.usage.fail_count));
+        token.active && left.is_some_and(|left| (1..=FEW_ATTEMPTS).contains(&left))
+    };
+    let serials: Vec<_> = plan.tokens.iter().filter(is_near_lock).map(|token| token.serial.clone()).collect();
+    let entry = plan.report.entry(Kind::Setting, "FailCounterIncOnFalsePin");
+    entry.note(
+        "tokens may lock sooner or later than before: a login resets all of the user's unlocked tokens, a repeated \
+         OTP is no failure, and the PIN of an unusable token is a wrong PIN for the others",
+    );
+    match serials.len() {
+        0 => entry,
+        1..=SERIALS_MAX => entry.affect(Direction::Either, Logins { serials, ..Logins::all() }),
+        _ => entry.affect(Direction::Either, Logins::all()),
+    };
+}
+
+/// privacyIDEA accepts a login that matches several tokens, and Tessera rejects it.
+fn twins(plan: &mut Plan) {
+    let mut seen = BTreeMap::new();
+    for token in plan.tokens.iter().filter(|token| token.active) {
+        let Some(owner) = &token.owner else { continue };
+        let seed = match token.token_type.as_str() {
+            "spass" => None,
+            "hmac" | "totp" | "motp" | "pw" | "yubikey" => token.seed.as_ref().map(Secret::expose),
+            _ => continue,
+        };
+        for realm in &token.realms {
+            let key = (&owner.user_id, &owner.resolver, realm, &token.token_type, seed);
+            if let Some(other) = seen.insert(key, &token.serial) {
+                plan.report
+                    .entry(Kind::Token, &token.serial)
+                    .note(format!("Tessera rejects a login that matches both this token and {other}"))
+                    .affect(Direction::MayReject, Logins::with_token(&token.serial, Some(owner)));
+            }
+        }
+    }
+}
