@@ -44,6 +44,7 @@ fn imports_can_be_previewed() {
     token_import_detects_the_format(&files);
     token_import_maps_corrects_and_counts(&files);
     oversized_files_are_not_read(&files);
+    whitespace_in_a_referenced_secret_is_reported(&files);
     token_init_takes_base32_and_uris(&files.operator);
     token_init_resets_a_counter_on_request(&files.operator);
     policy_import_previews_changes(&files);
@@ -213,5 +214,18 @@ fn oversized_files_are_not_read(files: &ImportFixture<'_>) {
         let arguments: Vec<&str> = command.split(' ').chain(file.to_str()).collect();
         let (code, _, problem) = files.operator.run_script(&arguments);
         assert!(code != Some(0) && problem.contains("larger than"), "{command}: {problem}");
+    }
+}
+
+fn whitespace_in_a_referenced_secret_is_reported(files: &ImportFixture<'_>) {
+    let config = files.write(
+        "vpn.toml",
+        "[radius_clients.vpn]\naddresses = ['192.0.2.1']\nsecret = { from_file = 'secret' }",
+    );
+    for (end, warns) in [("\n", false), (" \n", true)] {
+        files.write("secret", format!("{BASE32_SEED}{end}"));
+        let (_, _, notes) =
+            files.operator.run_script(&["config", "apply", config.to_str().unwrap(), "--dry-run"]);
+        assert_eq!(notes.contains("secret starts or ends with whitespace"), warns, "{notes}");
     }
 }

@@ -180,6 +180,13 @@ fn resolve(reference: &toml::Table, references: &mut References<'_>) -> anyhow::
     let value = trim_secret_line(&text);
     // CI systems pass a secret that does not exist as an empty string.
     ensure!(!value.is_empty(), "{name} is empty");
+    // Trimming would change secrets that are in use. A multi-line value is a document, where whitespace is harmless.
+    if value.trim() != value && !value.trim().contains('\n') {
+        output::note(&format!(
+            "warning: {name} starts or ends with whitespace, which is kept as part of the value; \
+             --secret-file would remove it from a RADIUS secret"
+        ));
+    }
     references.bytes += value.len();
     ensure!(references.bytes <= FILE_BYTES_MAX, "the referenced values are larger than 4 MiB in total");
     Ok(value.to_owned())
