@@ -5,11 +5,12 @@ use std::path::Path;
 
 use serde_json::json;
 use tessera_migrate::Plan;
-use tessera_migrate::report::{Effect, Kind, Outcome};
+use tessera_migrate::report::{Effect, Entry, Kind, Outcome};
 
 use crate::output::{self, Format};
 
-const LISTED_ENTRIES_MAX: usize = 30;
+/// Only tokens are cut off, so that thousands of them cannot hide a warning about the configuration.
+const LISTED_TOKENS_MAX: usize = 30;
 const NOTE_CHARS_MAX: usize = 200;
 
 /// The number of tokens written, grouped by result.
@@ -41,8 +42,25 @@ pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: For
         std::iter::once((*kind).to_owned()).chain(numbers.map(|(_, count)| count.to_string())).collect()
     });
     output::table(&["KIND", "COPIED", "TRANSLATED", "PARTIAL", "LEFT OUT"], rows);
+    print_findings(&entries);
+    output::line("");
+    if !written.is_empty() {
+        let results: Vec<String> =
+            written.iter().map(|(result, count)| format!("{count} {result}")).collect();
+        output::line(&format!("tokens: {}", results.join(", ")));
+    }
+    output::line(&format!("full report: {}", file.display()));
+    Ok(())
+}
+
+fn print_findings(entries: &[(Kind, &str, &Entry)]) {
+    let mut token_count = 0;
     let mut previous_heading = "";
-    for (kind, name, entry) in entries.iter().take(LISTED_ENTRIES_MAX) {
+    for (kind, name, entry) in entries {
+        token_count += usize::from(*kind == Kind::Token);
+        if *kind == Kind::Token && token_count > LISTED_TOKENS_MAX {
+            continue;
+        }
         let heading = match (entry.weakens_security, entry.is_loss()) {
             (true, _) => "Left out, which may weaken security:",
             (false, true) if !entry.affects.is_empty() => "Left out, which may lock users out:",
@@ -53,22 +71,15 @@ pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: For
             output::line("");
             output::line(heading);
         }
-        output::line(&format!("  {}:{name}  {}", kind.name(), shorten(&entry.notes.join("; "))));
-        for effect in &entry.affects {
-            output::line(&format!("    {}", shorten(&effect.to_string())));
+        let mut lines = entry.notes.iter().cloned().chain(entry.affects.iter().map(Effect::to_string));
+        output::line(&format!("  {}:{name}  {}", kind.name(), shorten(&lines.next().unwrap_or_default())));
+        for line in lines {
+            output::line(&format!("    {}", shorten(&line)));
         }
     }
-    if entries.len() > LISTED_ENTRIES_MAX {
-        output::line(&format!("  and {} more", entries.len() - LISTED_ENTRIES_MAX));
+    if token_count > LISTED_TOKENS_MAX {
+        output::line(&format!("  and {} more tokens", token_count - LISTED_TOKENS_MAX));
     }
-    output::line("");
-    if !written.is_empty() {
-        let results: Vec<String> =
-            written.iter().map(|(result, count)| format!("{count} {result}")).collect();
-        output::line(&format!("tokens: {}", results.join(", ")));
-    }
-    output::line(&format!("full report: {}", file.display()));
-    Ok(())
 }
 
 fn shorten(text: &str) -> String {

@@ -217,3 +217,17 @@ async fn a_time_condition_needs_acceptance_until_the_time_zone_is_set() {
     migration.client.set_config("policy_time_zone", "UTC", None).await.unwrap();
     migration.migrate_ok(&["run", "--accept=resolver"]);
 }
+
+#[tokio::test]
+async fn lost_tokens_do_not_hide_warnings_on_the_terminal() {
+    let sample = Sample::copy("linotp");
+    sample.execute("UPDATE Token SET LinOtpTokenType = 'vasco'").await;
+    let arguments =
+        ["migrate", "check", "--from", &sample.path("old.cfg"), "--report", &sample.path("report.csv")];
+    let output = crate::support::stdout(&crate::dev::run(&arguments, sample.path("home").as_ref()));
+    for part in
+        ["and 10 more tokens", "user ID 1001, token OATH0001", "mayOverwriteClient", "mfa_login or verify"]
+    {
+        assert!(output.contains(part), "{part}: {output}");
+    }
+}
