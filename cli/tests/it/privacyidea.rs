@@ -63,3 +63,20 @@ fn devices_keep_working_after_a_migration_from_privacyidea() {
     assert!(Command::new(python()).args(arguments).args(urls).status().unwrap().success());
     dev.stop();
 }
+
+#[test]
+#[ignore = "servers: needs privacyIDEA, eduMFA, oathtool, radclient and Python with cryptography"]
+fn every_plugin_flow_works_side_by_side() {
+    require_program(python(), &["-c", "import cryptography"]);
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/privacyidea/side_by_side.py");
+    let environment = [("TESSERA_HTTP_COMPATIBILITY", "privacyidea")];
+    for product in ["privacyidea", "privacyidea-3.10", "edumfa"] {
+        let (temp, radius_port) = (tempfile::tempdir().unwrap(), free_ports(1).to_string());
+        let options = ["--no-demo", "--radius-port", &radius_port];
+        let (dev, port) = Dev::serve(&temp.path().join("data"), &options, &environment);
+        let (url, radius) = (format!("http://127.0.0.1:{port}"), format!("127.0.0.1:{radius_port}"));
+        let arguments = ["-B", script, env!("CARGO_BIN_EXE_tessera"), PASSWORD, &url, &radius, product];
+        assert!(Command::new(python()).args(arguments).status().unwrap().success(), "{product}");
+        dev.stop();
+    }
+}
