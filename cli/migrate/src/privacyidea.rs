@@ -3,6 +3,7 @@
 mod directory;
 mod features;
 mod login_rules;
+mod passkey_logins;
 mod policies;
 mod providers;
 mod proxies;

@@ -7,6 +7,7 @@ use tessera_client::migration::{MigratedOwner, MigratedToken};
 use tessera_core::validity_date::parse_validity;
 
 use super::directory::Directory;
+use super::passkey_logins::PasskeyLogins;
 use super::servers::Servers;
 use super::settings::filled;
 use super::token_realms::TokenRealms;
@@ -97,6 +98,7 @@ pub(super) async fn read(
     database.for_each("tokeninfo", &mut add_info).await?;
     let mut owners = read_owners(database, directory).await?;
     let allows_tokenless_users = plan.policies.allows_tokenless_users();
+    let passkeys = PasskeyLogins::new(&database.rows("policy").await?, plan.default_realm.clone());
     let token_realms = TokenRealms::read(database, directory, allows_tokenless_users).await?;
 
     let mut add = |row: Row| {
@@ -130,6 +132,7 @@ pub(super) async fn read(
         let translation = read_columns(&row, info.remove(id).unwrap_or_default(), installation, &mut token)
             .and_then(|source| {
                 translate_type(&source, installation, servers, &mut token)?;
+                passkeys.announce(old_type, &token, entry);
                 token_state::translate(&row, &source, installation, servers, &mut token, entry);
                 Ok(())
             });
