@@ -126,6 +126,7 @@ def triggered(old, url):
     plugin.check("wrong", "REJECT", "000000", **login)
     plugin.check("right", "ACCEPT", code, **login)
     plugin.check("replay", "REJECT", PIN + code, user="finn")
+    plugin.check("by-serial", "ACCEPT", old.otp("finn1"), **trigger(url, serial="finn1")[0])
     login, detail = trigger(url, user="ida")
     signed = old.webauthn.key.get(sign_request(detail)["challenge"], WEB_ORIGIN, legacy_names=True)
     plugin.check("key", "ACCEPT", origin=WEB_ORIGIN, **login, **signed)

@@ -21,7 +21,7 @@ use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, TokenToChallenge, origin};
-use crate::decide::directory::user::{KnownUser, UserParams, non_empty};
+use crate::decide::directory::user::{KnownUser, UserParams, non_empty, tokens_of};
 use crate::decide::policy_lookup::resolve_owner;
 use crate::decide::rights::require_user;
 use crate::decide::rights::token_selection::audit_serials;
@@ -85,9 +85,11 @@ impl Request for PrivacyideaCheck {
             Credential::UserOrSerial(check) => {
                 let mut privacyidea_check =
                     Check { source: privacyidea_source(&check.source), ..check.clone() };
-                // A request needs a user or a serial, because `PassOnUserNoToken` would otherwise accept it.
-                if check.user.user.is_empty() && non_empty(check.serial.as_deref()).is_none() {
-                    privacyidea_check.user = forwarded_user(cx, check)?.ok_or(Refusal::NoSelection)?;
+                if let Some(user) = forwarded_user(cx, check)? {
+                    privacyidea_check.user = user;
+                } else if check.user.user.is_empty() && non_empty(check.serial.as_deref()).is_none() {
+                    // `PassOnUserNoToken` would otherwise accept this request.
+                    return Err(Refusal::NoSelection.into());
                 }
                 check.identify_source(cx);
                 let (verdict, login_user) = privacyidea_check.restrict_to_push(cx).check_and_authorize(cx)?;
@@ -134,13 +136,21 @@ impl Request for PrivacyideaCheck {
     }
 }
 
-/// Names the user of another server's transaction, if the plugin omits the name as it does for passkeys.
+/// Names the user of another server's transaction, if the plugin sends only a serial or a passkey.
 fn forwarded_user(cx: &mut Context<'_>, check: &Check) -> Result<Option<UserParams>, Stop> {
-    let Some(transaction) = check.transaction_id.as_deref().filter(|_| check.relies_on_transaction()) else {
+    let Some(transaction) = check.transaction_id.as_deref().filter(|_| check.user.user.is_empty()) else {
         return Ok(None);
     };
     let Some(user) = forward_relay::find_user(cx, transaction, EntryPoint::Plugin)? else { return Ok(None) };
-    Ok(Some(UserParams { user: user.login, ..with_default_realm(cx, &check.user) }))
+    let params = match non_empty(check.serial.as_deref()) {
+        Some(serial) if tokens_of(cx, &user).contains(&serial.into()) => {
+            let realm = check.user.realm().unwrap_or(user.realm.as_str()).to_owned();
+            UserParams { realm: Some(realm), ..check.user.clone() }
+        }
+        _ if check.relies_on_transaction() => with_default_realm(cx, &check.user),
+        _ => return Ok(None),
+    };
+    Ok(Some(UserParams { user: user.login, ..params }))
 }
 
 /// Plugins read only the login name from the reply, so a user with the same name in another realm must be rejected.
@@ -171,7 +181,10 @@ impl Request for TriggerChallenge {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
         application::identify(cx, None);
-        let params = &self.0.user;
+        let params = &match self.0.serial.as_deref().and_then(|serial| cx.view.token(&serial.into())) {
+            Some(token) => otp_only::named_or_owner(cx, &self.0.user, &token)?,
+            None => self.0.user.clone(),
+        };
         let login_user = LoginUser::find(cx, params)?;
         require_user(cx, &TRIGGER_CHALLENGE, params, &login_user.resolution)?;
         login_user.record_login(cx);

@@ -16,7 +16,7 @@ use crate::decide::policy_lookup::resolve_owner;
 use crate::decide::rights::require_user;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin::TRIGGER_CHALLENGE;
-use crate::record::TokenType;
+use crate::record::{TokenType, TokenV1};
 use crate::user::Serial;
 
 /// The token types that generate OTPs without a challenge. Types such as `spass` are excluded, because they have only a
@@ -37,16 +37,7 @@ pub(super) fn check(cx: &mut Context<'_>, check: &Check) -> Result<(Verdict, Log
     let serial = Serial::from(check.serial.as_deref().ok_or(Refusal::MissingParameter("serial"))?);
     let otp = check.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
     let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
-    let mut params = check.user.clone();
-    if params.user.is_empty() {
-        let owner = resolve_owner(cx, &token)?.ok_or_else(|| match cx.resolver_unavailable {
-            true => Refusal::Unavailable("the resolver is unavailable".to_owned()),
-            false => Refusal::MissingParameter("user"),
-        })?;
-        let realm = cx.login.application().map_or(&owner.realm, |found| &found.record.realm);
-        let realm = params.realm().unwrap_or(realm.as_str()).to_owned();
-        params = UserParams { user: owner.login, realm: Some(realm), ..params };
-    }
+    let params = named_or_owner(cx, &check.user, &token)?;
     let login_user = LoginUser::find(cx, &params)?;
     require_user(cx, &TRIGGER_CHALLENGE, &params, &login_user.resolution)?;
     let user = login_user.as_known_user().ok_or(Refusal::UnknownUser(params.user))?;
@@ -65,4 +56,22 @@ pub(super) fn check(cx: &mut Context<'_>, check: &Check) -> Result<(Verdict, Log
     }
     let verdict = without_pin::check(cx, auth, &[serial], otp, None)?;
     Ok((verdict.conclude(cx, &admission)?, login_user))
+}
+
+/// Returns the user whom a service account has named, or else the token's owner.
+pub(super) fn named_or_owner(
+    cx: &mut Context<'_>,
+    params: &UserParams,
+    token: &TokenV1,
+) -> Result<UserParams, Stop> {
+    if !params.user.is_empty() {
+        return Ok(params.clone());
+    }
+    let owner = resolve_owner(cx, token)?.ok_or_else(|| match cx.resolver_unavailable {
+        true => Refusal::Unavailable("the resolver is unavailable".to_owned()),
+        false => Refusal::MissingParameter("user"),
+    })?;
+    let realm = cx.login.application().map_or(&owner.realm, |found| &found.record.realm);
+    let realm = params.realm().unwrap_or(realm.as_str()).to_owned();
+    Ok(UserParams { user: owner.login, realm: Some(realm), ..params.clone() })
 }
