@@ -62,6 +62,7 @@ reasons! {
     UserHasNoToken = "user_has_no_token", "User has no tokens assigned";
     /// Automatic enrollment needs a phone number or e-mail address, and the user has neither.
     NoEnrollmentAddress = "no_enrollment_address", "no token was enrolled: the user store has neither number nor address";
+    NoRecipient = "no_recipient", "there is no phone number or address to send the OTP to";
     UnknownUser = "unknown_user", "User not found";
     AccountDisabled = "account_disabled", "the account is disabled in the directory";
     AccountExpired = "account_expired", "the account has expired in the directory";

@@ -48,6 +48,7 @@ pub const fn reason_label(language: Language, reason: FailureReason) -> &'static
         R::NoMatchingToken => ("No matching token", "Kein passendes Token"),
         R::UserHasNoToken => ("No token", "Kein Token"),
         R::NoEnrollmentAddress => ("No phone number or email address", "Keine Telefonnummer oder E-Mail"),
+        R::NoRecipient => ("No phone number or address for the OTP", "Kein Empfänger für das OTP"),
         R::UnknownUser => ("Unknown user", "Unbekannter Benutzer"),
         R::AccountDisabled => ("Account is disabled", "Konto ist deaktiviert"),
         R::AccountExpired => ("Account has expired", "Konto ist abgelaufen"),

@@ -145,9 +145,10 @@ pub(crate) fn check_address(
     Ok(())
 }
 
-/// Returns the recipient's phone number or email address. Prefers the resolver's value if a policy requires it, and
-/// falls back to the one in the token info `key`. A token from privacyIDEA may have a flag in place of an address, which
-/// also selects the resolver's value. Fails if neither is available.
+/// Returns the recipient's phone number or email address, or fails if there is none.
+///
+/// Prefers the resolver's value if a policy requires it, and falls back to the one in the token info `key`. A token
+/// from privacyIDEA may have a flag in place of an address, which also selects the resolver's value.
 pub fn address(
     cx: &mut Context<'_>,
     channel: Channel,

@@ -28,10 +28,8 @@ impl TokenChecker<'_> {
         }
         match check_address(cx, self.login.auth.user, source) {
             Err(Stop::Refuse(_)) => {
-                self.skip_reason = Some(FailureReason::MessageNotSent);
-                return Err(
-                    TokenError::Unusable("there is no phone number or address to send the OTP to").into()
-                );
+                self.skip_reason = Some(FailureReason::NoRecipient);
+                return Err(TokenError::Unusable("it has no recipient").into());
             }
             result => result.map_err(Interruption::Stop)?,
         }
