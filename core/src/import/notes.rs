@@ -31,6 +31,8 @@ pub enum ImportWarning {
     AssumedTotp,
     #[error("the file does not state the token type; assuming HOTP, with the counter in the third column")]
     AssumedHotp,
+    #[error("some rows have a time step but no token type; assuming HOTP")]
+    AssumedHotpDespiteStep,
     #[error("the file does not state the OTP length; assuming 6 digits")]
     AssumedSixDigits,
     #[error(

@@ -176,6 +176,11 @@ impl<'t> Reader<'t> {
                 return Ok(());
             }
         };
+        let lacks_type = cell(columns.of(Field::Type)).is_empty()
+            && normalize::oath_type(cell(columns.algorithm)).is_none();
+        if kind == "hmac" && lacks_type && matches!(cell(columns.of(Field::Step)), "30" | "60") {
+            parsed.notes.warnings.insert(ImportWarning::AssumedHotpDespiteStep);
+        }
         let row = parse_token(line_number, kind, columns, &cell);
         observe(row.as_ref().ok());
         parsed.add_result(row)

@@ -223,3 +223,13 @@ fn a_header_below_other_rows_is_not_read_as_a_token() {
         );
     }
 }
+
+#[test]
+fn an_empty_type_beside_a_time_step_is_reported() {
+    for (kind, warnings) in [("", 1), ("hotp", 0), ("totp", 0)] {
+        assert_eq!(
+            read(&format!("Serial,Seed,Type,Period\nT1,$HEX,{kind},60")).notes.warnings.len(),
+            warnings
+        );
+    }
+}

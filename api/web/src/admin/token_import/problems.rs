@@ -127,6 +127,10 @@ fn warning_text(language: Language, warning: &ImportWarning) -> String {
             "The third column is read as the counter of HOTP tokens.",
             "Die dritte Spalte wird als Zähler von HOTP-Token gelesen.",
         ),
+        ImportWarning::AssumedHotpDespiteStep => language.say(
+            "Rows with a time step but no token type are read as HOTP tokens.",
+            "Zeilen mit Zeitschritt, aber ohne Token-Typ werden als HOTP-Token gelesen.",
+        ),
         ImportWarning::AssumedSixDigits => language.say(
             "The file does not state the code length, so 6 digits are assumed.",
             "Die Datei nennt keine Code-Länge, daher werden 6 Ziffern angenommen.",
