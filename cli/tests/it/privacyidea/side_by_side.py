@@ -39,7 +39,9 @@ class OldSite(PrivacyIdeaSite):
             self.hotp(serial, "eva", pin)
         self.return_attributes("alice")
         self.allow_offline("max1", "max")
-        self.admin("policy/inside", scope="authentication", action="passthru=userstore", user="dora", client="127.0.0.1")
+        self.admin(
+            "policy/inside", scope="authentication", action="passthru=userstore", realm="", user="dora", client="127.0.0.1"
+        )
         self.phone = Phone(self.enroll(push_type, serial="hugo1", user="hugo", pin=PIN, genkey=1)["pushurl"]["value"])
         self.webauthn = WebAuthn(self)
         self.passkey = Passkey(self) if self.product == "privacyidea" else None

@@ -63,7 +63,7 @@ class PrivacyIdeaSite(Site):
         self.policy("app", "enrollment", f"push_firebase_configuration=poll only, push_registration_url={self.url}/ttype/push")
 
     def policy(self, name, scope, action, user=""):
-        self.admin(f"policy/{name}", scope=scope, action=action, user=user)
+        self.admin(f"policy/{name}", scope=scope, action=action, user=user, realm="")
 
     def enroll(self, token_type, **fields):
         return self.admin("token/init", type=token_type, **fields).get("detail")

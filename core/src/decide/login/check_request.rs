@@ -42,6 +42,10 @@ pub struct Check {
 }
 
 impl Check {
+    pub(super) fn cancels_enrollment(&self) -> bool {
+        self.plugin.as_ref().is_some_and(|plugin| plugin.cancels_enrollment)
+    }
+
     pub(super) fn relies_on_transaction(&self) -> bool {
         self.plugin.as_ref().is_some_and(|plugin| plugin.relies_on_transaction())
     }

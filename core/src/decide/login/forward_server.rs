@@ -108,9 +108,8 @@ pub(super) fn query_servers(
     let mut verdict = verdict_from_reply(cx, reply, check);
     transactions::bind(cx, user, check, &verdict);
     if verdict.is_verified() {
-        let is_cancelled = check.plugin.as_ref().is_some_and(|plugin| plugin.cancels_enrollment);
         if verdict.remote_serial().is_some()
-            || (non_empty(check.transaction_id.as_deref()).is_some() && !is_cancelled)
+            || (non_empty(check.transaction_id.as_deref()).is_some() && !check.cancels_enrollment())
             || ends_with_otp(pass)
         {
             record_upstream_factor(cx, user);

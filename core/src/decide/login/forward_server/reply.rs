@@ -41,6 +41,8 @@ pub(super) fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply, chec
             }
         },
     };
+    // Only privacyIDEA knows cancellations. Another server may accept one as the login of an unknown user.
+    let accepted = accepted && (relayed.is_some() || !check.cancels_enrollment());
     cx.audit.success = accepted;
     if accepted {
         append_audit_detail(cx, "Forwarded, result True");

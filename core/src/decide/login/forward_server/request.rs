@@ -32,7 +32,8 @@ pub(crate) fn build(
     Ok(ForwardedLogin {
         client: cx.facts.caller.address(),
         // The upstream server resolves users itself, so send the login name as submitted.
-        user: user.upstream_login().to_owned(),
+        // If a cancellation names the user, privacyIDEA offers the enrollment again.
+        user: if check.cancels_enrollment() { "" } else { user.upstream_login() }.to_owned(),
         pass: check.pass.clone().filter(|_| !check.relies_on_transaction()).unwrap_or_default(),
         transaction: check.transaction_id.clone(),
         parameters: parameters(user, check),
@@ -44,6 +45,14 @@ pub(crate) fn build(
 
 /// Returns the parameters to forward besides user and password: the realm and all other request parameters.
 fn parameters(user: &KnownUser, check: &Check) -> Vec<(String, String)> {
+    // Without the user's name, any other parameter could select someone else's token.
+    if check.cancels_enrollment() {
+        let transaction = check.transaction_id.clone().unwrap_or_default();
+        return vec![
+            ("transaction_id".to_owned(), transaction),
+            ("cancel_enrollment".to_owned(), "true".to_owned()),
+        ];
+    }
     let mut all = vec![("realm".to_owned(), user.realm.to_string())];
     let plugin = check.plugin.as_deref();
     let optional = [
@@ -54,7 +63,6 @@ fn parameters(user: &KnownUser, check: &Check) -> Vec<(String, String)> {
         ("auth_info", check.auth_info.then(|| "true".to_owned())),
         ("transaction_id", plugin.and(check.transaction_id.clone())),
         ("type", plugin.and_then(|plugin| plugin.token_type.clone())),
-        ("cancel_enrollment", plugin.filter(|plugin| plugin.cancels_enrollment).map(|_| "true".to_owned())),
     ];
     all.extend(optional.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?))));
     all.extend(plugin.into_iter().flat_map(|plugin| plugin.webauthn.clone()));

@@ -171,3 +171,18 @@ fn answered_challenge_is_hidden_from_other_users_and_for_disabled_tokens() {
         assert_eq!((sent.http.endpoint, found.unwrap().detail.is_some()), (Endpoint::CheckStatus, is_active));
     }
 }
+
+#[test]
+fn only_privacyidea_can_accept_a_cancelled_enrollment() {
+    let mut site = forwarding_site();
+    open_challenge(&mut site, EntryPoint::Plugin, &request("hans", PIN));
+    let plugin = Some(Box::new(PluginRequest { cancels_enrollment: true, ..PluginRequest::default() }));
+    let check = Check { plugin, serial: Some("OTHER".to_owned()), ..answer("hans", "x", ID) };
+    let privacyidea = json!({ "result": { "status": true, "value": true, "authentication": "ACCEPT" } });
+    for (reply, accepted) in [(reply(true, &json!({})), false), (privacyidea, true)] {
+        let (sent, verdict) =
+            exchange(&mut site, &reply, |site| site.log_in_at(EntryPoint::Plugin, check.clone())).unwrap();
+        assert_eq!(verdict.accepted(), accepted);
+        assert!(sent.parameters.iter().all(|(name, _)| name != "serial"));
+    }
+}
