@@ -15,6 +15,7 @@ use crate::decide::policy_lookup::{
 use crate::decide::rights::grants::lacks_role;
 use crate::decision::{LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::Action;
+use crate::policy::catalogue::authentication::{CHALLENGE_RESPONSE, OTPPIN};
 use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, TOKENTYPE};
 use crate::policy::condition::pattern::UnanchoredRegex;
 use crate::policy::query::Authorization;
@@ -54,7 +55,7 @@ impl LoginUser {
         let (anonymous, configuration) = (Self::anonymous(cx), cx.view.configuration());
         let application = cx.login.application().cloned();
         let realm = realm.or(application.as_ref().map(|application| &application.record.realm));
-        let is_restricted = application.is_some()
+        let is_restricted = serial_implies_owner(cx)
             || [AUTHORIZE.name, TOKENTYPE.name, SERIAL.name]
                 .iter()
                 .any(|action| configuration.policies.may_set(Scope::Authorization, action));
@@ -195,14 +196,23 @@ impl LoginUser {
     }
 }
 
-/// Returns the tokens' owner if a login at an application names no user, so that their password can be checked.
+/// LinOTP checks a login by serial without a user, whereas privacyIDEA applies the owner's policies.
+fn serial_implies_owner(cx: &mut Context<'_>) -> bool {
+    let configuration = cx.view.configuration();
+    cx.login.application().is_some()
+        || (configuration.settings.has_privacyidea_names()
+            && [OTPPIN.name, CHALLENGE_RESPONSE.name]
+                .iter()
+                .any(|action| configuration.policies.may_set(Scope::Authentication, action)))
+}
+
+/// Returns the tokens' owner if the serial stands for them, so that their policies and password can be checked.
 pub(super) fn implied_user(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
     serials: &[Serial],
 ) -> Result<Option<KnownUser>, Stop> {
-    let Some(serial) = serials.first().filter(|_| auth.user.is_none() && cx.login.application().is_some())
-    else {
+    let Some(serial) = serials.first().filter(|_| auth.user.is_none() && serial_implies_owner(cx)) else {
         return Ok(None);
     };
     Ok(LoginUser::for_token(cx, serial, None)?.and_then(|owner| owner.as_known_user().cloned()))

@@ -13,6 +13,7 @@ use super::authorize::{LoginUser, implied_user, may_log_in};
 use super::check_request::Check;
 use super::detail::add_detail;
 use super::forward_relay;
+use super::forward_server::is_forwarded;
 use super::passkey::CheckPasskey;
 use super::verdict::Verdict;
 use super::without_pin::{effective_token, is_usable_by};
@@ -139,7 +140,7 @@ impl Request for PrivacyideaCheck {
 /// Names the user of another server's transaction, if the plugin sends only a serial or a passkey.
 fn forwarded_user(cx: &mut Context<'_>, check: &Check) -> Result<Option<UserParams>, Stop> {
     let Some(transaction) = check.transaction_id.as_deref().filter(|_| check.user.user.is_empty()) else {
-        return Ok(None);
+        return forwarded_owner(cx, check);
     };
     let Some(user) = forward_relay::find_user(cx, transaction, EntryPoint::Plugin)? else { return Ok(None) };
     let params = match non_empty(check.serial.as_deref()) {
@@ -151,6 +152,21 @@ fn forwarded_user(cx: &mut Context<'_>, check: &Check) -> Result<Option<UserPara
         _ => return Ok(None),
     };
     Ok(Some(UserParams { user: user.login, ..params }))
+}
+
+/// Names the owner in a login by serial that the old server must decide, because it has the phones and the current PINs.
+fn forwarded_owner(cx: &mut Context<'_>, check: &Check) -> Result<Option<UserParams>, Stop> {
+    if !check.user.user.is_empty() || !cx.view.configuration().settings.has_privacyidea_names() {
+        return Ok(None);
+    }
+    let Some(token) = check.serial.as_deref().and_then(|serial| cx.view.token(&serial.into())) else {
+        return Ok(None);
+    };
+    let Some(owner) = resolve_owner(cx, &token)? else { return Ok(None) };
+    if !is_forwarded(cx, &owner)? {
+        return Ok(None);
+    }
+    otp_only::named_or_owner(cx, &check.user, &token).map(Some)
 }
 
 /// Plugins read only the login name from the reply, so a user with the same name in another realm must be rejected.

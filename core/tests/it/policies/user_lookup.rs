@@ -60,6 +60,16 @@ cases! {
         site.check("eva@r12", "pw-eva", true);
     }
 
+    login_by_serial_follows_the_pin_policy_of_the_owner(site) {
+        site.state.set(NAMES, "True");
+        site.enroll("M1", "1234", "max", "r12");
+        site.policy(policy_with_action("otppin=1").user("max"));
+        for (pass, expected) in [("1234755224", false), ("pw-max755224", true)] {
+            let check = Check { serial: some_string("M1"), ..request("", pass) };
+            assert_eq!(site.state.run(&check).unwrap().accepted(), expected, "{pass}");
+        }
+    }
+
     preference_is_deleted_with_its_realm(site) {
         site.state.set(PREFER_FIRST, "True");
         site.state.run(&DelRealm { realm: some_string("r12") }).unwrap();
