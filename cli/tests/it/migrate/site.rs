@@ -224,3 +224,14 @@ async fn differences_in_fixed_login_rules_are_announced() {
     let pins = &plan.report.entry(Kind::Policy, "otppin_user").affects;
     assert!(pins.iter().any(|effect| effect.logins.token_types == ["spass"]));
 }
+
+#[tokio::test]
+async fn token_types_that_challenges_let_through_are_announced() {
+    let mut plan = plan_after(&[
+        "UPDATE policy SET scope = 'authorization', action = 'tokentype=totp', active = 1 WHERE name = 'otppin_user'",
+    ])
+    .await;
+    let effect = &plan.report.entry(Kind::Policy, "otppin_user").affects[0];
+    let includes = |name: &str| effect.logins.token_types.iter().any(|own| own == name);
+    assert_eq!((effect.direction, includes("sms"), includes("totp")), (MayReject, true, false));
+}

@@ -227,7 +227,20 @@ impl<'a> Translator<'a> {
                     policy.announce(entry, &reason, Direction::MayReject, logins);
                 }
             }
-            "tokentype" | "challenge_response" | "disabled_token_types" => {
+            "tokentype" => {
+                let is_unlisted = |own: &&str| !value.split_whitespace().any(|listed| listed == *own);
+                let unlisted: Vec<_> =
+                    old.token_types.iter().map(String::as_str).filter(is_unlisted).collect();
+                if !unlisted.is_empty() {
+                    announce(
+                        "tokentype now also applies to answers to challenges",
+                        Direction::MayReject,
+                        &unlisted,
+                    );
+                }
+                self.announce_merged_types(name, value, entry);
+            }
+            "challenge_response" | "disabled_token_types" => {
                 self.announce_merged_types(name, value, entry);
             }
             _ => {}
