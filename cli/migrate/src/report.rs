@@ -156,7 +156,7 @@ impl Report {
         let mut entries: Vec<_> =
             self.0.iter().map(|((kind, name), entry)| (*kind, name.as_str(), entry)).collect();
         entries.sort_by_key(|(_, _, entry)| {
-            (!entry.weakens_security, entry.affects.is_empty(), !entry.is_loss(), entry.notes.is_empty())
+            (!entry.weakens_security, !entry.is_loss(), entry.affects.is_empty(), entry.notes.is_empty())
         });
         entries
     }

@@ -8,7 +8,7 @@ use tessera_client::migration::MigratedToken;
 use crate::database::Row;
 use crate::names::split_list;
 use crate::plan::Plan;
-use crate::report::{Direction, Kind, Logins};
+use crate::report::{Direction, Effect, Kind, Logins};
 
 /// With so few attempts left, ordinary typing errors decide whether a token locks.
 const FEW_ATTEMPTS: u32 = 3;
@@ -43,11 +43,15 @@ fn failure_counting(plan: &mut Plan) {
         "tokens may lock sooner or later than before: a login resets all of the user's unlocked tokens, a repeated \
          OTP is no failure, and the PIN of an unusable token is a wrong PIN for the others",
     );
-    match serials.len() {
-        0 => entry,
-        1..=SERIALS_MAX => entry.affect(Direction::Either, Logins { serials, ..Logins::all() }),
-        _ => entry.affect(Direction::Either, Logins::all()),
-    };
+    if !serials.is_empty() {
+        let serials = if serials.len() <= SERIALS_MAX { serials } else { Vec::new() };
+        entry.affect(Direction::Either, Logins { serials, ..Logins::with_locked_tokens() });
+    }
+    // Enough failures show the difference with any token. That is true of every site, so it needs no `--accept`.
+    let general = Effect { direction: Direction::Either, logins: Logins::with_locked_tokens() };
+    if !entry.affects.contains(&general) {
+        entry.affects.push(general);
+    }
 }
 
 /// privacyIDEA accepts a login that matches several tokens, and Tessera rejects it.

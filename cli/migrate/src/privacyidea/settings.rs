@@ -92,7 +92,7 @@ fn add_defaults(installation: &Installation, product: &str, plan: &mut Plan) {
         if old == "IncFailCountOnFalsePin" && !is_on {
             let entry = plan.report.entry(Kind::Setting, new);
             entry.note("Tessera always counts a wrong PIN as a failure, so tokens lock sooner");
-            entry.affect(Direction::MayReject, Logins::all());
+            entry.affect(Direction::MayReject, Logins::with_locked_tokens());
         }
     }
     for (old, new, default) in DURATIONS {

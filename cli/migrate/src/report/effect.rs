@@ -30,11 +30,17 @@ pub struct Logins {
     pub clients: Vec<String>,
     /// Whether only logins that Tessera forwards to the old server are affected.
     pub only_side_by_side: bool,
+    /// Whether a login is affected only while one of the two servers would have locked its token.
+    pub only_locked_tokens: bool,
 }
 
 impl Logins {
     pub fn all() -> Self {
         Self::default()
+    }
+
+    pub fn with_locked_tokens() -> Self {
+        Self { only_locked_tokens: true, ..Self::all() }
     }
 
     pub fn in_realm(realm: &str) -> Self {
@@ -110,10 +116,14 @@ impl Effect {
         };
         let lists = self.logins.lists().map(|(key, _, items)| (key, json!(items)));
         let only_side_by_side = json!(self.logins.only_side_by_side);
-        [("direction", json!(direction)), ("only_side_by_side", only_side_by_side)]
-            .into_iter()
-            .chain(lists)
-            .collect()
+        [
+            ("direction", json!(direction)),
+            ("only_side_by_side", only_side_by_side),
+            ("only_locked_tokens", json!(self.logins.only_locked_tokens)),
+        ]
+        .into_iter()
+        .chain(lists)
+        .collect()
     }
 }
 
@@ -129,6 +139,7 @@ impl fmt::Display for Effect {
         let parts: Vec<_> =
             lists.map(|(_, label, items)| format!("{label} {}", items.join(" or "))).collect();
         let scope = if parts.is_empty() { "all users".to_owned() } else { parts.join(", ") };
-        write!(f, "{logins} may now be {verdict}: {scope}")
+        let when = if self.logins.only_locked_tokens { " after repeated failures" } else { "" };
+        write!(f, "{logins}{when} may now be {verdict}: {scope}")
     }
 }

@@ -60,7 +60,7 @@ async fn only_known_settings_and_handlers_are_harmless() {
         plan_after(&[&settings.join(";"), "UPDATE eventhandler SET event = 'validate_check'"]).await;
     assert_eq!(effects(&mut plan, Kind::Setting, "NewRule"), [Either]);
     assert_eq!(effects(&mut plan, Kind::Setting, "SerialLength"), []);
-    assert_eq!(effects(&mut plan, Kind::Setting, "FailCounterIncOnFalsePin"), [MayReject]);
+    assert_eq!(effects(&mut plan, Kind::Setting, "FailCounterIncOnFalsePin"), [MayReject, Either]);
     assert_eq!(effects(&mut plan, Kind::Feature, "eventhandler"), []);
     let mut plan = plan_after(&[
         "UPDATE eventhandler SET event = 'token_init, validate_check', handlermodule = 'Token'",
@@ -220,6 +220,7 @@ async fn differences_in_fixed_login_rules_are_announced() {
     .await;
     assert_eq!(effects(&mut plan, Kind::Token, "PPR0001"), [MayReject]);
     let locks = &plan.report.entry(Kind::Setting, "FailCounterIncOnFalsePin").affects;
+    assert!(locks.iter().all(|effect| effect.logins.only_locked_tokens));
     assert_eq!(locks[0].logins.serials, ["OATH0002"]);
     let pins = &plan.report.entry(Kind::Policy, "otppin_user").affects;
     assert!(pins.iter().any(|effect| effect.logins.token_types == ["spass"]));
