@@ -241,9 +241,11 @@ fn privacyidea_source(source: &LoginSource) -> LoginSource {
 
 fn challenge_target(cx: &mut Context<'_>, user: &KnownUser, serial: Serial) -> Option<TokenToChallenge> {
     let token = cx.view.token(&serial)?;
-    let profile = effective_token(cx, &token).token_type.rules().profile();
-    let can_be_challenged =
-        profile.pin_triggers_challenge && !matches!(profile.modes, LoginModes::Authenticate);
+    let token_type = effective_token(cx, &token).token_type;
+    let profile = token_type.rules().profile();
+    // As in LinOTP, a PIN never challenges a `yubico` token, but privacyIDEA's service accounts can.
+    let can_be_challenged = (profile.pin_triggers_challenge || token_type == TokenType::Yubico)
+        && !matches!(profile.modes, LoginModes::Authenticate);
     (can_be_challenged && is_usable_by(cx, user, &serial)).then_some(TokenToChallenge {
         serial,
         token,

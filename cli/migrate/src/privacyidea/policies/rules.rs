@@ -241,6 +241,16 @@ impl<'a> Translator<'a> {
                 self.announce_merged_types(name, value, entry);
             }
             "challenge_response" | "disabled_token_types" => {
+                if name == "challenge_response"
+                    && old.has_tokens("yubico")
+                    && value.to_lowercase().contains("yubico")
+                {
+                    announce(
+                        "a PIN alone does not challenge a yubico token",
+                        Direction::MayReject,
+                        &["yubico"],
+                    );
+                }
                 self.announce_merged_types(name, value, entry);
             }
             _ => {}
