@@ -73,6 +73,12 @@ fn limit_differences(source: &SourceToken, installation: &Installation) -> Vec<(
         differences
             .push((Direction::MayReject, "logins count toward the token's limit despite no_auth_counter"));
     }
+    if source.info("count_auth_max").is_some_and(|limit| limit != "0") {
+        differences.push((
+            Direction::Either,
+            "Tessera counts other failed attempts toward count_auth_max, such as wrong answers to challenges",
+        ));
+    }
     if source.info("useTimeShift").is_some_and(|value| !is_true(&value)) {
         differences
             .push((Direction::Either, "Tessera follows the device's clock drift despite useTimeShift"));
