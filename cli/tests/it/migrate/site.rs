@@ -236,3 +236,15 @@ async fn token_types_that_challenges_let_through_are_announced() {
     let includes = |name: &str| effect.logins.token_types.iter().any(|own| own == name);
     assert_eq!((effect.direction, includes("sms"), includes("totp")), (MayReject, true, false));
 }
+
+#[tokio::test]
+async fn codes_that_a_denied_client_no_longer_uses_up_are_announced() {
+    let mut plan = plan_after(&[
+        "UPDATE policy SET scope = 'authorization', action = 'authorized=deny_access', client = '10.0.0.0/8', active = 1
+         WHERE name = 'otppin_user'",
+    ])
+    .await;
+    let logins = &plan.report.entry(Kind::Policy, "otppin_user").affects[0].logins;
+    assert_eq!(logins.token_types, ["hotp", "paper", "registration"]);
+    assert!(logins.clients.is_empty());
+}

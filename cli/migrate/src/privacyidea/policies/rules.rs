@@ -190,6 +190,32 @@ impl<'a> Translator<'a> {
             );
         }
         match name {
+            "otppin" if value == "none" && old.has_tokens("yubikey") => {
+                announce(
+                    "text before a YubiKey's OTP may now be ignored",
+                    Direction::MayAccept,
+                    &["yubikey"],
+                );
+            }
+            // The old server checks the token first. That shows if the user then logs in from another client or later.
+            "authorized"
+                if !is_unrestricted(&policy.conditions.record.client)
+                    || !is_unrestricted(&policy.conditions.record.time) =>
+            {
+                let mut types = vec!["hotp", "paper", "registration"];
+                types.retain(|own| old.has_tokens(own));
+                if !types.is_empty()
+                    && self.all.iter().any(|other| other.is_active && other.has(name, "deny_access"))
+                {
+                    let logins = Logins { clients: Vec::new(), ..policy.logins_with(&types) };
+                    policy.announce(
+                        entry,
+                        "a denied login no longer uses up its code or advances the counter",
+                        Direction::Either,
+                        logins,
+                    );
+                }
+            }
             "auth_cache" => {
                 let reason = "auth_cache now works only from the same client, for a day at most, and use does not extend it";
                 announce(reason, Direction::MayReject, &[]);
