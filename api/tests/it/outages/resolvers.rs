@@ -127,7 +127,8 @@ async fn problems_with(server: &Server, admin: &Admin<'_>, kind: ResolverKind, f
 async fn everything_that_needs_a_resolver_reports_its_outage() {
     let down = [Passwd, Ldap, Sql, Scim, Entra].map(|kind| (kind, Fault::Down));
     let cases = down.into_iter().chain([Ldap, Sql, Scim, Entra].map(|kind| (kind, Fault::Slow)));
-    let start = async |(kind, fault)| (start_node().await, FaultyServer::start(fault).await, kind, fault);
+    let start =
+        |(kind, fault)| async move { (start_node().await, FaultyServer::start(fault).await, kind, fault) };
     let (nodes, mut checks) = (join_all(cases.map(start)).await, Vec::new());
     for (server, faulty, kind, fault) in &nodes {
         let directory =
