@@ -206,7 +206,7 @@ async fn each_token_keeps_its_number_gateway_and_realm() {
         crate::support::tessera(&["why", "notoken", "--realm=hauptsitz", crate::support::TIMEOUT_ARG]);
     why.args(["--url", &migration.cluster.urls[0], "--user=admin", "--password", crate::dev::PASSWORD]);
     let output = why.env("XDG_STATE_HOME", old.path("home")).output().unwrap();
-    assert!(crate::support::stdout(&output).contains("no phone number"), "{output:?}");
+    assert!(crate::support::stdout(&output).contains("cannot log in: no recipient"), "{output:?}");
 }
 
 #[tokio::test]
