@@ -27,6 +27,7 @@ pub fn failure_label(language: Language, action: &str) -> String {
 
 /// Returns the label for a login failure.
 #[must_use]
+#[expect(clippy::too_many_lines, reason = "one row for each reason")]
 pub const fn reason_label(language: Language, reason: FailureReason) -> &'static str {
     use FailureReason as R;
     let (english, german) = match reason {
