@@ -36,34 +36,44 @@ pub(super) async fn send_form(
         other => return Err(refused_error(format!("HTTP_Method must be GET or POST, not '{other}'"))),
     };
     let reply = send(&client, request.headers(headers(settings)?), access).await?;
+    check_reply(settings, reply, |body| has_success_prefix(settings, body))
+}
+
+/// Returns the body if it indicates success. `fallback` decides if no regex is configured.
+fn check_reply(
+    settings: &Settings,
+    reply: Reply,
+    fallback: impl FnOnce(&str) -> bool,
+) -> Result<String, ProviderError> {
     let (status, body) = (reply.status, reply.into_body()?);
-    if is_success(settings, &body)? {
+    if passes_regex(settings, &body)?.unwrap_or_else(|| fallback(&body)) {
         return Ok(body);
     }
     let problem = format!("the reply (status {status}) does not indicate success");
     Err(ProviderError::ErrorReply { problem, reply: body })
 }
 
-/// Checks the body against the first configured pattern. If none is configured, every body passes.
-fn is_success(settings: &Settings, body: &str) -> Result<bool, ProviderError> {
+/// Checks the body against the first configured regex, if any.
+fn passes_regex(settings: &Settings, body: &str) -> Result<Option<bool>, ProviderError> {
     let search = |key: &str| match settings.text(key) {
         Some(expression) => {
             let search = UnanchoredRegex::parse(expression)
                 .map_err(|error| refused_error(format!("{key}: {error}")))?;
             Ok(Some(search.is_match(body)))
         }
-        None => Ok(None),
+        None => Ok::<_, ProviderError>(None),
     };
-    if let Some(found) = search("RETURN_SUCCESS_REGEX")? {
-        return Ok(found);
+    match search("RETURN_SUCCESS_REGEX") {
+        Ok(None) => Ok(search("RETURN_FAIL_REGEX")?.map(|found| !found)),
+        result => result,
     }
-    if let Some(found) = search("RETURN_FAIL_REGEX")? {
-        return Ok(!found);
+}
+
+fn has_success_prefix(settings: &Settings, body: &str) -> bool {
+    match settings.text("RETURN_SUCCESS") {
+        Some(start) => body.starts_with(start),
+        None => settings.text("RETURN_FAIL").is_none_or(|start| !body.starts_with(start)),
     }
-    if let Some(start) = settings.text("RETURN_SUCCESS") {
-        return Ok(body.starts_with(start));
-    }
-    Ok(settings.text("RETURN_FAIL").is_none_or(|start| !body.starts_with(start)))
 }
 
 /// Sends an SMS as a JSON request and returns the reply.
@@ -89,7 +99,7 @@ pub(super) async fn send_json(
     let request =
         client.post(url).header(CONTENT_TYPE, "application/json").header("accept", "application/json");
     let request = request.headers(headers(settings)?).body(payload.to_string());
-    send(&client, request, access).await?.into_body()
+    check_reply(settings, send(&client, request, access).await?, |_| true)
 }
 
 /// Returns the value at a path such as `messages[0].to`, creating missing elements.

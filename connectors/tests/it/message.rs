@@ -114,6 +114,22 @@ async fn http_request_follows_provider_settings() {
 }
 
 #[tokio::test]
+async fn json_gateway_reply_is_checked_by_regex_only() {
+    let _clock = Clock::stop();
+    for (key, rule, accepted) in [
+        ("RETURN_SUCCESS_REGEX", "queued", true),
+        ("RETURN_SUCCESS_REGEX", "sent", false),
+        ("RETURN_FAIL_REGEX", "queued", false),
+        ("RETURN_SUCCESS", "sent", true),
+    ] {
+        let (url, _task) = server(reply("200 OK", r#"{"id":7,"status":"queued"}"#)).await;
+        let config = json!({"URL": url, "SMS_TEXT_KEY": "text", "SMS_PHONENUMBER_KEY": "to", key: rule});
+        let sent = send_test_sms(vec![provider(Channel::Sms, "A", "RestSMSProvider", &config)]).await;
+        assert_eq!(sent.is_ok(), accepted, "{key} {rule}");
+    }
+}
+
+#[tokio::test]
 async fn gateway_reply_is_final() {
     let _clock = Clock::stop();
     for (status, body, rule, accepted) in [

@@ -143,6 +143,9 @@ const UNLISTED_SMTP_FIELDS: &[Field] = &[
     Field { key: "keyfile", ..CLIENT_CERTIFICATE },
 ];
 
+const SUCCESS_REGEX: Field = Field::new("RETURN_SUCCESS_REGEX", Text, "Success response regex").advanced();
+const FAIL_REGEX: Field = Field::new("RETURN_FAIL_REGEX", Text, "Failure response regex").advanced();
+
 const HTTP_SMS: &[Field] = &[
     URL,
     USERNAME,
@@ -156,8 +159,8 @@ const HTTP_SMS: &[Field] = &[
              failure.",
         ),
     Field::new("RETURN_FAIL", Text, "Failure response prefix").advanced(),
-    Field::new("RETURN_SUCCESS_REGEX", Text, "Success response regex").advanced(),
-    Field::new("RETURN_FAIL_REGEX", Text, "Failure response regex").advanced(),
+    SUCCESS_REGEX,
+    FAIL_REGEX,
     Field::new("PARAMETER", Mapping, "Additional parameters").advanced(),
     HEADERS,
     Field::new("HTTP_Method", Choice(&["POST", "GET"]), "HTTP method").with_default("POST").advanced(),
@@ -181,6 +184,8 @@ const REST_SMS: &[Field] = &[
     Field::new("SMS_PHONENUMBER_KEY", Text, "Phone number JSON path")
         .help("For example to or messages[0].to"),
     Field::new("SMS_TEXT_KEY", Text, "Text JSON path").help("For example text or messages[0].text"),
+    SUCCESS_REGEX,
+    FAIL_REGEX,
     TIMEOUT
         .with_default("3,30")
         .help("In seconds: one value, or separate connect and read timeouts.")
