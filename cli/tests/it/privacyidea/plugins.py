@@ -74,6 +74,6 @@ class Plugin:
         return self.call(step, expected, "validate/offlinerefill", **fields)
 
     def sign_in(self):
-        reply = self.call("auth", "ACCEPT", "auth", username="service", password=SERVICE_PASSWORD)
+        reply = self.call("auth", None, "auth", username="service", password=SERVICE_PASSWORD)
         self.headers["Authorization"] = reply["result"]["value"]["token"]
         return self

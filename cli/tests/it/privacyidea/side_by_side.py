@@ -56,7 +56,8 @@ def sign_request(detail):
 
 
 def trigger(url, **fields):
-    reply = connect(url).sign_in().call("trigger", "CHALLENGE", "validate/triggerchallenge", **fields)
+    # eduMFA and privacyIDEA 3.10 label this reply ACCEPT, so only the count tells.
+    reply = connect(url).sign_in().call("trigger", None, "validate/triggerchallenge", **fields)
     assert reply["result"]["value"] == 1, reply
     return {**fields, "transaction_id": reply["detail"]["transaction_id"]}, reply["detail"]
 
