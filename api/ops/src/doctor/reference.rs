@@ -91,7 +91,7 @@ fn logins() -> Vec<Example> {
         (
             LoginProblem::FactorsUnchecked { client: Some("vpn".into()), users: 120 },
             "The doctor evaluates about 20,000 logins, and five users per client if policies need more than the cached user \
-             list has. A login that depends on another server is not checked either.",
+             list has. A login that depends on another server or on the time is not checked either.",
         ),
         (LoginProblem::RealmShutOut { realm: "lab".into(), new_policy: "lab_users".into() }, ""),
         (

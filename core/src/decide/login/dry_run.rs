@@ -22,14 +22,14 @@ use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{Answer, ClientKind, Facts, Question};
 use crate::nas_identifier::NasKey;
-use crate::policy::Scope;
 use crate::policy::condition::client::RequestClient;
+use crate::policy::{Policy, Scope};
 use crate::radius_client::clients_for_address;
 use crate::record::{FirstFactor, TokenType};
 use crate::user::{ApplicationName, RadiusClientName, RealmName, Serial};
 
 /// Maximum number of addresses to try for an application that has none.
-const ADDRESSES_MAX: usize = 64;
+const ADDRESSES_MAX: usize = 128;
 
 /// A login to evaluate. The caller checks that the administrator may see the user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -185,12 +185,20 @@ impl DryRun {
     }
 }
 
-/// Returns the first address of each network that the policies for logins name.
-pub(crate) fn policy_addresses(configuration: &Configuration) -> BTreeSet<IpAddr> {
-    let policies = configuration.policies.iter().filter(|policy| {
+pub(crate) fn login_policies(configuration: &Configuration) -> impl Iterator<Item = &Policy> {
+    configuration.policies.iter().map(|policy| &**policy).filter(|policy| {
         policy.fields.active && matches!(policy.scope, Some(Scope::Authentication | Scope::Authorization))
-    });
-    policies.flat_map(|policy| policy.networks()).map(|network| network.addr()).collect()
+    })
+}
+
+/// Returns the addresses at which the policies for logins can change: the start of each network, and the address after it.
+pub(crate) fn policy_addresses(configuration: &Configuration) -> BTreeSet<IpAddr> {
+    let next = |address: IpAddr| match address {
+        IpAddr::V4(last) => last.to_bits().checked_add(1).map(|bits| IpAddr::V4(bits.into())),
+        IpAddr::V6(last) => last.to_bits().checked_add(1).map(|bits| IpAddr::V6(bits.into())),
+    };
+    let networks = login_policies(configuration).flat_map(Policy::networks);
+    networks.flat_map(|network| [Some(network.network()), next(network.broadcast())]).flatten().collect()
 }
 
 /// A key works from any address, so without one, tries each network that policies name, and an address outside them.

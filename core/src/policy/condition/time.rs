@@ -110,6 +110,10 @@ impl Entry {
 }
 
 impl TimeCondition {
+    pub(crate) fn is_always(&self) -> bool {
+        self.0.first() == Some(&Entry::Always)
+    }
+
     pub fn parse(text: &str) -> Result<Self, InvalidTime> {
         let mut windows: Vec<Entry> =
             entries(text, ';').map(Entry::parse).collect::<Result<_, InvalidTime>>()?;

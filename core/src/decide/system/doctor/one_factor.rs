@@ -13,9 +13,11 @@ use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::roster_search::{prefetch_rosters, roster};
 use crate::decide::directory::user::UserParams;
-use crate::decide::login::dry_run::{Client, DryRun, Outcome, Report, policy_addresses};
+use crate::decide::login::dry_run::{Client, DryRun, Outcome, Report, login_policies, policy_addresses};
 use crate::decision::Stop;
 use crate::facts::{Answer, Question};
+use crate::policy::Policy;
+use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::record::IndexKey;
 use crate::resolver_name::ADMIN_REALM;
 use crate::roster::{Freshness, Roster};
@@ -83,6 +85,8 @@ fn enrolled_users<'a>(
     configuration: &'a Configuration,
     problems: &mut Vec<LoginProblem>,
 ) -> Result<Vec<EnrolledUser<'a>>, Stop> {
+    // Any user may be enrolled on the other server.
+    let may_forward = configuration.policies.may_set(FORWARD_SERVER.scope, FORWARD_SERVER.name);
     let mut users = Vec::new();
     let realms = configuration.realms.iter().filter(|(name, _)| name.as_str() != ADMIN_REALM);
     prefetch_rosters(cx, realms.clone().flat_map(|(_, realm)| &realm.resolvers), Freshness::BestEffort)?;
@@ -97,7 +101,7 @@ fn enrolled_users<'a>(
         let state = cx.view.untracked_state();
         let enrolled = roster.users().iter().enumerate().filter(|(_, user)| {
             let owner = Owner { resolver: resolver.clone(), user_id: user.user_id.clone() };
-            !state.index(&IndexKey::TokensOfOwner(owner)).1.is_empty()
+            may_forward || !state.index(&IndexKey::TokensOfOwner(owner)).1.is_empty()
         });
         users.extend(enrolled.map(|(position, user)| EnrolledUser {
             realm,
@@ -118,6 +122,8 @@ fn check_client(
     limit: usize,
 ) -> Result<Option<LoginProblem>, Stop> {
     let name = addresses.first().and_then(|client| client.radius_client.clone());
+    // A dry run says nothing about other times.
+    let is_timeless = !login_policies(&cx.view.configuration()).any(Policy::depends_on_time);
     let (mut lookups, mut checked) = (0, 0);
     // Evenly spread, so that a sample reaches the later realms too.
     for user in users.iter().step_by(users.len().div_ceil(limit).max(1)) {
@@ -126,7 +132,7 @@ fn check_client(
             realm: Some(user.realm.to_string()),
             ..UserParams::default()
         };
-        let (mut is_known, mut was_looked_up) = (true, false);
+        let (mut is_known, mut was_looked_up) = (is_timeless, false);
         for client in addresses {
             let login = DryRun { user: params.clone(), client: client.clone(), method: None };
             let report = match user.run_from_roster(cx, &login) {
@@ -143,7 +149,7 @@ fn check_client(
             if accepts_token_alone(&report) {
                 return Ok(Some(LoginProblem::OneFactor(name)));
             }
-            is_known &= !matches!(report.outcome, Outcome::Unknown(_));
+            is_known &= !matches!(report.outcome, Outcome::Unknown(_) | Outcome::Forwarded);
         }
         lookups += usize::from(was_looked_up);
         checked += usize::from(is_known);

@@ -414,7 +414,8 @@ fn reports_a_radius_client_that_accepts_a_code_alone() {
         ("*", "192.0.2.11", vec![radius.clone(), http.clone()]),
         ("*", "0.0.0.0/0, !nas:guests", vec![radius]),
         ("*", "192.0.2.10", vec![http.clone()]),
-        ("*", "0.0.0.0/0, !10.0.0.0/8", vec![http]),
+        ("*", "0.0.0.0/0, !10.0.0.0/8", vec![http.clone()]),
+        ("*", "0.0.0.0/1, 192.0.0.0/2", vec![http]),
         ("*", "*", vec![]),
     ] {
         store(
@@ -439,6 +440,18 @@ fn counts_the_users_whose_factors_it_did_not_check() {
     }
     store(&mut state, "all", policy("authentication", "otppin=1"));
     assert_eq!(findings(&mut state), []);
+    let forwarded = PolicyV1 {
+        user: "bob".into(),
+        ..policy("authentication", "forward_server=https://old.example.com/validate/check")
+    };
+    let later = PolicyV1 { time: "* * * * * 2999".into(), ..policy("authentication", "otppin=3") };
+    for (policy, users) in [(forwarded, 1), (later, 8)] {
+        store(&mut state, "lab", policy);
+        assert_eq!(
+            findings(&mut state),
+            [Finding::Login(LoginProblem::FactorsUnchecked { client: None, users })]
+        );
+    }
     // Rosters lack this attribute, so each user costs a lookup.
     store(
         &mut state,
