@@ -48,6 +48,8 @@ pub struct UsersPreview {
     pub first: Vec<UserRow>,
     /// The columns that are not imported because their headers are unknown.
     pub ignored_columns: Vec<String>,
+    /// The fields that were read in the default order because the skipped header is unknown.
+    pub read_by_position: Vec<String>,
 }
 
 /// The changes that a policy import would make, by policy name.

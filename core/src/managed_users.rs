@@ -3,6 +3,8 @@
 //! All users of a resolver are kept in one encrypted parameter of its definition. As a result, imports are atomic,
 //! renaming or deleting the resolver includes its users, and nothing is readable without the cluster key.
 
+mod layout;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
@@ -10,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::csv;
 use crate::import::csv_reader;
 use crate::import::normalize::is_scientific_notation;
+use layout::Layout;
 
 /// The resolver parameter that holds the users.
 pub const USERS: &str = "Users";
@@ -105,42 +108,6 @@ pub enum UserFileFormat {
     Passwd,
 }
 
-/// The default columns of a CSV file.
-const COLUMNS: [&str; 8] =
-    ["username", "userid", "surname", "givenname", "email", "phone", "mobile", "password"];
-
-/// Alternative column names, normalized to lowercase letters and digits.
-const COLUMN_ALIASES: [(&str, &[&str]); 8] = [
-    ("username", &["login", "loginname", "user", "samaccountname", "benutzername", "benutzer"]),
-    ("userid", &["id", "uid", "employeeid", "employeenumber", "personalnummer"]),
-    ("surname", &["lastname", "familyname", "sn", "nachname"]),
-    ("givenname", &["firstname", "vorname"]),
-    ("email", &["mail", "emailaddress", "emailadresse"]),
-    ("phone", &["telephone", "telephonenumber", "phonenumber", "telefon"]),
-    ("mobile", &["mobilephone", "mobilenumber", "cellphone", "handy", "mobil", "mobiltelefon"]),
-    (
-        "password",
-        &[
-            "passwd",
-            "pass",
-            "pw",
-            "pwd",
-            "userpassword",
-            "cryptpass",
-            "passwort",
-            "kennwort",
-            "hash",
-            "passwordhash",
-        ],
-    ),
-];
-
-/// Maps each field to its 0-based column.
-type Columns = BTreeMap<String, usize>;
-
-/// Maximum number of title rows before the header.
-const TITLE_ROWS_MAX: usize = 5;
-
 impl Default for UserFileFormat {
     fn default() -> Self {
         Self::Csv { delimiter: None, quote: '"', skip_header: false, columns: None }
@@ -199,6 +166,11 @@ pub enum FileError {
     /// titles.
     #[error("line {0}: the header must be the first row; remove the rows above it")]
     MisplacedHeader(usize),
+    #[error(
+        "line {0}: this row looks like a header with unknown names; start the file with a header that names \
+         username, userid and the other fields, or pass --skip-header and --column"
+    )]
+    UnknownHeader(usize),
     /// The file has content but no users.
     #[error("the file contains no users")]
     Empty,
@@ -210,6 +182,8 @@ pub struct ParsedUsers {
     pub users: Vec<ManagedUser>,
     /// The first columns that the header assigns to no field: their names, or `#N` if they have none.
     pub ignored_columns: Vec<String>,
+    /// The fields that were read in the default order because the skipped header is unknown.
+    pub read_by_position: Vec<String>,
 }
 
 /// Parses a user file.
@@ -220,8 +194,8 @@ pub fn parse(text: &str, form: &UserFileFormat) -> Result<ParsedUsers, FileError
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut users = Vec::new();
     let (mut ids, mut logins) = (BTreeSet::new(), BTreeSet::new());
-    let (rows, ignored_columns) = match form {
-        UserFileFormat::Passwd => (passwd_rows(text)?, Vec::new()),
+    let (rows, layout) = match form {
+        UserFileFormat::Passwd => (passwd_rows(text)?, Layout::default()),
         UserFileFormat::Csv { delimiter, quote, skip_header, columns } => {
             let rows =
                 csv_rows(text, delimiter.unwrap_or_else(|| csv_reader::detect_delimiter(text)), *quote)?;
@@ -241,124 +215,42 @@ pub fn parse(text: &str, form: &UserFileFormat) -> Result<ParsedUsers, FileError
     if users.is_empty() && !text.trim().is_empty() {
         Err(FileError::Empty)
     } else {
-        Ok(ParsedUsers { users, ignored_columns })
+        Ok(ParsedUsers { users, ignored_columns: layout.ignored, read_by_position: layout.by_position })
     }
 }
 
 /// Users with their line numbers.
 type NumberedUsers = Vec<(usize, ManagedUser)>;
 
-/// Converts rows to users. Also returns the ignored columns.
+/// Converts rows to users.
 fn csv_users(
     mut rows: Vec<(usize, Vec<String>)>,
     skip_header: bool,
     explicit_columns: Option<&BTreeMap<String, usize>>,
-) -> Result<(NumberedUsers, Vec<String>), FileError> {
+) -> Result<(NumberedUsers, Layout), FileError> {
     rows.retain(|(_, row)| !is_separator(row));
-    let header_row = if explicit_columns.is_none() { find_header(&rows, skip_header)? } else { None };
-    let ignored = header_row.as_ref().map(|(index, columns)| ignored_columns(&rows, *index, columns));
-    let (columns, before) = match (explicit_columns, header_row) {
-        (Some(explicit_columns), _) => (explicit_columns.clone(), usize::from(skip_header)),
-        (None, Some((index, columns))) => (columns, index + 1),
-        (None, None) => (default_columns(), usize::from(skip_header)),
-    };
+    let layout = Layout::of(&rows, skip_header, explicit_columns)?;
     let mut known = ManagedUser::default();
-    if let Some(field) = columns.keys().find(|field| known.field(field).is_none()) {
+    if let Some(field) = layout.columns.keys().find(|field| known.field(field).is_none()) {
         return Err(FileError::UnknownField(field.clone()));
     }
     if let Some((line, _)) = rows.last().filter(|(_, row)| rows.len() > 1 && csv_reader::is_total_row(row)) {
         return Err(FileError::TotalRow(*line));
     }
     let mut users = Vec::with_capacity(rows.len());
-    for (line, row) in rows.into_iter().skip(before) {
+    for (line, row) in rows.into_iter().skip(layout.start) {
         let is_comment = row.first().is_some_and(|first| first.trim_start().starts_with('#'));
-        match from_row(line, &row, &columns) {
+        match from_row(line, &row, &layout.columns) {
             Err(FileError::Incomplete { .. }) if is_comment => {}
             user => users.push((line, user?)),
         }
     }
-    Ok((users, ignored.unwrap_or_default()))
-}
-
-fn ignored_columns(rows: &[(usize, Vec<String>)], header_index: usize, columns: &Columns) -> Vec<String> {
-    const LISTED_MAX: usize = 20;
-    const NAME_CHARS_MAX: usize = 40;
-    let width = rows.iter().skip(header_index).map(|(_, row)| row.len()).max().unwrap_or_default();
-    let name = |column: usize| match rows.get(header_index).and_then(|(_, header)| header.get(column)) {
-        Some(name) if !name.is_empty() => {
-            name.trim().chars().filter(|letter| !letter.is_control()).take(NAME_CHARS_MAX).collect()
-        }
-        Some(_) | None => format!("#{}", column + 1),
-    };
-    (0..width)
-        .filter(|column| !columns.values().any(|used| used == column))
-        .take(LISTED_MAX)
-        .map(name)
-        .collect()
-}
-
-fn default_columns() -> Columns {
-    COLUMNS.iter().enumerate().map(|(column, field)| ((*field).to_owned(), column)).collect()
+    Ok((users, layout))
 }
 
 /// Detects a `sep=;` line, which may already have been split at that delimiter.
 fn is_separator(row: &[String]) -> bool {
     matches!(row, [only] if csv_reader::separator(only.trim()).is_some() || only.trim().eq_ignore_ascii_case("sep="))
-}
-
-/// Finds the header row and maps each field to its column. Single-cell title rows may precede the header.
-fn find_header(
-    rows: &[(usize, Vec<String>)],
-    skips_first_row: bool,
-) -> Result<Option<(usize, Columns)>, FileError> {
-    let mut follows_data = false;
-    for (index, (line, row)) in rows.iter().enumerate().take(TITLE_ROWS_MAX) {
-        let (mut columns, mut known) = (Columns::new(), 0);
-        for (column, field) in row.iter().enumerate() {
-            if let Some(field) = field_named(field) {
-                columns.entry(field.to_owned()).or_insert(column);
-                known += 1;
-            }
-        }
-        let non_empty = row.iter().filter(|field| !field.trim().is_empty()).count();
-        let missing = ["username", "userid"].into_iter().find(|field| !columns.contains_key(*field));
-        match missing {
-            None if follows_data && !(skips_first_row && index == 1) => {
-                return Err(FileError::MisplacedHeader(*line));
-            }
-            Some(_) if follows_data => {}
-            None => return Ok(Some((index, columns))),
-            // A row with this many known column names is a header, not a user.
-            Some(what) if columns.len() > 2 || (non_empty > 1 && known == non_empty) => {
-                return Err(FileError::MissingColumn { line: *line, field: what });
-            }
-            Some(_) if non_empty > 1 => follows_data = true,
-            Some(_) => {}
-        }
-    }
-    Ok(rows.first().filter(|_| skips_first_row).map(|(_, header)| (0, columns_of_skipped_header(header))))
-}
-
-fn field_named(header: &str) -> Option<&'static str> {
-    let name = csv_reader::column_name(header);
-    COLUMN_ALIASES
-        .iter()
-        .find(|(field, others)| *field == name || others.contains(&name.as_str()))
-        .map(|(field, _)| *field)
-}
-
-/// Returns the default order, without the columns that the header contradicts. An unknown name contradicts only the
-/// password, where a wrong guess would let others log in.
-fn columns_of_skipped_header(header: &[String]) -> Columns {
-    let mut columns = default_columns();
-    columns.retain(|field, column| {
-        let is_required = matches!(field.as_str(), "username" | "userid");
-        is_required
-            || header
-                .get(*column)
-                .is_none_or(|name| field_named(name).map_or(field != "password", |named| named == field))
-    });
-    columns
 }
 
 fn from_row(

@@ -163,7 +163,7 @@ impl Import {
         if self.dry_run {
             let preview =
                 with_elapsed_time("reading", client.preview_users(&parameters, &name, &content)).await?;
-            note_ignored_columns(&preview);
+            note_columns(&preview);
             return print_preview(format, &preview);
         }
         if self.confirmation.needs_prompt() {
@@ -177,14 +177,20 @@ impl Import {
         let imported =
             with_elapsed_time("importing", client.import_users_with_report(&parameters, &name, &content))
                 .await?;
-        note_ignored_columns(&imported);
+        note_columns(&imported);
         what_changed::summarize("changed", imported.changes.modified.values());
         what_changed::summarize("removed", imported.changes.deleted.values());
         output::result(format, &summary(&imported.changes), &changes_json(&imported.changes))
     }
 }
 
-fn note_ignored_columns(UsersPreview { ignored_columns, .. }: &UsersPreview) {
+fn note_columns(UsersPreview { ignored_columns, read_by_position, .. }: &UsersPreview) {
+    if !read_by_position.is_empty() {
+        output::note(&format!(
+            "the header is unknown, so these fields were read by position: {}",
+            read_by_position.join(", ")
+        ));
+    }
     if !ignored_columns.is_empty() {
         output::note(&format!(
             "ignored unknown columns: {}; to use them, map every column with --column",

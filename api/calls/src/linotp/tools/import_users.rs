@@ -35,6 +35,9 @@ struct ImportResponse {
     /// The columns that were not imported because their headers are unknown.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     ignored_columns: Vec<String>,
+    /// The fields that were read in the default order because the skipped header is unknown.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    read_by_position: Vec<String>,
 }
 
 const PREVIEW_USERS: usize = 5;
@@ -77,7 +80,7 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
         None
     };
     let is_plain = call.params.is_set("passwords_in_plaintext");
-    let ParsedUsers { mut users, ignored_columns } =
+    let ParsedUsers { mut users, ignored_columns, read_by_position } =
         run_blocking(|| read_uploaded_users(&call.params, content, is_plain))?;
     drop(import_permit);
     let dry_run = call.params.is_set("dryrun");
@@ -88,7 +91,15 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     let first = users.iter().take(if dry_run { PREVIEW_USERS } else { 0 }).map(preview).collect();
     let differences = call.run(ImportUsers { resolver, users: users.into(), dry_run }).await?;
     let UserDiff { created, updated, modified, deleted } = differences;
-    Ok(reply::value(ImportResponse { created, updated, modified, deleted, first, ignored_columns }))
+    Ok(reply::value(ImportResponse {
+        created,
+        updated,
+        modified,
+        deleted,
+        first,
+        ignored_columns,
+        read_by_position,
+    }))
 }
 
 /// Parses the users and checks that they fit within the storage limit.

@@ -89,7 +89,7 @@ async fn handle_form(
 }
 
 async fn preview(call: &Call, name: &str) -> Result<ImportPreview, Failure> {
-    let ParsedUsers { users, ignored_columns } = uploaded_users(call, name, true).await?;
+    let ParsedUsers { users, ignored_columns, .. } = uploaded_users(call, name, true).await?;
     let first = users.iter().take(SAMPLE_SIZE).map(sample_user).collect();
     let passwords = users.iter().filter(|user| has_password(user)).count();
     let request = ImportUsers { resolver: ResolverName::from(name), users: users.into(), dry_run: true };
