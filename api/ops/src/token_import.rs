@@ -334,14 +334,11 @@ fn rows_json(reports: &[RowReport]) -> Vec<Value> {
     let row = |report: &RowReport| {
         let (outcome, reason) = match &report.outcome {
             ImportOutcome::Created => ("created", None),
-            ImportOutcome::Replaced | ImportOutcome::Corrected(_) => ("replaced", None),
+            ImportOutcome::Replaced => ("replaced", None),
+            ImportOutcome::Corrected(differences) => ("replaced", Some(differences.clone())),
             ImportOutcome::Unchanged => ("unchanged", None),
-            ImportOutcome::Failed(problem) => ("failed", Some(problem)),
+            ImportOutcome::Failed(problem) => ("failed", Some(problem.to_string())),
         };
-        let other_owner = "the token already exists, so it was not assigned to the user in the file";
-        let reason = reason
-            .map(ToString::to_string)
-            .or_else(|| report.has_other_owner.then(|| other_owner.to_owned()));
         let mut row = json!({ "line": report.line, "serial": report.serial, "outcome": outcome });
         if let (Some(members), Some(reason)) = (row.as_object_mut(), reason) {
             members.insert("reason".to_owned(), reason.into());

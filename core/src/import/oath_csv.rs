@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use super::columns::{ColumnMapping, Columns, Field};
 use super::csv_reader::{self, strip_apostrophe};
 use super::notes::ImportWarning;
-use super::unread_columns::{Suspect, UnreadColumns};
+use super::unread_columns::{Suspect, UnreadColumns, shifts_time, start_time_columns};
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, hash_for_seed_length, normalize};
 use crate::record::TokenType;
 
@@ -86,6 +86,7 @@ impl<'t> Reader<'t> {
         mapping: &ColumnMapping,
         by_position: &[Suspect],
     ) -> Result<(), ImportError> {
+        let mut start_times: Vec<(usize, String)> = Vec::new();
         for row in csv_reader::rows(text) {
             let Some((line_number, cells)) = self.parsed.cells(row?) else { continue };
             // Parsing every row as a header would be slow, and most serials have a digit.
@@ -94,6 +95,16 @@ impl<'t> Reader<'t> {
                 || !serial.is_some_and(|serial| serial.contains(char::is_numeric));
             let named = may_be_header.then(|| Columns::from_header(&cells, mapping));
             let Some(mut columns) = named.flatten() else {
+                if let Some((_, name)) = start_times
+                    .iter()
+                    .find(|(index, _)| cells.get(*index).is_some_and(|cell| shifts_time(cell)))
+                {
+                    let problem = format!(
+                        "column '{name}' holds a start time other than 0, which is not supported; if it does not \
+                         affect the OTPs, pass --column 'ignore={name}'"
+                    );
+                    return Err(ImportError::new(line_number, problem));
+                }
                 self.read_row(line_number, &cells)?;
                 continue;
             };
@@ -119,6 +130,7 @@ impl<'t> Reader<'t> {
             for (index, name) in cells.iter().enumerate().filter(|(index, _)| !columns.is_read(*index)) {
                 if name.is_empty() { notes.ignore_column(index) } else { notes.ignore(name) }
             }
+            start_times = start_time_columns(&columns, &cells);
             (self.columns, self.header) = (columns, Some((line_number, cells)));
         }
         Ok(())

@@ -140,3 +140,18 @@ fn differs(field: Field, value: &str, Row { token, counter, .. }: &Row, has_type
         Field::Serial | Field::Key | Field::User | Field::Pin => false,
     }
 }
+
+/// Returns the columns that hold T0 of RFC 6238, unless the operator has dismissed them.
+pub(super) fn start_time_columns(columns: &Columns, header: &[Cow<'_, str>]) -> Vec<(usize, String)> {
+    const NAMES: [&str; 7] = ["t0", "totpt0", "time0", "epoch", "timeorigin", "initialtime", "timeoffset"];
+    let open =
+        header.iter().enumerate().take(COLUMNS_MAX).filter(|(index, _)| !columns.chosen.contains(index));
+    open.filter(|(_, title)| NAMES.contains(&column_name(title).as_str()))
+        .map(|(index, title)| (index, printable(title)))
+        .collect()
+}
+
+/// Returns true for a start time other than the Unix epoch.
+pub(super) fn shifts_time(value: &str) -> bool {
+    value.trim_start_matches("1970-01-01").contains(|digit| matches!(digit, '1'..='9'))
+}

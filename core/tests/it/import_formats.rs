@@ -129,7 +129,10 @@ fn the_last_used_otp_is_rejected_and_the_next_is_accepted() {
 fn a_later_export_advances_the_same_token() {
     let mut state = state();
     import(&mut state, "HOTP alice - $HEX");
-    assert_eq!(import(&mut state, "HOTP alice - $HEX 1 287082"), [ImportOutcome::Unchanged]);
+    assert_eq!(
+        import(&mut state, "HOTP alice - $HEX 1 287082"),
+        [ImportOutcome::Corrected("counter 0 (file: 2)".to_owned())]
+    );
     assert!(!check(&mut state, "alice", RFC_OTPS[1]) && check(&mut state, "alice", RFC_OTPS[2]));
 }
 

@@ -5,7 +5,7 @@ use tessera_core::facts::Random;
 use tessera_core::import::detect::{detect_format, read_or_suggest_format};
 use tessera_core::import::format::{Format, Options};
 use tessera_core::import::{ImportError, ImportProblem, ParsedTokens, assignments};
-use tessera_core::managed_users::{self, UserFileFormat};
+use tessera_core::managed_users::{self, FileError, UserFileFormat};
 
 use crate::import_formats::{describe, import, read, read_as, state, with_seed};
 use crate::state::TestState;
@@ -151,12 +151,60 @@ fn a_longer_time_step_does_not_leave_the_counter_in_the_future() {
 }
 
 #[test]
-fn an_owner_who_did_not_get_the_token_is_reported() {
-    let mut state = state();
-    for (user, expected) in [("alice", false), ("alice@corp", false), ("bob", true)] {
-        let reports =
-            import_with(&mut state, &format!("serial,key,user\nT1,$HEX,{user}"), &Options::default());
-        assert_eq!(reports[0].has_other_owner, expected, "{user}");
+fn another_owner_or_pin_fails_but_used_otps_become_invalid() {
+    let file = |cells: &str| format!("serial,key,user,pin,counter\nT1,$HEX,{cells}");
+    for (cells, expected) in
+        [("bob,one,1", "another owner"), ("alice,two,1", "another PIN"), ("nobody,one,1", "nobody")]
+    {
+        let mut state = state();
+        import(&mut state, &file("alice,one,0"));
+        for same in ["alice@corp,one,0", "alice,,0"] {
+            assert_eq!(import(&mut state, &file(same)), [ImportOutcome::Unchanged]);
+        }
+        for updates in [false, true] {
+            let reports = import_with(&mut state, &file(cells), &Options { updates, ..Options::default() });
+            assert!(
+                matches!(&reports[0].outcome, ImportOutcome::Failed(why) if why.to_string().contains(expected)),
+                "{reports:?}"
+            );
+        }
+        assert!(!check(&mut state, "alice", "one755224") && check(&mut state, "alice", "one287082"));
+    }
+}
+
+#[test]
+fn a_start_time_other_than_zero_stops_the_import() {
+    for (start, is_zero) in
+        [("0", true), ("", true), ("1970-01-01T00:00:00Z", true), ("946684800", false), ("2000-01-01", false)]
+    {
+        let file = format!("serial,key,type,T0\nT1,$HEX,totp,{start}");
+        assert_eq!(read_mapped(&file, "").is_ok(), is_zero, "{start}");
+        assert_eq!(read_mapped(&file, "ignore=T0").unwrap(), "totp 6 sha1 30 -");
+    }
+}
+
+#[test]
+fn a_header_does_not_become_a_user() {
+    let parse = |text: &str, skip_header, is_mapped: bool| {
+        let columns = is_mapped.then(|| [("username".to_owned(), 0), ("userid".to_owned(), 1)].into());
+        managed_users::parse(text, &UserFileFormat::Csv { delimiter: None, quote: '"', skip_header, columns })
+    };
+    let french = "Compte,Matricule,Nom,Prenom,Courriel,Fixe,Portable,Service";
+    for header in [french, "Compte,Matricule", "Cuenta,Clave,Apellido,Nombre,Correo,Tel1,Tel2,Area"] {
+        let file = format!("{header}\ndan,1,Doe,Dan,d@example.com,,+1555,Sales");
+        for is_mapped in [false, true] {
+            assert_eq!(parse(&file, false, is_mapped), Err(FileError::UnknownHeader(1)));
+            assert_eq!(parse(&format!("Staff\n{file}"), true, is_mapped), Err(FileError::UnknownHeader(2)));
+            assert_eq!(parse(&file, true, is_mapped).unwrap().read_by_position.is_empty(), is_mapped);
+        }
+    }
+    assert_eq!(
+        parse(&format!("{french}\ndan,dd,,,,,,Sales"), false, false),
+        Err(FileError::UnknownHeader(1))
+    );
+    assert_eq!(parse("username,userid\ndan,dd", false, true).unwrap().users.len(), 1);
+    for first in ["admin,admin", "eve,ee,,,,,,secret", "eve,ee,Doe,Eve,e@example.com", "eve,u1"] {
+        assert_eq!(parse(&format!("{first}\ndan,1"), false, false).unwrap().users.len(), 2, "{first}");
     }
 }
 

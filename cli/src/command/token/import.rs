@@ -98,7 +98,8 @@ pub(crate) struct Import {
     /// Correct the OTP length, hash, time step or OCRA suite of tokens that already have the file's seed
     ///
     /// These tokens count as replaced. They keep their owner, PIN and realms, and used OTPs stay used. Without this
-    /// option, such a row fails and names the difference.
+    /// option, such a row fails and names the difference. A row with another owner or PIN always fails. A higher
+    /// counter needs no option, and also counts as replaced.
     #[arg(long)]
     update: bool,
     /// Import the tokens as disabled
@@ -346,7 +347,14 @@ impl Import {
             output::table(head.get(..columns).unwrap_or(head), rows);
             output::line("");
         }
-        let problem_rows = || progress.rows.iter().filter(|row| !row.reason.is_empty());
+        let explained = |is_replaced: bool| {
+            progress
+                .rows
+                .iter()
+                .filter(move |row| !row.reason.is_empty() && (row.outcome == "replaced") == is_replaced)
+        };
+        // Corrections come last, so that they do not push failures off the list.
+        let problem_rows = || explained(false).chain(explained(true));
         for ImportRow { line, serial, outcome, reason } in problem_rows().take(LISTED_ROWS_MAX) {
             let serial = if serial.is_empty() { String::new() } else { format!(" {serial}") };
             output::line(&format!("line {line}{serial}: {outcome}: {reason}"));

@@ -4,6 +4,7 @@
 //! decreases. An interrupted import can therefore be rerun in full without making any OTP valid again.
 
 mod correction;
+mod existing;
 mod known_seeds;
 mod limits;
 mod owners;
@@ -37,7 +38,6 @@ use crate::token::init::Init;
 use crate::token::{TokenDraft, UriNames, tan};
 use crate::user::{Owner, RealmName, Serial};
 
-use correction::Correction;
 use known_seeds::KnownSeeds;
 pub use limits::AddedTokens;
 use limits::{IncomingToken, Limits};
@@ -104,7 +104,7 @@ pub enum ImportOutcome {
     Replaced,
     /// A token with this serial, type and seed already exists.
     Unchanged,
-    /// Such a token got the file's OTP parameters. Holds the differences.
+    /// Such a token got the file's OTP parameters or counter. Holds the differences.
     Corrected(String),
     Failed(ImportProblem),
 }
@@ -120,8 +120,6 @@ pub struct RowReport {
     pub line: usize,
     pub serial: String,
     pub outcome: ImportOutcome,
-    /// Whether the token already existed and does not belong to the user in the file.
-    pub has_other_owner: bool,
 }
 
 impl Request for ImportBatch {
@@ -173,12 +171,7 @@ impl ImportBatch {
             stored += usize::from(outcome == ImportOutcome::Created);
             // Do not echo an invalid serial: if the columns are mixed up, it may be a seed.
             let safe_serial = serial::parse(serial).map_or("", |_| serial);
-            let has_other_owner = outcome.keeps_owner()
-                && target.owners.for_row(row).ok().flatten().zip(cx.view.token(&serial.into())).is_some_and(
-                    |(user, token)| user.owners().all(|owner| token.owner.as_ref() != Some(owner)),
-                );
-            let report =
-                RowReport { has_other_owner, line: row.line_number, serial: safe_serial.to_owned(), outcome };
+            let report = RowReport { line: row.line_number, serial: safe_serial.to_owned(), outcome };
             if !self.dry_run {
                 let action_detail = format_token_count(stored).into();
                 cx.rows.push(AuditRowV1 { action_detail, ..audit_row(row, &report, target) });
@@ -235,10 +228,7 @@ impl ImportBatch {
         init.set_common_fields(&mut draft.token)?;
         if token_type == TokenType::Tan {
             if let Some(stored) = &stored {
-                // Never replace the codes: the owner may have used them or generated new ones.
-                tan::sync_used_codes(cx.facts.keyring, &serial, stored, &row.token.seed, &mut draft.usage);
-                cx.view.put_usage(&serial, draft.usage);
-                return Ok(ImportOutcome::Unchanged);
+                return existing::reimport_codes(cx, target, row, stored, draft);
             }
             draft.token.digits = init.otplen.unwrap_or(draft.token.digits);
             tan::adopt_codes(cx, &mut draft, &row.token.seed)?;
@@ -253,7 +243,7 @@ impl ImportBatch {
         if let (Some(stored), Some(seed)) = (&stored, &draft.seed)
             && has_seed(cx, &serial, stored, seed)?
         {
-            return reimport(cx, target, row, stored, draft);
+            return existing::reimport(cx, target, row, stored, draft);
         }
         let user = target.owners.for_row(row)?;
         if user.is_some() || self.realm.is_some() || draft.token.owner.is_none() {
@@ -281,30 +271,6 @@ impl ImportBatch {
         used_otps::advance_counter(cx, &serial, &token, row);
         Ok(if stored.is_some() { ImportOutcome::Replaced } else { ImportOutcome::Created })
     }
-}
-
-/// Handles a row whose token already has its seed. A correction needs the operator's consent, because the file may be
-/// the outdated side.
-fn reimport(
-    cx: &mut Context<'_>,
-    target: &ImportTarget<'_>,
-    row: &Row,
-    stored: &TokenV1,
-    mut draft: TokenDraft,
-) -> Result<ImportOutcome, Stop> {
-    let Some(correction) = Correction::between(stored, &draft.token, &row.token) else {
-        used_otps::advance_counter(cx, &draft.serial, stored, row);
-        return Ok(ImportOutcome::Unchanged);
-    };
-    let differences = correction.differences.join(", ");
-    if !row.token.may_update {
-        return Ok(ImportOutcome::Failed(ImportProblem::OtherParameters(differences)));
-    }
-    draft.token.clone_from(&correction.token);
-    target.check_reach(cx, Some(stored), &draft)?;
-    correction.apply(cx, &draft.serial, stored);
-    used_otps::advance_counter(cx, &draft.serial, &draft.token, row);
-    Ok(ImportOutcome::Corrected(differences))
 }
 
 /// Sets a random PIN if a policy requires it, as LinOTP does, or else the PIN from the file. Without a PIN, anyone who

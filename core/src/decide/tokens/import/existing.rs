@@ -1,0 +1,104 @@
+//! Handles a row whose token already has its seed.
+
+use super::correction::Correction;
+use super::{ImportOutcome, ImportTarget, used_otps};
+use crate::context::Context;
+use crate::decide::directory::user::UserParams;
+use crate::decide::tokens::enrollment_policies::{EnrollmentScope, random_pin};
+use crate::decision::Stop;
+use crate::import::{ImportProblem, Row};
+use crate::record::{Pin, TokenV1};
+use crate::secret::{Purpose, constant_time_eq};
+use crate::token::{TokenDraft, tan};
+use crate::user::Serial;
+
+/// A correction needs the operator's consent, because the file may be the outdated side.
+pub(super) fn reimport(
+    cx: &mut Context<'_>,
+    target: &ImportTarget<'_>,
+    row: &Row,
+    stored: &TokenV1,
+    mut draft: TokenDraft,
+) -> Result<ImportOutcome, Stop> {
+    let Some(correction) = Correction::between(stored, &draft.token, &row.token) else {
+        // Used OTPs become invalid even if the row fails.
+        let old = cx.view.usage(&draft.serial).next_counter;
+        used_otps::advance_counter(cx, &draft.serial, stored, row);
+        let new = cx.view.usage(&draft.serial).next_counter;
+        return Ok(match assignment_conflict(cx, target, row, &draft.serial, stored)? {
+            Some(problem) => ImportOutcome::Failed(problem),
+            None if new == old => ImportOutcome::Unchanged,
+            None => ImportOutcome::Corrected(format!("counter {old} (file: {new})")),
+        });
+    };
+    if let Some(problem) = assignment_conflict(cx, target, row, &draft.serial, stored)? {
+        return Ok(ImportOutcome::Failed(problem));
+    }
+    let differences = correction.differences.join(", ");
+    if !row.token.may_update {
+        return Ok(ImportOutcome::Failed(ImportProblem::OtherParameters(differences)));
+    }
+    draft.token.clone_from(&correction.token);
+    target.check_reach(cx, Some(stored), &draft)?;
+    correction.apply(cx, &draft.serial, stored);
+    used_otps::advance_counter(cx, &draft.serial, &draft.token, row);
+    Ok(ImportOutcome::Corrected(differences))
+}
+
+/// Never replaces the codes: the owner may have used them or generated new ones.
+pub(super) fn reimport_codes(
+    cx: &mut Context<'_>,
+    target: &ImportTarget<'_>,
+    row: &Row,
+    stored: &TokenV1,
+    mut draft: TokenDraft,
+) -> Result<ImportOutcome, Stop> {
+    let before = draft.usage.info.clone();
+    tan::sync_used_codes(cx.facts.keyring, &draft.serial, stored, &row.token.seed, &mut draft.usage);
+    let is_same = before == draft.usage.info;
+    cx.view.put_usage(&draft.serial, draft.usage);
+    Ok(match assignment_conflict(cx, target, row, &draft.serial, stored)? {
+        Some(problem) => ImportOutcome::Failed(problem),
+        None if is_same => ImportOutcome::Unchanged,
+        None => ImportOutcome::Corrected("the list of used codes".to_owned()),
+    })
+}
+
+/// Compares the owner and the PIN. Neither is ever applied, because a corrected file looks the same as an old file
+/// whose token has since been reassigned or given a new PIN.
+fn assignment_conflict(
+    cx: &mut Context<'_>,
+    target: &ImportTarget<'_>,
+    row: &Row,
+    serial: &Serial,
+    stored: &TokenV1,
+) -> Result<Option<ImportProblem>, Stop> {
+    let conflict = |difference: &str| {
+        Some(ImportProblem::from(format!(
+            "the token already exists with {difference}; change that on the token, or keep it with --owners ignored"
+        )))
+    };
+    let user = target.owners.for_row(row)?;
+    if user.is_some_and(|user| user.owners().all(|owner| stored.owner.as_ref() != Some(owner))) {
+        return Ok(conflict(if stored.owner.is_some() { "another owner" } else { "no owner" }));
+    }
+    let Some(pin) = row.token.enrollment().pin else { return Ok(None) };
+    let params =
+        UserParams { realm: stored.realms.first().map(ToString::to_string), ..UserParams::default() };
+    let policy_scope = EnrollmentScope::new(cx, user, &params);
+    // A policy for random PINs overrides the file.
+    if random_pin(cx, &policy_scope)?.is_some() {
+        return Ok(None);
+    }
+    let (keyring, pin) = (cx.facts.keyring, pin.expose());
+    let is_same = match &stored.pin {
+        Pin::Unset => pin.is_empty(),
+        Pin::Hashed(hash) => keyring.verify_pin(hash, pin)?,
+        Pin::Reversible(sealed) => {
+            constant_time_eq(&keyring.open(Purpose::UserPin, serial.as_str(), sealed)?, pin.as_bytes())
+        }
+        // These hashes are too slow to compute for a whole batch.
+        Pin::Foreign(_) => return Ok(conflict("a migrated PIN, which was not compared")),
+    };
+    Ok(if is_same { None } else { conflict("another PIN") })
+}
