@@ -235,6 +235,7 @@ async fn token_types_that_challenges_let_through_are_announced() {
     let effect = &plan.report.entry(Kind::Policy, "otppin_user").affects[0];
     let includes = |name: &str| effect.logins.token_types.iter().any(|own| own == name);
     assert_eq!((effect.direction, includes("sms"), includes("totp")), (MayReject, true, false));
+    assert_eq!(effects(&mut plan, Kind::Policy, "otppin_user"), [MayReject, MayAccept]);
 }
 
 #[tokio::test]

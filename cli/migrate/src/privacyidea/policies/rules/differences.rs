@@ -9,6 +9,9 @@ use crate::report::{Direction, Entry, Logins};
 
 const FORWARD_TIMEOUT_MAX: u32 = 15;
 
+/// The old server applied these restrictions to the last token of a challenge, instead of the one that answers.
+const SHARED_CHALLENGE: &str = "a challenge no longer fails because it includes a token that is not allowed";
+
 impl Translator<'_> {
     /// Reports where a translated action still behaves differently.
     pub(super) fn announce_differences(&self, name: &str, value: &str, entry: &mut Entry) {
@@ -25,11 +28,8 @@ impl Translator<'_> {
         }
         match name {
             "otppin" if value == "none" && old.has_tokens("yubikey") => {
-                announce(
-                    "text before a YubiKey's OTP may now be ignored",
-                    Direction::MayAccept,
-                    &["yubikey"],
-                );
+                let reason = "text before a YubiKey's OTP may now be ignored";
+                announce(reason, Direction::MayAccept, &["yubikey"]);
             }
             // The old server checks the token first. That shows if the user then logs in from another client or later.
             "authorized"
@@ -53,15 +53,18 @@ impl Translator<'_> {
                 );
             }
             "push_wait" | "edupush_wait" => self.announce_push_wait(value, entry),
+            "serial" if !old.token_types.is_empty() => announce(SHARED_CHALLENGE, Direction::MayAccept, &[]),
             "tokentype" => {
                 let is_unlisted = |own: &&str| !value.split_whitespace().any(|listed| listed == *own);
                 let unlisted: Vec<_> =
                     old.token_types.iter().map(String::as_str).filter(is_unlisted).collect();
                 if !unlisted.is_empty() {
+                    let reason = "tokentype now also applies to answers to challenges";
+                    announce(reason, Direction::MayReject, &unlisted);
                     announce(
-                        "tokentype now also applies to answers to challenges",
-                        Direction::MayReject,
-                        &unlisted,
+                        SHARED_CHALLENGE,
+                        Direction::MayAccept,
+                        &Vec::from_iter(value.split_whitespace()),
                     );
                 }
                 self.announce_merged_types(name, value, entry);
@@ -71,11 +74,8 @@ impl Translator<'_> {
                     && old.has_tokens("yubico")
                     && value.to_lowercase().contains("yubico")
                 {
-                    announce(
-                        "a PIN alone does not challenge a yubico token",
-                        Direction::MayReject,
-                        &["yubico"],
-                    );
+                    let reason = "a PIN alone does not challenge a yubico token";
+                    announce(reason, Direction::MayReject, &["yubico"]);
                 }
                 self.announce_merged_types(name, value, entry);
             }
