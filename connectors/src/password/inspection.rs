@@ -70,6 +70,11 @@ impl HashSurvey {
         survey
     }
 
+    /// For a resolver that cannot read the hash of any of its users.
+    pub(crate) fn unreadable(count: u64) -> Self {
+        Self { users: UnverifiablePasswords { count, logins: Vec::new() }, ..Self::default() }
+    }
+
     /// Combines the findings with the other warnings of a resolver test.
     pub(crate) fn into_test(self, rows: u64, mut warnings: Vec<String>) -> ResolverTest {
         warnings.extend(self.problems.iter().map(|(problem, (count, login))| match count - 1 {

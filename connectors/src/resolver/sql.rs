@@ -146,6 +146,9 @@ impl SqlResolver {
         if !table.missing_columns.is_empty() {
             warnings.push(table.missing_columns.clone());
         }
+        if table.lacks_password_column(&self.database.config) {
+            return Ok(HashSurvey::unreadable(rows).into_test(rows, warnings));
+        }
         let survey = self.survey_hashes(&table, &mut warnings).await.unwrap_or_else(|cause| {
             warnings.push(format!("failed to inspect the password hashes: {cause}"));
             HashSurvey::default()

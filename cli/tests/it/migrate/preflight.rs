@@ -29,7 +29,7 @@ async fn with_user_store() -> Migration {
     migration
 }
 
-fn finding<'a>(output: &'a Value, kind: &str, name: &str) -> &'a Value {
+pub(super) fn finding<'a>(output: &'a Value, kind: &str, name: &str) -> &'a Value {
     let mut findings = output["findings"].as_array().unwrap().iter();
     findings.find(|item| item["kind"] == kind && item["name"] == name).unwrap()
 }
@@ -107,4 +107,13 @@ async fn check_finds_the_realms_and_providers_that_the_server_rejects() {
     let comparison = migration.migrate_ok(&["compare"]);
     assert!(comparison["compared_token_fields"].as_array().unwrap().contains(&json!("seed")));
     assert!(comparison["not_compared"].as_array().unwrap().contains(&json!("policies")));
+}
+
+#[tokio::test]
+async fn a_missing_password_column_is_a_loss() {
+    let migration = with_user_store().await;
+    migration.old.execute("ALTER TABLE members DROP COLUMN hash").await;
+    let output = migration.migrate_ok(&["check"]);
+    let effect = finding(&output, "resolver", "members")["affects"].as_array().unwrap().last().unwrap();
+    assert_eq!((&effect["direction"], &effect["users"]), (&json!("may_reject"), &json!([])));
 }

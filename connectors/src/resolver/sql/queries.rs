@@ -117,6 +117,11 @@ impl Table {
         Ok(Self { dialect, source, fields, user_id, username, password, missing_columns: missing })
     }
 
+    /// Returns true if the password is mapped to a column that does not exist.
+    pub(super) fn lacks_password_column(&self, config: &SqlConfig) -> bool {
+        self.password.is_none() && config.map.iter().any(|(field, _)| field == PASSWORD)
+    }
+
     pub(super) fn select_by_login(&self, login: &str) -> Statement {
         self.select_by(&self.select_list(), &self.username, login)
     }
