@@ -11,7 +11,7 @@ use tessera_core::policy::value::ActionValue as _;
 use tessera_core::policy::{ColumnError, Policy, Scope};
 use tessera_core::record::PolicyV1;
 
-use crate::report::{Direction, Kind, Logins, Report};
+use crate::report::{Direction, Entry, Kind, Logins, Report};
 
 /// Actions that let a user without a token log in or obtain a token, using only a password or no credentials at all.
 const TOKENLESS_ACTIONS: [&str; 4] = ["passthru", "passOnNoToken", "mfa_passOnNoToken", "autoenrollment"];
@@ -62,14 +62,62 @@ impl Policies {
 
     /// Omits a policy that the server has rejected.
     pub fn reject(&mut self, name: &str, reason: &str, report: &mut Report) {
-        for (origin, policy) in self.list.extract_if(.., |(_, policy)| policy.name.as_str() == name) {
-            let entry = report.entry(Kind::Policy, &origin).mark_left_out(reason);
-            entry.weakens_security |= policy.fields.active && policy.scope.is_some_and(is_protective);
-            if decides_logins(&policy) {
-                // An allow list also decides the logins that it does not match.
-                let is_allow_list = turns_on(&policy, "authorize");
-                let logins = if is_allow_list { Logins::all() } else { Logins::under_policy(&policy.fields) };
-                entry.affect(Direction::Either, logins);
+        let Some(index) = self.iter().position(|policy| policy.name.as_str() == name) else { return };
+        let (origin, policy) = self.list.remove(index);
+        let entry = report.entry(Kind::Policy, &origin).mark_left_out(reason);
+        entry.weakens_security |= policy.fields.active && policy.scope.is_some_and(is_protective);
+        if decides_logins(&policy) {
+            entry.affect(Direction::Either, decided_logins(&policy));
+        }
+        if turns_on(&policy, "authorize") {
+            self.add_empty_allow_list(&origin, name, entry);
+        }
+    }
+
+    /// Replaces an `authorize` policy that is left out. Without any such policy, everyone would be authorized.
+    pub(crate) fn add_empty_allow_list(&mut self, origin: &str, name: &str, entry: &mut Entry) {
+        let name = format!("{name}_authorize");
+        match self.add(origin, &name, global_policy(Scope::Authorization, "authorize", "!*")) {
+            Ok(()) => entry
+                .translate_to(name)
+                .note("an empty allow list takes its place, so that other users stay out"),
+            Err(reason) => entry.mark_partial(reason).affect(Direction::Either, Logins::all()),
+        };
+    }
+
+    /// Reports a policy that is not written, because it was changed or deleted in Tessera.
+    pub fn report_overridden(&self, name: &str, report: &mut Report) {
+        for (origin, policy) in self.list.iter().filter(|(_, policy)| policy.name.as_str() == name) {
+            let entry = report
+                .entry(Kind::Policy, origin)
+                .mark_partial(format!("the old server's version of {name} does not apply"));
+            // Tessera's version may have any actions and conditions.
+            if policy.scope.is_some_and(is_protective) {
+                entry.affect(Direction::Either, Logins::all());
+            }
+        }
+    }
+
+    /// Reports the cluster's policies that decide logins and are not in the plan.
+    pub fn report_additional(&self, existing: &[tessera_client::Policy], report: &mut Report) {
+        for stored in
+            existing.iter().filter(|stored| self.iter().all(|policy| policy.name.as_str() != stored.name))
+        {
+            let record = PolicyV1 {
+                active: if stored.active { "True" } else { "False" }.into(),
+                scope: stored.scope.as_str().into(),
+                action: stored.action.as_str().into(),
+                realm: stored.realm.as_str().into(),
+                user: stored.user.as_str().into(),
+                client: stored.client.as_str().into(),
+                time: stored.time.as_str().into(),
+            };
+            let policy = Policy::compile(stored.name.as_str().into(), Arc::new(record));
+            if decides_logins(&policy) && !is_side_by_side(&policy) {
+                report
+                    .entry(Kind::Policy, &stored.name)
+                    .mark_left_out("active only in Tessera; see `tessera policy delete`")
+                    .affect(Direction::Either, decided_logins(&policy));
             }
         }
     }
@@ -185,6 +233,19 @@ pub(crate) fn can_change_verdict(scope: Scope, action: &str) -> bool {
 pub(crate) fn decides_logins(policy: &Policy) -> bool {
     let (Some(scope), Ok(actions)) = (policy.scope, policy.parsed_actions()) else { return false };
     policy.fields.active && actions.iter().any(|(name, _)| can_change_verdict(scope, name))
+}
+
+/// An allow list also decides the logins that it does not match.
+fn decided_logins(policy: &Policy) -> Logins {
+    if turns_on(policy, "authorize") { Logins::all() } else { Logins::under_policy(&policy.fields) }
+}
+
+/// Returns true if the policy only lets the old server decide.
+fn is_side_by_side(policy: &Policy) -> bool {
+    turns_on(policy, "forward_learn")
+        && policy
+            .parsed_actions()
+            .is_ok_and(|actions| actions.iter().all(|(name, _)| name.starts_with("forward_")))
 }
 
 /// Returns the value of an action, unless the policy is inactive.

@@ -5,6 +5,7 @@ pub(crate) mod fixture;
 mod linotp_meaning;
 mod preflight;
 mod reading;
+mod repeating;
 mod resolvers;
 mod servers;
 mod site;

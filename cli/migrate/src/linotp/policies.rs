@@ -11,7 +11,7 @@ use super::admin_names::AdminNames;
 use crate::installation::Installation;
 use crate::names::{policy_name, split_list};
 use crate::plan::Plan;
-use crate::policies::{can_change_verdict, format_action, global_policy, has_time_window, is_protective};
+use crate::policies::{can_change_verdict, format_action, has_time_window, is_protective};
 use crate::report::{Direction, Kind, Logins};
 
 pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, plan: &mut Plan) {
@@ -54,6 +54,11 @@ pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, pl
                         if scope == Scope::Authorization { Logins::all() } else { logins },
                     );
                 }
+                let may_authorize =
+                    field("action").split(',').any(|item| item.contains("authorize") || item.trim() == "*");
+                if fields.active && scope == Scope::Authorization && may_authorize {
+                    plan.policies.add_empty_allow_list(name, &policy_name(name), entry);
+                }
                 Actions::default()
             },
         );
@@ -87,8 +92,7 @@ impl OldPolicy<'_> {
         if added.is_err() {
             entry.affect(Direction::Either, Logins::under_policy(&self.fields));
             if self.has("authorize") {
-                entry.note("an empty allow list takes its place, so that other users stay out");
-                self.add_part("authorize", global_policy(self.scope, "authorize", "!*"), plan);
+                plan.policies.add_empty_allow_list(self.name, &policy_name(self.name), entry);
             }
         }
         self.translate_ignored_conditions(plan);

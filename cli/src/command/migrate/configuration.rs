@@ -46,12 +46,14 @@ pub(super) fn split_rejection<T>(result: Result<T, ClientError>) -> Result<Resul
     }
 }
 
-/// Reports a provider or setting that the server rejects.
-pub(super) fn report_rejected(report: &mut Report, kind: Kind, name: &str, cause: String) {
-    // A provider's name starts with its channel, which is also the type of the tokens that use it.
-    let (direction, logins) = match name.split_once('/').filter(|_| kind == Kind::Provider) {
-        Some((channel, _)) => (Direction::MayReject, Logins::with_token_types(&[channel])),
-        None => (Direction::Either, Logins::all()),
+/// Reports that a resolver, realm, provider or setting will not be the same as on the old server.
+pub(super) fn report_difference(report: &mut Report, kind: Kind, name: &str, cause: impl Into<String>) {
+    let (direction, logins) = match (kind, name.split_once('/')) {
+        // A provider's name starts with its channel, which is also the type of the tokens that use it.
+        (Kind::Provider, Some((channel, _))) => (Direction::MayReject, Logins::with_token_types(&[channel])),
+        (Kind::Realm, _) => (Direction::Either, Logins::in_realm(name)),
+        (Kind::Resolver, _) => (Direction::Either, Logins::in_resolver(name)),
+        _ => (Direction::Either, Logins::all()),
     };
     report.entry(kind, name).mark_left_out(cause).affect(direction, logins);
 }
@@ -99,7 +101,7 @@ pub(super) async fn extend_admin_realm(client: &Client, plan: &Plan) -> anyhow::
 pub(super) async fn write_providers_and_settings(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
     let mut record = |kind, name: &str, result: Result<(), ClientError>| {
         split_rejection(result).map(|written| {
-            written.unwrap_or_else(|cause| report_rejected(&mut plan.report, kind, name, cause));
+            written.unwrap_or_else(|cause| report_difference(&mut plan.report, kind, name, cause));
         })
     };
     for provider in &plan.providers {

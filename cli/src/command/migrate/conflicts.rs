@@ -2,18 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use tessera_client::{Client, ProviderType, ResolverDetail};
-use tessera_core::fields::secret_masking::resolver_syntax;
+use serde_json::Value;
+use tessera_client::{Client, NewProvider, Provider, ProviderType, ResolverDetail};
+use tessera_core::fields::secret_masking::{self, resolver_syntax};
 use tessera_core::fields::{by_key, resolver};
-use tessera_core::masking::mask;
+use tessera_core::masking::{Syntax, mask};
 use tessera_core::resolver_name::{ADMIN_REALM, type_name};
+use tessera_core::settings;
 use tessera_migrate::Plan;
 use tessera_migrate::plan::{KEY_PAIR_FINGERPRINT, ResolverDefinition, is_key_pair_setting};
 use tessera_migrate::report::{Direction, Kind, Logins};
 
-use super::configuration::import_users;
+use super::configuration::{import_users, report_difference};
 use super::history::History;
 use crate::output::to_plain_text;
+
+const SECRETS_NOT_COMPARED: &str = "already exists in Tessera; any secrets are neither compared nor updated";
 
 /// Removes the items that were deleted in Tessera from the plan, and all references to missing items.
 pub(super) async fn resolve_references(client: &Client, plan: &mut Plan) -> anyhow::Result<History> {
@@ -34,7 +38,7 @@ pub(super) async fn skip_existing(client: &Client, plan: &mut Plan, history: &Hi
         let planned = plan.realms.remove(&realm.name);
         if realm.is_default
             && (is_repeat || planned.is_none())
-            && plan.default_realm.take().is_some_and(|name| name != realm.name)
+            && plan.default_realm.take().is_none_or(|name| name != realm.name)
         {
             plan.report
                 .entry(Kind::Setting, "DefaultRealm")
@@ -60,7 +64,12 @@ pub(super) async fn skip_existing(client: &Client, plan: &mut Plan, history: &Hi
                 .extract_if(.., |planned| planned.sends == sends && planned.name == existing.name)
             {
                 let name = format!("{}/{}", sends.name(), planned.name);
-                plan.report.entry(Kind::Provider, &name).note("the provider exists and is not overwritten");
+                if is_same_provider(&planned, &existing) {
+                    plan.report.entry(Kind::Provider, &name).note(SECRETS_NOT_COMPARED);
+                } else {
+                    let reason = "Tessera keeps its own, different provider with this name";
+                    report_difference(&mut plan.report, Kind::Provider, &name, reason);
+                }
             }
         }
     }
@@ -94,19 +103,30 @@ async fn skip_resolvers(client: &Client, plan: &mut Plan, history: &History) -> 
         };
         if !is_same {
             let reason = "a different resolver with this name exists in Tessera; its user IDs must identify the same users";
-            plan.report
-                .entry(Kind::Resolver, &planned.old_name)
-                .mark_left_out(reason)
-                .affect(Direction::Either, Logins::in_resolver(&planned.old_name));
+            report_difference(&mut plan.report, Kind::Resolver, &planned.old_name, reason);
+        } else if !stored.readonly {
+            plan.report.entry(Kind::Resolver, &planned.old_name).note(SECRETS_NOT_COMPARED);
         }
     }
     Ok(())
 }
 
+fn is_same_provider(planned: &NewProvider, stored: &Provider) -> bool {
+    let Ok(mut config) = serde_json::from_str::<Value>(planned.config.expose()) else { return false };
+    secret_masking::mask(&mut config);
+    planned.class == stored.class
+        && planned.timeout == stored.timeout
+        && (stored.is_default || !planned.is_default)
+        && serde_json::from_str::<Value>(&stored.config).is_ok_and(|stored| stored == config)
+}
+
 /// Ignores passwords, which the server does not reveal, and empty parameters, which it replaces with defaults.
 fn has_same_parameters(planned: &ResolverDefinition, stored: &ResolverDetail) -> bool {
     let ResolverDefinition::External { kind, parameters } = planned else { return false };
+    let has_lost_filter = parameters.get("Where").is_none_or(tessera_client::Secret::is_empty)
+        && stored.parameters.get("Where").and_then(Value::as_str).is_some_and(|filter| !filter.is_empty());
     type_name(*kind) == stored.kind
+        && !has_lost_filter
         && parameters.iter().all(|(key, value)| {
             value.is_empty()
                 || by_key(resolver::fields(*kind), key).is_some_and(|field| field.is_secret())
@@ -120,6 +140,13 @@ fn has_same_parameters(planned: &ResolverDefinition, stored: &ResolverDetail) ->
 fn skip_settings(stored: &BTreeMap<String, String>, is_repeat: bool, plan: &mut Plan) {
     if stored.get("policy_time_zone").is_none_or(String::is_empty) {
         plan.policies.report_unknown_time_zone(&mut plan.report);
+    }
+    for key in ["PassOnUserNotFound", "PassOnUserNoToken"] {
+        if !plan.settings.contains_key(key)
+            && stored.get(key).is_some_and(|value| is_same_value(key, "True", value))
+        {
+            report_difference(&mut plan.report, Kind::Setting, key, "turned on only in Tessera");
+        }
     }
     let fingerprint = plan.settings.get(KEY_PAIR_FINGERPRINT).map(|setting| setting.value.expose());
     let has_other_key_pair = stored.keys().any(|key| is_key_pair_setting(key))
@@ -138,10 +165,22 @@ fn skip_settings(stored: &BTreeMap<String, String>, is_repeat: bool, plan: &mut 
             return false;
         }
         let Some(current) = stored.get(key) else { return true };
-        let differs = current != setting.value.expose();
-        if is_repeat && differs && !setting.is_secret {
-            plan.report.entry(Kind::Setting, key).note("Tessera has a different value, which is kept");
+        if is_repeat && setting.is_secret {
+            plan.report.entry(Kind::Setting, key).note(SECRETS_NOT_COMPARED);
+        } else if is_repeat && !is_same_value(key, setting.value.expose(), current) {
+            let reason =
+                "the old server has a different value, and Tessera keeps its own; see `tessera config set`";
+            report_difference(&mut plan.report, Kind::Setting, key, reason);
         }
-        differs && !is_repeat
+        !is_repeat && current != setting.value.expose()
     });
+}
+
+/// Ignores differences in spelling, such as `true` and `True`.
+fn is_same_value(key: &str, planned: &str, stored: &str) -> bool {
+    let planned = settings::stored_value(key, planned);
+    let meaning = |value: &str| settings::find(key)?.effective(Some(value));
+    planned == stored
+        || mask(&planned, Syntax::Text) == stored
+        || meaning(&planned).is_some_and(|value| Some(value) == meaning(stored))
 }

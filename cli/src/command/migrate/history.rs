@@ -1,15 +1,17 @@
-//! Remembers the configuration that earlier runs have migrated, so that a repeated run does not undo a deletion.
+//! Remembers what earlier runs have migrated, so that a repeated run notices deletions on either side.
 //!
-//! The server does the same for tokens, administrators and policies.
+//! The server itself keeps deleted tokens, administrators and policies from being created again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
-use tessera_client::{Client, ProviderType};
+use tessera_client::{Client, PolicyFilter, ProviderType};
 use tessera_core::resolver_name::ADMIN_REALM;
 use tessera_migrate::Plan;
 use tessera_migrate::plan::ResolverDefinition;
-use tessera_migrate::report::Kind;
+use tessera_migrate::report::{Kind, Report};
+
+use super::configuration::report_difference;
 
 /// The setting that stores [`History::migrated`] as JSON.
 const SETTING: &str = "MigratedConfiguration";
@@ -30,9 +32,8 @@ impl History {
         let (existing, mut planned) = (existing_items(client).await?, BTreeSet::new());
         let mut keep = |item: String, kind, report_name: &str| {
             if migrated.contains_key(&item) && !existing.contains(&item) {
-                plan.report
-                    .entry(kind, report_name)
-                    .note(format!("{item} was deleted in Tessera and is not created again"));
+                let reason = format!("{item} was deleted in Tessera and is not created again");
+                report_difference(&mut plan.report, kind, report_name, reason);
                 return false;
             }
             planned.insert(item);
@@ -53,6 +54,11 @@ impl History {
             keep(item(Kind::Provider, &name), Kind::Provider, &name)
         });
         plan.settings.retain(|key, _| keep(item(Kind::Setting, key), Kind::Setting, key));
+        planned.extend(plan.admins.iter().map(|admin| item(Kind::Administrator, &admin.username)));
+        planned.extend(plan.policies.to_request().iter().map(|policy| item(Kind::Policy, &policy.name)));
+        for leftover in existing.difference(&planned).filter(|item| migrated.contains_key(*item)) {
+            report_leftover(leftover, &mut plan.report);
+        }
         Ok(Self { migrated, planned })
     }
 
@@ -79,6 +85,26 @@ impl History {
     }
 }
 
+/// The item is not deleted, because it may come from another old server or be in use by now.
+fn report_leftover(item: &str, report: &mut Report) {
+    let Some((kind, name)) = item.split_once(':') else { return };
+    let Some(kind) = Kind::ALL.into_iter().find(|known| known.name() == kind) else { return };
+    let reason =
+        "an earlier run created this, but the old server no longer has it in this form; delete it in Tessera";
+    // `Policies::report_additional` names the logins that a policy affects.
+    if matches!(kind, Kind::Policy | Kind::Administrator) {
+        report.entry(kind, name).mark_left_out(reason).weakens_security = true;
+    } else {
+        let is_admin_member = item.starts_with(&admin_realm_member(""));
+        let (name, reason) = if is_admin_member {
+            (ADMIN_REALM, format!("{name}: {reason}"))
+        } else {
+            (name, reason.to_owned())
+        };
+        report_difference(report, kind, name, reason);
+    }
+}
+
 fn item(kind: Kind, name: &str) -> String {
     format!("{}:{name}", kind.name())
 }
@@ -91,6 +117,11 @@ async fn existing_items(client: &Client) -> anyhow::Result<BTreeSet<String>> {
     let mut items: BTreeSet<String> =
         client.config().await?.keys().map(|key| item(Kind::Setting, key)).collect();
     items.extend(client.list_resolvers().await?.iter().map(|resolver| item(Kind::Resolver, &resolver.name)));
+    items.extend(client.list_admins().await?.iter().map(|login| item(Kind::Administrator, login)));
+    let policies = client.list_policies(&PolicyFilter::default()).await?;
+    items.extend(
+        policies.iter().filter(|policy| policy.active).map(|policy| item(Kind::Policy, &policy.name)),
+    );
     for realm in client.list_realms().await? {
         items.insert(item(Kind::Realm, &realm.name));
         if realm.is_admin {

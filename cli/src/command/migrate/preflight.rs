@@ -11,7 +11,7 @@ use tessera_migrate::Plan;
 use tessera_migrate::plan::{ResolverDefinition, is_key_pair_setting};
 use tessera_migrate::report::{Direction, Entry, Kind, Logins, Report};
 
-use super::configuration::{import_users, report_rejected, split_rejection};
+use super::configuration::{import_users, report_difference, split_rejection};
 use crate::exit::CheckFailed;
 
 /// The problems that stop a run, whatever `--accept` says.
@@ -68,7 +68,7 @@ pub(super) async fn run(
         if matches!(item.kind, Kind::Resolver | Kind::Realm) {
             blockers.add(&mut plan.report, item.kind, &item.report_name, &cause);
         } else {
-            report_rejected(&mut plan.report, item.kind, &item.report_name, cause);
+            report_difference(&mut plan.report, item.kind, &item.report_name, cause);
         }
     }
     Ok(blockers)

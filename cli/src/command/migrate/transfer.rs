@@ -180,6 +180,7 @@ async fn dry_run(client: &Client, plan: &mut Plan, history: &History) -> anyhow:
     report_passkey_origins(plan, &policies);
     plan.policies.keep_access(&operator, &policies, &mut plan.report);
     send_policies(client, plan, MigrationMode::Check).await?;
+    plan.policies.report_additional(&policies, &mut plan.report);
     send_admins(client, plan, MigrationMode::Check).await?;
     send_tokens(client, plan, MigrationMode::Check).await?;
     stale_tokens::report(client, plan).await
@@ -216,6 +217,9 @@ async fn send_tokens(client: &Client, plan: &mut Plan, mode: MigrationMode) -> a
 async fn send_policies(client: &Client, plan: &mut Plan, mode: MigrationMode) -> anyhow::Result<()> {
     for result in client.migrate_policies(&plan.policies.to_request(), mode).await? {
         record(plan.report.entry(Kind::Policy, plan.policies.origin(&result.name)), &result);
+        if matches!(result.outcome, MigrationOutcome::ChangedInTessera | MigrationOutcome::DeletedInTessera) {
+            plan.policies.report_overridden(&result.name, &mut plan.report);
+        }
         if let Some(error) = &result.error {
             anyhow::ensure!(
                 mode == MigrationMode::Check,

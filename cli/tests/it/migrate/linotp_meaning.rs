@@ -12,12 +12,12 @@ use super::fixture::{Migration, Sample};
 const OFFICE_HOURS: (&str, &str) = ("time", "* 8-17 * * * *");
 const AUTHORIZATION: (&str, &str) = ("scope", "authorization");
 
-async fn set(sample: &Sample, key: &str, value: &str) {
+pub(super) async fn set(sample: &Sample, key: &str, value: &str) {
     sample.execute(&format!("REPLACE INTO Config (Key, Value) VALUES ('linotp.{key}', '{value}')")).await;
 }
 
 /// Stores a policy, by default for the authentication of everyone in `hauptsitz`.
-async fn add_policy(sample: &Sample, name: &str, action: &str, fields: &[(&str, &str)]) {
+pub(super) async fn add_policy(sample: &Sample, name: &str, action: &str, fields: &[(&str, &str)]) {
     let defaults = [("scope", "authentication"), ("realm", "hauptsitz"), ("user", "*"), ("action", action)];
     for (field, value) in defaults.iter().chain(fields) {
         set(sample, &format!("Policy.{name}.{field}"), value).await;
@@ -230,5 +230,16 @@ async fn lost_tokens_do_not_hide_warnings_on_the_terminal() {
         ["and 10 more tokens", "user ID 1001, token OATH0001", "mayOverwriteClient", "mfa_login or verify"]
     {
         assert!(output.contains(part), "{part}: {output}");
+    }
+}
+
+#[tokio::test]
+async fn an_unparsable_or_rejected_allow_list_admits_no_one() {
+    let mut rejected = plan_with("authorize", &[AUTHORIZATION]).await;
+    rejected.policies.reject("p", "the name is taken", &mut rejected.report);
+    for plan in [rejected, plan_with("authorize, serial=\"open", &[AUTHORIZATION]).await] {
+        assert!(policy(&plan, "p").is_none());
+        let list = policy(&plan, "p_authorize").unwrap();
+        assert_eq!((list.action.as_str(), list.user.as_str()), ("authorize", "!*"));
     }
 }

@@ -185,7 +185,8 @@ async fn interrupt_and_repeat(extra: u64) {
 
     migration.client.set_config("AutoResync", "False", None).await.unwrap();
     let before = migration.client.config().await.unwrap();
-    let output = migration.migrate_ok(&["run", "--accept=resolver:werkldap,resolver:portalsql"]);
+    let output =
+        migration.migrate_ok(&["run", "--accept=setting:AutoResync,resolver:werkldap,resolver:portalsql"]);
     assert_eq!(output["tokens"], json!({ "unchanged": extra + 40 }));
     assert_eq!(migration.client.config().await.unwrap(), before);
     assert_eq!(migration.migrate_ok(&["compare"])["equal"], extra + 40);
