@@ -37,6 +37,7 @@ class OldSite(PrivacyIdeaSite):
             self.hotp(f"{user}1", user)
         for serial, pin in PINS.items():
             self.hotp(serial, "eva", pin)
+        self.hotp("gina1", "gina", pin="")
         self.return_attributes("alice")
         self.allow_offline("max1", "max")
         self.admin(
@@ -88,6 +89,11 @@ def challenge(old, url):
     plugin.check("wrong", "REJECT", "000000", **login)
     plugin.check("right", "ACCEPT", old.otp("carla1"), user="carla", state=login["transaction_id"])
     plugin.check("closed", "REJECT", old.otp("carla1"), **login)
+
+
+def empty_pin(old, url):
+    plugin = connect(url)
+    plugin.check("answer", "ACCEPT", old.otp("gina1"), **plugin.challenge("empty", "", user="gina"))
 
 
 def push(old, url, login=None):
@@ -204,7 +210,7 @@ def run_flows(server, tessera, url, radius_address):
         tessera("policy", "set", "old_server", "--scope=authentication", "--realm=*", f"--action={action}")
 
     old, plugin_url = OldSite(server, tessera.directory), f"{url}/privacyidea"
-    common = (otp, client_address, challenge, push, declined_push, security_key, passkey, triggered)
+    common = (otp, client_address, challenge, empty_pin, push, declined_push, security_key, passkey, triggered)
     yield from failures(old, old.url, *common, triggered_push)
 
     secret = tessera.directory / "secret"
@@ -224,6 +230,7 @@ def run_flows(server, tessera, url, radius_address):
     yield from failures(old, plugin_url, triggered, triggered_push)
     forward("?service_account=service&secret=wrong")
     assert connect(plugin_url).sign_in().call("denied", None, "validate/triggerchallenge", user="finn")["result"]["error"]
+    assert "the server rejected the service account" in tessera("audit", "search", "--failed", "--json")
 
     # Without details, only the assertion tells which key was used.
     old.policy("quiet", "authorization", "no_detail_on_success")
@@ -232,6 +239,9 @@ def run_flows(server, tessera, url, radius_address):
     old.webauthn.log_in(plugin_url)
     tessera("token", "disable", "ida1")
     old.webauthn.log_in(plugin_url, "REJECT")
+
+    tessera("policy", "delete", "old_server")
+    yield from failures(old, plugin_url, challenge, empty_pin)
 
 
 def main(program, password, url, radius_address, product):
