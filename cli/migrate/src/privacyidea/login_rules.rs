@@ -18,6 +18,7 @@ const SERIALS_MAX: usize = 100;
 pub(super) fn announce(policies: &[Row], plan: &mut Plan) {
     failure_counting(plan);
     twins(plan);
+    resync(plan);
     let has_no_pin = |policy: &&Row| {
         policy.flag("active") && split_list(policy.text("action")).any(|action| action == "otppin=none")
     };
@@ -51,6 +52,18 @@ fn failure_counting(plan: &mut Plan) {
     let general = Effect { direction: Direction::Either, logins: Logins::with_locked_tokens() };
     if !entry.affects.contains(&general) {
         entry.affects.push(general);
+    }
+}
+
+/// Both servers require two consecutive OTPs and the right PIN with the second, so this needs no `--accept`.
+fn resync(plan: &mut Plan) {
+    if plan.settings.get("AutoResync").is_some_and(|setting| setting.value.expose() == "True") {
+        let entry = plan.report.entry(Kind::Setting, "AutoResync").note(
+            "a resynchronization can take one OTP more or less: the servers do not share its first OTP, and \
+             Tessera records that OTP before checking a resolver password",
+        );
+        let logins = Logins { only_resync: true, ..Logins::all() };
+        entry.affects.push(Effect { direction: Direction::Either, logins });
     }
 }
 

@@ -32,6 +32,8 @@ pub struct Logins {
     pub only_side_by_side: bool,
     /// Whether a login is affected only while one of the two servers would have locked its token.
     pub only_locked_tokens: bool,
+    /// Whether only OTPs beyond the token's window are affected.
+    pub only_resync: bool,
 }
 
 impl Logins {
@@ -120,6 +122,7 @@ impl Effect {
             ("direction", json!(direction)),
             ("only_side_by_side", only_side_by_side),
             ("only_locked_tokens", json!(self.logins.only_locked_tokens)),
+            ("only_resync", json!(self.logins.only_resync)),
         ]
         .into_iter()
         .chain(lists)
@@ -140,6 +143,7 @@ impl fmt::Display for Effect {
             lists.map(|(_, label, items)| format!("{label} {}", items.join(" or "))).collect();
         let scope = if parts.is_empty() { "all users".to_owned() } else { parts.join(", ") };
         let when = if self.logins.only_locked_tokens { " after repeated failures" } else { "" };
-        write!(f, "{logins}{when} may now be {verdict}: {scope}")
+        let resync = if self.logins.only_resync { " that resynchronize a token" } else { "" };
+        write!(f, "{logins}{resync}{when} may now be {verdict}: {scope}")
     }
 }

@@ -219,6 +219,7 @@ async fn differences_in_fixed_login_rules_are_announced() {
     ])
     .await;
     assert_eq!(effects(&mut plan, Kind::Token, "PPR0001"), [MayReject]);
+    assert!(plan.report.entry(Kind::Setting, "AutoResync").affects[0].logins.only_resync);
     let locks = &plan.report.entry(Kind::Setting, "FailCounterIncOnFalsePin").affects;
     assert!(locks.iter().all(|effect| effect.logins.only_locked_tokens));
     assert_eq!(locks[0].logins.serials, ["OATH0002"]);
