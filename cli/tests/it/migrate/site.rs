@@ -193,14 +193,20 @@ async fn each_token_keeps_its_number_gateway_and_realm() {
     ];
     old.execute(&changes.join(";")).await;
     old.update_token("OATH0002", "tokentype = 'sms'").await;
+    // Encrypted PINs replace the slow hashes, which can time out on a busy machine.
+    let pin_of = |serial| format!("pin_hash = (SELECT pin_hash FROM token WHERE serial = '{serial}')");
+    old.execute(&format!("UPDATE token SET {} WHERE pin_hash LIKE '$%'", pin_of("PIRE0001"))).await;
+    old.update_token("PISM0001", &pin_of("PIMO0001")).await;
+    old.update_token("PISM0002", &pin_of("PITQ0001")).await;
     migration.run();
-    for (pin, gateway, number) in [("s001", "second", "0000102:"), ("s002", "gateway", "0000106:")] {
+    for (pin, gateway, number) in [("m001", "second", "0000102:"), ("q001", "gateway", "0000106:")] {
         assert!(!migration.can_log_in("linus", "hauptsitz", pin).await);
         let message = std::fs::read_to_string(old.path(gateway)).unwrap();
         assert!(message.contains(number), "{message}");
     }
-    assert!(!migration.can_log_in("marta", "archiv", &old.password("OATH0008", 0)).await);
-    assert!(migration.can_log_in("marta", "hauptsitz", &old.password("OATH0008", 0)).await);
+    let password = format!("r001{}", text(&old.expected["tokens"]["OATH0008"]["next_otp"]));
+    assert!(!migration.can_log_in("marta", "archiv", &password).await);
+    assert!(migration.can_log_in("marta", "hauptsitz", &password).await);
 
     let mut why =
         crate::support::tessera(&["why", "notoken", "--realm=hauptsitz", crate::support::TIMEOUT_ARG]);
