@@ -36,7 +36,7 @@ use crate::decide::rights::token_selection::audit_realms;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::PUSH_WAIT;
-use crate::record::TokenType;
+use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
 use crate::user::{Serial, TransactionId};
 
@@ -274,6 +274,14 @@ impl Check {
             return Ok(verdict);
         }
         let mut serials = self.tokens(cx, Some(user))?;
+        // privacyIDEA checks an answer only against the tokens that it has challenged.
+        if self.source.entry == EntryPoint::Plugin && cx.view.configuration().settings.has_privacyidea_names()
+        {
+            let challenged = challenged_here(cx, user, self);
+            if serials.iter().any(|serial| challenged.contains(serial)) {
+                serials.retain(|serial| challenged.contains(serial));
+            }
+        }
         if let Some(assumption) = cx.assumption() {
             serials.retain(|serial| assumption.token.as_ref() == Some(serial));
         }

@@ -6,7 +6,7 @@ use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::users::realm::DelRealm;
-use tessera_core::record::{Key, RealmV1, Record};
+use tessera_core::record::{EntryPoint, Key, RealmV1, Record};
 
 use super::cases;
 use super::site::{Site, pin_and_otp, policy_with_action, request};
@@ -66,6 +66,22 @@ cases! {
         site.policy(policy_with_action("otppin=1").user("max"));
         for (pass, expected) in [("1234755224", false), ("pw-max755224", true)] {
             let check = Check { serial: some_string("M1"), ..request("", pass) };
+            assert_eq!(site.state.run(&check).unwrap().accepted(), expected, "{pass}");
+        }
+    }
+
+    only_a_challenged_token_answers_a_plugin(site) {
+        site.state.set(NAMES, "True");
+        site.enroll("M1", "9999", "max", "r12");
+        site.enroll("M2", "1234", "max", "r12");
+        site.policy(policy_with_action("challenge_response=hmac"));
+        let mut check = request("max@r12", "9999");
+        check.source.entry = EntryPoint::Plugin;
+        let challenge = site.state.run(&check).unwrap().challenge.unwrap();
+        check.transaction_id = Some(challenge.transaction_id().to_string());
+        site.policy(policy_with_action("challenge_response=totp"));
+        for (pass, expected) in [("1234755224", false), ("755224", true)] {
+            check.pass = request("", pass).pass;
             assert_eq!(site.state.run(&check).unwrap().accepted(), expected, "{pass}");
         }
     }

@@ -41,7 +41,8 @@ pub(super) const LOGINS: Group = Group {
             "If a request has a realm, `DOMAIN\\` and any existing `@realm` are dropped from the name. \
              Without `splitAtSign`, users' names are never split. Administrators can sign in as \
              `name@realm`. If a user's `username` has several values, policies match each of them, except \
-             for administrators' permissions. A login by serial alone follows the owner's policies.",
+             for administrators' permissions. A login by serial alone follows the owner's policies, and in \
+             privacyIDEA's plugins only a challenged token can answer.",
         ),
         setting(
             "AutoResync",
