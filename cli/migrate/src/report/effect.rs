@@ -16,6 +16,7 @@ pub enum Direction {
 
 /// The logins that match every list. An empty list matches all. Names and patterns are the old server's.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[allow(clippy::struct_excessive_bools, reason = "the limits are independent")]
 pub struct Logins {
     pub realms: Vec<String>,
     pub resolvers: Vec<String>,
@@ -34,6 +35,8 @@ pub struct Logins {
     pub only_locked_tokens: bool,
     /// Whether only OTPs beyond the token's window are affected.
     pub only_resync: bool,
+    /// Whether only logins that name a token and no user are affected.
+    pub only_by_serial: bool,
 }
 
 impl Logins {
@@ -123,6 +126,7 @@ impl Effect {
             ("only_side_by_side", only_side_by_side),
             ("only_locked_tokens", json!(self.logins.only_locked_tokens)),
             ("only_resync", json!(self.logins.only_resync)),
+            ("only_by_serial", json!(self.logins.only_by_serial)),
         ]
         .into_iter()
         .chain(lists)
@@ -144,6 +148,7 @@ impl fmt::Display for Effect {
         let scope = if parts.is_empty() { "all users".to_owned() } else { parts.join(", ") };
         let when = if self.logins.only_locked_tokens { " after repeated failures" } else { "" };
         let resync = if self.logins.only_resync { " that resynchronize a token" } else { "" };
-        write!(f, "{logins}{resync}{when} may now be {verdict}: {scope}")
+        let serial = if self.logins.only_by_serial { " by serial alone" } else { "" };
+        write!(f, "{logins}{serial}{resync}{when} may now be {verdict}: {scope}")
     }
 }

@@ -251,3 +251,9 @@ fn administrators_gain_no_rights() {
         assert_eq!(results, expected, "{policy}");
     }
 }
+
+#[test]
+fn denial_that_a_serial_evaded_is_announced() {
+    let plan = migrate(Version::EduMfa, "authorization", &["authorized=deny_access;realm=staff"]);
+    assert_eq!(effects(&plan), ["logins by serial alone may now be rejected: realm staff"]);
+}

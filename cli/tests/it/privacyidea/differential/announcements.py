@@ -36,6 +36,7 @@ def covers(effect, site, comparison):
         "clients": lambda networks: any(
             is_in_networks(address, networks) for address in (login.client.address, effective_address(site, login.client))
         ),
+        "only_by_serial": lambda _: "serial" in login.subject,
         "only_resync": lambda _: login.token and login.token.type == "hotp" and login.use >= 10,
         "only_side_by_side": lambda _: comparison.forwarded,
         "only_locked_tokens": lambda _: (comparison.new if comparison.old.accepted else comparison.old).locked,

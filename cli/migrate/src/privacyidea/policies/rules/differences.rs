@@ -16,6 +16,20 @@ impl Translator<'_> {
     /// Reports where a translated action still behaves differently.
     pub(super) fn announce_differences(&self, name: &str, value: &str, entry: &mut Entry) {
         let (policy, old) = (self.policy, self.old);
+        let conditions = &policy.conditions.record;
+        if name == "authorized"
+            && old.version != Version::Since3_14
+            && !(is_unrestricted(&conditions.realm) && is_unrestricted(&conditions.user))
+        {
+            let direction = if value == "deny_access" { Direction::MayReject } else { Direction::MayAccept };
+            let logins = Logins { only_by_serial: true, ..policy.logins() };
+            policy.announce(
+                entry,
+                "the policy now also applies if a login names only the token",
+                direction,
+                logins,
+            );
+        }
         let mut announce = |reason: &str, direction, types: &[&str]| {
             policy.announce(entry, reason, direction, policy.logins_with(types));
         };
