@@ -58,6 +58,10 @@ pub enum ImportProblem {
     IncompleteHeader,
     #[error("the token already exists with {0}; import with --update to apply the file's values")]
     OtherParameters(String),
+    #[error(
+        "the token already exists with another PIN; change that on the token, or keep it with --owners ignored"
+    )]
+    OtherPin,
     #[error("{0}")]
     Other(Cow<'static, str>),
 }

@@ -281,3 +281,12 @@ fn an_empty_type_beside_a_time_step_is_reported() {
         );
     }
 }
+
+#[test]
+fn a_dry_run_audits_a_wrong_pin() {
+    let mut state = state();
+    import(&mut state, "serial,key,user,pin\nT1,$HEX,alice,one");
+    let rows = read("serial,key,user,pin\nT1,$HEX,alice,two").rows.into();
+    state.run(&ImportBatch { rows, dry_run: true, ..ImportBatch::default() }).unwrap();
+    assert!(state.last_audit().info.contains("another PIN"));
+}

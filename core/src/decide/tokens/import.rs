@@ -172,7 +172,8 @@ impl ImportBatch {
             // Do not echo an invalid serial: if the columns are mixed up, it may be a seed.
             let safe_serial = serial::parse(serial).map_or("", |_| serial);
             let report = RowReport { line: row.line_number, serial: safe_serial.to_owned(), outcome };
-            if !self.dry_run {
+            // A wrong PIN may be a guess, so it is audited even in a dry run.
+            if !self.dry_run || report.outcome == ImportOutcome::Failed(ImportProblem::OtherPin) {
                 let action_detail = format_token_count(stored).into();
                 cx.rows.push(AuditRowV1 { action_detail, ..audit_row(row, &report, target) });
             }

@@ -51,6 +51,7 @@ fn german_message(problem: &ImportProblem) -> Option<String> {
         ImportProblem::UnreadColumn { .. }
         | ImportProblem::IncompleteHeader
         | ImportProblem::OtherParameters(_)
+        | ImportProblem::OtherPin
         | ImportProblem::Other(_) => {
             return None;
         }

@@ -7,7 +7,7 @@ use crate::decide::directory::user::UserParams;
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, random_pin};
 use crate::decision::Stop;
 use crate::import::{ImportProblem, Row};
-use crate::record::{Pin, TokenV1};
+use crate::record::{Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, constant_time_eq};
 use crate::token::{TokenDraft, tan};
 use crate::user::Serial;
@@ -90,6 +90,10 @@ fn assignment_conflict(
     if random_pin(cx, &policy_scope)?.is_some() {
         return Ok(None);
     }
+    // Such a row does not show that its author has the token's secret, and must not let them guess the PIN.
+    if stored.token_type == TokenType::Tan {
+        return Ok(conflict("a PIN, which was not compared"));
+    }
     let (keyring, pin) = (cx.facts.keyring, pin.expose());
     let is_same = match &stored.pin {
         Pin::Unset => pin.is_empty(),
@@ -100,5 +104,5 @@ fn assignment_conflict(
         // These hashes are too slow to compute for a whole batch.
         Pin::Foreign(_) => return Ok(conflict("a migrated PIN, which was not compared")),
     };
-    Ok(if is_same { None } else { conflict("another PIN") })
+    Ok((!is_same).then_some(ImportProblem::OtherPin))
 }
