@@ -37,6 +37,8 @@ pub struct Logins {
     pub only_resync: bool,
     /// Whether only logins that name a token and no user are affected.
     pub only_by_serial: bool,
+    /// Whether a login is affected only if the typed, stored and listed names differ in case.
+    pub only_other_case: bool,
 }
 
 impl Logins {
@@ -126,6 +128,7 @@ impl Effect {
             ("only_side_by_side", only_side_by_side),
             ("only_locked_tokens", json!(self.logins.only_locked_tokens)),
             ("only_resync", json!(self.logins.only_resync)),
+            ("only_other_case", json!(self.logins.only_other_case)),
             ("only_by_serial", json!(self.logins.only_by_serial)),
         ]
         .into_iter()
@@ -149,6 +152,11 @@ impl fmt::Display for Effect {
         let when = if self.logins.only_locked_tokens { " after repeated failures" } else { "" };
         let resync = if self.logins.only_resync { " that resynchronize a token" } else { "" };
         let serial = if self.logins.only_by_serial { " by serial alone" } else { "" };
+        let scope = if self.logins.only_other_case {
+            format!("{scope}, if typed or stored in another case")
+        } else {
+            scope
+        };
         write!(f, "{logins}{serial}{resync}{when} may now be {verdict}: {scope}")
     }
 }

@@ -209,7 +209,7 @@ async fn a_time_condition_needs_acceptance_until_the_time_zone_is_set() {
     let effect = json!({
         "direction": "either", "users": ["aylin", "marta"], "realms": ["hauptsitz"], "user_ids": [], "resolvers": [],
         "serials": [], "token_types": [], "clients": [], "only_side_by_side": false,
-        "only_locked_tokens": false, "only_resync": false, "only_by_serial": false,
+        "only_locked_tokens": false, "only_resync": false, "only_by_serial": false, "only_other_case": false,
     });
     assert_eq!(finding["affects"], json!([effect]));
     let report = fs::read_to_string(migration.old.path("migration-report.csv")).unwrap();

@@ -89,7 +89,7 @@ enum LoginPart {
     Any,
     Like {
         case_sensitive: Pattern,
-        /// The pattern compiled for case-insensitive resolvers, or `None` if it exceeds the regex size limit.
+        /// The pattern compiled for case-insensitive resolvers, or `None` if it insists on case or is too large.
         case_folded: Option<Box<Pattern>>,
     },
 }
@@ -154,7 +154,9 @@ impl LoginPart {
             return Ok(Self::Any);
         }
         let case_sensitive = Pattern::parse(text, false)?;
-        Ok(Self::Like { case_sensitive, case_folded: Pattern::parse(text, true).ok().map(Box::new) })
+        let case_folded =
+            if text.starts_with("(?-i)") { None } else { Pattern::parse(text, true).ok().map(Box::new) };
+        Ok(Self::Like { case_sensitive, case_folded })
     }
 
     fn matches(&self, identity: &Identity<'_>) -> bool {

@@ -237,3 +237,7 @@ fn auth_cache(value: &str) -> Option<String> {
         Err(_) => format!("{}s", seconds(time)?.min(seconds(limit)?)),
     })
 }
+
+pub(super) fn decide_logins(scope: &str, actions: &Actions) -> bool {
+    matches!(scope, "authentication" | "authorization") || actions.contains_key("autoassignment")
+}

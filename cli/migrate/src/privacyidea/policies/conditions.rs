@@ -7,7 +7,7 @@ use tessera_core::record::PolicyV1;
 
 use super::attributes::Filter;
 use super::source::{OldServer, Version};
-use super::users;
+use super::users::{self, CaseFlags};
 use crate::database::Row;
 use crate::names::split_list;
 
@@ -39,7 +39,13 @@ impl Conditions {
 }
 
 /// `on_error` is the result of a comparison that made the old server's request fail.
-pub(super) fn translate(policy: &Row, extra: &[&Row], old: &OldServer<'_>, on_error: bool) -> Conditions {
+pub(super) fn translate(
+    policy: &Row,
+    extra: &[&Row],
+    old: &OldServer<'_>,
+    on_error: bool,
+    case: CaseFlags,
+) -> Conditions {
     let mut result = Conditions::default();
     let is_admin = policy.text("scope") == "admin";
     // In the admin scope, `user` and `resolver` select the users whom the administrator may manage.
@@ -79,9 +85,8 @@ pub(super) fn translate(policy: &Row, extra: &[&Row], old: &OldServer<'_>, on_er
             vec![(None, filters.pop().map_or_else(|| Filter::new(extra, None, on_error), |last| last.1))];
     }
     let logins = policy.text(if is_admin { "adminuser" } else { "user" });
-    let all_users = users::column("*", &filters, false).unwrap_or_else(|_| "*".to_owned());
-    let user = result
-        .or_unsupported(users::column(logins, &filters, policy.flag("user_case_insensitive")), all_users);
+    let all_users = users::column("*", &filters, case).unwrap_or_else(|_| "*".to_owned());
+    let user = result.or_unsupported(users::column(logins, &filters, case), all_users);
     let time = time_windows(policy.text("time")).ok_or_else(|| "the time range is invalid".to_owned());
     let time = result.or_unsupported(time, String::new());
     if result.unsupported.is_none() && time.is_empty() && !policy.text("time").trim().is_empty() {

@@ -75,6 +75,9 @@ pub(super) fn translate<'a>(
             lost.push(name.as_str());
         }
     }
+    if rules.iter().any(|rule| rule.name != "serial") {
+        translator.announce_case(entry);
+    }
     if !conditions.failing_resolvers.is_empty() {
         let logins = Logins { resolvers: conditions.failing_resolvers.clone(), ..policy.logins() };
         let reason =

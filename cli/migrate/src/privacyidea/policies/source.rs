@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::actions::{self, Actions};
 use super::attributes::Attributes;
 use super::conditions::{self, Conditions, is_unrestricted};
+use super::users::CaseFlags;
 use crate::database::{Database, Row};
 use crate::error::MigrationError;
 use crate::names::split_list;
@@ -89,7 +90,13 @@ impl<'a> SourcePolicy<'a> {
             scope,
             is_active: row.flag("active"),
             priority: row.text("priority").parse().unwrap_or(1),
-            conditions: conditions::translate(row, &extra, old, !is_permissive),
+            conditions: conditions::translate(
+                row,
+                &extra,
+                old,
+                !is_permissive,
+                CaseFlags::new(row, &actions),
+            ),
             actions,
         }
     }
@@ -118,8 +125,7 @@ impl<'a> SourcePolicy<'a> {
     }
 
     pub(super) fn decides_logins(&self) -> bool {
-        matches!(self.scope, "authentication" | "authorization")
-            || self.actions.contains_key("autoassignment")
+        actions::decide_logins(self.scope, &self.actions)
     }
 
     /// Returns at least the logins that the policy applied to.

@@ -16,7 +16,7 @@ use super::*;
 const USERS: [[&str; 4]; 4] = [
     ["anna", "staff", "sales", "cn=vpn,dc=example"],
     ["bob", "staff", "Sales", "cn=guests,dc=example"],
-    ["c@example.org", "staff", "", "cn=vpn,dc=example"],
+    ["C@example.org", "staff", "", "cn=vpn,dc=example"],
     ["eve", "admins", "it", "cn=it,dc=example"],
 ];
 
@@ -75,10 +75,11 @@ fn values(plan: &Plan, scope: Scope, action: &str) -> String {
             [("unit", unit), ("groups", group)].map(|(key, value)| (key.to_owned(), value.to_owned()));
         let mut entry = UserEntry::new(login.into(), login.to_owned(), attributes.into());
         entry.ignores_case = true;
+        let lowercase = login.to_lowercase();
         let (resolver, realm) = (format!("{realm}_ldap"), Some(realm));
         let user = Identity {
             login,
-            lowercase_login: Some(login),
+            lowercase_login: Some(&lowercase),
             realm,
             resolver: Some(&resolver),
             entry: Some(&entry),
@@ -101,8 +102,15 @@ fn values(plan: &Plan, scope: Scope, action: &str) -> String {
     USERS.map(value).join(",")
 }
 
+/// Omits the warning about case, which every list of users gets.
 fn effects(plan: &Plan) -> Vec<String> {
-    plan.report.entries().iter().flat_map(|(.., entry)| &entry.affects).map(ToString::to_string).collect()
+    plan.report
+        .entries()
+        .iter()
+        .flat_map(|(.., entry)| &entry.affects)
+        .filter(|effect| !effect.logins.only_other_case)
+        .map(ToString::to_string)
+        .collect()
 }
 
 #[track_caller]
@@ -256,4 +264,22 @@ fn administrators_gain_no_rights() {
 fn denial_that_a_serial_evaded_is_announced() {
     let plan = migrate(Version::EduMfa, "authorization", &["authorized=deny_access;realm=staff"]);
     assert_eq!(effects(&plan), ["logins by serial alone may now be rejected: realm staff"]);
+}
+
+#[test]
+fn a_name_in_another_case_only_restricts_and_is_announced() {
+    let name = "c@example.org";
+    for (scope, policy, name, action, expected) in [
+        (Scope::Authentication, "otppin=none;user=", name, "otppin", "-,-,-,-"),
+        (Scope::Authentication, "otppin=userstore;user=", name, "otppin", "-,-,1,-"),
+        (Scope::Authentication, "otppin=userstore;user=*,!", name, "otppin", "1,1,1,1"),
+        (Scope::Authentication, "otppin=userstore, passthru;user=*,!", name, "otppin", "1,1,1,1"),
+        (Scope::Authentication, "passthru;user=*,!", "BOB", "passthru", "+,-,+,+"),
+        (Scope::Authorization, "authorized=deny_access;user=", "BOB", "authorize", "+,-,+,+"),
+    ] {
+        let mut plan = migrate(Version::Since3_14, scope.name(), &[&format!("{policy}{name}")]);
+        assert_eq!(values(&plan, scope, action), expected, "{policy}");
+        let announced = &plan.report.entry(Kind::Policy, "p0").affects[0].logins;
+        assert!(announced.only_other_case && announced.users == [format!("(?i){name}")], "{policy}");
+    }
 }

@@ -2,22 +2,55 @@
 
 use tessera_core::policy::condition::user::UserCondition;
 
+use super::actions::{self, Actions};
 use super::attributes::Filter;
 use super::conditions::is_unrestricted;
+use crate::database::Row;
 use crate::names::{resolver_name, split_list};
+
+/// The regex flags for included and for excluded logins. Without one, the resolver decides whether case matters.
+#[derive(Clone, Copy, Default)]
+pub(super) struct CaseFlags {
+    included: &'static str,
+    excluded: &'static str,
+}
+
+impl CaseFlags {
+    /// The old server compared the name as typed, so users could choose their policies. Tessera compares the stored name,
+    /// and lets another case match only where that restricts the user.
+    pub(super) fn new(policy: &Row, actions: &Actions) -> Self {
+        if policy.flag("user_case_insensitive") {
+            return Self { included: "(?i)", excluded: "(?i)" };
+        }
+        if !actions::decide_logins(policy.text("scope"), actions) {
+            return Self::default();
+        }
+        // A token's PIN may be empty.
+        let may_admit = |(name, value): (&String, &String)| {
+            actions::is_permissive(name, value)
+                || value == "tokenpin"
+                || matches!(name.as_str(), "setrealm" | "set_realm")
+        };
+        let only_admits = actions.iter().all(|(name, value)| actions::is_permissive(name, value));
+        Self {
+            included: if actions.iter().any(may_admit) { "(?-i)" } else { "" },
+            excluded: if only_admits { "" } else { "(?-i)" },
+        }
+    }
+}
 
 /// `filters` has one item for each resolver, or one for all. An empty result matches no user.
 pub(super) fn column(
     logins: &str,
     filters: &[(Option<&str>, Filter)],
-    ignore_case: bool,
+    case: CaseFlags,
 ) -> Result<String, String> {
     let (mut exclusions, mut patterns) = (Vec::new(), Vec::new());
     for login in split_list(if is_unrestricted(logins) { "*" } else { logins }) {
         match login.strip_prefix(['!', '-']) {
             // An exclusion is never a pattern.
-            Some(name) => exclusions.push(format!("!{}", pattern(&regex::escape(name), ignore_case))),
-            None => patterns.push(pattern(login, ignore_case)),
+            Some(name) => exclusions.push(format!("!{}", pattern(&regex::escape(name), case.excluded))),
+            None => patterns.push(pattern(login, case.included)),
         }
     }
     let mut inclusions = Vec::new();
@@ -41,7 +74,7 @@ pub(super) fn column(
 }
 
 /// Rewrites a regular expression, because `*`, `@`, `#` and `:` have a different meaning in a user column.
-fn pattern(login: &str, ignore_case: bool) -> String {
+fn pattern(login: &str, flags: &str) -> String {
     if login == "*" {
         return login.to_owned();
     }
@@ -66,11 +99,5 @@ fn pattern(login: &str, ignore_case: bool) -> String {
     if result.contains('|') {
         result = format!(".*(^{result}$).*");
     }
-    if ignore_case {
-        format!("(?i){result}")
-    } else if login.contains(char::is_uppercase) {
-        format!("(?-i){result}")
-    } else {
-        result
-    }
+    format!("{flags}{result}")
 }

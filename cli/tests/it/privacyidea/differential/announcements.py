@@ -37,6 +37,13 @@ def covers(effect, site, comparison):
             is_in_networks(address, networks) for address in (login.client.address, effective_address(site, login.client))
         ),
         "only_by_serial": lambda _: "serial" in login.subject,
+        "only_other_case": lambda _: (
+            user.login not in login.subject.get("user", user.login)
+            or any(
+                matches_any([name], [user.login]) != matches_any([name.removeprefix("(?i)")], [user.login])
+                for name in effect["users"]
+            )
+        ),
         "only_resync": lambda _: login.token and login.token.type == "hotp" and login.use >= 10,
         "only_side_by_side": lambda _: comparison.forwarded,
         "only_locked_tokens": lambda _: (comparison.new if comparison.old.accepted else comparison.old).locked,

@@ -1,6 +1,7 @@
 //! How actions that have an equivalent can still change a login.
 
 use super::Translator;
+use crate::names::split_list;
 use crate::privacyidea::policies::actions::PUSH_WAIT_MAX;
 use crate::privacyidea::policies::conditions::is_unrestricted;
 use crate::privacyidea::policies::source::Version;
@@ -16,20 +17,7 @@ impl Translator<'_> {
     /// Reports where a translated action still behaves differently.
     pub(super) fn announce_differences(&self, name: &str, value: &str, entry: &mut Entry) {
         let (policy, old) = (self.policy, self.old);
-        let conditions = &policy.conditions.record;
-        if name == "authorized"
-            && old.version != Version::Since3_14
-            && !(is_unrestricted(&conditions.realm) && is_unrestricted(&conditions.user))
-        {
-            let direction = if value == "deny_access" { Direction::MayReject } else { Direction::MayAccept };
-            let logins = Logins { only_by_serial: true, ..policy.logins() };
-            policy.announce(
-                entry,
-                "the policy now also applies if a login names only the token",
-                direction,
-                logins,
-            );
-        }
+        self.announce_logins_by_serial(name, value, entry);
         let mut announce = |reason: &str, direction, types: &[&str]| {
             policy.announce(entry, reason, direction, policy.logins_with(types));
         };
@@ -97,6 +85,28 @@ impl Translator<'_> {
         }
     }
 
+    /// The old database does not say how users type their names, or how the directory stores them.
+    pub(super) fn announce_case(&self, entry: &mut Entry) {
+        let policy = self.policy;
+        let names = split_list(policy.row.text("user")).filter(|name| name.contains(char::is_alphabetic));
+        let users: Vec<_> =
+            names.map(|name| format!("(?i){}", name.trim_start_matches(['!', '-']))).collect();
+        if policy.is_active
+            && policy.decides_logins()
+            && !policy.row.flag("user_case_insensitive")
+            && !users.is_empty()
+        {
+            let reason =
+                "user names are now compared as stored, not as typed; check their upper and lower case";
+            policy.announce(
+                entry,
+                reason,
+                Direction::Either,
+                Logins { users, only_other_case: true, ..policy.logins() },
+            );
+        }
+    }
+
     /// Reports the tokens that a list treats differently because several old types become one.
     fn announce_merged_types(&self, name: &str, value: &str, entry: &mut Entry) {
         for own in &self.old.token_types {
@@ -158,6 +168,24 @@ impl Translator<'_> {
                 entry,
                 "a denied login no longer uses up its code or advances the counter",
                 Direction::Either,
+                logins,
+            );
+        }
+    }
+
+    fn announce_logins_by_serial(&self, name: &str, value: &str, entry: &mut Entry) {
+        let (policy, old) = (self.policy, self.old);
+        let conditions = &policy.conditions.record;
+        if name == "authorized"
+            && old.version != Version::Since3_14
+            && !(is_unrestricted(&conditions.realm) && is_unrestricted(&conditions.user))
+        {
+            let direction = if value == "deny_access" { Direction::MayReject } else { Direction::MayAccept };
+            let logins = Logins { only_by_serial: true, ..policy.logins() };
+            policy.announce(
+                entry,
+                "the policy now also applies if a login names only the token",
+                direction,
                 logins,
             );
         }
