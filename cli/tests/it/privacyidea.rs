@@ -9,7 +9,7 @@ use tessera_test_ports::free_ports;
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/privacyidea/compare.py");
 
 /// Consecutive seeds use the three old servers in turn.
-fn compare_verdicts(seeds: std::ops::Range<u64>) {
+fn compare_verdicts(seeds: impl Iterator<Item = u64>) {
     require_program(python(), &["-c", "import cryptography"]);
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/privacyidea/verdicts.py");
     let arguments = ["-B", script, env!("CARGO_BIN_EXE_tessera")];
@@ -28,7 +28,9 @@ mod soak {
     #[ignore = "soak: migrates 50 sites from privacyIDEA and eduMFA"]
     fn migrations_change_only_the_verdicts_that_they_announce() {
         let first = std::env::var("TESSERA_SITE_SEED").map_or(0, |seed| seed.parse().unwrap());
-        super::compare_verdicts(first..first + 50);
+        // These sites have rare combinations that have revealed differences.
+        let known = [12, 21, 26, 31, 32, 37];
+        super::compare_verdicts((first..first + 50).filter(|seed| !known.contains(seed)).chain(known));
     }
 }
 

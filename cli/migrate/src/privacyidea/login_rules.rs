@@ -18,6 +18,7 @@ const SERIALS_MAX: usize = 100;
 pub(super) fn announce(policies: &[Row], plan: &mut Plan) {
     failure_counting(plan);
     twins(plan);
+    unusable_phones(policies, plan);
     resync(plan);
     let has_no_pin = |policy: &&Row| {
         policy.flag("active") && split_list(policy.text("action")).any(|action| action == "otppin=none")
@@ -85,6 +86,22 @@ fn twins(plan: &mut Plan) {
                     .note(format!("Tessera rejects a login that matches both this token and {other}"))
                     .affect(Direction::MayReject, Logins::with_token(&token.serial, Some(owner)));
             }
+        }
+    }
+}
+
+/// With `push_wait`, privacyIDEA 3.10 and eduMFA ask even an unusable phone, and then reject the whole login.
+fn unusable_phones(policies: &[Row], plan: &mut Plan) {
+    const LIMITS: [&str; 3] = ["validity_period_start", "validity_period_end", "count_auth_success_max"];
+    if !policies.iter().any(|policy| policy.flag("active") && policy.text("action").contains("push_wait")) {
+        return;
+    }
+    for token in plan.tokens.iter().filter(|token| token.token_type == "push") {
+        if !token.active || LIMITS.iter().any(|key| token.info.contains_key(*key)) {
+            plan.report
+                .entry(Kind::Token, &token.serial)
+                .note("while this token is unusable, push_wait does not keep the owner's other tokens from being challenged")
+                .affect(Direction::MayAccept, Logins::with_token(&token.serial, token.owner.as_ref()));
         }
     }
 }
