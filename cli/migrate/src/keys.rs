@@ -6,6 +6,7 @@ use std::path::Path;
 
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 use sha2::{Digest as _, Sha256};
+use tessera_client::Secret;
 use tessera_core::algo::cbc;
 use zeroize::Zeroizing;
 
@@ -72,6 +73,13 @@ impl Key {
         let counter = if text.is_some() { &self.successes } else { &self.failures };
         counter.update(|count| count + 1);
         text
+    }
+
+    /// Returns a hexadecimal seed that only a holder of the key can compute.
+    pub(crate) fn derive_seed(&self, serial: &str) -> Secret {
+        Secret::new(
+            HEX.encode(&Sha256::new().chain_update(serial).chain_update(self.bytes.as_slice()).finalize()),
+        )
     }
 
     /// Decrypts a value of the form `IV:CIPHERTEXT`.

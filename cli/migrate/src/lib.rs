@@ -14,6 +14,7 @@ mod linotp;
 mod location;
 mod names;
 mod paired;
+mod placeholders;
 pub mod plan;
 mod policies;
 mod privacyidea;
@@ -56,6 +57,7 @@ pub async fn read(location: &Location, key_file: &KeyFile) -> Result<Plan, Migra
     }
     database.close().await?;
     installation.keys.verify()?;
+    placeholders::add(&installation.keys.tokens, &mut plan);
     plan.report.entry(Kind::Feature, "safeguards").translate_to("protection.*, security.*").note(
         "unlike the old server, Tessera limits unanswered challenges and rejects disabled accounts; \
          a new cluster also blocks password spraying, so list your gateways in protection.gateways",

@@ -17,6 +17,7 @@ use tessera_core::url_password::UrlParts;
 
 use crate::database::is_true;
 use crate::names::resolver_name;
+use crate::placeholders::LostAccess;
 use crate::policies::Policies;
 use crate::report::{Direction, Entry, Kind, Logins, Report};
 use crate::rollback::CounterTable;
@@ -49,6 +50,7 @@ pub struct Plan {
     pub report: Report,
     /// The owners and realms of the tokens that are left out, by serial.
     pub(crate) affected_owners: BTreeMap<String, (MigratedOwner, Vec<String>)>,
+    pub(crate) lost_access: Vec<LostAccess>,
 }
 
 #[derive(Debug)]

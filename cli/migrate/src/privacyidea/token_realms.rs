@@ -6,6 +6,7 @@ use super::directory::Directory;
 use crate::database::{Database, Row};
 use crate::error::MigrationError;
 use crate::names::{resolver_name, split_list};
+use crate::placeholders::LostAccess;
 use crate::report::{Direction, Entry, Logins};
 
 /// Parts of the action names that decide how a token is checked.
@@ -29,14 +30,12 @@ pub(super) struct TokenRealms<'a> {
     directory: &'a Directory,
     /// The realm conditions of the policies with one of [`CHECK_ACTIONS`].
     conditions: Vec<String>,
-    allows_tokenless_users: bool,
 }
 
 impl<'a> TokenRealms<'a> {
     pub(super) async fn read(
         database: &mut Database,
         directory: &'a Directory,
-        allows_tokenless_users: bool,
     ) -> Result<Self, MigrationError> {
         let markers = [
             ("edumfaserver", Lookup::Both),
@@ -53,12 +52,17 @@ impl<'a> TokenRealms<'a> {
         let policies = database.rows("policy").await?;
         let conditions =
             policies.iter().filter(decides_check).map(|row| row.text("realm").to_owned()).collect();
-        Ok(Self { lookup, directory, conditions, allows_tokenless_users })
+        Ok(Self { lookup, directory, conditions })
     }
 
     /// Keeps the realms in which a login with the token means the same as before. `home` is the owner's realm.
-    pub(super) fn restrict(&self, token: &mut MigratedToken, home: Option<&str>, entry: &mut Entry) {
-        let Some(owner) = &token.owner else { return };
+    pub(super) fn restrict(
+        &self,
+        token: &mut MigratedToken,
+        home: Option<&str>,
+        entry: &mut Entry,
+    ) -> Option<LostAccess> {
+        let owner = token.owner.as_ref()?;
         let logins = || Logins::with_token(&token.serial, Some(owner));
         let Some(home) = home else {
             // A token without a realm would be valid in all realms.
@@ -67,9 +71,10 @@ impl<'a> TokenRealms<'a> {
                 "the owner has no realm, so the token works in its own realms, or is disabled if it has none",
             );
             entry.affect(Direction::Either, logins());
-            return;
+            return None;
         };
         let in_realm = |realm: &str| Logins { realms: vec![realm.to_owned()], ..logins() };
+        let mut lost = Vec::new();
         token.realms.retain(|realm| {
             if realm == home {
                 return true;
@@ -82,20 +87,25 @@ impl<'a> TokenRealms<'a> {
             }
             entry.note(format!("removed from the realm {realm}, because its owner's realm is {home}"));
             if may_log_in {
-                let direction =
-                    if self.allows_tokenless_users { Direction::Either } else { Direction::MayReject };
-                entry.affect(direction, in_realm(realm));
+                entry.affect(Direction::MayReject, in_realm(realm));
+                lost.push(realm.clone());
             }
             false
         });
         if token.realms.is_empty() {
             token.realms.push(home.to_owned());
             if self.lookup != Lookup::Owner {
+                token.active = false;
                 entry
-                    .note(format!("added to its owner's realm {home}"))
-                    .affect(Direction::Either, in_realm(home));
+                    .note(format!("disabled, because it was not in its owner's realm {home}"))
+                    .affect(Direction::MayReject, logins());
             }
         }
+        (!lost.is_empty()).then(|| LostAccess {
+            serial: token.serial.clone(),
+            owner: owner.clone(),
+            realms: lost,
+        })
     }
 
     /// Returns true if each relevant policy is known to cover both realms or neither.

@@ -18,6 +18,7 @@ use crate::error::MigrationError;
 use crate::installation::Installation;
 use crate::names::resolver_name;
 use crate::paired;
+use crate::placeholders::LostAccess;
 use crate::plan::Plan;
 use crate::report::{Direction, Kind, Logins};
 use crate::source_token::SourceToken;
@@ -97,9 +98,8 @@ pub(super) async fn read(
     };
     database.for_each("tokeninfo", &mut add_info).await?;
     let mut owners = read_owners(database, directory).await?;
-    let allows_tokenless_users = plan.policies.allows_tokenless_users();
     let passkeys = PasskeyLogins::new(&database.rows("policy").await?, plan.default_realm.clone());
-    let token_realms = TokenRealms::read(database, directory, allows_tokenless_users).await?;
+    let token_realms = TokenRealms::read(database, directory).await?;
 
     let mut add = |row: Row| {
         let (id, old_type) = (row.text("id"), row.text("tokentype"));
@@ -107,9 +107,13 @@ pub(super) async fn read(
         let mut owners = owners.remove(id).unwrap_or_default().into_iter();
         let (owner, home) = owners.next().map_or((None, None), |first| (Some(first.owner), first.realm));
         for other in owners {
-            let direction = if allows_tokenless_users { Direction::Either } else { Direction::MayReject };
             entry.note("the token has several owners; only the first is kept");
-            entry.affect(direction, Logins::with_token(row.text("serial"), Some(&other.owner)));
+            entry.affect(Direction::MayReject, Logins::with_token(row.text("serial"), Some(&other.owner)));
+            plan.lost_access.push(LostAccess {
+                serial: row.text("serial").to_owned(),
+                owner: other.owner,
+                realms: realms.get(id).into_iter().flatten().cloned().chain(other.realm).collect(),
+            });
         }
         let is_revoked = row.flag("revoked") || row.flag("locked");
         if is_revoked {
@@ -128,7 +132,7 @@ pub(super) async fn read(
             active: row.flag("active") && !is_revoked,
             ..MigratedToken::default()
         };
-        token_realms.restrict(&mut token, home.as_deref(), entry);
+        plan.lost_access.extend(token_realms.restrict(&mut token, home.as_deref(), entry));
         let translation = read_columns(&row, info.remove(id).unwrap_or_default(), installation, &mut token)
             .and_then(|source| {
                 translate_type(&source, installation, servers, &mut token)?;

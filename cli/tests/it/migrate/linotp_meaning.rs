@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::json;
 use tessera_migrate::Plan;
-use tessera_migrate::report::Direction::{Either, MayAccept, MayReject};
+use tessera_migrate::report::Direction::{Either, MayReject};
 use tessera_migrate::report::{Direction, Kind};
 
 use super::fixture::{Migration, Sample};
@@ -112,7 +112,8 @@ async fn passthru_names_the_owners_whose_verdict_may_change() {
     sample.update_token("OATH0008", "LinOtpTokenType = 'vasco'").await;
     let mut plan = sample.read().await;
     plan.report_tokenless_owners();
-    assert_eq!(directions(&mut plan, Kind::Token, "OATH0008"), [MayReject, MayAccept]);
+    assert_eq!(directions(&mut plan, Kind::Token, "OATH0008"), [MayReject]);
+    assert!(plan.tokens.iter().any(|token| token.serial.starts_with("HOLD") && token.realms == ["archiv"]));
     let effects: Vec<_> =
         plan.report.entry(Kind::Policy, "p").affects.iter().map(ToString::to_string).collect();
     assert_eq!(effects, ["logins may now be rejected: user ID 1006, realm hauptsitz, resolver personal"]);

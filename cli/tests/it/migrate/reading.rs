@@ -122,7 +122,7 @@ async fn mg06_mg07_mg09_only_corrupt_rows_are_left_out() {
 }
 
 #[tokio::test]
-async fn losing_a_users_only_token_under_passthru_weakens_security() {
+async fn a_users_only_token_under_passthru_is_replaced_or_weakens_security() {
     let sample = Sample::copy("linotp");
     sample.replace("otppin=1", "passthru").await;
     for serial in ["OATH0001", "OATH0012"] {
@@ -130,6 +130,9 @@ async fn losing_a_users_only_token_under_passthru_weakens_security() {
     }
     sample.update_token("OATH0012", "LinOtpUserid = '999'").await;
     let mut plan = sample.read().await;
+    plan.report_tokenless_owners();
+    assert!(!plan.report.entry(Kind::Token, "OATH0012").weakens_security);
+    plan.reject_tokens(|token, _| token.serial.starts_with("HOLD").then(|| "rejected".to_owned()));
     plan.report_tokenless_owners();
     assert!(plan.report.entry(Kind::Token, "OATH0012").weakens_security);
     assert!(!plan.report.entry(Kind::Token, "OATH0001").weakens_security);

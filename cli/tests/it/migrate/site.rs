@@ -127,6 +127,41 @@ async fn additional_realms_depend_on_the_old_version() {
 }
 
 #[tokio::test]
+async fn losing_a_token_does_not_waive_the_second_factor() {
+    let migration = Migration::start_without_servers("privacyidea").await;
+    // Marta's token loses the realm `archiv`, Aylin is its second owner, and Linus has only unsupported tokens.
+    let changes =
+        "PRAGMA foreign_keys = OFF; DROP TABLE authentication_log; DROP TABLE tokencontainertemplate;
+        UPDATE policy SET active = 1, realm = '', user = '' WHERE name = 'passonnotoken';
+        INSERT INTO tokenowner (token_id, resolver, user_id, realm_id)
+            SELECT id, 'personal', '1002', 3 FROM token WHERE serial = 'OATH0008';
+        UPDATE token SET tokentype = 'tiqr' WHERE serial IN ('OATH0007', 'PISM0002')";
+    migration.old.execute(changes).await;
+    let first = migration.run();
+    for (user, realm, had_no_token) in [
+        ("marta", "archiv", false),
+        ("aylin", "archiv", false),
+        ("linus", "hauptsitz", false),
+        ("linus", "archiv", true),
+        ("notoken", "hauptsitz", true),
+    ] {
+        assert_eq!(migration.can_log_in(user, realm, "anything").await, had_no_token, "{user}@{realm}");
+    }
+    assert_eq!(migration.run()["tokens"], json!({ "unchanged": first["tokens"]["created"] }));
+}
+
+#[tokio::test]
+async fn a_token_outside_its_owners_realm_stays_unusable() {
+    let mut plan = plan_after(&[
+        "ALTER TABLE privacyideaserver RENAME TO edumfaserver",
+        "DELETE FROM tokenrealm WHERE realm_id = 1",
+    ])
+    .await;
+    assert_eq!(token(&plan, "OATH0008")["active"], false);
+    assert_eq!(effects(&mut plan, Kind::Token, "OATH0008"), [MayReject]);
+}
+
+#[tokio::test]
 async fn locks_end_after_the_old_timeout() {
     for (since, failures, expected) in [
         ("2001-01-01T00:00+0100", 0, vec![]),
