@@ -10,8 +10,8 @@ use tessera_core::masking::{Syntax, mask};
 use tessera_core::resolver_name::{ADMIN_REALM, type_name};
 use tessera_core::settings;
 use tessera_migrate::Plan;
-use tessera_migrate::plan::{KEY_PAIR_FINGERPRINT, ResolverDefinition, is_key_pair_setting};
-use tessera_migrate::report::{Direction, Kind, Logins};
+use tessera_migrate::plan::{KEY_PAIR_FINGERPRINT, ResolverDefinition, Setting, is_key_pair_setting};
+use tessera_migrate::report::{Direction, Kind, Logins, Report};
 
 use super::configuration::{import_users, report_difference};
 use super::history::History;
@@ -171,9 +171,27 @@ fn skip_settings(stored: &BTreeMap<String, String>, is_repeat: bool, plan: &mut 
             let reason =
                 "the old server has a different value, and Tessera keeps its own; see `tessera config set`";
             report_difference(&mut plan.report, Kind::Setting, key, reason);
+        } else if !is_repeat {
+            report_replacement(key, setting, current, &mut plan.report);
         }
         !is_repeat && current != setting.value.expose()
     });
+}
+
+/// Notes that a first run overwrites a value that a new cluster does not have.
+fn report_replacement(key: &str, planned: &Setting, current: &str, report: &mut Report) {
+    let initial = settings::find(key).and_then(|spec| spec.initial);
+    if initial == Some(current) || is_same_value(key, planned.value.expose(), current) {
+        return;
+    }
+    let value = if planned.is_secret {
+        "secret".to_owned()
+    } else {
+        format!("value '{}'", mask(current, Syntax::Text))
+    };
+    report
+        .entry(Kind::Setting, key)
+        .note(format!("the old server's value or default replaces Tessera's {value}"));
 }
 
 /// Ignores differences in spelling, such as `true` and `True`.

@@ -291,3 +291,13 @@ async fn codes_that_a_denied_client_no_longer_uses_up_are_announced() {
     assert_eq!(logins.token_types, ["hotp", "paper", "registration"]);
     assert!(logins.clients.is_empty());
 }
+
+#[tokio::test]
+async fn settings_that_a_first_run_overwrites_are_named() {
+    let migration = Migration::start_without_servers("privacyidea").await;
+    migration.client.set_config("SMSBlockingTimeout", "77", None).await.unwrap();
+    let output = migration.migrate_ok(&["check"]);
+    let notes = |key| super::preflight::finding(&output, "setting", key)["notes"].to_string();
+    assert!(notes("SMSBlockingTimeout").contains("replaces Tessera's value '77'"));
+    assert!(!notes("DefaultLockEnds").contains("replaces"));
+}
