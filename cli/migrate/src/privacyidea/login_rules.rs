@@ -105,3 +105,25 @@ fn unusable_phones(policies: &[Row], plan: &mut Plan) {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_disabled_phone_matters_only_with_push_wait() {
+        for (action, active, is_loss) in
+            [("push_wait=9", false, true), ("push_wait=9", true, false), ("passthru", false, false)]
+        {
+            let token = MigratedToken {
+                serial: "P".to_owned(),
+                token_type: "push".to_owned(),
+                active,
+                ..MigratedToken::default()
+            };
+            let mut plan = Plan { tokens: vec![token], ..Plan::default() };
+            announce(&[Row::from_cells(&[("active", "1"), ("action", action)])], &mut plan);
+            assert_eq!(plan.report.entry(Kind::Token, "P").is_loss(), is_loss, "{action} {active}");
+        }
+    }
+}

@@ -301,3 +301,27 @@ async fn settings_that_a_first_run_overwrites_are_named() {
     assert!(notes("SMSBlockingTimeout").contains("replaces Tessera's value '77'"));
     assert!(!notes("DefaultLockEnds").contains("replaces"));
 }
+
+#[tokio::test]
+async fn differences_for_yubikeys_and_serial_lists_are_announced() {
+    for (scope, action, direction, types) in [
+        ("authentication", "otppin=none", MayAccept, &["yubikey"][..]),
+        ("authentication", "challenge_response=yubico", MayReject, &["yubico"]),
+        ("authorization", "serial=OATH", MayAccept, &[]),
+    ] {
+        let update =
+            format!("UPDATE policy SET scope = '{scope}', action = '{action}' WHERE name = 'otppin_user'");
+        let mut plan = plan_after(&[&update]).await;
+        let mut found = plan.report.entry(Kind::Policy, "otppin_user").affects.iter();
+        assert!(
+            found.any(|effect| effect.direction == direction && effect.logins.token_types == types),
+            "{action}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_limit_on_attempts_is_announced() {
+    let mut plan = plan_after(&[&info("OATH0002", "count_auth_max", "50")]).await;
+    assert_eq!(effects(&mut plan, Kind::Token, "OATH0002"), [Either]);
+}
