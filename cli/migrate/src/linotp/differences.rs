@@ -7,10 +7,10 @@ use tessera_client::migration::MigratedToken;
 use tessera_core::policy::action_syntax::RawValue;
 use tessera_core::policy::condition::Specificity;
 use tessera_core::policy::{Policy, Scope};
-use tessera_core::record::PolicyV1;
+use tessera_core::record::{PolicyV1, ResolverKind};
 
 use crate::names::split_list;
-use crate::plan::Plan;
+use crate::plan::{Plan, Resolver, ResolverDefinition};
 use crate::policies::{active_value, turns_on};
 use crate::report::{Direction, Entry, Kind, Logins, Report};
 
@@ -52,6 +52,13 @@ fn report_actions(plan: &Plan, policy: &Policy, entry: &mut Entry) {
     let logins = Logins::under_policy(&policy.fields);
     if waives_token(policy) {
         report_unusable_tokens(plan, |realm| policy.realm().specificity(realm), &logins, entry);
+    }
+    let is_ldap = |resolver: &Resolver| {
+        matches!(resolver.definition, ResolverDefinition::External { kind: ResolverKind::Ldap, .. })
+    };
+    if policy.fields.user.contains("#userid") && plan.resolvers.iter().any(is_ldap) {
+        entry.note("for LDAP users, #userid now compares the attribute uid instead of the user ID");
+        entry.affect(Direction::Either, logins.clone());
     }
     let mut servers = text(policy, "forward_server").unwrap_or_default().split_whitespace();
     if servers.any(|url| url.starts_with("https:") && !url.contains("verify_ssl_certificate=")) {

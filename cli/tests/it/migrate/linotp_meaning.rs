@@ -244,3 +244,9 @@ async fn an_unparsable_or_rejected_allow_list_admits_no_one() {
         assert_eq!((list.action.as_str(), list.user.as_str()), ("authorize", "!*"));
     }
 }
+
+#[tokio::test]
+async fn a_condition_on_ldap_user_ids_is_announced() {
+    let mut plan = plan_with("autosms", &[("user", "#userid == 7")]).await;
+    assert_eq!(directions(&mut plan, Kind::Policy, "p"), [Either]);
+}
