@@ -143,6 +143,19 @@ cases! {
         assert_eq!(site.state.run(&all).unwrap().rows[0].outcome, ImportOutcome::Created);
     }
 
+    an_import_confirms_a_pin_only_to_those_who_may_set_it(site) {
+        let [right, wrong] = ["one", "two"].map(|pin| {
+            let rows = read_rows(Format::OathCsv, &format!("serial,key,user,pin\nN1,{RFC_SEED},hans,{pin}\n"));
+            ImportBatch { rows, realm: Some("r1".into()), enable: true, ..ImportBatch::default() }
+        });
+        assert_eq!(site.state.run(&right).unwrap().rows[0].outcome, ImportOutcome::Created);
+        for (actions, tells_apart) in [("import, assign", false), ("import, assign, setOTPPIN", true)] {
+            site.policy(policy_with_action(actions).name("I").scope("admin").realm("r1").user("superadmin"));
+            let [right, wrong] = [&right, &wrong].map(|batch| site.state.run(batch).unwrap().rows.remove(0).outcome);
+            assert_eq!(right != wrong, tells_apart, "{actions}");
+        }
+    }
+
     import_is_limited_to_the_administrators_realms(site) {
         let text = format!("H1,{RFC_SEED}\nN1,{RFC_SEED}\n");
         let rows = read_rows(Format::OathCsv, &text);

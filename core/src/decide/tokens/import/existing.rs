@@ -4,9 +4,11 @@ use super::correction::Correction;
 use super::{ImportOutcome, ImportTarget, used_otps};
 use crate::context::Context;
 use crate::decide::directory::user::UserParams;
+use crate::decide::rights::granted_realms;
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, random_pin};
 use crate::decision::Stop;
 use crate::import::{ImportProblem, Row};
+use crate::policy::catalogue::admin;
 use crate::record::{Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, constant_time_eq};
 use crate::token::{TokenDraft, tan};
@@ -90,9 +92,11 @@ fn assignment_conflict(
     if random_pin(cx, &policy_scope)?.is_some() {
         return Ok(None);
     }
-    // Such a row does not show that its author has the token's secret, and must not let them guess the PIN.
-    if stored.token_type == TokenType::Tan {
-        return Ok(conflict("a PIN, which was not compared"));
+    // The result confirms a guess, so it is only for an administrator who has the seed and could set the PIN anyway.
+    if stored.token_type == TokenType::Tan
+        || !granted_realms(cx, &[admin::SET_OTP_PIN.name])?.covers_token(stored)
+    {
+        return Ok(conflict("a PIN that you may not compare"));
     }
     let (keyring, pin) = (cx.facts.keyring, pin.expose());
     let is_same = match &stored.pin {
