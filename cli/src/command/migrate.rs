@@ -8,7 +8,9 @@ mod compare;
 mod configuration;
 mod conflicts;
 mod history;
+mod pending;
 mod preflight;
+mod removed;
 mod source;
 mod stale_tokens;
 mod status;
@@ -44,12 +46,13 @@ pub(crate) enum Migrate {
     Run(transfer::Run),
     /// Compare every token of the old server with Tessera's copy.
     ///
-    /// Compares no configuration and tries no login, so equal tokens do not prove that logins have the same
-    /// result. Exits with 1 if tokens differ in more than their usage.
+    /// Also lists the configuration that differs. Tries no login, so equal tokens do not prove that logins have
+    /// the same result. Exits with 1 if tokens differ in more than their usage.
     Compare(source::Source),
     /// Migrate new and changed tokens and advance counters, without changing the configuration.
     ///
-    /// Also invalidates the TANs used on the old server. Exits with 1 afterwards if a loss is not accepted.
+    /// Also invalidates the TANs used on the old server, and lists the configuration that still needs a `run`.
+    /// Exits with 1 afterwards if a loss is not accepted.
     Sync(transfer::Transfer),
     /// Show how many logins Tessera would have accepted on its own, and how many old PIN hashes remain.
     ///

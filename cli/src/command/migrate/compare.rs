@@ -9,16 +9,16 @@ use tessera_core::decide::migration::fields::Field;
 use tessera_migrate::report::{Kind, Outcome};
 
 use super::source::Source;
-use super::{batches, conflicts};
+use super::{batches, conflicts, stale_tokens, transfer};
 use crate::exit::CheckFailed;
 use crate::output::{self, Format};
 
-const NOT_COMPARED: [&str; 8] =
-    ["policies", "settings", "realms", "resolvers", "users", "providers", "administrators", "logins"];
+const NOT_COMPARED: [&str; 3] = ["users", "secrets in the configuration", "logins"];
 
 pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyhow::Result<()> {
     let (_, mut plan) = source.read().await?;
-    conflicts::resolve_references(client, &mut plan).await?;
+    plan.report.keep_only(Kind::Token);
+    let history = conflicts::resolve_references(client, &mut plan).await?;
     let results =
         batches::send_all("comparing", &plan.tokens, async |batch| client.compare_tokens(batch).await)
             .await?;
@@ -35,8 +35,10 @@ pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyh
         };
         errors.insert(result.serial, problem);
     }
-    for token in super::stale_tokens::find(client, &plan.tokens).await? {
-        if token.active || !token.single_use {
+    for token in stale_tokens::find(client, &plan.tokens).await? {
+        if let Some(reason) = stale_tokens::why_not_updated(&token, &history) {
+            errors.insert(token.serial, reason);
+        } else if token.active || !token.single_use {
             errors.insert(token.serial, "deleted or unreadable on the old server".to_owned());
         }
     }
@@ -54,14 +56,17 @@ pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyh
         errors.len()
     ));
     lines.extend(
-        (behind > 0).then(|| "`tessera migrate sync` advances the tokens that are behind".to_owned()),
+        (behind > 0)
+            .then(|| "run `tessera migrate sync` again to advance the tokens that are behind".to_owned()),
     );
+    let pending = transfer::compare_configuration(client, &mut plan, &history).await;
+    lines.extend(pending.lines());
     output::print_results(
         format,
         lines,
         &json!({
             "equal": equal, "behind": behind, "left_out": left_out, "errors": errors,
-            "compared_token_fields": fields, "not_compared": NOT_COMPARED,
+            "compared_token_fields": fields, "not_compared": NOT_COMPARED, "configuration": pending.to_json(),
         }),
     )?;
     anyhow::ensure!(errors.is_empty(), CheckFailed("the tokens of the two servers differ".to_owned()));

@@ -12,6 +12,7 @@ use tessera_migrate::plan::ResolverDefinition;
 use tessera_migrate::report::{Kind, Report};
 
 use super::configuration::report_difference;
+use super::removed::Removed;
 
 /// The setting that stores [`History::migrated`] as JSON.
 const SETTING: &str = "MigratedConfiguration";
@@ -21,6 +22,11 @@ pub(super) struct History {
     migrated: BTreeMap<String, usize>,
     /// The items of this run.
     planned: BTreeSet<String>,
+    /// The cluster's items before this run.
+    existing: BTreeSet<String>,
+    pub(super) removed: Vec<Removed>,
+    /// The old server's usable tokens, including those that the cluster cannot take.
+    pub(super) old_serials: BTreeSet<String>,
 }
 
 impl History {
@@ -30,9 +36,12 @@ impl History {
         let migrated: BTreeMap<String, usize> = serde_json::from_str(stored.as_deref().unwrap_or("{}"))
             .with_context(|| format!("the setting {SETTING} is corrupt; delete it and run again"))?;
         let (existing, mut planned) = (existing_items(client).await?, BTreeSet::new());
+        let is_removed = |item: &str| migrated.contains_key(item) && !existing.contains(item);
+        let removed = Removed::find(client, plan, |kind, name| is_removed(&item(kind, name))).await?;
+        let old_serials = plan.tokens.iter().map(|token| token.serial.clone()).collect();
         let mut keep = |item: String, kind, report_name: &str| {
-            if migrated.contains_key(&item) && !existing.contains(&item) {
-                let reason = format!("{item} was deleted in Tessera and is not created again");
+            if is_removed(&item) {
+                let reason = format!("{item} was deleted in Tessera, or renamed, and is not created again");
                 report_difference(&mut plan.report, kind, report_name, reason);
                 return false;
             }
@@ -59,7 +68,12 @@ impl History {
         for leftover in existing.difference(&planned).filter(|item| migrated.contains_key(*item)) {
             report_leftover(leftover, &mut plan.report);
         }
-        Ok(Self { migrated, planned })
+        Ok(Self { migrated, planned, existing, removed, old_serials })
+    }
+
+    pub(super) fn extends_admin_realm(&self, plan: &Plan) -> bool {
+        let mut members = plan.realms.get(ADMIN_REALM).into_iter().flatten();
+        members.any(|member| !self.existing.contains(&admin_realm_member(member)))
     }
 
     /// Returns the number of users that a run last wrote to a managed resolver.
@@ -105,7 +119,7 @@ fn report_leftover(item: &str, report: &mut Report) {
     }
 }
 
-fn item(kind: Kind, name: &str) -> String {
+pub(super) fn item(kind: Kind, name: &str) -> String {
     format!("{}:{name}", kind.name())
 }
 

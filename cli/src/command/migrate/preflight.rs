@@ -20,21 +20,25 @@ pub(super) struct Blockers {
     problems: Vec<String>,
     /// The resolvers among them, by their name in Tessera.
     resolvers: Vec<String>,
+    /// Problems with names that Tessera no longer has. Each includes its remedy.
+    pub(super) missing_names: Vec<String>,
 }
 
 impl Blockers {
     pub(super) const fn is_empty(&self) -> bool {
-        self.problems.is_empty()
+        self.problems.is_empty() && self.missing_names.is_empty()
     }
 
     /// Fails with all problems, after the given consequence.
     pub(super) fn require_none(&self, consequence: &str) -> anyhow::Result<()> {
-        let advice = if self.resolvers.is_empty() {
+        let advice = if self.problems.is_empty() {
+            "--accept does not cover this."
+        } else if self.resolvers.is_empty() {
             "Fix this on the old server."
         } else {
             "Fix this, or create the resolver in Tessera yourself. `run --no-resolver-test` skips the test."
         };
-        let problems = self.problems.join("\n  ");
+        let problems = [self.missing_names.as_slice(), self.problems.as_slice()].concat().join("\n  ");
         anyhow::ensure!(self.is_empty(), CheckFailed(format!("{consequence}:\n  {problems}\n{advice}")));
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Migrated tokens that have since been deleted on the old server.
+//! Migrated tokens that have since been deleted on the old server, or can no longer be updated.
 
 use std::collections::BTreeSet;
 
@@ -8,6 +8,8 @@ use tessera_migrate::Plan;
 use tessera_migrate::report::{Direction, Kind, Logins};
 
 use super::batches::for_each_change;
+use super::history::History;
+use super::removed::Removed;
 
 /// Returns the migrated tokens that are no longer among the old server's `tokens`.
 pub(super) async fn find(client: &Client, tokens: &[MigratedToken]) -> Result<Vec<TokenChange>, ClientError> {
@@ -25,13 +27,33 @@ pub(super) async fn find(client: &Client, tokens: &[MigratedToken]) -> Result<Ve
     Ok(stale)
 }
 
-/// Reports the tokens that the old server no longer has. Returns those that must be disabled, because the old server
-/// deletes a single-use token when it is used.
-pub(super) async fn report(client: &Client, plan: &mut Plan) -> anyhow::Result<Vec<String>> {
+/// Explains why a token that the old server still has is not in the plan. Returns `None` if it is gone.
+pub(super) fn why_not_updated(token: &TokenChange, history: &History) -> Option<String> {
+    history.old_serials.contains(&token.serial).then(|| {
+        let removed = history.removed.iter().find(|removed| removed.contains(token));
+        let cause =
+            removed.map_or_else(|| "Tessera cannot take the old server's version".to_owned(), Removed::cause);
+        format!("the copy is not updated, because {cause}")
+    })
+}
+
+pub(super) struct Stale {
+    /// The tokens to disable, because the old server deletes a single-use token when it is used.
+    pub(super) used_up: Vec<String>,
+    /// The problems that `--accept` does not cover.
+    pub(super) problems: Vec<String>,
+}
+
+/// Reports the copies that the plan does not update.
+pub(super) async fn report(client: &Client, plan: &mut Plan, history: &History) -> anyhow::Result<Stale> {
     let mut used_up = Vec::new();
-    for token in find(client, &plan.tokens).await? {
+    let tokens = find(client, &plan.tokens).await?;
+    let problems = history.removed.iter().filter_map(|removed| removed.token_problem(&tokens)).collect();
+    for token in tokens {
         let entry = plan.report.entry(Kind::Token, &token.serial);
-        if !token.single_use {
+        if let Some(reason) = why_not_updated(&token, history) {
+            entry.mark_left_out(reason).affect(Direction::MayAccept, Logins::with_token(&token.serial, None));
+        } else if !token.single_use {
             let reason = "deleted or unusable on the old server, but Tessera still has its copy; see `tessera token remove`";
             entry.mark_left_out(reason).affect(Direction::MayAccept, Logins::with_token(&token.serial, None));
         } else if token.active {
@@ -39,7 +61,7 @@ pub(super) async fn report(client: &Client, plan: &mut Plan) -> anyhow::Result<V
             used_up.push(token.serial);
         }
     }
-    Ok(used_up)
+    Ok(Stale { used_up, problems })
 }
 
 pub(super) async fn disable(client: &Client, serials: Vec<String>) -> anyhow::Result<()> {

@@ -7,6 +7,7 @@ use serde_json::json;
 use tessera_migrate::Plan;
 use tessera_migrate::report::{Effect, Entry, Kind, Outcome};
 
+use super::pending::Pending;
 use crate::output::{self, Format};
 
 /// Only tokens are cut off, so that thousands of them cannot hide a warning about the configuration.
@@ -16,7 +17,13 @@ const NOTE_CHARS_MAX: usize = 200;
 /// The number of tokens written, grouped by result.
 pub(super) type TokenCounts = BTreeMap<&'static str, usize>;
 
-pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: Format) -> anyhow::Result<()> {
+pub(super) fn print(
+    plan: &Plan,
+    written: &TokenCounts,
+    pending: &Pending,
+    file: &Path,
+    format: Format,
+) -> anyhow::Result<()> {
     let mut entries = plan.report.entries();
     entries.retain(|(_, _, entry)| entry.is_loss() || !entry.notes.is_empty());
     let counts = Kind::ALL.map(|kind| {
@@ -32,9 +39,10 @@ pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: For
         });
         let counts = BTreeMap::from(counts.map(|(kind, numbers)| (kind, BTreeMap::from(numbers))));
         let findings: Vec<_> = findings.collect();
-        return output::json(
-            &json!({ "source": plan.source, "counts": counts, "findings": findings, "tokens": written }),
-        );
+        return output::json(&json!({
+            "source": plan.source, "counts": counts, "findings": findings, "tokens": written,
+            "configuration": pending.to_json(),
+        }));
     }
     output::line(&format!("{}; the key file matches", plan.source));
     let rows = counts.iter().filter(|(_, numbers)| numbers.iter().any(|(_, count)| *count > 0));
@@ -50,6 +58,9 @@ pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: For
         output::line(&format!("tokens: {}", results.join(", ")));
     }
     output::line(&format!("full report: {}", file.display()));
+    for line in pending.lines() {
+        output::line(&line);
+    }
     Ok(())
 }
 

@@ -14,6 +14,7 @@ use tessera_migrate::report::{Acceptance, Direction, Entry, Kind, Logins};
 use tessera_migrate::{Plan, export_audit_log};
 
 use super::history::History;
+use super::pending::Pending;
 use super::preflight::{self, Blockers};
 use super::source::Source;
 use super::summary::{self, TokenCounts};
@@ -56,20 +57,26 @@ impl Transfer {
         output::note(
             "no server specified; run `tessera login` first to also test the resolvers and check what your cluster would reject",
         );
-        self.finish_check(&mut plan, &Blockers::default(), format)
+        let pending = Pending::unknown("no server specified".to_owned());
+        self.finish_check(&mut plan, &Blockers::default(), &pending, format)
     }
 
     pub(super) async fn check(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (_, mut plan) = self.source.read().await?;
         let history = conflicts::resolve_references(client, &mut plan).await?;
         let resolvers = resolver_names(&plan);
-        dry_run(client, &mut plan, &history).await?;
-        let blockers = preflight::run(client, &mut plan, &resolvers).await?;
-        self.finish_check(&mut plan, &blockers, format)
+        let (pending, blockers, _) = dry_run(client, &mut plan, &history, &resolvers).await?;
+        self.finish_check(&mut plan, &blockers, &pending, format)
     }
 
-    fn finish_check(&self, plan: &mut Plan, blockers: &Blockers, format: Format) -> anyhow::Result<()> {
-        self.show_report(plan, &TokenCounts::new(), format)?;
+    fn finish_check(
+        &self,
+        plan: &mut Plan,
+        blockers: &Blockers,
+        pending: &Pending,
+        format: Format,
+    ) -> anyhow::Result<()> {
+        self.show_report(plan, &TokenCounts::new(), pending, format)?;
         blockers.require_none("`tessera migrate run` would stop")?;
         if let Some(advice) = self.missing_acceptance(plan) {
             output::note(&advice);
@@ -85,11 +92,21 @@ impl Transfer {
             client.migration_status().await?.tokens > 0,
             "no token has been migrated; use `tessera migrate run` first"
         );
-        conflicts::resolve_references(client, &mut plan).await?;
-        let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
-        stale_tokens::disable(client, stale_tokens::report(client, &mut plan).await?).await?;
         plan.report.keep_only(Kind::Token);
-        self.show_report(&mut plan, &written, format)?;
+        let history = conflicts::resolve_references(client, &mut plan).await?;
+        let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
+        let stale = stale_tokens::report(client, &mut plan, &history).await?;
+        stale_tokens::disable(client, stale.used_up).await?;
+        // This needs the settings that the comparison removes from the plan.
+        plan.report_tokenless_owners();
+        let pending = compare_configuration(client, &mut plan, &history).await;
+        plan.report.keep_only(Kind::Token);
+        self.show_report(&mut plan, &written, &pending, format)?;
+        anyhow::ensure!(
+            stale.problems.is_empty(),
+            "the other tokens are up to date, but {}",
+            stale.problems.join("\n")
+        );
         match self.missing_acceptance(&plan) {
             Some(advice) => bail!("the other tokens are up to date, but {advice}"),
             None => Ok(()),
@@ -103,9 +120,15 @@ impl Transfer {
             .with_context(|| format!("failed to write {}", self.report.display()))
     }
 
-    fn show_report(&self, plan: &mut Plan, written: &TokenCounts, format: Format) -> anyhow::Result<()> {
+    fn show_report(
+        &self,
+        plan: &mut Plan,
+        written: &TokenCounts,
+        pending: &Pending,
+        format: Format,
+    ) -> anyhow::Result<()> {
         self.write_report(plan)?;
-        summary::print(plan, written, &self.report, format)
+        summary::print(plan, written, pending, &self.report, format)
     }
 
     fn missing_acceptance(&self, plan: &Plan) -> Option<String> {
@@ -125,14 +148,13 @@ impl Run {
         let (location, mut plan) = transfer.source.read().await?;
         let mut history = conflicts::resolve_references(client, &mut plan).await?;
         let resolvers = if self.no_resolver_test { Vec::new() } else { resolver_names(&plan) };
-        let used_up = dry_run(client, &mut plan, &history).await?;
-        let blockers = preflight::run(client, &mut plan, &resolvers).await?;
+        let (pending, blockers, used_up) = dry_run(client, &mut plan, &history, &resolvers).await?;
         if !blockers.is_empty() {
-            transfer.show_report(&mut plan, &TokenCounts::new(), format)?;
+            transfer.show_report(&mut plan, &TokenCounts::new(), &pending, format)?;
         }
         blockers.require_none("nothing was written")?;
         if let Some(advice) = transfer.missing_acceptance(&plan) {
-            transfer.show_report(&mut plan, &TokenCounts::new(), format)?;
+            transfer.show_report(&mut plan, &TokenCounts::new(), &pending, format)?;
             bail!("nothing was written, because {advice}");
         }
         transfer.write_report(&mut plan)?;
@@ -151,7 +173,7 @@ impl Run {
         let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
         stale_tokens::disable(client, used_up).await?;
         if let Some(advice) = transfer.missing_acceptance(&plan) {
-            transfer.show_report(&mut plan, &written, format)?;
+            transfer.show_report(&mut plan, &written, &pending, format)?;
             bail!("stopped before policies and administrators, because {advice}");
         }
         // This order keeps an interrupted run safe: `passthru` must not apply before the tokens exist, and
@@ -163,7 +185,7 @@ impl Run {
         if !self.no_resolver_test {
             report_unknown_owners(client, &mut plan).await;
         }
-        transfer.show_report(&mut plan, &written, format)
+        transfer.show_report(&mut plan, &written, &Pending::default(), format)
     }
 }
 
@@ -171,19 +193,56 @@ fn resolver_names(plan: &Plan) -> Vec<(String, String)> {
     plan.resolvers.iter().map(|resolver| (resolver.old_name.clone(), resolver.name.clone())).collect()
 }
 
-/// Removes everything from the plan that the cluster already has or would reject. Returns the tokens to disable.
-async fn dry_run(client: &Client, plan: &mut Plan, history: &History) -> anyhow::Result<Vec<String>> {
+/// Removes everything from the plan that the cluster already has or would reject. Also returns the tokens to disable.
+async fn dry_run(
+    client: &Client,
+    plan: &mut Plan,
+    history: &History,
+    resolvers: &[(String, String)],
+) -> anyhow::Result<(Pending, Blockers, Vec<String>)> {
+    let (pending, mut blockers) = Box::pin(try_configuration(client, plan, history, resolvers)).await?;
+    send_tokens(client, plan, MigrationMode::Check).await?;
+    let stale = stale_tokens::report(client, plan, history).await?;
+    blockers.missing_names.extend(stale.problems);
+    Ok((pending, blockers, stale.used_up))
+}
+
+/// For the commands about tokens, which must work even if this fails. The caller first clears the translation's
+/// losses from the report, so that only differences from the cluster remain.
+pub(super) async fn compare_configuration(client: &Client, plan: &mut Plan, history: &History) -> Pending {
+    match Box::pin(try_configuration(client, plan, history, &[])).await {
+        Ok((pending, _)) => pending.with_losses(&plan.report),
+        Err(error) => Pending::unknown(format!("{error:#}")),
+    }
+}
+
+async fn try_configuration(
+    client: &Client,
+    plan: &mut Plan,
+    history: &History,
+    resolvers: &[(String, String)],
+) -> anyhow::Result<(Pending, Blockers)> {
     conflicts::skip_existing(client, plan, history).await?;
     let operator =
         client.session().context("a migration requires an administrator's login, not an API key")?.user;
     let policies = client.list_policies(&PolicyFilter::default()).await?;
     report_passkey_origins(plan, &policies);
     plan.policies.keep_access(&operator, &policies, &mut plan.report);
-    send_policies(client, plan, MigrationMode::Check).await?;
+    let changed = send_policies(client, plan, MigrationMode::Check).await?;
     plan.policies.report_additional(&policies, &mut plan.report);
-    send_admins(client, plan, MigrationMode::Check).await?;
-    send_tokens(client, plan, MigrationMode::Check).await?;
-    stale_tokens::report(client, plan).await
+    let admins = send_admins(client, plan, MigrationMode::Check).await?;
+    let mut blockers = preflight::run(client, plan, resolvers).await?;
+    for policy in plan.policies.to_request().iter().filter(|policy| changed.contains(&policy.name)) {
+        blockers
+            .missing_names
+            .extend(history.removed.iter().filter_map(|removed| removed.policy_problem(policy)));
+    }
+    Ok((Pending::new(plan, history, &changed, &admins), blockers))
+}
+
+fn name_if_written(result: &MigrationResult) -> Option<String> {
+    matches!(result.outcome, MigrationOutcome::Created | MigrationOutcome::Updated)
+        .then(|| result.name.clone())
 }
 
 /// Adds a result to the report and returns its name for the summary.
@@ -214,8 +273,11 @@ async fn send_tokens(client: &Client, plan: &mut Plan, mode: MigrationMode) -> a
     Ok(counts)
 }
 
-async fn send_policies(client: &Client, plan: &mut Plan, mode: MigrationMode) -> anyhow::Result<()> {
+/// Returns the names of those that are new or updated.
+async fn send_policies(client: &Client, plan: &mut Plan, mode: MigrationMode) -> anyhow::Result<Vec<String>> {
+    let mut written = Vec::new();
     for result in client.migrate_policies(&plan.policies.to_request(), mode).await? {
+        written.extend(name_if_written(&result));
         record(plan.report.entry(Kind::Policy, plan.policies.origin(&result.name)), &result);
         if matches!(result.outcome, MigrationOutcome::ChangedInTessera | MigrationOutcome::DeletedInTessera) {
             plan.policies.report_overridden(&result.name, &mut plan.report);
@@ -229,12 +291,15 @@ async fn send_policies(client: &Client, plan: &mut Plan, mode: MigrationMode) ->
             plan.policies.reject(&result.name, error, &mut plan.report);
         }
     }
-    Ok(())
+    Ok(written)
 }
 
-async fn send_admins(client: &Client, plan: &mut Plan, mode: MigrationMode) -> anyhow::Result<()> {
+/// Returns the names of those that are new or updated.
+async fn send_admins(client: &Client, plan: &mut Plan, mode: MigrationMode) -> anyhow::Result<Vec<String>> {
+    let mut written = Vec::new();
     for batch in plan.admins.chunks(BATCH_LEN_MAX) {
         for result in client.migrate_admins(batch, mode).await? {
+            written.extend(name_if_written(&result));
             let entry = plan.report.entry(Kind::Administrator, &result.name);
             record(entry, &result);
             if let Some(error) = result.error {
@@ -242,7 +307,7 @@ async fn send_admins(client: &Client, plan: &mut Plan, mode: MigrationMode) -> a
             }
         }
     }
-    Ok(())
+    Ok(written)
 }
 
 /// The old server did not record where passkeys are used, so they work only at origins that are configured.

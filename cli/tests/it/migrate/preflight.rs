@@ -106,7 +106,7 @@ async fn check_finds_the_realms_and_providers_that_the_server_rejects() {
 
     let comparison = migration.migrate_ok(&["compare"]);
     assert!(comparison["compared_token_fields"].as_array().unwrap().contains(&json!("seed")));
-    assert!(comparison["not_compared"].as_array().unwrap().contains(&json!("policies")));
+    assert!(comparison["not_compared"].as_array().unwrap().contains(&json!("logins")));
 }
 
 #[tokio::test]

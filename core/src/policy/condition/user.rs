@@ -443,7 +443,8 @@ impl UserCondition {
 }
 
 /// Returns a user column with a resolver's new name, or `None` if the column does not mention that resolver.
-pub(crate) fn with_resolver_renamed(list: &str, old: &str, new: &str) -> Option<String> {
+#[must_use]
+pub fn with_resolver_renamed(list: &str, old: &str, new: &str) -> Option<String> {
     let rename = |condition: &str| {
         let selector = condition.split('#').next()?.trim_end();
         let parsed = Selector::parse(split_negation(selector).1.trim()).ok()?;
