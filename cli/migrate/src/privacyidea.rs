@@ -37,7 +37,7 @@ pub(crate) async fn read(
     let directory = Directory::read(database, &installation.keys.config, config, plan).await?;
     let servers = Servers::read(database, &installation.keys.config).await?;
     providers::translate(database, installation, plan).await?;
-    policies::read(database, &directory, &servers, plan).await?;
+    let forbidden = policies::read(database, &directory, &servers, plan).await?;
     for admin in database.rows("admin").await? {
         if let Some(pepper) = config.value("PI_PEPPER") {
             plan.add_admin(admin.text("username"), admin.text("password"), pepper);
@@ -47,7 +47,7 @@ pub(crate) async fn read(
         }
     }
     features::report(database, plan).await?;
-    tokens::read(database, installation, &directory, &servers, plan).await?;
+    tokens::read(database, installation, &directory, &servers, &forbidden, plan).await?;
     login_rules::announce(&database.rows("policy").await?, plan);
     Ok(())
 }

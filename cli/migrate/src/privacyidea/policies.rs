@@ -4,6 +4,7 @@
 mod actions;
 mod attributes;
 mod conditions;
+mod forbidden_types;
 mod losses;
 mod overlaps;
 mod rules;
@@ -19,6 +20,7 @@ use tessera_core::policy::catalogue::authorization::PRIORITY;
 use tessera_core::record::PolicyV1;
 use tessera_core::resolver_name::ADMIN_REALM;
 
+pub(super) use self::forbidden_types::ForbiddenTypes;
 use self::rules::{OWNER_SCOPES, PushRank, Rule};
 use self::source::{OldServer, SourcePolicy};
 use super::directory::Directory;
@@ -37,14 +39,13 @@ pub(super) async fn read(
     directory: &Directory,
     servers: &Servers,
     plan: &mut Plan,
-) -> Result<(), MigrationError> {
+) -> Result<ForbiddenTypes, MigrationError> {
     let old = OldServer::read(database, directory, servers).await?;
     let conditions = database.rows("policycondition").await?;
-    translate(&database.rows("policy").await?, &conditions, &old, plan);
-    Ok(())
+    Ok(translate(&database.rows("policy").await?, &conditions, &old, plan))
 }
 
-fn translate(rows: &[Row], conditions: &[Row], old: &OldServer<'_>, plan: &mut Plan) {
+fn translate(rows: &[Row], conditions: &[Row], old: &OldServer<'_>, plan: &mut Plan) -> ForbiddenTypes {
     let policies: Vec<_> = rows.iter().map(|row| SourcePolicy::new(row, conditions, old)).collect();
     let mut rules = Vec::new();
     for policy in &policies {
@@ -77,6 +78,7 @@ fn translate(rows: &[Row], conditions: &[Row], old: &OldServer<'_>, plan: &mut P
         let reason = "without a user policy, privacyIDEA allows users everything, but Tessera allows nothing";
         plan.report.entry(Kind::Feature, "self-service").mark_left_out(reason);
     }
+    ForbiddenTypes::new(&policies, old)
 }
 
 /// Names the realms, so that the cluster's other realms keep Tessera's safer default.

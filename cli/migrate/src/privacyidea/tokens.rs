@@ -8,6 +8,7 @@ use tessera_core::validity_date::parse_validity;
 
 use super::directory::Directory;
 use super::passkey_logins::PasskeyLogins;
+use super::policies::ForbiddenTypes;
 use super::servers::Servers;
 use super::settings::filled;
 use super::token_realms::TokenRealms;
@@ -84,6 +85,7 @@ pub(super) async fn read(
     installation: &Installation,
     directory: &Directory,
     servers: &Servers,
+    forbidden: &ForbiddenTypes,
     plan: &mut Plan,
 ) -> Result<(), MigrationError> {
     let mut realms = token_fields::read_realms(database).await?;
@@ -133,6 +135,7 @@ pub(super) async fn read(
             ..MigratedToken::default()
         };
         plan.lost_access.extend(token_realms.restrict(&mut token, home.as_deref(), entry));
+        forbidden.disable(old_type, &mut token, entry);
         let translation = read_columns(&row, info.remove(id).unwrap_or_default(), installation, &mut token)
             .and_then(|source| {
                 translate_type(&source, installation, servers, &mut token)?;

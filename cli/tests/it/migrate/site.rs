@@ -325,3 +325,16 @@ async fn a_limit_on_attempts_is_announced() {
     let mut plan = plan_after(&[&info("OATH0002", "count_auth_max", "50")]).await;
     assert_eq!(effects(&mut plan, Kind::Token, "OATH0002"), [Either]);
 }
+
+#[tokio::test]
+async fn a_forbidden_paper_token_does_not_pass_as_hotp() {
+    for (types, realm, is_active) in
+        [("hotp", "hauptsitz", false), ("hotp paper", "hauptsitz", true), ("hotp", "werk", true)]
+    {
+        let update = format!(
+            "UPDATE policy SET active = 0; UPDATE policy SET active = 1, scope = 'authorization',
+             action = 'tokentype={types}', realm = '{realm}' WHERE name = 'two_steps'"
+        );
+        assert_eq!(token(&plan_after(&[&update]).await, "PPR0001")["active"], is_active, "{types} {realm}");
+    }
+}
