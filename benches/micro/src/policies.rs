@@ -1,13 +1,9 @@
 //! Measures all policy lookups for one `/validate/check` with 1,000 policies. The budget is 20 microseconds.
-//!
-//! Run `cargo bench -p tessera-benches --features criterion --bench policies`.
-#![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "benchmarks may panic on failure")]
 
 use std::hint::black_box;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
-use criterion::{Criterion, criterion_group, criterion_main};
 use tessera_core::decision::Stop;
 use tessera_core::policy::catalogue::authentication::{
     FORWARD_ON_NO_TOKEN, FORWARD_SERVER, OTPPIN, PASS_ON_NO_TOKEN, PASSTHRU,
@@ -20,6 +16,8 @@ use tessera_core::record::PolicyV1;
 use tessera_core::time::UnixMillis;
 use tessera_core::time_zone::WallTime;
 use tessera_core::user::{PolicyName, UserEntry};
+
+use crate::timing::{measure, print_header, print_row};
 
 const POLICY_COUNT: usize = 1000;
 
@@ -76,11 +74,11 @@ fn per_user_policy(n: usize) -> (&'static str, String, String, String, String) {
 
 /// Like [`per_user_policy`], but each policy matches users with a regular expression.
 fn regex_policy(n: usize) -> (&'static str, String, String, String, String) {
-    let user = format!("[a-z]+\\.name{n}");
+    let user = format!("[a-z]+{n}");
     ("authentication", "otppin=1".to_owned(), user, "branch42".to_owned(), "*".to_owned())
 }
 
-/// Performs the policy lookups for one login.
+/// Performs the policy lookups for one login, and returns the number of actions that apply.
 fn run_login_lookups(set: &PolicySet, subject: &Subject<'_>) -> usize {
     let mut found = 0;
     for text in [&SETREALM, &FORWARD_SERVER, &TOKENTYPE, &SERIAL] {
@@ -96,7 +94,7 @@ fn run_login_lookups(set: &PolicySet, subject: &Subject<'_>) -> usize {
     found
 }
 
-fn bench_policies(c: &mut Criterion) {
+pub(crate) fn run() {
     let identity = Identity {
         login: "user500",
         realm: Some("branch42"),
@@ -110,19 +108,18 @@ fn bench_policies(c: &mut Criterion) {
         nas: None,
         time: Some(WallTime::from_unix(UnixMillis(1_795_293_000_000))),
     };
-    let mut group = c.benchmark_group("lookups for one login, 1,000 policies");
-    let generators: [(&str, PolicyGenerator); 3] = [
-        ("ten per realm", per_realm_policy),
-        ("one per user", per_user_policy),
-        ("one regex each", regex_policy),
+    print_header(&["With 1,000 policies", "Time"]);
+    let cases: [(&str, PolicyGenerator, usize); 3] = [
+        ("ten per realm", per_realm_policy, 5),
+        ("one per user", per_user_policy, 1),
+        ("one regex each", regex_policy, 1),
     ];
-    for (name, generator) in generators {
+    for (name, generator, actions) in cases {
         let set = build_policy_set(generator);
-        group.bench_function(name, |b| b.iter(|| run_login_lookups(black_box(&set), black_box(&subject))));
+        let look_up =
+            || assert_eq!(run_login_lookups(black_box(&set), black_box(&subject)), actions, "{name}");
+        print_row(&format!("Lookups for one login, {name}"), &measure([look_up]));
     }
-    group.finish();
-    c.bench_function("compile 1,000 policies", |b| b.iter(|| build_policy_set(black_box(per_realm_policy))));
+    let compile = || assert_eq!(build_policy_set(black_box(per_realm_policy)).iter().count(), POLICY_COUNT);
+    print_row("Compile them", &measure([compile]));
 }
-
-criterion_group!(benches, bench_policies);
-criterion_main!(benches);
