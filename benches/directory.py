@@ -101,7 +101,9 @@ def openldap(directory: Path, port: int, users: list[User]) -> Iterator[list[str
     ]
     subprocess.run(["/usr/sbin/slapadd", "-q", "-f", configuration], input="\n".join(entries), text=True, check=True)
     url = f"ldaps://127.0.0.1:{port}"
-    with running(["/usr/sbin/slapd", "-d", "none", "-h", url, "-f", configuration], log := directory / "log") as slapd:
+    # slapd allocates memory for every possible file descriptor, and a container may allow a billion.
+    command = ["prlimit", "--nofile=4096:", "/usr/sbin/slapd", "-d", "none", "-h", url, "-f", configuration]
+    with running(command, log := directory / "log") as slapd:
         wait_for("slapd", lambda: slapd.poll() is not None or is_listening(port))
         if slapd.poll() is not None:
             raise RuntimeError(log.read_text())

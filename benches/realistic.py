@@ -100,6 +100,10 @@ def check_both_factors(nodes: Cluster, user: User) -> None:
                 raise RuntimeError(f"unexpected result for a login with {name}")
 
 
+def write_accounts(file: Path, users: list[User]) -> None:
+    file.write_text("".join(f"{user.login},{user.seed},{user.password}\n" for user in users))
+
+
 def radius_options(port: int) -> list[str]:
     return [f"--radius=127.0.0.1:{port + node}" for node in range(3)]
 
@@ -126,7 +130,7 @@ def main() -> None:
             other_options = [*radius_options(other_port), f"--radius-secret={PASSWORD}", f"--accounts={accounts}"]
         other_runs, site_runs = [], []
         for number in range(args.rounds):
-            accounts.write_text("".join(f"{user.login},{user.seed},{user.password}\n" for user in users[number :: args.rounds]))
+            write_accounts(accounts, users[number :: args.rounds])
             other_runs.append(other.load(args.clients, args.seconds, *pace, *other_options))
             site_runs.append(site.load(args.clients, args.seconds, *pace, *radius_options(site_port), f"--accounts={accounts}"))
     print(f"| clients | login | per second | p50 | p99 | {name} / this row |\n|---|---|---|---|---|---|")

@@ -2,15 +2,20 @@
 """Run a three-node cluster under the training load for the profile-guided build in `deploy/dist/build`.
 
 Code that never runs here is optimised for size, so the load covers an import, listings, a snapshot and a restart as well as
-logins. Requires `cargo build --release -p tessera-benches`, or the load generator's path in TESSERA_BENCH.
+bare and realistic logins. Requires `slapd`, `openssl`, and either `cargo build --release -p tessera-benches` or the load
+generator's path in TESSERA_BENCH.
 """
 
 import argparse
 import tempfile
 from pathlib import Path
 
+from directory import User, openldap
+from realistic import add_policies, add_users, check_both_factors, radius_options, write_accounts
 from servers import cluster
 from sizes import LISTS, fill, list_seconds, snapshot
+
+CLIENTS = 64
 
 
 def train(program: Path, directory: Path, port: int, tokens: int, seconds: int) -> None:
@@ -23,10 +28,27 @@ def train(program: Path, directory: Path, port: int, tokens: int, seconds: int) 
     with cluster(*cluster_args) as nodes:
         for query in LISTS.values():
             list_seconds(nodes, query)
-        nodes.load(64, 2 * seconds)
-        nodes.load(64, seconds, "--mode=mixed")
-        nodes.load(64, seconds, *(f"--radius=127.0.0.1:{radius + node}" for node in range(3)))
+        nodes.load(CLIENTS, 2 * seconds)
+        nodes.load(CLIENTS, seconds, "--mode=mixed")
+        nodes.load(CLIENTS, seconds, *radius_options(radius))
         nodes.load(1, seconds)
+
+
+def train_realistic(program: Path, directory: Path, port: int, tokens: int, seconds: int) -> None:
+    """Send the logins of `realistic.py` to a cluster of their own."""
+    users = [User(number) for number in range(tokens + 2 * CLIENTS)]
+    radius, accounts = port + 20, directory / "accounts.csv"
+    with (
+        openldap(directory / "ldap", port + 30, users) as resolver_options,
+        cluster(program, directory / "site", port, 3, f"--radius-port={radius}") as nodes,
+    ):
+        add_users(nodes, resolver_options, users)
+        add_policies(nodes)
+        check_both_factors(nodes, users.pop())
+        write_accounts(accounts, users)
+        # Each user can log in once. The rate limit and the spare users keep a fast machine from running out of them.
+        pace = ["--warmup=0", f"--rate={tokens // seconds}"]
+        nodes.load(CLIENTS, seconds, *pace, *radius_options(radius), f"--accounts={accounts}")
 
 
 def main() -> None:
@@ -37,7 +59,8 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=5, help="duration of each kind of login load")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
-        train(args.program.resolve(), Path(directory), args.port, args.tokens, args.seconds)
+        for load in (train, train_realistic):
+            load(args.program.resolve(), Path(directory), args.port, args.tokens, args.seconds)
 
 
 if __name__ == "__main__":

@@ -4,7 +4,8 @@
 # steps are scripts so that deploy/tests/pods.py can test them without a container engine.
 
 FROM rust:1.95-slim-bookworm AS build
-RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates python3 \
+RUN apt-get update \
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends ca-certificates openssl python3 slapd \
     && rustup component add llvm-tools
 WORKDIR /source
 COPY . .
