@@ -16,7 +16,6 @@ from statistics import median, quantiles
 from servers import PASSWORD, RELEASE, Cluster, cluster
 from sizes import fill
 
-ROUNDS = 40
 BASELINE = "plain page"
 # Each page's path, and text that it must contain. With `wait=true`, the dashboard leaves no card for later.
 PAGES = {
@@ -28,14 +27,11 @@ PAGES = {
 }
 
 
-def add_logins(nodes: Cluster, count: int) -> int:
+def add_logins(nodes: Cluster, count: int, seconds: int) -> int:
     """Send at least `count` logins, a fifth of which are rejected. Return the number sent."""
     sent = 0
     while sent < count:
-        report = nodes.load(64, 10, "--mode=mixed", "--warmup=0", "--users=64")
-        if not report["good"]:
-            raise RuntimeError(f"no login was answered: {report}")
-        sent += report["good"]
+        sent += nodes.load(64, seconds, "--mode=mixed", "--warmup=0", "--users=64")["good"]
     return sent
 
 
@@ -61,14 +57,16 @@ def main() -> None:
     parser.add_argument("--tokens", type=int, default=100_000)
     parser.add_argument("--audit-rows", type=int, default=1_000_000)
     parser.add_argument("--program", type=Path, default=RELEASE / "tessera")
+    parser.add_argument("--rounds", type=int, default=40)
+    parser.add_argument("--seconds", type=int, default=10, help="duration of each run that fills the audit log")
     parser.add_argument("--port", type=int, default=28700, help="first port of a range of 20")
     args = parser.parse_args()
     samples: dict[str, list[float]] = {name: [] for name in PAGES}
     with tempfile.TemporaryDirectory() as directory, cluster(args.program, Path(directory), args.port) as nodes:
         fill(nodes, args.tokens)
-        logins = add_logins(nodes, args.audit_rows)
+        logins = add_logins(nodes, args.audit_rows, args.seconds)
         cookie = sign_in(nodes.urls[0])
-        for _ in range(1 + ROUNDS):
+        for _ in range(1 + args.rounds):
             for name, (path, expected) in PAGES.items():
                 samples[name].append(milliseconds(nodes.urls[0] + path, cookie, expected))
     baseline = median(samples[BASELINE][1:])

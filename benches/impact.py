@@ -15,8 +15,6 @@ from statistics import median
 
 from servers import RELEASE, Cluster, cluster
 
-ROUNDS = 5
-LIMIT_MS = 2000
 # Each draft affects every user.
 DRAFTS = {
     "policy": "policy set draft --scope=authentication --action=otppin=password --realm=bench",
@@ -39,21 +37,23 @@ def main() -> None:
     parser.add_argument("--users", type=int, default=5000)
     parser.add_argument("--audit-rows", type=int, default=1_000_000)
     parser.add_argument("--program", type=Path, default=RELEASE / "tessera")
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--seconds", type=int, default=20, help="duration of each run that fills the audit log")
+    parser.add_argument("--limit", type=float, default=2000, metavar="MS", help="fail if a draft takes longer")
     parser.add_argument("--port", type=int, default=28900, help="first port of a range of 20")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory, cluster(args.program, Path(directory), args.port, 1) as node:
         logins = 0
         while logins < args.audit_rows:
-            report = node.load(min(256, args.users), 20, "--warmup=0", f"--users={args.users}")
-            if not report["good"]:
-                raise RuntimeError(f"no login was answered: {report}")
-            logins += report["good"]
-        samples = {name: [milliseconds(node, command, args.users) for _ in range(ROUNDS)] for name, command in DRAFTS.items()}
+            logins += node.load(min(256, args.users), args.seconds, "--warmup=0", f"--users={args.users}")["good"]
+        samples = {
+            name: [milliseconds(node, command, args.users) for _ in range(args.rounds)] for name, command in DRAFTS.items()
+        }
     print(f"{args.users:,} users, {logins:,} logins\n\n| draft | first | median | slowest |\n|---|---|---|---|")
     for name, times in samples.items():
         print(f"| {name} | {times[0]:.0f} ms | {median(times):.0f} ms | {max(times):.0f} ms |")
-    if any(max(times) > LIMIT_MS for times in samples.values()):
-        sys.exit(f"a draft took more than {LIMIT_MS} ms")
+    if any(max(times) > args.limit for times in samples.values()):
+        sys.exit(f"a draft took more than {args.limit} ms")
 
 
 if __name__ == "__main__":

@@ -22,10 +22,8 @@ from pathlib import Path
 
 from servers import cluster, metric, responds, running, wait_for
 
-CLIENTS = 16
-SECONDS = 15
 # Skip the load generator's initial token enrollment.
-WARMUP_COMMITS = 400
+WARMUP_COMMITS_PER_CLIENT = 25
 COMMITS = "tessera_raft_commits_total"
 HASHES = re.compile(r"<?sha[12]::")
 
@@ -73,7 +71,7 @@ def callgrind_control(valgrind: subprocess.Popen[bytes], option: str) -> None:
     subprocess.run(["callgrind_control", option, str(valgrind.pid)], check=True, capture_output=True)
 
 
-def record(program: Path, directory: Path, port: int) -> int:
+def record(program: Path, directory: Path, port: int, clients: int, seconds: int) -> int:
     """Write a callgrind dump per thread to the directory, and return the number of logins that the dumps cover."""
     with cluster(program, directory, port, 1) as node:
         config = json.loads((directory / "nodes/cluster.json").read_text())["nodes"][0]["config"]
@@ -93,13 +91,13 @@ def record(program: Path, directory: Path, port: int) -> int:
         wait_for("the node", lambda: valgrind.poll() is not None or responds(f"{node.urls[0]}/readyz"))
         if valgrind.poll() is not None:
             raise RuntimeError((directory / "valgrind.log").read_text())
-        with running(node.command(CLIENTS, 3600, f"--users={CLIENTS * 4}"), directory / "load.log") as load:
-            wait_for("logins", lambda: metric(node.urls[0], COMMITS) > WARMUP_COMMITS)
+        with running(node.command(clients, 3600, f"--users={clients * 4}"), directory / "load.log") as load:
+            wait_for("logins", lambda: metric(node.urls[0], COMMITS) > clients * WARMUP_COMMITS_PER_CLIENT)
             # Read the metrics outside the measured interval.
             with paused(load):
                 before = metric(node.urls[0], COMMITS)
                 callgrind_control(valgrind, "--zero")
-            time.sleep(SECONDS)
+            time.sleep(seconds)
             with paused(load):
                 callgrind_control(valgrind, "--dump")
                 logins = round(metric(node.urls[0], COMMITS) - before)
@@ -113,6 +111,8 @@ def table_row(program: Path, directory: Path, count: int) -> str:
         costs = parse_dump(dump)
         paths[costs.serves_clients] += costs.total - costs.hashing
         hashes += costs.hashing
+    if not (count and paths[True] and paths[False]):
+        raise RuntimeError(f"the dumps of {program} lack logins or symbols")
     figures = [paths[True], paths[False], paths.total(), hashes]
     return f"| {program.name} | {count:,} | " + " | ".join(f"{round(figure / count, -2):,.0f}" for figure in figures) + " |"
 
@@ -121,6 +121,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", type=Path, nargs="+")
     parser.add_argument("--keep", type=Path, help="keep the dumps in this directory, for callgrind_annotate")
+    parser.add_argument("--clients", type=int, default=16)
+    parser.add_argument("--seconds", type=int, default=15)
     parser.add_argument("--port", type=int, default=28500)
     args = parser.parse_args()
     print("| | logins | deciding | applying | total | software hashing |\n|---|---|---|---|---|---|")
@@ -128,7 +130,7 @@ def main() -> None:
         with tempfile.TemporaryDirectory() as temporary:
             directory = (args.keep or Path(temporary)) / program.name
             directory.mkdir(parents=True)
-            print(table_row(program, directory, record(program, directory, args.port)), flush=True)
+            print(table_row(program, directory, record(program, directory, args.port, args.clients, args.seconds)), flush=True)
 
 
 if __name__ == "__main__":

@@ -21,8 +21,6 @@ from statistics import median
 
 from servers import RELEASE, Cluster, cluster, wait_for
 
-CLIENTS = 64
-BURST = 1000
 SWITCHES = ("protection.familiar_networks", "protection.block_spraying")
 
 
@@ -43,14 +41,14 @@ class Receiver:
                     self.messages += data.count(b"\n")
 
 
-def measure(nodes: Cluster, receiver: Receiver, seconds: int, protected: bool) -> float:
+def measure(nodes: Cluster, receiver: Receiver, clients: int, seconds: int, protected: bool) -> float:
     """Return the accepted logins per second. Fails if the sink or the protections were not in effect."""
     for switch in SWITCHES:
         nodes.run("config", "set", switch, protected)
     if protected:
         nodes.run("sink", "add", "bench", f"--to={receiver.url}", "--framing=newline")
     before = receiver.messages
-    logins: int = nodes.load(CLIENTS, seconds)["good"]
+    logins: int = nodes.load(clients, seconds)["good"]
     if protected:
         # A sink that falls behind would do its work outside the measurement.
         if receiver.messages - before < logins:
@@ -71,16 +69,16 @@ async def guess(port: int, user: str, station: str) -> str:
     return reply.split()[1].decode()
 
 
-async def bursts(nodes: Cluster, port: int) -> None:
-    resource.setrlimit(resource.RLIMIT_NOFILE, (2 * BURST, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
+async def bursts(nodes: Cluster, port: int, size: int) -> None:
+    resource.setrlimit(resource.RLIMIT_NOFILE, (size + 1000, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
     for key, value in (dict.fromkeys(SWITCHES, "True") | {"protection.gateways": "127.0.0.1"}).items():
         nodes.run("config", "set", key, value)
     why = ("why", "bench000000", "--realm=bench", "--json")
     nodes.run("token", "set", json.loads(nodes.run(*why))["tokens"][0]["serial"], "--fail-limit=10")
     for name, user in (("one user", "bench000000"), ("many users", "user{}")):
         start = time.monotonic()
-        statuses = await asyncio.gather(*(guess(port + n % 3, user.format(n), "203.0.113.66") for n in range(BURST)))
-        print(f"{BURST} guesses at {name}: {time.monotonic() - start:.2f} s, statuses {dict(Counter(statuses))}")
+        statuses = await asyncio.gather(*(guess(port + n % 3, user.format(n), "203.0.113.66") for n in range(size)))
+        print(f"{size} guesses at {name}: {time.monotonic() - start:.2f} s, statuses {dict(Counter(statuses))}")
     print("counted for the one user:", json.loads(nodes.run(*why))["unfamiliar_failures"][0]["attempts"])
 
 
@@ -89,19 +87,21 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=10)
     parser.add_argument("--seconds", type=int, default=4, help="duration of each measurement")
     parser.add_argument("--program", type=Path, default=RELEASE / "tessera")
+    parser.add_argument("--clients", type=int, default=64)
+    parser.add_argument("--burst", type=int, default=1000, help="number of wrong logins in each burst")
     parser.add_argument("--port", type=int, default=28760, help="first port of a range of 20")
     args = parser.parse_args()
     receiver, ratios = Receiver(), []
     with tempfile.TemporaryDirectory() as directory, cluster(args.program, Path(directory), args.port) as nodes:
-        nodes.load(CLIENTS, 1)
+        nodes.load(args.clients, 1)
         print("| round | logins/s without | logins/s with | ratio |\n|---|---|---|---|")
         for number in range(1, args.rounds + 1):
             order = (False, True) if number % 2 else (True, False)
-            rates = {protected: measure(nodes, receiver, args.seconds, protected) for protected in order}
+            rates = {protected: measure(nodes, receiver, args.clients, args.seconds, protected) for protected in order}
             ratios.append(rates[True] / rates[False])
             print(f"| {number} | {rates[False]:,.0f} | {rates[True]:,.0f} | {ratios[-1]:.3f} |", flush=True)
         print(f"\nmedian ratio {median(ratios):.3f}, range {min(ratios):.3f} to {max(ratios):.3f}")
-        asyncio.run(bursts(nodes, args.port))
+        asyncio.run(bursts(nodes, args.port, args.burst))
 
 
 if __name__ == "__main__":

@@ -69,6 +69,8 @@ class Server:
         if run.returncode:
             raise RuntimeError(f"tessera-bench exited with status {run.returncode}: {run.stdout}")
         report: dict[str, Any] = json.loads(run.stdout)
+        if not report["good"] + report["late"]:
+            raise RuntimeError(f"no request was answered: {report}")
         return report
 
 
@@ -145,6 +147,6 @@ def etcd(program: Path, directory: Path, port: int, round_trip_ms: int = 0) -> I
 
 @contextmanager
 def yes_server(directory: Path, port: int) -> Iterator[Server]:
-    with running([RELEASE / "yes-server", port], directory / "yes.log") as process:
+    with running([LOAD_GENERATOR.with_name("yes-server"), port], directory / "yes.log") as process:
         wait_for("yes-server", lambda: responds(f"http://127.0.0.1:{port}/"))
         yield Server([f"http://127.0.0.1:{port}"], ["--yardstick=yes"], [process.pid])

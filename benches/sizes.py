@@ -18,9 +18,6 @@ from statistics import median
 
 from servers import RELEASE, Cluster, Server, cluster, metric
 
-ROUNDS = 5
-CLIENTS = 64
-SECONDS = 4
 LISTS = {"a page of all tokens": "page=1&pagesize=15", "the tokens of a user": "user=user7@owners"}
 
 
@@ -65,7 +62,7 @@ def list_seconds(nodes: Cluster, query: str) -> float:
     return median(seconds(fetch) for _ in range(21))
 
 
-def column(size: int, directory: Path, port: int, baseline: Cluster) -> dict[str, str]:
+def column(size: int, directory: Path, port: int, baseline: Cluster, args: argparse.Namespace) -> dict[str, str]:
     with cluster(baseline.program, directory, port) as nodes:
         cells = {"import from one file": f"{fill(nodes, size):.1f} s"}
         cells["snapshot"] = f"{snapshot(nodes):.2f} s"
@@ -74,7 +71,7 @@ def column(size: int, directory: Path, port: int, baseline: Cluster) -> dict[str
         nodes = running.enter_context(cluster(baseline.program, directory, port))
         cells["start of all three"] = f"{time.monotonic() - start:.1f} s"
         cells["memory per node after the start"] = f"{max_resident_mib(nodes):.0f} MiB"
-        rounds = [[one.load(CLIENTS, SECONDS)["throughput"] for one in (nodes, baseline)] for _ in range(ROUNDS)]
+        rounds = [[one.load(args.clients, args.seconds)["throughput"] for one in (nodes, baseline)] for _ in range(args.rounds)]
         cells["logins per second"] = f"{median(ours for ours, _ in rounds):,.0f}"
         cells["relative to a cluster without these tokens"] = f"{median(ours / theirs for ours, theirs in rounds):.2f}"
         for name, query in LISTS.items():
@@ -86,10 +83,13 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("sizes", type=int, nargs="*", default=[1_000, 100_000, 1_000_000])
     parser.add_argument("--program", type=Path, default=RELEASE / "tessera")
+    parser.add_argument("--clients", type=int, default=64)
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--seconds", type=int, default=4, help="duration of each login run")
     parser.add_argument("--port", type=int, default=28600, help="first port of a range of 40")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory, cluster(args.program, Path(directory, "empty"), args.port) as baseline:
-        columns = [column(size, Path(directory, str(size)), args.port + 20, baseline) for size in args.sizes]
+        columns = [column(size, Path(directory, str(size)), args.port + 20, baseline, args) for size in args.sizes]
     print("| tokens | " + " | ".join(f"{size:,}" for size in args.sizes) + " |\n|---" + "|---" * len(columns) + "|")
     for name in columns[0]:
         print(f"| {name} | " + " | ".join(cells[name] for cells in columns) + " |")

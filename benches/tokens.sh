@@ -5,20 +5,25 @@
 #
 #   benches/tokens.sh                      full size, as in docs/reference/performance.md
 #   FILE=1000 ALL=5000 benches/tokens.sh   a quick run
+#
+# LOAD_SECONDS and IDLE_SECONDS set the duration of the logins and of the pause after the imports. PORT is the first of 20.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 bin=${TESSERA_BIN:-target/release/tessera}
 load=${TESSERA_BENCH:-target/release/tessera-bench}
 file=${FILE:-100000}
 all=${ALL:-1000000}
+idle=${IDLE_SECONDS:-10}
+port=${PORT:-28940}
+urls=("http://127.0.0.1:$port" "http://127.0.0.1:$((port + 1))" "http://127.0.0.1:$((port + 2))")
 work_dir=$(mktemp -d)
-export TESSERA_URL=http://127.0.0.1:7480,http://127.0.0.1:7481,http://127.0.0.1:7482
+export TESSERA_URL=${urls[0]},${urls[1]},${urls[2]}
 export TESSERA_USER=admin TESSERA_PASSWORD=secret XDG_STATE_HOME=$work_dir/home
 
 start() {
     rm -f "$work_dir/log"
-    "$bin" dev --nodes 3 --no-demo --admin-password secret --data-dir "$work_dir/cluster" --http-port 7480 --cluster-port 7580 \
-        > "$work_dir/log" 2>&1 &
+    "$bin" dev --nodes 3 --no-demo --admin-password secret --data-dir "$work_dir/cluster" \
+        --http-port "$port" --cluster-port $((port + 10)) > "$work_dir/log" 2>&1 &
     dev=$!
     until grep -qs Ctrl-C "$work_dir/log"; do
         kill -0 "$dev" || { cat "$work_dir/log"; exit 1; }
@@ -57,21 +62,17 @@ memory() {
 }
 
 start
-if [ -x "$load" ]; then
-    "$load" --url http://127.0.0.1:7480 --url http://127.0.0.1:7481 --url http://127.0.0.1:7482 --admin admin \
-        --admin-password secret --passwd-file "$work_dir/users" --connections 4 --seconds 60 --mode fresh > "$work_dir/logins" 2>&1 &
-    logins=$!
-fi
+"$load" "${urls[@]/#/--url=}" --admin admin --admin-password secret --passwd-file "$work_dir/users" \
+    --connections 4 --seconds "${LOAD_SECONDS:-60}" --mode fresh > "$work_dir/logins" 2>&1 &
+logins=$!
 echo "$file tokens from CSV:"; seconds "$bin" token import "$work_dir/csv" --format oathcsv
 echo "$file tokens from PSKC:"; seconds "$bin" token import "$work_dir/pskc" --format pskc
-if [ -n "${logins:-}" ]; then
-    wait "$logins" || true
-    echo "logins during the imports:"; cat "$work_dir/logins"
-fi
+wait "$logins" || { cat "$work_dir/logins"; exit 1; }
+echo "logins during the imports:"; cat "$work_dir/logins"
 echo "remaining tokens, $all in total:"; seconds "$bin" token import "$work_dir/rest" --format oathcsv
 memory "after the import"
-sleep 10
-memory "ten seconds later, after the import's memory has been released"
+sleep "$idle"
+memory "$idle seconds later, after the import's memory has been released"
 stop
 begin=$EPOCHREALTIME
 start

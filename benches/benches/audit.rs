@@ -10,6 +10,7 @@
 
 use std::time::{Duration, Instant};
 
+use tessera_benches::{full_or_brief, size};
 use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::HistoryRow;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
@@ -18,7 +19,6 @@ use tessera_node::{Node, testing};
 
 /// Audit rows written per transaction. Each batch is signed after it commits.
 const ROWS_PER_TRANSACTION: u64 = 1000;
-const ROUNDS: usize = 50;
 const USERS: u64 = 50_000;
 
 /// Generates a row: a login by one of many users or, every 50th row, an administrator's request.
@@ -65,7 +65,8 @@ fn like_condition(column: Column, pattern: &str) -> Vec<Condition> {
 async fn measure(node: &Node, name: &str, conditions: Vec<Condition>, sort: Column) {
     let mut times = Vec::new();
     let mut total = 0;
-    for _ in 0..ROUNDS {
+    let rounds = full_or_brief(50, 1);
+    for _ in 0..rounds {
         let query =
             Query { conditions: conditions.clone(), sort, descending: true, take: 15, ..Query::default() };
         let start = Instant::now();
@@ -73,22 +74,21 @@ async fn measure(node: &Node, name: &str, conditions: Vec<Condition>, sort: Colu
         let found = audit_log.search(query).await.unwrap();
         let rows = audit_log.rows(found.row_numbers).await.unwrap();
         times.push(start.elapsed());
-        assert!(rows.iter().all(|row| row.integrity_verified));
+        assert!(!rows.is_empty() && rows.iter().all(|row| row.integrity_verified), "{name}");
         total = found.total;
     }
     times.sort_unstable();
     let ms = |time: Duration| format!("{}.{:02} ms", time.as_millis(), time.as_micros() % 1000 / 10);
     println!(
         "{name:<32} {total:>8} rows match, median {}, max {}",
-        ms(times[ROUNDS / 2]),
-        ms(times[ROUNDS - 1])
+        ms(times[rounds / 2]),
+        ms(times[rounds - 1])
     );
 }
 
 #[tokio::main]
 async fn main() {
-    let rows =
-        std::env::var("TESSERA_BENCH_ROWS").ok().and_then(|text| text.parse().ok()).unwrap_or(1_000_000);
+    let rows = size("TESSERA_BENCH_ROWS", 1_000_000, 1000).unwrap();
     let dir = tempfile::tempdir().unwrap();
     let node = Node::start(testing::single_node_config(dir.path()).unwrap()).await.unwrap();
     while node.readiness().is_err() {
@@ -102,8 +102,8 @@ async fn main() {
     println!("first search after writing: {} ms", start.elapsed().as_millis());
     for (name, conditions, sort) in [
         ("newest page", Vec::new(), Column::Number),
-        ("user", like_condition(Column::User, "user4711"), Column::Number),
-        ("serial", like_condition(Column::Serial, "HOTP00001267"), Column::Number),
+        ("user", like_condition(Column::User, "user7919"), Column::Number),
+        ("serial", like_condition(Column::Serial, "HOTP00001EEF"), Column::Number),
         ("action", like_condition(Column::Action, "admin/%"), Column::Number),
         ("administrator", like_condition(Column::Administrator, "admin3@%"), Column::Number),
         ("date", like_condition(Column::Date, "20%"), Column::Number),

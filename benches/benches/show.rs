@@ -26,6 +26,7 @@ use http::{Request, Response, StatusCode};
 use http_body_util::BodyExt as _;
 use serde_json::Value;
 use tessera_api::{Api, ApiSettings, Routes, router};
+use tessera_benches::{full_or_brief, size};
 use tessera_core::record::{Key, Record, TokenV1, UsageV1};
 use tessera_core::state::StateRead as _;
 use tessera_core::txn::{Outcome, Txn};
@@ -40,19 +41,15 @@ const PASSWORD: &str = "benchmark+only";
 const RESOLVER: &str = "useridresolver.PasswdIdResolver.IdResolver.pwres";
 const USERS: usize = 50_000;
 const BATCH_SIZE: usize = 1000;
-const ITERATIONS: usize = 200;
 
-/// Typical queries from the admin UI and from scripts.
-const QUERIES: [(&str, &str); 6] = [
-    ("by description, text", "filter=spare&page=1&pagesize=50"),
-    (
-        "by serial, realm and text",
-        "viewrealm=staff&filter=key&sortby=TokenSerialnumber&sortdir=desc&page=3&pagesize=50",
-    ),
-    ("by fail counter, text", "filter=key&sortby=FailCount&sortdir=desc&page=1&pagesize=50"),
-    ("by owner, active only", "filter=/:active:/&sortby=Userid&page=100&pagesize=50"),
-    ("one user's tokens", "user=user4711&realm=staff&page=1&pagesize=50"),
-    ("everything, last page", "sortby=CreationDate&page=2000&pagesize=50"),
+/// Typical queries from the admin UI and from scripts, and the page that each asks for.
+const QUERIES: [(&str, &str, u32); 6] = [
+    ("by description, text", "filter=spare", 1),
+    ("by serial, realm and text", "viewrealm=staff&filter=key&sortby=TokenSerialnumber&sortdir=desc", 3),
+    ("by fail counter, text", "filter=key&sortby=FailCount&sortdir=desc", 1),
+    ("by owner, active only", "filter=/:active:/&sortby=Userid", 100),
+    ("one user's tokens", "user=user7919&realm=staff", 1),
+    ("everything, last page", "sortby=CreationDate", 2000),
 ];
 
 const PEER: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 4711);
@@ -155,16 +152,17 @@ fn cpu_time() -> Duration {
     Duration::from_millis(ticks * 10)
 }
 
-async fn measure(admin: &Admin, name: &str, query: &str) {
+async fn measure(admin: &Admin, name: &str, query: &str, iterations: u32) {
     let mut times = Histogram::<u64>::new(3).unwrap();
     let found = admin.show(query).await;
+    assert!(found["resultset"]["tokens"].as_u64().unwrap() > 0, "{name}");
     let cpu = cpu_time();
-    for _ in 0..ITERATIONS {
+    for _ in 0..iterations {
         let start = Instant::now();
         admin.show(query).await;
         times.record(u64::try_from(start.elapsed().as_micros()).unwrap()).unwrap();
     }
-    let cpu = (cpu_time() - cpu) / u32::try_from(ITERATIONS).unwrap();
+    let cpu = (cpu_time() - cpu) / iterations;
     println!(
         "{name:26} {:>6} of {:>6} tokens, p50 {:>6} us, p99 {:>6} us, max {:>6} us, CPU {:>6} us",
         found["data"].as_array().unwrap().len(),
@@ -177,8 +175,8 @@ async fn measure(admin: &Admin, name: &str, query: &str) {
 }
 
 fn main() {
-    let requested = std::env::var("TESSERA_BENCH_TOKENS").ok().and_then(|text| text.parse().ok());
-    let tokens: usize = requested.unwrap_or(100_000);
+    let tokens = size("TESSERA_BENCH_TOKENS", 100_000, 100).unwrap();
+    let iterations = full_or_brief(200, 1);
     tokio::runtime::Runtime::new().unwrap().block_on(async {
         let dir = tempfile::tempdir().unwrap();
         let nodes = cluster::start(dir.path(), "").await;
@@ -187,9 +185,10 @@ fn main() {
         let api = Api { node: node.clone(), settings: ApiSettings::default() };
         let admin = Admin::login(router(api).unwrap()).await;
         populate(dir.path(), node, &admin, tokens).await;
-        println!("{tokens} tokens of {USERS} users, {ITERATIONS} requests each, sent sequentially");
-        for (name, query) in QUERIES {
-            measure(&admin, name, query).await;
+        println!("{tokens} tokens of {USERS} users, {iterations} requests each, sent sequentially");
+        for (name, query, page) in QUERIES {
+            let query = format!("{query}&pagesize=50&page={}", full_or_brief(page, 1));
+            measure(&admin, name, &query, iterations).await;
         }
         for node in &nodes {
             node.shutdown().await;

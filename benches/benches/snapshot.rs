@@ -17,22 +17,24 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use hdrhistogram::Histogram;
+use tessera_benches::{full_or_brief, size};
+use tessera_core::algo::HashAlgorithm;
+use tessera_core::algo::hotp::Hotp;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
 use tessera_core::facts::Caller;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 use tessera_node::Node;
+use tokio::sync::Barrier;
 use tokio::task::JoinSet;
 
 /// Disables automatic snapshots, so that only the requested ones run.
 const NO_AUTOMATIC_SNAPSHOTS: &str = "snapshot_transactions = 100000000\nsnapshot_log_mib = 65536";
-/// The test seed from RFC 4226 appendix D, and its first few OTPs.
+/// The test key from RFC 4226 appendix D, and its hex form.
+const KEY: &[u8] = b"12345678901234567890";
 const SEED: &str = "3132333435363738393031323334353637383930";
-const OTPS: [&str; 8] = ["755224", "287082", "359152", "969429", "338314", "254676", "287922", "162583"];
 const ENROLLMENT_WORKERS: u64 = 192;
-const CLIENTS: u64 = 64;
-const ROUNDS: usize = 4;
-const BASELINE_DURATION: Duration = Duration::from_secs(10);
+const CLIENTS: usize = 64;
 
 fn caller(action: &str) -> Caller {
     Caller { action: action.to_owned(), ..Caller::default() }
@@ -74,31 +76,42 @@ struct Load {
 }
 
 impl Load {
-    /// Starts the clients. `round` selects the HOTP counter, so that no OTP is sent twice.
-    fn start(nodes: &[Node], tokens: u64, round: usize) -> Self {
+    /// Starts the clients, and returns once each has logged in. `counters` holds each token's next counter.
+    async fn start(nodes: &[Node], counters: &Arc<[AtomicU64]>) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
+        let started = Arc::new(Barrier::new(CLIENTS + 1));
         let mut workers = JoinSet::new();
         for client in 0..CLIENTS {
-            let (nodes, stop) = (nodes.to_vec(), stop.clone());
+            let (nodes, counters, stop, started) =
+                (nodes.to_vec(), counters.clone(), stop.clone(), started.clone());
             workers.spawn(async move {
+                let hotp = Hotp::new(KEY, HashAlgorithm::Sha1, 6).unwrap();
                 let mut samples = Vec::new();
-                let own = (client..tokens).step_by(usize::try_from(CLIENTS).unwrap());
-                for (number, node) in own.zip(nodes.iter().cycle()) {
+                let own = (client..counters.len()).step_by(CLIENTS);
+                for (number, node) in own.cycle().zip(nodes.iter().cycle()) {
                     if stop.load(Ordering::Relaxed) {
                         break;
                     }
+                    let otp = hotp.code(counters[number].fetch_add(1, Ordering::Relaxed));
                     let check = CheckSerial(Check {
-                        serial: Some(serial(number)),
-                        pass: Some(SecretText::from(OTPS[round])),
+                        serial: Some(serial(u64::try_from(number).unwrap())),
+                        pass: Some(SecretText::from(otp.as_str())),
                         ..Check::default()
                     });
                     let start = Instant::now();
                     let verdict = node.run(check, caller("validate/check_s")).await.unwrap().unwrap();
-                    assert!(verdict.accepted(), "{}", serial(number));
+                    assert!(verdict.accepted(), "token {number}");
                     samples.push((start, start.elapsed()));
+                    if samples.len() == 1 {
+                        started.wait().await;
+                    }
                 }
                 samples
             });
+        }
+        tokio::select! {
+            _ = started.wait() => {}
+            result = workers.join_next() => unreachable!("a client failed or has no token: {result:?}"),
         }
         Self { stop, workers }
     }
@@ -118,6 +131,7 @@ fn print_latencies(name: &str, latencies: impl Iterator<Item = Duration>, time: 
     for latency in latencies {
         histogram.record(u64::try_from(latency.as_micros()).unwrap().max(1)).unwrap();
     }
+    assert!(!histogram.is_empty(), "no login ran {name}");
     let p99 = histogram.value_at_quantile(0.99);
     println!(
         "{name:24} {:>6} logins in {:>6} ms, p50 {:>6} us, p99 {p99:>6} us, max {:>7} us",
@@ -130,10 +144,10 @@ fn print_latencies(name: &str, latencies: impl Iterator<Item = Duration>, time: 
 }
 
 /// Measures logins without a snapshot, then while all nodes take one. Returns both p99 latencies.
-async fn run_round(nodes: &[Node], tokens: u64, round: usize) -> (u64, u64) {
-    let load = Load::start(nodes, tokens, round);
+async fn run_round(nodes: &[Node], counters: &Arc<[AtomicU64]>) -> (u64, u64) {
     let start = Instant::now();
-    tokio::time::sleep(BASELINE_DURATION).await;
+    let load = Load::start(nodes, counters).await;
+    tokio::time::sleep(Duration::from_millis(full_or_brief(10_000, 200))).await;
     let requested_at = Instant::now();
     let before: Vec<u64> = nodes.iter().map(|node| node.store().status().snapshot_index).collect();
     for node in nodes {
@@ -155,8 +169,7 @@ async fn run_round(nodes: &[Node], tokens: u64, round: usize) -> (u64, u64) {
 }
 
 fn main() {
-    let requested = std::env::var("TESSERA_BENCH_TOKENS").ok().and_then(|text| text.parse().ok());
-    let tokens: u64 = requested.unwrap_or(1_000_000);
+    let tokens = size("TESSERA_BENCH_TOKENS", 1_000_000, 256).unwrap();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let dir = tempfile::tempdir().unwrap();
@@ -164,8 +177,9 @@ fn main() {
         let start = Instant::now();
         enroll(&nodes, tokens).await;
         println!("{tokens} tokens enrolled in {} s", start.elapsed().as_secs());
-        for number in 0..ROUNDS {
-            let (baseline, during) = run_round(&nodes, tokens, number).await;
+        let counters = (0..tokens).map(|_| AtomicU64::new(0)).collect();
+        for _ in 0..full_or_brief(4, 1) {
+            let (baseline, during) = run_round(&nodes, &counters).await;
             println!("p99 ratio: {}.{:02}", during / baseline, during % baseline * 100 / baseline);
         }
         for node in &nodes {
