@@ -64,6 +64,9 @@ const ENTRY_MODIFIED_ATTRS: [&str; 2] = ["entryCSN", "modifyTimestamp"];
 #[derive(Debug)]
 pub(crate) struct LdapResolver {
     servers: Arc<Servers>,
+    /// The attributes that a lookup requests, before and after the group cache is enabled.
+    attributes: Arc<[String]>,
+    attributes_with_groups: Arc<[String]>,
     dn_cache: DnCache,
     group_cache: GroupCache,
     domain_cache: DomainCache,
@@ -86,6 +89,8 @@ impl LdapResolver {
         let problem = match setup_task.await {
             Ok(Ok(servers)) => {
                 return Ok(Self {
+                    attributes: servers.config.lookup_attributes(false).into(),
+                    attributes_with_groups: servers.config.lookup_attributes(true).into(),
                     servers: Arc::new(servers),
                     dn_cache: DnCache::default(),
                     group_cache: GroupCache::default(),
@@ -105,8 +110,9 @@ impl LdapResolver {
 
     fn query<'a>(&'a self, base: &'a str, scope: Scope, filter: String) -> Query<'a> {
         let max_wait = LOOKUP_TIMEOUT.min(self.config().response_timeout);
-        let attributes = self.config().lookup_attributes(self.group_cache.is_enabled());
-        Query { base, scope, filter, attributes, timeout: max_wait }
+        let attributes =
+            if self.group_cache.is_enabled() { &self.attributes_with_groups } else { &self.attributes };
+        Query { base, scope, filter, attributes: Arc::clone(attributes), timeout: max_wait }
     }
 
     /// Searches for the first matching entry.
@@ -181,7 +187,7 @@ impl LdapResolver {
             UidType::Attribute(name) => {
                 // If the ID attribute has several values, keep using the first one, or existing users would lose their
                 // tokens.
-                if entry.sorted_values(name).len() > 1
+                if entry.has_several_values(name)
                     && !self.has_warned_about_multiple_ids.swap(true, Ordering::Relaxed)
                 {
                     tracing::warn!(
@@ -200,15 +206,14 @@ impl LdapResolver {
         let login = entry.sorted_values(&config.login_attribute).into_iter().next().unwrap_or_default();
         let (mut attributes, mut value_lists) = (BTreeMap::new(), BTreeMap::new());
         for (field, attribute) in &config.attributes {
-            let values = entry.sorted_values(attribute);
             // Use the first value in the order returned by the server, so that OTPs are always sent to the same
             // address.
             let is_login = attribute.eq_ignore_ascii_case(&config.login_attribute);
             let value =
                 if is_login { login.clone() } else { entry.first_value(attribute).unwrap_or_default() };
             attributes.insert(field.clone(), value);
-            if values.len() > 1 {
-                value_lists.insert(field.clone(), values);
+            if entry.has_several_values(attribute) {
+                value_lists.insert(field.clone(), entry.sorted_values(attribute));
             }
         }
         attributes.entry("username".to_owned()).or_insert_with(|| login.clone());
@@ -326,7 +331,8 @@ impl LdapResolver {
         let config = self.config();
         let filter = config.filters.list_filter(&filter::conditions(terms, &config.attributes));
         let query = self.query(&config.base_dn, Scope::Subtree, filter);
-        let query = Query { timeout: config.response_timeout, attributes: config.base_attributes(), ..query };
+        let query =
+            Query { timeout: config.response_timeout, attributes: config.base_attributes().into(), ..query };
         let mut connection = self.servers.connect().await?;
         let found = search::find_all(&mut connection.ldap, &query, self.page_size()).await?;
         if found.truncated {

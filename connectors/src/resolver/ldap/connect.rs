@@ -199,6 +199,9 @@ impl Connector {
 
     /// Sorts servers so that those with recent timeouts come last.
     pub(super) fn sort_by_health<'u>(&self, uris: Vec<&'u str>) -> Vec<&'u str> {
+        if uris.len() == 1 {
+            return uris;
+        }
         let named = uris.into_iter().map(|uri| (uri.to_owned(), uri)).collect();
         self.unresponsive.sort_by_health(named, Instant::now()).into_iter().map(|(_, uri)| uri).collect()
     }

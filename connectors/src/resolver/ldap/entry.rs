@@ -30,10 +30,23 @@ const ALIASES: [[&str; 2]; 17] = [
     ["uid", "userid"],
 ];
 
-fn is_same_attribute(left: &str, right: &str) -> bool {
-    let contains = |names: &[&str; 2], name: &str| names.iter().any(|known| known.eq_ignore_ascii_case(name));
-    left.eq_ignore_ascii_case(right)
-        || ALIASES.iter().any(|names| contains(names, left) && contains(names, right))
+fn alias_of(attribute: &str) -> Option<&'static str> {
+    ALIASES.iter().find_map(|&[short, long]| {
+        if short.eq_ignore_ascii_case(attribute) {
+            Some(long)
+        } else {
+            long.eq_ignore_ascii_case(attribute).then_some(short)
+        }
+    })
+}
+
+/// Returns true if `description` names the attribute, with or without a range.
+///
+/// A login makes hundreds of these comparisons, mostly for absent attributes, so this does not search the text.
+fn is_named(description: &str, attribute: &str) -> bool {
+    description.split_at_checked(attribute.len()).is_some_and(|(name, options)| {
+        (options.is_empty() || options.starts_with(RANGE_OPTION)) && name.eq_ignore_ascii_case(attribute)
+    })
 }
 
 /// Marks a partial value list from Active Directory, such as `member;range=0-1499`.
@@ -62,21 +75,20 @@ impl Entry {
     ///
     /// This matters in Active Directory, where `street` and `streetAddress` are distinct attributes.
     fn values(&self, attribute: &str) -> &[Vec<u8>] {
-        let find_by = |predicate: fn(&str, &str) -> bool| {
-            self.attributes.iter().find(move |(name, _)| {
-                predicate(name.split_once(RANGE_OPTION).map_or(name.as_str(), |(name, _)| name), attribute)
-            })
-        };
-        let found = find_by(str::eq_ignore_ascii_case).or_else(|| find_by(is_same_attribute));
+        let find = |name: &str| self.attributes.iter().find(|(description, _)| is_named(description, name));
+        let found = find(attribute).or_else(|| find(alias_of(attribute)?));
         found.map_or(&[], |(_, values)| values)
     }
 
     /// Returns true if the server sent only some of the attribute's values.
     pub(super) fn is_truncated(&self, attribute: &str) -> bool {
         self.attributes.iter().any(|(name, _)| {
-            name.split_once(RANGE_OPTION)
-                .is_some_and(|(name, range)| name.eq_ignore_ascii_case(attribute) && !range.ends_with('*'))
+            name.len() > attribute.len() && is_named(name, attribute) && !name.ends_with('*')
         })
+    }
+
+    pub(super) fn has_several_values(&self, attribute: &str) -> bool {
+        self.values(attribute).len() > 1
     }
 
     /// Returns the attribute's first value. Binary values and `objectGUID` are always hex-encoded.
@@ -99,9 +111,11 @@ impl Entry {
             self.values(attribute).iter().map(|value| value_to_string(attribute, value)).collect();
         if texts.len() > 1 {
             let named = rdn_values(&self.dn);
+            // The second sort is stable, so this one orders the values that differ only in case.
+            texts.sort_unstable();
             texts.sort_by_cached_key(|text| {
                 let folded = text.to_lowercase();
-                (!named.contains(&folded), folded, text.clone())
+                (!named.contains(&folded), folded)
             });
         }
         texts
@@ -194,6 +208,7 @@ mod tests {
             ("cn=Bob Brown+uid=rbrown,dc=example", ["bob", "rbrown", "a"], ["rbrown", "a", "bob"]),
             ("cn=x,uid=rbrown", ["rbrown", "bob", "Admin"], ["Admin", "bob", "rbrown"]),
             (r"uid=b\2C\c3\b6\+,dc=x", ["a", "c", "b,ö+"], ["b,ö+", "a", "c"]),
+            ("cn=x", ["bob", "Bob", "a"], ["a", "Bob", "bob"]),
             ("uid=\\", ["c", "b", "a"], ["a", "b", "c"]),
         ] {
             for reversed in [false, true] {
@@ -219,6 +234,15 @@ mod tests {
                 (entry.sorted_values("Member"), entry.is_truncated("MEMBER")),
                 (vec!["x".to_owned()], is_truncated)
             );
+        }
+    }
+
+    #[test]
+    fn longer_names_and_other_options_are_different_attributes() {
+        for name in ["memberOf", "memberOf;range=0-1499", "member;lang-de", "membe", "membeö"] {
+            let entry =
+                Entry { dn: "cn=a".to_owned(), attributes: vec![(name.to_owned(), vec![b"x".to_vec()])] };
+            assert_eq!((entry.first_value("member"), entry.is_truncated("member")), (None, false), "{name}");
         }
     }
 

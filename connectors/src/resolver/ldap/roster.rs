@@ -26,7 +26,13 @@ impl LdapResolver {
         attributes.sort_unstable();
         attributes.dedup();
         let (filter, timeout) = (config.filters.list_filter(""), config.response_timeout);
-        let query = Query { base: &config.base_dn, scope: Scope::Subtree, filter, attributes, timeout };
+        let query = Query {
+            base: &config.base_dn,
+            scope: Scope::Subtree,
+            filter,
+            attributes: attributes.into(),
+            timeout,
+        };
         let mut connection = self.servers.connect().await?;
         let found = search::find_all(&mut connection.ldap, &query, self.page_size()).await?;
 

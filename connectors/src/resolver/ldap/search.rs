@@ -1,5 +1,6 @@
 //! Simple and paged searches.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use ldap3::controls::PagedResults;
@@ -26,7 +27,7 @@ pub(super) struct Query<'a> {
     pub(super) base: &'a str,
     pub(super) scope: Scope,
     pub(super) filter: String,
-    pub(super) attributes: Vec<String>,
+    pub(super) attributes: Arc<[String]>,
     /// Timeout for each message of the response.
     pub(super) timeout: Duration,
 }
