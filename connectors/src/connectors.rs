@@ -105,10 +105,12 @@ impl Connectors {
     ///
     /// Must be called within a tokio runtime.
     pub async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
-        // Fast path for the user lookup that every login performs. The future for the other questions is tens of KB in
-        // size, so it is boxed.
+        // Fast paths for the questions of an ordinary login. The future for the others is tens of KB in size, so it is
+        // boxed.
         let result = if let Question::UserByLogin { resolver, login } = question {
             self.user_by_login(resolver, login, keyring).await
+        } else if let Question::CheckPassword { resolver, user_id, password } = question {
+            self.check_password(resolver, user_id, password, keyring).await
         } else {
             self.answer_boxed(question, keyring).await
         };

@@ -74,9 +74,11 @@ impl ResolverCache {
     pub(crate) fn get(&self, requested: &ResolverRef, now: Instant) -> Option<Arc<dyn UserIdResolver>> {
         let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let definitions = all.get_mut(&requested.spec)?;
-        definitions.retain(|open| open.matches(requested) || open.is_recently_used(now));
+        definitions.retain(|open| open.is_recently_used(now) || open.matches(requested));
         let cached = definitions.iter_mut().find(|open| open.matches(requested))?;
         cached.last_used = now;
+        // Any configuration change reloads the definition. Keep the new copy, so that comparing pointers is enough again.
+        cached.definition = Arc::clone(&requested.definition);
         Some(Arc::clone(&cached.resolver))
     }
 
