@@ -245,7 +245,7 @@ impl PolicySet {
         subject: &Subject<'_>,
         directory: &mut dyn Directory,
     ) -> Result<Vec<T>, Stop> {
-        let mut values = Vec::new();
+        let (mut values, mut seen) = (Vec::new(), Vec::new());
         for selection in [Precedence::Strict, Precedence::Lazy] {
             for found in self.select(
                 &Lookup { precedence: selection, ..Lookup::strict(action.scope, action.name) },
@@ -256,6 +256,11 @@ impl PolicySet {
                 else {
                     continue;
                 };
+                // The second pass finds the first one's policies again, and some values are costly to parse.
+                if seen.contains(&raw) {
+                    continue;
+                }
+                seen.push(raw);
                 let value =
                     T::read(raw).ok_or_else(|| wrong_type_error::<T>(found.policy, action.name, raw))?;
                 if !values.contains(&value) {

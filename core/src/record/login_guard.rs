@@ -88,6 +88,6 @@ impl Owner {
     /// Returns a unique key for the owner. It is unambiguous because resolver specifications contain no spaces.
     #[must_use]
     pub fn key_text(&self) -> Arc<str> {
-        format!("{} {}", self.resolver, self.user_id).into()
+        [self.resolver.as_str(), self.user_id.as_str()].join(" ").into()
     }
 }

@@ -29,6 +29,8 @@ use crate::user::{Serial, TransactionId};
 /// How long a reply is stored. This is just long enough to cover retries, because anyone who captured the request could
 /// also fetch the reply.
 pub const REPLY_TTL_SECONDS: u32 = 60;
+/// Ten digits and a colon.
+const LENGTH_PREFIX_MAX: usize = 11;
 
 /// Returns an unambiguous encoding of everything the reply depends on, including secrets.
 pub(super) fn fingerprint(check: &Check, kind: &str) -> SecretText {
@@ -54,8 +56,12 @@ fn encode_parts(
 ) -> SecretText {
     let user = [Some(user.user.as_str()), user.realm.as_deref(), user.res_conf.as_deref()];
     let options = options.iter().flat_map(|(name, value)| [Some(name.as_str()), Some(value.as_str())]);
-    let mut text = String::new();
-    for part in user.into_iter().chain(parts).chain(options) {
+    let parts = user.into_iter().chain(parts).chain(options);
+    // Preallocate, because reallocating would leave copies of the password in memory.
+    let mut text = String::with_capacity(
+        parts.clone().map(|part| part.map_or(1, |part| part.len() + LENGTH_PREFIX_MAX)).sum(),
+    );
+    for part in parts {
         match part {
             Some(part) => {
                 text.push_str(&part.len().to_string());
@@ -83,11 +89,10 @@ pub(super) fn with_idempotency(
     // below this format level ignore the Calling-Station-Id.
     let station = check.source.calling_station.as_ref().filter(|_| format_level(cx) >= GUARDS_LEVEL);
     let key = reply_key(&cx.login.scoped(&cx.facts.caller.client), key, station);
-    let request = fingerprint(check, kind);
     if let Some(Record::Reply(stored)) = cx.view.get(&key)
         && stored.expires_at > cx.facts.now
     {
-        if !cx.facts.keyring.verify_pin(&stored.request, request.expose())? {
+        if !cx.facts.keyring.verify_pin(&stored.request, fingerprint(check, kind).expose())? {
             return Err(Refusal::IdempotencyKeyReused(REPLY_TTL_SECONDS).into());
         }
         cx.audit.success = stored.accepted;
@@ -97,7 +102,7 @@ pub(super) fn with_idempotency(
     }
     let verdict = decide(cx)?;
     let salt = cx.random.bytes();
-    let request = cx.facts.keyring.hash_pin(request.expose(), salt)?;
+    let request = cx.facts.keyring.hash_pin(fingerprint(check, kind).expose(), salt)?;
     let expires_at = cx.facts.now.plus_seconds(u64::from(REPLY_TTL_SECONDS));
     if let Some(reply) = to_record(&verdict, request, expires_at) {
         cx.view.put(key, Record::Reply(Arc::new(reply)));
