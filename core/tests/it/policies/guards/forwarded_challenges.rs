@@ -186,3 +186,11 @@ fn only_privacyidea_can_accept_a_cancelled_enrollment() {
         assert!(sent.parameters.iter().all(|(name, _)| name != "serial"));
     }
 }
+
+#[test]
+fn service_account_can_challenge_a_yubico_token() {
+    let mut site = forwarding_site();
+    site.state.change_token("H1", |token| token.token_type = tessera_core::record::TokenType::Yubico);
+    let check = Check { serial: Some("H1".to_owned()), ..request("hans", "") };
+    assert!(site.as_admin("superadmin").state.run(&TriggerChallenge(check)).unwrap().challenge.is_some());
+}
