@@ -31,6 +31,8 @@ mod restore;
 #[cfg(test)]
 mod snapshot_rebuild;
 #[cfg(test)]
+mod stale_read;
+#[cfg(test)]
 mod storage_conformance;
 #[cfg(test)]
 mod support;
