@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
-use openraft::{Raft, ServerState};
+use openraft::ServerState;
 use tokio::sync::{Semaphore, SemaphorePermit, mpsc, oneshot};
 use tokio::time::{sleep, timeout};
 
@@ -24,11 +24,11 @@ use crate::coalescing_queue::{PushError, Reader, WakeGuard, Writer, queue};
 use crate::fault_injection::{self, Step};
 use crate::histogram::{self, Histogram, Latency};
 use crate::proto::forward_reply::Reply;
-use crate::raft_metrics::wait_until;
+use crate::raft_handle::{Raft, wait_until};
 use crate::readiness::Health;
 use crate::round_trip::IN_FLIGHT_MAX;
 use crate::supervisor::spawn_critical;
-use crate::type_config::{BatchReply, NodeId, TypeConfig};
+use crate::type_config::{BatchReply, Payload};
 use crate::{codec, proto};
 
 /// Commands beyond this limit are rejected, which provides backpressure under overload.
@@ -38,6 +38,8 @@ const MAX_BATCH_COMMANDS: usize = 1000;
 const MAX_BATCH_BYTES: usize = 128 * 1024;
 /// After this timeout, the outcome of a batch is reported as unknown.
 const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a batch waits for a new leader to commit its first entry.
+const FIRST_COMMIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a deposed leader waits for the new leader to commit or discard a batch.
 const STEP_DOWN_GRACE: Duration = Duration::from_millis(200);
 
@@ -128,7 +130,7 @@ impl Backlog {
 
 impl Batcher {
     /// Spawns the worker. Must be called on the Raft runtime.
-    pub(crate) fn start(raft: &Raft<TypeConfig>, clock: Arc<Clock>, health: Arc<Health>) -> Self {
+    pub(crate) fn start(raft: &Raft, clock: Arc<Clock>, health: Arc<Health>) -> Self {
         let (queue, proposals) = queue(QUEUE_CAPACITY);
         let permits = Arc::new(Semaphore::new(IN_FLIGHT_MAX.into()));
         let sizes = Histogram::new(&histogram::BATCH_SIZE_BUCKETS);
@@ -183,7 +185,7 @@ impl Batcher {
 }
 
 struct Worker {
-    raft: Raft<TypeConfig>,
+    raft: Raft,
     clock: Arc<Clock>,
     health: Arc<Health>,
     proposals: Reader<Proposal>,
@@ -223,6 +225,8 @@ impl Worker {
         let permit = self.permits.acquire().await.ok()?;
         // Wait for clock synchronization, because a node elected right after startup may have the wrong time.
         self.clock.wait_synced().await;
+        // After the timeout, the batch is rejected and its submitters retry.
+        let _ = timeout(FIRST_COMMIT_TIMEOUT, self.raft.wait_for_first_commit()).await;
         Some(permit)
     }
 
@@ -258,34 +262,26 @@ impl Worker {
             }
         };
         self.counters.bytes.fetch_add(u64::try_from(payload.0.len()).unwrap_or(u64::MAX), Ordering::Relaxed);
-        let Ok(result) = self.raft.client_write_ff(payload).await else {
-            respond_all(responders, None, &self.counters);
-            return;
-        };
-        let reply = timeout(BATCH_TIMEOUT, wait_for_replies(&self.raft, result)).await.ok().flatten();
+        let reply = timeout(BATCH_TIMEOUT, write(&self.raft, payload)).await.ok().flatten();
         self.counters.latency.add(started.elapsed());
         respond_all(responders, reply, &self.counters);
     }
 }
 
-type WriteResult = openraft::raft::ClientWriteResponse<TypeConfig>;
-type WriteError = openraft::error::ClientWriteError<NodeId, <TypeConfig as openraft::RaftTypeConfig>::Node>;
-
-/// Waits for the replies to a batch. `ForwardToLeader` also counts as an unknown outcome: the entry may have been
-/// appended, and in a five-node cluster a later leader may still commit it.
-async fn wait_for_replies(
-    raft: &Raft<TypeConfig>,
-    result: oneshot::Receiver<Result<WriteResult, WriteError>>,
-) -> Option<BatchReply> {
+/// Proposes a batch and waits for its replies. Every error counts as an unknown outcome: even an entry that this node has
+/// discarded may still be committed by a later leader of a five-node cluster.
+async fn write(raft: &Raft, payload: Payload) -> Option<BatchReply> {
+    let result = raft.client_write(payload);
     tokio::pin!(result);
-    let mut metrics = raft.server_metrics();
+    let mut metrics = raft.watch_server();
     let response = tokio::select! {
+        biased;
         response = &mut result => response,
         _ = wait_until(&mut metrics, |metrics| metrics.state != ServerState::Leader) => {
             timeout(STEP_DOWN_GRACE, result).await.ok()?
         }
     };
-    Some(response.ok()?.ok()?.data)
+    Some(response.ok()?.data)
 }
 
 fn respond_all(responders: Vec<Responder>, reply: Option<BatchReply>, counters: &BatchCounters) {

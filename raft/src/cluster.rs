@@ -35,7 +35,7 @@ use crate::member_assessment::Assessment;
 use crate::membership::MembershipManager;
 use crate::mutex::locked;
 use crate::proto::NodeStatusReply;
-use crate::raft_metrics::{is_running, server_metrics, wait_until};
+use crate::raft_handle::{is_running, server_metrics, wait_until};
 use crate::state_machine::AppliedPosition;
 use crate::transport::tls::PeerTls;
 use crate::type_config::NodeId;
@@ -185,7 +185,7 @@ impl Store {
                 Ok(Some(index)) => break index,
                 Ok(None) if !self.is_running() => return Err(CommitError::Stopping),
                 Ok(None) if Instant::now() + BARRIER_RETRY_DELAY < deadline => {
-                    let mut metrics = self.inner.raft.server_metrics();
+                    let mut metrics = self.inner.raft.watch_server();
                     metrics.mark_unchanged();
                     // Wait for a leader change or the retry delay, whichever comes first.
                     let _ = timeout(BARRIER_RETRY_DELAY, metrics.changed()).await;
@@ -264,7 +264,7 @@ impl Store {
     #[must_use]
     pub fn status(&self) -> LocalStatus {
         let inner = &self.inner;
-        let metrics = inner.raft.metrics().borrow().clone();
+        let metrics = inner.raft.current_metrics();
         let members = metrics.membership_config.membership();
         // Read the revision before building the struct. If it were read inside the struct literal, the lock would still
         // be held when `is_behind` tries to acquire it.
@@ -275,7 +275,7 @@ impl Store {
             leader: metrics.current_leader,
             term: metrics.current_term,
             last_log_index: metrics.last_log_index.unwrap_or_default(),
-            applied_index: metrics.last_applied.map_or(0, |id| id.index),
+            applied_index: inner.published_state.applied_index().unwrap_or_default(),
             revision,
             snapshot_index: metrics.snapshot.map_or(0, |id| id.index),
             voters: members.voter_ids().collect(),
@@ -283,6 +283,7 @@ impl Store {
             in_joint_consensus: members.get_joint_config().len() > 1,
             has_quorum: metrics.current_leader.is_some() && inner.health.has_quorum(),
             stalled: inner.health.is_stalled(),
+            lag: inner.health.lag(metrics.last_log_index.unwrap_or_default()),
             is_lagging: inner.health.is_behind(),
             clock_synced: inner.clock.is_synced(),
             electing: !metrics.state.is_leader() && inner.timers.is_electing(inner.config.commit_timeout),

@@ -8,9 +8,14 @@ use std::time::Duration;
 
 use thiserror::Error;
 
+use crate::fault_injection;
 use crate::format_level::FORMAT_LEVEL;
 use crate::ids::parse_cluster_id;
 use crate::type_config::ClusterId;
+
+/// openraft's leader rejects proposals when its fixed lease expires, which a long link would cause all the time. The lease
+/// is therefore out of reach, and `Health::may_propose` and `election::handle_vote` take its place. Reads never use it.
+const LEASE_MS: u64 = 24 * 3600 * 1000;
 
 #[derive(Clone, Debug)]
 pub struct StoreConfig {
@@ -81,6 +86,24 @@ impl StoreConfig {
         }
     }
 
+    pub(crate) fn raft_config(&self) -> Result<openraft::Config, openraft::ConfigError> {
+        let config = openraft::Config {
+            cluster_name: self.cluster_id.clone(),
+            heartbeat_interval: self.timing.heartbeat_ms,
+            election_timeout_min: self.timing.election_min_ms,
+            election_timeout_max: LEASE_MS,
+            snapshot_policy: openraft::SnapshotPolicy::Never,
+            max_in_snapshot_log_to_keep: fault_injection::log_entries_to_keep()
+                .unwrap_or(self.snapshot.keep_entries),
+            // `ElectionDriver` starts elections after a successful pre-vote.
+            enable_elect: false,
+            // A follower that has lost entries gets them again, and the transport reports it.
+            allow_log_reversion: Some(true),
+            ..openraft::Config::default()
+        };
+        config.validate()
+    }
+
     pub(crate) fn validate(&self) -> Result<ClusterId, InvalidConfig> {
         let mut problems = Vec::new();
         if self.node_id == 0 {
@@ -141,7 +164,7 @@ impl fmt::Debug for NodeTls {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     pub heartbeat_ms: u64,
-    /// Timeout for vote requests.
+    /// Timeout for pre-vote requests.
     pub election_min_ms: u64,
     /// Election timeout: how long a follower waits without hearing from the leader.
     pub election_max_ms: u64,

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use futures::future::join_all;
-use openraft::{Raft, ServerState};
+use openraft::ServerState;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tonic::Status;
@@ -27,6 +27,7 @@ use crate::log_store::LogReader;
 use crate::membership::MembershipManager;
 use crate::proposer::Proposer;
 use crate::proto;
+use crate::raft_handle::Raft;
 use crate::read_index::ReadIndexBatcher;
 use crate::readiness::Health;
 use crate::snapshot::SnapshotDir;
@@ -34,7 +35,7 @@ use crate::state_machine::PublishedState;
 use crate::transport::client::Peers;
 use crate::transport::forward_client::Forwarder;
 use crate::transport::join_queue::{JoinQueue, JoinRequest};
-use crate::type_config::{ClusterId, Member, Membership, NodeId, TypeConfig};
+use crate::type_config::{ClusterId, Member, Membership, NodeId};
 use crate::wal::WalMetrics;
 
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
@@ -50,7 +51,7 @@ pub(crate) struct NodeContext {
     pub(crate) identity: Arc<NodeIdentity>,
     pub(crate) join_queue: JoinQueue,
     pub(crate) join_requests: Mutex<Option<mpsc::Receiver<JoinRequest>>>,
-    pub(crate) raft: Raft<TypeConfig>,
+    pub(crate) raft: Raft,
     pub(crate) peers: Arc<Peers>,
     pub(crate) published_state: Arc<PublishedState>,
     pub(crate) history: Arc<History>,
@@ -104,7 +105,7 @@ impl NodeContext {
     }
 
     pub(crate) fn status_reply(&self) -> proto::NodeStatusReply {
-        let metrics = self.raft.metrics().borrow().clone();
+        let metrics = self.raft.current_metrics();
         let role = match metrics.state {
             ServerState::Leader => proto::node_status_reply::Role::Leader,
             ServerState::Follower | ServerState::Candidate => proto::node_status_reply::Role::Follower,

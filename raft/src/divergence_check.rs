@@ -12,7 +12,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use openraft::Raft;
 use tokio::sync::{Notify, watch};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -22,11 +21,11 @@ use crate::batch::{Command, CommandReply, encode_command};
 use crate::mutex::locked;
 use crate::proposer::{CommitError, Proposer};
 use crate::proto;
-use crate::raft_metrics::{server_metrics, wait_until};
+use crate::raft_handle::{Raft, server_metrics, wait_until};
 use crate::state::{DIGEST_VERSION, StateDigest};
 use crate::state_machine::PublishedState;
 use crate::transport::client::Peers;
-use crate::type_config::{NodeId, TypeConfig};
+use crate::type_config::NodeId;
 
 /// Several digests are retained because peers may be a few checkpoints behind.
 const RETAINED_DIGESTS: usize = 16;
@@ -218,14 +217,14 @@ impl PollResult {
 #[derive(Clone)]
 pub(crate) struct DivergenceChecker {
     node: NodeId,
-    raft: Raft<TypeConfig>,
+    raft: Raft,
     peers: Arc<Peers>,
     proposer: Proposer,
     pub(crate) checkpoints: Arc<Checkpoints>,
 }
 
 impl DivergenceChecker {
-    pub(crate) fn new(node: NodeId, raft: Raft<TypeConfig>, peers: Arc<Peers>, proposer: Proposer) -> Self {
+    pub(crate) fn new(node: NodeId, raft: Raft, peers: Arc<Peers>, proposer: Proposer) -> Self {
         Self { node, raft, peers, proposer, checkpoints: Arc::new(Checkpoints::new(node)) }
     }
 

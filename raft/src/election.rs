@@ -1,9 +1,8 @@
 //! Leader election with pre-vote.
 //!
-//! openraft's election timer is disabled because it increments the term unconditionally, so a briefly paused node would
-//! depose a healthy leader. Instead, a node whose election timeout expires first runs a pre-vote, and starts an
-//! election only if a quorum grants it. A pre-vote changes no term or vote, so it can delay elections but cannot affect
-//! safety.
+//! openraft's election timer is disabled because its timeouts are fixed, while ours follow the round trip and the disk.
+//! A node whose election timeout expires first runs a pre-vote, and starts an election only if a quorum grants it. A
+//! pre-vote changes no term or vote, so it can delay elections but cannot affect safety.
 //!
 //! A log write in progress means that the node is following a leader or voting. The election timeout therefore starts
 //! only when that write ends, plus an allowance for the peer's disk latency.
@@ -18,28 +17,26 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use openraft::raft::VoteRequest;
-use openraft::{Raft, ServerState};
+use openraft::ServerState;
+use openraft::errors::RaftError;
+use openraft::raft::{VoteRequest, VoteResponse};
 use tessera_core::state::StateRead;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
-use tonic::Status;
 
 use crate::cluster_time::Clock;
 use crate::config::Timing;
-use crate::raft_metrics::{ServerMetrics, is_running, last_log_id, server_metrics, wait_until};
+use crate::raft_handle::{Raft, is_running, last_log_id, server_metrics};
 use crate::readiness::Health;
 use crate::state_machine::PublishedState;
-use crate::transport::client::{Peers, VoteTransport};
-use crate::type_config::{LogId, Membership, NodeId, TypeConfig, Vote};
+use crate::transport::client::{Peers, PreVoteTransport};
+use crate::type_config::{LogId, Membership, NodeId, TypeConfig};
 
 /// Random delay added to the election timeout to avoid split votes.
 const JITTER_MS: std::ops::Range<u64> = 40..200;
-/// Upper bound on how long a candidate waits for votes.
-const MAX_VOTE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Extra time allowed for a leadership transfer, on top of the time it takes for the leader's lease to expire.
 const TRANSFER_MARGIN: Duration = Duration::from_millis(500);
 
-/// Returns how long the target of a leadership transfer keeps campaigning. This is longer than the old leader's lease.
+/// Returns how long a leadership transfer may take. This leaves time for an ordinary election.
 pub(crate) fn transfer_timeout(timing: Timing) -> Duration {
     Duration::from_millis(timing.election_max_ms) * 2 + TRANSFER_MARGIN
 }
@@ -129,21 +126,37 @@ pub(crate) fn is_quorum(members: &Membership, granted: &BTreeSet<NodeId>) -> boo
 /// The candidate need not be a voter in the local membership, which may be stale (Ongaro, "Consensus: Bridging Theory
 /// and Practice", 4.1). Removed nodes still cannot disrupt the cluster, because this function also checks for recent
 /// leader contact and an up-to-date log.
-pub(crate) fn would_vote(
-    raft: &Raft<TypeConfig>,
-    timers: &ElectionTimers,
-    health: &Health,
-    last: Option<LogId>,
-) -> bool {
+pub(crate) fn would_vote(raft: &Raft, timers: &ElectionTimers, health: &Health, last: Option<LogId>) -> bool {
     server_metrics(raft).state != ServerState::Leader
         && timers.leader_timed_out(health.election_timeout())
         && health.disk().busy_until() <= Some(Instant::now())
         && last_log_id(raft) <= last
 }
 
+/// Decides on a vote request. A follower that has just heard from its leader refuses, unless that leader hands over.
+pub(crate) async fn handle_vote(
+    raft: &Raft,
+    timers: &ElectionTimers,
+    timing: Timing,
+    mut request: VoteRequest<TypeConfig>,
+) -> Result<VoteResponse<TypeConfig>, RaftError<TypeConfig>> {
+    // Record the election first, because a slow disk may delay the vote.
+    timers.record_election();
+    let current = server_metrics(raft).vote;
+    if timers.leader_timed_out(Duration::from_millis(timing.election_max_ms)) {
+        // This ends openraft's long lease (see `config.rs`). Terms and logs are compared as usual.
+        request.leadership_transfer_from = Some(current);
+    }
+    let reply = raft.vote(request).await?;
+    if reply.vote_granted {
+        timers.record_vote();
+    }
+    Ok(reply)
+}
+
 /// Starts an election when the election timeout expires.
 pub(crate) struct ElectionDriver<V> {
-    pub(crate) raft: Raft<TypeConfig>,
+    pub(crate) raft: Raft,
     pub(crate) peers: Arc<V>,
     pub(crate) timers: Arc<ElectionTimers>,
     pub(crate) clock: Arc<Clock>,
@@ -155,14 +168,13 @@ pub(crate) struct ElectionDriver<V> {
     pub(crate) jitter: Box<dyn Fn() -> Duration + Send + Sync>,
 }
 
-impl<V: VoteTransport> ElectionDriver<V> {
+impl<V: PreVoteTransport> ElectionDriver<V> {
     pub(crate) async fn run(self) {
         let mut not_before = Instant::now();
         let is_sole_voter = self.is_sole_voter().await;
         // The timeout is re-read on every iteration because it adapts to the measured round trip.
         let (mut full_timeout, mut extra) =
             if is_sole_voter { (false, Duration::ZERO) } else { (true, (self.jitter)()) };
-        let mut lost_rounds = 0;
         loop {
             let quiet_since = self.timers.last_event().max(not_before);
             let election_max = self.health.election_timeout();
@@ -174,9 +186,6 @@ impl<V: VoteTransport> ElectionDriver<V> {
                 continue;
             }
             let metrics = server_metrics(&self.raft);
-            if metrics.state == ServerState::Leader || !self.timers.leader_timed_out(not_before.elapsed()) {
-                lost_rounds = 0;
-            }
             // Leaders, learners, and removed or quarantined nodes just check again later.
             not_before = Instant::now();
             (full_timeout, extra) = (true, (self.jitter)());
@@ -194,21 +203,12 @@ impl<V: VoteTransport> ElectionDriver<V> {
             }
             tracing::info!(node = self.node, "election timeout expired; starting an election");
             self.timers.record_election();
-            if let Some(limit) =
-                early_vote_timeout(self.timing, lost_rounds, self.health.disk().timeout_allowance())
-            {
-                self.request_early_votes(&metrics, limit).await;
-                if !self.timers.leader_timed_out(election_max) {
-                    continue;
-                }
-                not_before = Instant::now();
-            }
-            lost_rounds += 1;
+            not_before = Instant::now();
             // Prepare the cluster clock before the election, because the first batch may be created before the other
             // tasks notice that this node has become the leader.
             let state = StateRead::time(&*self.published_state.state());
             self.clock.prepare(&members.voter_ids().collect(), state);
-            if self.raft.trigger().elect().await.is_err() {
+            if self.raft.trigger().elect(false).await.is_err() {
                 return;
             }
         }
@@ -223,37 +223,14 @@ impl<V: VoteTransport> ElectionDriver<V> {
         is_sole_voter.await.unwrap_or(false)
     }
 
+    /// Polls all other voters concurrently. Returns true as soon as a quorum agrees.
     async fn run_pre_vote(&self, members: &Membership) -> bool {
         let (last, limit) = (last_log_id(&self.raft), Duration::from_millis(self.timing.election_min_ms));
-        self.poll(members, limit, |id, address| self.peers.pre_vote(id, address, last)).await
-    }
-
-    /// Asks the voters to persist their votes before openraft starts the election.
-    ///
-    /// openraft discards votes that take longer than `election_min`, including the voter's fsync. A voter that has
-    /// already persisted its vote responds to openraft's vote request immediately. Only the response to openraft's
-    /// request counts as a vote, and the voter compares the logs again before sending it.
-    async fn request_early_votes(&self, metrics: &ServerMetrics, limit: Duration) {
-        let vote = Vote::new(metrics.vote.leader_id.term.saturating_add(1), self.node);
-        let request = &VoteRequest::new(vote, last_log_id(&self.raft));
-        let ask = |id, address| async move {
-            self.peers.vote(id, address, request).await.map(|reply| reply.vote_granted)
-        };
-        self.poll(metrics.membership_config.membership(), limit, ask).await;
-    }
-
-    /// Polls all other voters concurrently. Returns true as soon as a quorum agrees.
-    async fn poll<'a, Answer: Future<Output = Result<bool, Status>>>(
-        &self,
-        members: &'a Membership,
-        limit: Duration,
-        ask: impl Fn(NodeId, &'a str) -> Answer,
-    ) -> bool {
         let mut granted = BTreeSet::from([self.node]);
         let others: BTreeSet<NodeId> = members.voter_ids().filter(|id| *id != self.node).collect();
         let mut answers = FuturesUnordered::new();
         for (id, info) in members.nodes().filter(|(id, _)| others.contains(id)) {
-            let answer = timeout(limit, ask(*id, &info.raft_addr));
+            let answer = timeout(limit, self.peers.pre_vote(*id, &info.raft_addr, last));
             answers.push(async move { matches!(answer.await, Ok(Ok(true))).then_some(*id) });
         }
         while !is_quorum(members, &granted) {
@@ -264,60 +241,20 @@ impl<V: VoteTransport> ElectionDriver<V> {
     }
 }
 
-/// Returns the timeout for `request_early_votes`, or `None` if openraft's own vote timeout should suffice.
-fn early_vote_timeout(timing: Timing, lost_rounds: u32, disk_allowance: Duration) -> Option<Duration> {
-    let base_timeout = Duration::from_millis(timing.election_min_ms);
-    let extended =
-        base_timeout.saturating_mul(2_u32.saturating_pow(lost_rounds)).saturating_add(disk_allowance);
-    (lost_rounds > 0 || disk_allowance > base_timeout).then_some(extended.min(MAX_VOTE_TIMEOUT))
-}
-
-/// Campaigns without a pre-vote until there is a new leader. `previous_vote` is the vote of the leader that requested
-/// the leadership transfer.
-///
-/// The vote requests are marked as part of a transfer, so voters need not wait for the old leader's lease to expire.
-pub(crate) async fn campaign_for_transfer(
-    raft: Raft<TypeConfig>,
-    peers: Arc<Peers>,
-    node: NodeId,
-    previous_vote: Vote,
-    timing: Timing,
-) {
-    let from = previous_vote.leader_id.node_id;
-    let deadline = Instant::now() + transfer_timeout(timing);
-    // Wait out the vote timeout. Starting another election sooner would discard the votes cast in the current election.
-    let step = Duration::from_millis(timing.election_min_ms);
-    peers.set_transfer_source(Some(previous_vote));
-    while Instant::now() < deadline {
-        let metrics = server_metrics(&raft);
-        let lost_election = metrics.current_leader.is_some_and(|leader| leader != from && leader != node);
-        if metrics.state == ServerState::Leader || lost_election || raft.trigger().elect().await.is_err() {
-            break;
-        }
-        let mut metrics_rx = raft.server_metrics();
-        let elected = wait_until(&mut metrics_rx, |metrics| metrics.state == ServerState::Leader);
-        if timeout(step, elected).await.is_ok() {
-            break;
-        }
-    }
-    peers.set_transfer_source(None);
-}
-
-/// Sends the leader's heartbeats, pausing them when the leader has lost its quorum.
+/// Silences a leader that has lost its quorum or whose disk hangs.
 ///
 /// If requests reach the followers but responses are lost, heartbeats would stop the followers from electing a leader
 /// that can commit. The leader therefore goes quiet long enough for an election, then tries again.
-pub(crate) async fn heartbeat_loop(
-    raft: Raft<TypeConfig>,
-    peers: Arc<Peers>,
-    health: Arc<Health>,
-    timing: Timing,
-) {
+pub(crate) async fn pause_unfit_leader(raft: Raft, peers: Arc<Peers>, health: Arc<Health>, timing: Timing) {
     let probe_window = Duration::from_millis(timing.election_min_ms);
     let (mut logged, mut probe_until) = (false, Instant::now());
     while is_running(&raft) {
         sleep(Duration::from_millis(timing.heartbeat_ms)).await;
-        if !health.has_lost_quorum() {
+        let disk = health.disk();
+        let is_stalled =
+            health.is_leader() && disk.current_write_duration() > probe_window + disk.timeout_allowance();
+        peers.set_paused(is_stalled);
+        if is_stalled || !health.has_lost_quorum() {
             logged = false;
         } else if Instant::now() > probe_until {
             if !std::mem::replace(&mut logged, true) {
@@ -330,9 +267,6 @@ pub(crate) async fn heartbeat_loop(
                 .await;
             peers.set_paused(false);
             probe_until = Instant::now() + probe_window;
-        }
-        if health.is_leader() && raft.trigger().heartbeat().await.is_err() {
-            return;
         }
     }
 }
@@ -357,7 +291,7 @@ mod tests {
             configs.iter().map(|ids| ids.iter().copied().collect()).collect();
         let nodes: BTreeMap<NodeId, Member> =
             configs.iter().flatten().map(|id| (*id, Member::default())).collect();
-        Membership::new(configs, nodes)
+        Membership::new(configs, nodes).unwrap()
     }
 
     #[test]
@@ -375,21 +309,6 @@ mod tests {
         check(&[&[1, 2, 3], &[3, 4, 5]], &[1, 2], false);
         check(&[&[1, 2, 3], &[3, 4, 5]], &[1, 3, 4], true);
         check(&[], &[1], false);
-    }
-
-    #[test]
-    fn early_vote_timeout_grows_with_lost_rounds_and_slow_disk() {
-        for (lost_rounds, allowance_ms, expected_ms) in [
-            (0, 3, None),
-            (0, 1050, Some(1350)),
-            (1, 0, Some(600)),
-            (3, 0, Some(2400)),
-            (99, 0, Some(10_000)),
-        ] {
-            let time =
-                early_vote_timeout(Timing::default(), lost_rounds, Duration::from_millis(allowance_ms));
-            assert_eq!(time, expected_ms.map(Duration::from_millis), "{lost_rounds} {allowance_ms}");
-        }
     }
 
     #[test]

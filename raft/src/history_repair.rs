@@ -15,7 +15,7 @@ use tonic::{Status, Streaming};
 use crate::context::NodeContext;
 use crate::history::{ChainHash, ChainedRow, HistoryError, consecutive};
 use crate::proto;
-use crate::raft_metrics::{server_metrics, wait_until};
+use crate::raft_handle::{server_metrics, wait_until};
 use crate::type_config::NodeId;
 
 /// Interval between checks for gaps.

@@ -3,12 +3,17 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use openraft::impls::leader_id_adv::LeaderId;
 use serde::{Deserialize, Serialize};
 
 /// The ID of a cluster node. IDs are never reused.
 pub type NodeId = u64;
 
-pub type LogId = openraft::LogId<NodeId>;
+pub type LogId = openraft::LogId<LeaderId<u64, NodeId>>;
+
+pub(crate) fn log_id(term: u64, node_id: NodeId, index: u64) -> LogId {
+    LogId::new(LeaderId { term, node_id }, index)
+}
 
 /// Random cluster ID, generated when the cluster is initialized.
 ///
@@ -47,7 +52,7 @@ impl From<LogId> for LogPosition {
 
 impl From<LogPosition> for LogId {
     fn from(id: LogPosition) -> Self {
-        Self::new(openraft::CommittedLeaderId::new(id.term, id.node), id.index)
+        log_id(id.term, id.node, id.index)
     }
 }
 

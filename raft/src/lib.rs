@@ -33,7 +33,7 @@ mod membership;
 mod mutex;
 mod proposer;
 pub mod quarantine;
-mod raft_metrics;
+mod raft_handle;
 mod read_index;
 mod readiness;
 pub mod recover;

@@ -4,7 +4,7 @@
 //! is independent of openraft's types, which may change between releases.
 //!
 //! The leader replicates entries while writing them, so after a crash its followers may have an entry that the leader
-//! itself lacks. If the leader resumed its term, as openraft does after a restart, it would reuse that log ID. A node's
+//! itself lacks. If the leader resumed its term, as earlier versions would, it would reuse that log ID. A node's
 //! vote for itself is therefore never stored as committed, which forces a new election regardless of which version
 //! opens the log.
 
@@ -18,18 +18,19 @@ use std::ops::{Bound, RangeBounds};
 use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
-use openraft::raft::AppendEntriesRequest;
-use openraft::storage::{LogFlushed, RaftLogStorage};
-use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader, StorageIOError};
+use futures::{Stream, stream};
+use openraft::storage::{IOFlushed, RaftLogStorage};
+use openraft::{EntryPayload, LogIdOptionExt as _, LogState, OptionalSend, RaftLogReader};
 use thiserror::Error;
-use tokio::sync::oneshot;
+use tokio::sync::{Semaphore, oneshot, watch};
 
 use crate::codec::{self, CodecError, EnvelopeKind, MembershipV1};
 use crate::fault_injection::{self, Step};
 use crate::mutex::locked;
-use crate::type_config::{Entry, LogId, Membership, NodeId, Payload, StorageError, TypeConfig, Vote};
+use crate::type_config::{Entry, LogId, Membership, NodeId, Payload, TypeConfig, Vote};
 use crate::wal::{
-    Completion, EntryKind, EntryRecord, OpenError, VoteRecord, Wal, WalConfig, WalFailure, WalMetrics,
+    Completion, EntryKind, EntryRecord, OpenError, QUEUE_CAPACITY, VoteRecord, Wal, WalConfig, WalFailure,
+    WalMetrics,
 };
 
 /// Maximum payload size per message. The link must be able to transfer this much within two seconds, or the keep-alive
@@ -58,8 +59,6 @@ enum LogStoreError {
     TruncatePurged { from: u64, purged_index: u64 },
     #[error("the log writer thread exited without replying")]
     WriterExited,
-    #[error(transparent)]
-    Codec(#[from] CodecError),
     #[error(transparent)]
     Wal(#[from] WalFailure),
 }
@@ -143,22 +142,17 @@ impl Cache {
 pub struct LogReader {
     node: NodeId,
     cache: Arc<Mutex<Cache>>,
+    /// The entries below this index are on disk.
+    synced_below: watch::Sender<u64>,
 }
 
-/// Replicates a leader's new entry before it is durable locally.
-type SendAheadFn = Box<dyn Fn(AppendEntriesRequest<TypeConfig>) + Send + Sync>;
-
 /// The Raft log and vote of this node.
+#[derive(Debug)]
 pub struct LogStore {
     wal: Wal,
     reader: LogReader,
-    send_ahead: SendAheadFn,
-}
-
-impl Debug for LogStore {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("LogStore").field("wal", &self.wal).finish_non_exhaustive()
-    }
+    /// Limits unsynced appends. openraft does not wait for them, and a full queue would block the runtime's thread.
+    append_permits: Arc<Semaphore>,
 }
 
 impl LogStore {
@@ -178,29 +172,21 @@ impl LogStore {
             cache.bytes += size(&entry);
             cache.entries.push_back(entry);
         }
-        let reader = LogReader { node, cache: Arc::new(Mutex::new(cache)) };
-        Ok(Self { wal, reader, send_ahead: Box::new(drop) })
+        let reader = LogReader::new(node, cache);
+        Ok(Self { wal, reader, append_permits: Arc::new(Semaphore::new(QUEUE_CAPACITY / 2)) })
     }
 
-    pub(crate) fn set_send_ahead(&mut self, send: SendAheadFn) {
-        self.send_ahead = send;
-    }
-
-    /// Builds the early replication request for `entry`, if it is a batch proposed by this node as the current leader.
-    fn early_replication_request(
-        &self,
-        cache: &Cache,
-        entry: &Entry,
-    ) -> Option<AppendEntriesRequest<TypeConfig>> {
-        let vote = cache.leader_vote(self.reader.node)?;
-        let is_own_batch =
-            entry.log_id.leader_id == vote.leader_id && matches!(entry.payload, EntryPayload::Normal(_));
-        is_own_batch.then(|| AppendEntriesRequest {
-            vote,
-            prev_log_id: cache.last(),
-            entries: vec![entry.clone()],
-            leader_commit: self.wal.committed().map(LogId::from),
-        })
+    /// Deletes the uncommitted entries if the log contradicts the snapshot that ends at `snapshot`.
+    ///
+    /// A crash between receiving and installing a snapshot leaves such a log, and openraft would refuse to start.
+    pub async fn discard_conflict_with(&mut self, snapshot: LogId) -> io::Result<()> {
+        let own = self.reader.try_get_log_entries(snapshot.index..=snapshot.index).await?;
+        if own.iter().all(|entry| entry.log_id == snapshot) {
+            return Ok(());
+        }
+        let committed = self.read_committed().await?.filter(|id| id.index < snapshot.index);
+        let purged = locked(&self.reader.cache).purged;
+        self.truncate_after(committed.max(purged)).await
     }
 
     #[must_use]
@@ -215,6 +201,25 @@ impl LogStore {
 }
 
 impl LogReader {
+    fn new(node: NodeId, cache: Cache) -> Self {
+        let synced_below = watch::Sender::new(cache.last().next_index());
+        Self { node, cache: Arc::new(Mutex::new(cache)), synced_below }
+    }
+
+    fn entries(&self, range: &impl RangeBounds<u64>) -> Vec<Entry> {
+        let start = match range.start_bound() {
+            Bound::Included(start) => *start,
+            Bound::Excluded(start) => start.saturating_add(1),
+            Bound::Unbounded => 0,
+        };
+        let end = match range.end_bound() {
+            Bound::Included(end) => end.saturating_add(1),
+            Bound::Excluded(end) => *end,
+            Bound::Unbounded => u64::MAX,
+        };
+        locked(&self.cache).range(start, end).cloned().collect()
+    }
+
     #[must_use]
     pub fn stats(&self) -> LogStats {
         let cache = locked(&self.cache);
@@ -249,32 +254,34 @@ impl LogReader {
         let mut later = cache.range(index.saturating_add(1), u64::MAX);
         later.any(|entry| matches!(entry.payload, EntryPayload::Membership(_)))
     }
-
-    /// Returns this node's vote if it is newer than `previous_vote`. Votes are saved before a new leader edits the log.
-    pub(crate) fn higher_vote(&self, previous_vote: Vote) -> Option<Vote> {
-        locked(&self.cache).vote.filter(|vote| *vote > previous_vote)
-    }
 }
 
 impl RaftLogReader<TypeConfig> for LogReader {
     async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: RB,
-    ) -> Result<Vec<Entry>, StorageError> {
-        let start = match range.start_bound() {
-            Bound::Included(start) => *start,
-            Bound::Excluded(start) => start.saturating_add(1),
-            Bound::Unbounded => 0,
-        };
-        let end = match range.end_bound() {
-            Bound::Included(end) => end.saturating_add(1),
-            Bound::Excluded(end) => *end,
-            Bound::Unbounded => u64::MAX,
-        };
-        Ok(locked(&self.cache).range(start, end).cloned().collect())
+    ) -> io::Result<Vec<Entry>> {
+        Ok(self.entries(&range))
     }
 
-    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<Entry>, StorageError> {
+    /// Feeds the state machine, and waits for the local sync. Otherwise a crash could leave the audit log ahead of the Raft
+    /// log, and the cluster could not be recovered from this node.
+    async fn entries_stream<RB>(&mut self, range: RB) -> impl Stream<Item = io::Result<Entry>> + OptionalSend
+    where
+        RB: RangeBounds<u64> + Clone + Debug + OptionalSend,
+    {
+        let entries = self.entries(&range);
+        let end = entries.last().map(|entry| entry.log_id).next_index();
+        // The wait cannot fail, because `self` holds a sender.
+        let _ = self.synced_below.subscribe().wait_for(|synced| *synced >= end).await;
+        stream::iter(entries.into_iter().map(Ok))
+    }
+
+    async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
+        Ok(locked(&self.cache).vote)
+    }
+
+    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         if start >= end {
             return Ok(Vec::new());
         }
@@ -300,29 +307,16 @@ impl RaftLogReader<TypeConfig> for LogReader {
                 first: cache.entries.front().map(|entry| entry.log_id.index),
                 last: cache.last().map(|last| last.index),
             };
-            return Err(StorageIOError::read_log_at_index(start, &error).into());
+            return Err(io::Error::other(error));
         }
         Ok(found)
-    }
-}
-
-impl RaftLogReader<TypeConfig> for LogStore {
-    async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
-        &mut self,
-        range: RB,
-    ) -> Result<Vec<Entry>, StorageError> {
-        self.reader.try_get_log_entries(range).await
-    }
-
-    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<Entry>, StorageError> {
-        self.reader.limited_get_log_entries(start, end).await
     }
 }
 
 impl RaftLogStorage<TypeConfig> for LogStore {
     type LogReader = LogReader;
 
-    async fn get_log_state(&mut self) -> Result<LogState<TypeConfig>, StorageError> {
+    async fn get_log_state(&mut self) -> io::Result<LogState<TypeConfig>> {
         let cache = locked(&self.reader.cache);
         Ok(LogState { last_purged_log_id: cache.purged, last_log_id: cache.last() })
     }
@@ -331,73 +325,73 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         self.reader.clone()
     }
 
-    async fn save_vote(&mut self, vote: &Vote) -> Result<(), StorageError> {
+    async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
         let (done, saved) = completion_channel();
         self.wal.save_vote(uncommit_own_vote(self.reader.node, vote_record(vote)), done);
-        wait(saved).await.map_err(|error| StorageIOError::write_vote(&error))?;
+        wait(saved).await.map_err(io::Error::other)?;
         locked(&self.reader.cache).vote = Some(*vote);
         Ok(())
     }
 
-    async fn read_vote(&mut self) -> Result<Option<Vote>, StorageError> {
-        Ok(locked(&self.reader.cache).vote)
-    }
-
-    async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), StorageError> {
+    async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         if let Some(committed) = committed {
             self.wal.set_committed(committed.into());
         }
         Ok(())
     }
 
-    async fn read_committed(&mut self) -> Result<Option<LogId>, StorageError> {
+    async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
         Ok(self.wal.committed().map(LogId::from))
     }
 
-    async fn append<I>(&mut self, entries: I, callback: LogFlushed<TypeConfig>) -> Result<(), StorageError>
+    async fn append<I>(&mut self, entries: I, callback: IOFlushed<TypeConfig>) -> io::Result<()>
     where
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
         fault_injection::maybe_panic(Step::Append);
-        let (mut records, mut ahead) = (Vec::new(), None);
+        let permit = self.append_permits.clone().acquire_owned().await.map_err(io::Error::other)?;
+        let mut records = Vec::new();
         {
             let mut cache = locked(&self.reader.cache);
             for entry in entries {
-                let log_id = entry.log_id;
-                ahead = ahead.or_else(|| self.early_replication_request(&cache, &entry));
-                let stored = entry_record(&entry)
-                    .map_err(LogStoreError::from)
-                    .and_then(|record| cache.push(entry).map(|()| record))
-                    .map_err(|error| StorageIOError::write_log_entry(log_id, &error))?;
-                records.push(stored);
+                records.push(entry_record(&entry).map_err(io::Error::other)?);
+                cache.push(entry).map_err(io::Error::other)?;
             }
         }
-        self.wal
-            .append(records, Box::new(|outcome| callback.log_io_completed(outcome.map_err(io::Error::from))));
-        if let Some(request) = ahead {
-            (self.send_ahead)(request);
-        }
+        let (synced_below, end) = (self.reader.synced_below.clone(), self.reader.last_log_id().next_index());
+        let done: Completion = Box::new(move |outcome| {
+            if outcome.is_ok() {
+                synced_below.send_replace(end);
+            }
+            drop(permit);
+            callback.io_completed(outcome.map_err(io::Error::from));
+        });
+        self.wal.append(records, done);
         Ok(())
     }
 
-    async fn truncate(&mut self, log_id: LogId) -> Result<(), StorageError> {
+    async fn truncate_after(&mut self, keep: Option<LogId>) -> io::Result<()> {
+        let from = keep.next_index();
         let last = {
             let mut cache = locked(&self.reader.cache);
-            if let Some(purged) = cache.purged.filter(|purged| log_id.index <= purged.index) {
-                let error = LogStoreError::TruncatePurged { from: log_id.index, purged_index: purged.index };
-                return Err(StorageIOError::write_logs(&error).into());
+            if let Some(purged) = cache.purged.filter(|purged| from <= purged.index) {
+                return Err(io::Error::other(LogStoreError::TruncatePurged {
+                    from,
+                    purged_index: purged.index,
+                }));
             }
-            cache.truncate(log_id.index);
+            cache.truncate(from);
             cache.last()
         };
         let (done, deleted) = completion_channel();
-        self.wal.truncate(log_id.index, last.map(Into::into), done);
-        wait(deleted).await.map_err(|error| StorageIOError::write_logs(&error))?;
+        self.wal.truncate(from, last.map(Into::into), done);
+        wait(deleted).await.map_err(io::Error::other)?;
+        self.reader.synced_below.send_replace(last.next_index());
         Ok(())
     }
 
-    async fn purge(&mut self, log_id: LogId) -> Result<(), StorageError> {
+    async fn purge(&mut self, log_id: LogId) -> io::Result<()> {
         {
             let mut cache = locked(&self.reader.cache);
             if cache.purged.is_some_and(|purged| purged.index >= log_id.index) {
@@ -464,19 +458,19 @@ pub(crate) fn entry_from_record(record: EntryRecord) -> Result<Entry, CodecError
 
 #[cfg(test)]
 mod tests {
-    use openraft::CommittedLeaderId;
 
     use super::*;
+    use crate::ids::log_id;
 
     #[test]
     fn purge_target_respects_size_limit_and_snapshot() {
         let mut cache = Cache::default();
         for index in 11..=20 {
-            let log_id = LogId::new(CommittedLeaderId::new(1, 1), index);
+            let log_id = log_id(1, 1, index);
             let payload = EntryPayload::Normal(Payload(vec![0; 1000 - ENTRY_OVERHEAD].into()));
             cache.push(Entry { log_id, payload }).unwrap();
         }
-        let log = LogReader { node: 1, cache: Arc::new(Mutex::new(cache)) };
+        let log = LogReader::new(1, cache);
         let table = [
             (10_000, 20, None),
             (9_999, 20, Some(11)),

@@ -97,7 +97,7 @@ mod tests {
     }
 
     fn voters(count: u64) -> Membership {
-        Membership::new(vec![(1..=count).collect()], None)
+        Membership::new_with_defaults(vec![(1..=count).collect()], [])
     }
 
     #[test]

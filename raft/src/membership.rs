@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::error::{ClientWriteError, InitializeError, RaftError};
-use openraft::{ChangeMembers, Raft, ServerState};
+use openraft::errors::{ClientWriteError, InitializeError, RaftError};
+use openraft::{ChangeMembers, ServerState};
 use thiserror::Error;
 use tokio::sync::MutexGuard;
 use tokio::time::timeout;
@@ -16,9 +16,9 @@ use crate::config::Timing;
 use crate::election::transfer_timeout;
 use crate::identity_file::IdentityError;
 use crate::log_store::LogReader;
-use crate::raft_metrics::{ServerMetrics, server_metrics, wait_until};
+use crate::raft_handle::{Raft, ServerMetrics, server_metrics, wait_until};
 use crate::transport::client::Peers;
-use crate::type_config::{Member, Membership, NodeId, TypeConfig};
+use crate::type_config::{Member, Membership, NodeId};
 
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 const TRANSFER_ATTEMPTS: u32 = 3;
@@ -78,7 +78,7 @@ pub enum ClusterError {
 pub(crate) struct MembershipManager {
     node: NodeId,
     timing: Timing,
-    raft: Raft<TypeConfig>,
+    raft: Raft,
     batcher: Batcher,
     log: LogReader,
     peers: Arc<Peers>,
@@ -100,7 +100,7 @@ impl MembershipManager {
     pub(crate) fn new(
         node: NodeId,
         timing: Timing,
-        raft: Raft<TypeConfig>,
+        raft: Raft,
         batcher: Batcher,
         log: LogReader,
         peers: Arc<Peers>,
@@ -117,6 +117,9 @@ impl MembershipManager {
         check_addresses(&addresses)?;
         self.raft.initialize(members).await.map_err(|error| match error {
             RaftError::APIError(InitializeError::NotAllowed(_)) => ClusterError::AlreadyInitialized,
+            RaftError::APIError(InitializeError::InvalidMembership(error)) => {
+                ClusterError::Refused { node: self.node, reason: error.to_string() }
+            }
             RaftError::APIError(InitializeError::NotInMembers(_)) => ClusterError::NotAMember(self.node),
             RaftError::Fatal(_) => ClusterError::Stopping,
         })
@@ -140,8 +143,8 @@ impl MembershipManager {
 
     /// Returns a member's replication lag in entries, or `None` if it is not a replication target.
     pub(crate) fn lag(&self, node: NodeId) -> Option<u64> {
-        let metrics = self.raft.data_metrics().borrow().clone();
-        let last = metrics.last_log.map_or(0, |id| id.index.saturating_add(1));
+        let metrics = self.raft.current_metrics();
+        let last = metrics.last_log_index.map_or(0, |index| index.saturating_add(1));
         let matching = metrics.replication?.get(&node).copied()?.map_or(0, |id| id.index.saturating_add(1));
         Some(last.saturating_sub(matching))
     }
@@ -239,7 +242,7 @@ impl MembershipManager {
             }
             // The target may have won the election after the transfer attempt timed out, or an election may still be in
             // progress.
-            let mut server = self.raft.server_metrics();
+            let mut server = self.raft.watch_server();
             let has_leader = wait_until(&mut server, |metrics| metrics.current_leader.is_some());
             let _ = timeout(LEADER_WAIT, has_leader).await;
             let leader = server_metrics(&self.raft).current_leader;
@@ -253,6 +256,7 @@ impl MembershipManager {
         }
     }
 
+    /// Does not use openraft's `transfer_leader`: if the target is down, only openraft's election timer would end it.
     async fn transfer_once(&self, target: NodeId) -> Result<(), ClusterError> {
         let metrics = self.require_leader()?;
         let members = metrics.membership_config.membership();
@@ -267,7 +271,7 @@ impl MembershipManager {
         let Ok(_paused) = timeout(CATCH_UP_TIMEOUT, self.batcher.pause()).await else {
             return Err(ClusterError::TransferTimedOut(target));
         };
-        let mut server = self.raft.server_metrics();
+        let mut server = self.raft.watch_server();
         let elected = wait_until(&mut server, |metrics| metrics.current_leader == Some(target));
         if !self.wait_for_catch_up(target).await {
             return Err(ClusterError::TransferTimedOut(target));
@@ -286,8 +290,7 @@ impl MembershipManager {
     /// Waits for a member to replicate the current log. Returns false on timeout.
     async fn wait_for_catch_up(&self, member: NodeId) -> bool {
         let last = self.log.last_log_id();
-        let mut data = self.raft.data_metrics();
-        let caught_up = wait_until(&mut data, |metrics| {
+        let caught_up = self.raft.wait_for(|metrics| {
             let matching = metrics.replication.as_ref().and_then(|all| all.get(&member)).copied().flatten();
             matching >= last
         });
@@ -307,7 +310,7 @@ impl MembershipManager {
     fn require_caught_up(&self, node: NodeId) -> Result<(), ClusterError> {
         // Require a response from the node first, because with a short log, even a node that has no entries would be
         // within the lag limit.
-        let replication = self.raft.data_metrics().borrow().replication.clone().unwrap_or_default();
+        let replication = self.raft.current_metrics().replication.unwrap_or_default();
         if replication.get(&node).is_none_or(Option::is_none) {
             return Err(ClusterError::NoResponse(node));
         }
@@ -325,22 +328,33 @@ impl MembershipManager {
 
     async fn change_members(&self, changes: ChangeMembers<NodeId, Member>) -> Result<(), ClusterError> {
         // Removed voters stay learners until `RemoveNodes` removes them entirely.
-        let changed = timeout(CHANGE_TIMEOUT, self.raft.change_membership(changes, true));
+        let changed = timeout(CHANGE_TIMEOUT, async {
+            self.raft.wait_for_first_commit().await;
+            self.raft.change_membership(changes, true).await
+        });
         let error = match changed.await {
             Ok(Ok(_)) => return Ok(()),
             Ok(Err(error)) => error,
             Err(_) => return Err(ClusterError::TimedOut),
         };
         Err(match error {
-            RaftError::APIError(ClientWriteError::ForwardToLeader(forward)) => {
-                ClusterError::NotLeader { leader: forward.leader_id }
-            }
+            RaftError::APIError(
+                ClientWriteError::ForwardToLeader(forward) | ClientWriteError::LogEntryDiscarded(forward),
+            ) => ClusterError::NotLeader { leader: forward.leader_id },
+            RaftError::APIError(ClientWriteError::PreconditionFailed(_)) => ClusterError::InProgress,
             RaftError::APIError(ClientWriteError::ChangeMembershipError(error)) => {
-                use openraft::error::ChangeMembershipError as Refused;
+                use openraft::errors::ChangeMembershipError as Refused;
                 match error {
-                    Refused::InProgress(_) => ClusterError::InProgress,
+                    Refused::InProgress(_) | Refused::UncommittedLeaderLog(_) => ClusterError::InProgress,
                     Refused::EmptyMembership(_) => ClusterError::LastVoter(self.node),
                     Refused::LearnerNotFound(missing) => ClusterError::UnknownNode(missing.node_id),
+                    Refused::UnsupportedMembershipTransition(_)
+                    | Refused::NodeMetadataChanged(_)
+                    | Refused::UnprovenReadWriteIntersection(_)
+                    | Refused::WriteVoterWithoutReceiveLogs(_)
+                    | Refused::UserDefined(_) => {
+                        ClusterError::Refused { node: self.node, reason: error.to_string() }
+                    }
                 }
             }
             RaftError::Fatal(_) => ClusterError::Stopping,

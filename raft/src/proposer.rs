@@ -5,16 +5,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use openraft::{Raft, ServerState};
+use openraft::ServerState;
 use thiserror::Error;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::batch::CommandReply;
 use crate::batcher::{BatchOutcome, Batcher};
-use crate::raft_metrics::{ServerMetrics, wait_until};
+use crate::raft_handle::{Raft, ServerMetrics, wait_until};
 use crate::transport::forward_client::Forwarder;
-use crate::type_config::{Member, NodeId, TypeConfig};
+use crate::type_config::{Member, NodeId};
 
 /// Delay between attempts, cut short by a leader change.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
@@ -66,7 +66,7 @@ async fn wait_for_leader_change(metrics: &mut watch::Receiver<ServerMetrics>, le
 /// Proposes commands locally or forwards them to the leader.
 #[derive(Clone)]
 pub(crate) struct Proposer {
-    pub(crate) raft: Raft<TypeConfig>,
+    pub(crate) raft: Raft,
     pub(crate) batcher: Batcher,
     pub(crate) forwarder: Arc<Forwarder>,
 }
@@ -80,7 +80,7 @@ impl Proposer {
         command: Bytes,
         deadline: Instant,
     ) -> Result<(CommandReply, bool), CommitError> {
-        let mut metrics = self.raft.server_metrics();
+        let mut metrics = self.raft.watch_server();
         let mut unknown = false;
         loop {
             if metrics.has_changed().is_err() {

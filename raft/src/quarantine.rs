@@ -16,7 +16,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::context::NodeContext;
 use crate::member_assessment::{Agreement, Assessment};
-use crate::raft_metrics::server_metrics;
+use crate::raft_handle::server_metrics;
 use crate::wal::sync_dir;
 
 /// Marks a quarantined data directory. The file is empty, so that it fits on a full disk.

@@ -4,15 +4,14 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::Raft;
+use openraft::{LinearizerOption, ReadPolicy};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
 use crate::proposer::{Leader, current_leader};
-use crate::raft_metrics::server_metrics;
+use crate::raft_handle::{Raft, server_metrics};
 use crate::supervisor::spawn_critical;
 use crate::transport::forward_client::Forwarder;
-use crate::type_config::TypeConfig;
 
 const QUEUE_CAPACITY: usize = 16 * 1024;
 const ROUND_TIMEOUT: Duration = Duration::from_secs(1);
@@ -45,7 +44,7 @@ impl ReadIndexBatcher {
     }
 
     /// Spawns the worker task. Must be called on the Raft runtime.
-    fn start<F>(raft: &Raft<TypeConfig>, round: impl Fn(Raft<TypeConfig>) -> F + Send + 'static) -> Self
+    fn start<F>(raft: &Raft, round: impl Fn(Raft) -> F + Send + 'static) -> Self
     where
         F: Future<Output = Option<u64>> + Send + 'static,
     {
@@ -56,15 +55,16 @@ impl ReadIndexBatcher {
     }
 
     /// Serves read indexes locally. Requests fail unless this node is the leader.
-    pub(crate) fn local(raft: &Raft<TypeConfig>) -> Self {
+    pub(crate) fn local(raft: &Raft) -> Self {
         Self::start(raft, async |raft| {
-            let (index, _) = raft.get_read_log_id().await.ok()?;
-            Some(index.map_or(0, |id| id.index))
+            // Only replies to requests sent from now on confirm the leader, so no clock has to be trusted.
+            let option = LinearizerOption::from(ReadPolicy::ReadIndex).with_wait_timeout(ROUND_TIMEOUT);
+            Some(raft.get_read_linearizer(option).await.ok()?.read_log_id().index())
         })
     }
 
     /// Fetches read indexes from the current leader, local or remote.
-    pub(crate) fn via_leader(raft: &Raft<TypeConfig>, local: Self, forwarder: Arc<Forwarder>) -> Self {
+    pub(crate) fn via_leader(raft: &Raft, local: Self, forwarder: Arc<Forwarder>) -> Self {
         Self::start(raft, move |raft| {
             let (local, forwarder) = (local.clone(), forwarder.clone());
             async move {

@@ -1,6 +1,6 @@
 //! Node readiness: contact with a quorum, a working disk and an up-to-date state.
 //!
-//! openraft's metrics are not sufficient. They freeze while its core waits for the disk, and a follower's metrics do
+//! openraft's metrics are not sufficient. They freeze while its core syncs a vote, and a follower's metrics do
 //! not show whether the leader has a quorum. Readiness is therefore measured in the transport and the log.
 
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use crate::config::StoreConfig;
 use crate::mutex::locked;
-use crate::raft_metrics::ServerMetrics;
+use crate::raft_handle::ServerMetrics;
 use crate::round_trip::{self, RoundTrip};
 use crate::state_machine::PublishedState;
 use crate::type_config::{Membership, NodeId};
@@ -44,6 +44,8 @@ struct Observations {
     round_trip_to_leader: Duration,
     /// When a quorum last acknowledged the leader, as reported by that leader.
     leader_quorum_ack: Option<Instant>,
+    /// The highest commit index that a leader has announced. Heartbeats carry it past any queued entries.
+    leader_commit: u64,
     apply_progress: ApplyProgress,
 }
 
@@ -182,6 +184,7 @@ impl Health {
         let mut state = locked(&self.observations);
         state.leader_quorum_ack = state.leader_quorum_ack.max(Instant::now().checked_sub(age));
         if let Some(committed) = committed {
+            state.leader_commit = state.leader_commit.max(committed);
             state.apply_progress.record_commit(committed, applied, self.stall_limit);
         }
     }
@@ -254,6 +257,12 @@ impl Health {
         self.wal.activity.current_write_duration() >= self.stall_limit
     }
 
+    /// Returns how many entries this node has yet to apply, including committed ones that it has not received.
+    pub(crate) fn lag(&self, last_log_index: u64) -> u64 {
+        let head = locked(&self.observations).leader_commit.max(last_log_index);
+        head.saturating_sub(self.published_state.applied_index().unwrap_or_default())
+    }
+
     /// Returns true if the state machine lags too far to serve a login in time.
     pub(crate) fn is_behind(&self) -> bool {
         let applied = self.published_state.applied_index();
@@ -285,7 +294,11 @@ mod tests {
         for (configs, seconds) in table {
             let voters = configs.iter().map(|ids| ids.iter().copied().collect()).collect();
             let expected = seconds.map(Duration::from_secs);
-            assert_eq!(majority_bound(&Membership::new(voters, None), age), expected, "{configs:?}");
+            assert_eq!(
+                majority_bound(&Membership::new_with_defaults(voters, []), age),
+                expected,
+                "{configs:?}"
+            );
         }
     }
 

@@ -23,7 +23,7 @@ use crate::ids::parse_cluster_id;
 use crate::snapshot::{SnapshotDir, SnapshotError};
 use crate::state::State;
 use crate::state_snapshot;
-use crate::type_config::{ClusterId, LogId, Member, Membership, StoredMembership};
+use crate::type_config::{ClusterId, LogId, Member, Membership, StoredMembership, membership};
 use crate::wal::{LogPosition, OpenError, Wal, WalConfig, WalFailure};
 
 /// The synthetic initial membership entry.
@@ -137,7 +137,7 @@ impl RestoreTarget {
 
     fn membership(&self) -> Membership {
         let nodes = BTreeMap::from([(self.node_id, self.advertised_member.clone())]);
-        Membership::new(vec![BTreeSet::from([self.node_id])], nodes)
+        membership(vec![BTreeSet::from([self.node_id])], nodes)
     }
 }
 

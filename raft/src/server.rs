@@ -1,5 +1,6 @@
 //! The server side of the transport.
 
+mod append;
 mod forward;
 
 use std::collections::BTreeMap;
@@ -8,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::{FutureExt as _, Stream, StreamExt, TryStreamExt as _};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest};
+use openraft::raft::{TransferLeaderRequest, VoteRequest};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
@@ -28,7 +29,7 @@ use crate::proto::order_request::Order;
 use crate::proto::raft_server::RaftServer;
 use crate::proto::snapshot_frame::Frame;
 use crate::proto::store_server::StoreServer;
-use crate::raft_metrics::{last_log_id, server_metrics};
+use crate::raft_handle::server_metrics;
 use crate::snapshot::{SnapshotFile, SnapshotReceiver};
 use crate::state_machine::to_raft_snapshot;
 use crate::transport::{
@@ -169,62 +170,6 @@ impl Service {
         Ok(sender)
     }
 
-    /// Ends the old leader's lease during a leadership transfer. `previous_vote` is that leader's vote.
-    ///
-    /// openraft denies votes shortly after hearing from a leader, but in a five-node cluster the transfer target needs
-    /// those votes to reach a quorum. An append request with the candidate's vote and an impossible `prev_log_id`
-    /// clears the lease and changes nothing else. The vote is then decided as usual.
-    async fn expire_leader_lease(
-        &self,
-        previous_vote: &Vote,
-        request: &VoteRequest<NodeId>,
-    ) -> Result<(), Status> {
-        let metrics = server_metrics(&self.context.raft);
-        let is_current = previous_vote.is_committed() && metrics.vote == *previous_vote;
-        let is_newer = !request.vote.is_committed() && request.vote > *previous_vote;
-        if !is_current || !is_newer || last_log_id(&self.context.raft) > request.last_log_id {
-            return Ok(());
-        }
-        let impossible_log_id = LogId::new(request.vote.leader_id, u64::MAX);
-        let append = AppendEntriesRequest {
-            vote: request.vote,
-            prev_log_id: Some(impossible_log_id),
-            entries: Vec::new(),
-            leader_commit: None,
-        };
-        self.context.raft.append_entries(append).await.map(drop).map_err(|error| node_stopping_status(&error))
-    }
-
-    /// Validates an `AppendEntries` request and passes it to Raft.
-    async fn handle_append(
-        &self,
-        sender: NodeId,
-        mut request: proto::AppendRequest,
-    ) -> Result<proto::AppendReply, Status> {
-        self.check_header(sender, request.header.take())?;
-        let quorum_ack_age = Duration::from_millis(request.majority_age_ms.into());
-        let round_trip = Duration::from_millis(request.round_trip_ms.into());
-        let request = protobuf::append_from_proto(request)?;
-        self.check_vote(sender, &request.vote)?;
-        // Record leader contact both before and after the append, which a slow disk may delay.
-        if self.is_current_vote(&request.vote) {
-            self.context.timers.record_leader_contact();
-            self.context
-                .health
-                .record_leader_request(quorum_ack_age, request.leader_commit.map(|id| id.index));
-            self.context.health.set_round_trip_to_leader(round_trip);
-        }
-        let reply =
-            self.context.raft.append_entries(request).await.map_err(|error| node_stopping_status(&error))?;
-        if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
-            self.context.timers.record_leader_contact();
-        }
-        let reply = protobuf::append_reply_to_proto(&reply);
-        let sync_us =
-            u32::try_from(self.context.health.disk().last_write_duration().as_micros()).unwrap_or(u32::MAX);
-        Ok(proto::AppendReply { wall_clock: wall_clock(), sync_us, ..reply })
-    }
-
     /// Logs a rejection unless it repeats the last one for this peer.
     fn log_rejection(&self, sender: NodeId, status: &Status) {
         let mut rejections = locked(&self.last_rejections);
@@ -247,7 +192,7 @@ impl Service {
 
     /// Returns true if `vote` belongs to the current leader or a newer one.
     fn is_current_vote(&self, vote: &Vote) -> bool {
-        vote.is_committed() && *vote >= self.context.raft.server_metrics().borrow().vote
+        vote.is_committed() && *vote >= self.context.raft.watch_server().borrow().vote
     }
 }
 
@@ -277,31 +222,22 @@ impl proto::raft_server::Raft for Arc<Service> {
         request: Request<Streaming<proto::AppendRequest>>,
     ) -> RpcResult<Self::ReplicateStream> {
         let sender = self.authenticate(&request)?;
-        let service = self.clone();
-        let handle = move |request: proto::AppendRequest| {
-            let (service, wants_reply) = (service.clone(), !request.is_notice);
-            async move { Ok(Some(service.handle_append(sender, request).await?).filter(|_| wants_reply)) }
-        };
-        Ok(Response::new(Box::pin(request.into_inner().try_filter_map(handle))))
+        Ok(Response::new(Box::pin(self.clone().handle_append_stream(sender, request.into_inner()))))
     }
 
     async fn vote(&self, request: Request<proto::VoteRequest>) -> RpcResult<proto::VoteReply> {
         let sender = self.authenticate(&request)?;
         let mut request = request.into_inner();
         self.check_header(sender, request.header.take())?;
-        let previous_vote: Option<Vote> = request.hand_over.take().map(Into::into);
-        let request =
-            VoteRequest::new(required(request.vote, "vote")?.into(), request.last_log.map(Into::into));
+        let request = VoteRequest {
+            vote: required(request.vote, "vote")?.into(),
+            last_log_id: request.last_log.map(Into::into),
+            leadership_transfer_from: request.hand_over.map(Into::into),
+        };
         self.check_vote(sender, &request.vote)?;
-        // Record the election first, because a slow disk may delay the vote.
-        self.context.timers.record_election();
-        if let Some(previous_vote) = previous_vote {
-            self.expire_leader_lease(&previous_vote, &request).await?;
-        }
-        let reply = self.context.raft.vote(request).await.map_err(|error| node_stopping_status(&error))?;
-        if reply.vote_granted {
-            self.context.timers.record_vote();
-        }
+        let NodeContext { raft, timers, config, .. } = &*self.context;
+        let reply = election::handle_vote(raft, timers, config.timing, request).await;
+        let reply = reply.map_err(|error| node_stopping_status(&error))?;
         Ok(Response::new(protobuf::vote_reply_to_proto(&reply)))
     }
 
@@ -333,13 +269,12 @@ impl proto::raft_server::Raft for Arc<Service> {
         if self.context.health.is_quarantined() {
             return Err(Status::aborted("a quarantined node cannot become leader"));
         }
-        tokio::spawn(election::campaign_for_transfer(
-            self.context.raft.clone(),
-            self.context.peers.clone(),
-            self.context.node,
-            metrics.vote,
-            self.context.config.timing,
-        ));
+        // The leader has already waited for this node's log to catch up.
+        let request = TransferLeaderRequest::new(metrics.vote, self.context.node, None);
+        let started = self.context.raft.handle_transfer_leader(request).await;
+        started
+            .map_err(|error| node_stopping_status(&error))?
+            .map_err(|error| Status::unavailable(error.to_string()))?;
         Ok(Response::new(proto::TimeoutNowReply {}))
     }
 }

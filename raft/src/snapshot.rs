@@ -70,17 +70,8 @@ struct Footer {
 /// A handle to a snapshot; the bytes stay in the file.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct SnapshotFile {
-    /// The file's path. Empty for the placeholder that openraft requests before it receives a snapshot.
     pub path: PathBuf,
     pub header: SnapshotHeader,
-}
-
-impl SnapshotFile {
-    /// Returns the snapshot ID, which is the same on every node.
-    #[must_use]
-    pub fn id(&self) -> String {
-        self.path.file_stem().and_then(OsStr::to_str).unwrap_or_default().to_owned()
-    }
 }
 
 #[derive(Debug, Error)]

@@ -3,17 +3,17 @@
 //! The state is kept in memory and rebuilt at startup from the latest snapshot and the log. Readers use the immutable
 //! published version while the next one is being built.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, Instant};
 use std::{io, thread};
 
 use arc_swap::ArcSwap;
-use openraft::storage::{RaftStateMachine, Snapshot};
-use openraft::{
-    AnyError, EntryPayload, ErrorSubject, ErrorVerb, OptionalSend, RaftSnapshotBuilder, SnapshotMeta,
-    StorageIOError,
-};
+use futures::{Stream, TryStreamExt as _};
+use openraft::storage::{EntryResponder, RaftStateMachine};
+use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
+use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, SnapshotMeta};
 use tessera_core::txn::Revision;
 use tokio::sync::{Notify, oneshot, watch};
 
@@ -25,13 +25,13 @@ use crate::history::ChainedRow;
 use crate::mutex::locked;
 use crate::snapshot::{SnapshotDir, SnapshotError, SnapshotFile};
 use crate::state::State;
-use crate::type_config::{
-    BatchReply, Entry, LogId, Member, NodeId, Payload, StorageError, StoredMembership, TypeConfig,
-};
+use crate::type_config::{BatchReply, Entry, LogId, Payload, StoredMembership, TypeConfig};
 use crate::{format_level, log_store, state_snapshot};
 
 /// Delay before retrying a snapshot that failed for lack of disk space or file descriptors.
 const SNAPSHOT_RETRY_DELAY: Duration = Duration::from_secs(5);
+
+pub(crate) type Snapshot = SnapshotOf<TypeConfig, SnapshotFile>;
 
 /// Receives the history rows of applied transactions, in order; called again with the same rows after a restart.
 pub type HistorySink = Box<dyn Fn(Vec<ChainedRow>) + Send + Sync>;
@@ -150,7 +150,7 @@ impl StateMachine {
         self.last_applied
     }
 
-    fn apply_entries(&mut self, entries: Vec<Entry>) -> Result<Vec<BatchReply>, Box<StorageError>> {
+    fn apply_entries(&mut self, entries: Vec<Entry>) -> io::Result<Vec<BatchReply>> {
         fault_injection::maybe_panic(Step::Apply);
         let mut replies = Vec::new();
         let mut rows = Vec::new();
@@ -160,7 +160,7 @@ impl StateMachine {
                 EntryPayload::Blank => BatchReply::default(),
                 EntryPayload::Normal(payload) => {
                     let applied = self.apply_payload(log_id.index, payload, &mut rows);
-                    applied.map_err(|error| apply_error(log_id, &error))?
+                    applied.inspect_err(|error| log_apply_error(log_id, error))?
                 }
                 EntryPayload::Membership(membership) => {
                     self.membership = StoredMembership::new(Some(log_id), membership.clone());
@@ -221,13 +221,8 @@ impl StateMachine {
     }
 }
 
-fn apply_error(log_id: LogId, error: &io::Error) -> StorageError {
+fn log_apply_error(log_id: LogId, error: &io::Error) {
     tracing::error!(index = log_id.index, error = %error, "failed to apply a log entry; stopping the node");
-    StorageIOError::new(ErrorSubject::Apply(log_id), ErrorVerb::Write, AnyError::new(error)).into()
-}
-
-fn snapshot_error<E: std::error::Error + 'static>(verb: ErrorVerb) -> impl FnOnce(E) -> StorageError {
-    move |error| StorageIOError::new(ErrorSubject::Snapshot(None), verb, AnyError::new(&error)).into()
 }
 
 /// Runs `work` on a dedicated low-priority thread. Writing a large state takes many seconds and is not urgent.
@@ -259,16 +254,12 @@ fn retry_transient<T>(
 }
 
 /// Wraps a snapshot file in openraft's `Snapshot`.
-pub(crate) fn to_raft_snapshot(file: SnapshotFile) -> Snapshot<TypeConfig> {
+pub(crate) fn to_raft_snapshot(file: SnapshotFile) -> Snapshot {
     let header = &file.header;
     let membership =
         StoredMembership::new(header.membership_log_id.map(LogId::from), header.membership.clone().into());
-    let meta = SnapshotMeta {
-        last_log_id: header.last_log_id.map(LogId::from),
-        last_membership: membership,
-        snapshot_id: file.id(),
-    };
-    Snapshot { meta, snapshot: Box::new(file) }
+    let meta = SnapshotMeta { last_log_id: header.last_log_id.map(LogId::from), last_membership: membership };
+    Snapshot { meta, snapshot: file }
 }
 
 /// Builds a snapshot from an immutable copy of the state.
@@ -282,7 +273,9 @@ pub struct SnapshotBuilder {
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
-    async fn build_snapshot(&mut self) -> Result<Snapshot<TypeConfig>, StorageError> {
+    type SnapshotData = SnapshotFile;
+
+    async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let started = Instant::now();
         let state = std::mem::take(&mut self.state);
         let (snapshots, last_applied, membership) =
@@ -290,8 +283,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let open = Arc::downgrade(&self.published_state);
         let store = move || state_snapshot::store(&snapshots, &state, last_applied, &membership);
         let result = run_low_priority(move || retry_transient(&open, "build", store)).await;
-        let file =
-            result.map_err(snapshot_error(ErrorVerb::Write))?.map_err(snapshot_error(ErrorVerb::Write))?;
+        let file = result?.map_err(io::Error::other)?;
         let counters = &self.published_state.snapshots;
         counters.built.fetch_add(1, Ordering::Relaxed);
         let micros = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);
@@ -304,20 +296,29 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
 }
 
 impl RaftStateMachine<TypeConfig> for StateMachine {
+    type SnapshotData = SnapshotFile;
     type SnapshotBuilder = SnapshotBuilder;
 
-    async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), StorageError> {
+    async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
         Ok((self.last_applied, self.membership.clone()))
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Result<Vec<BatchReply>, StorageError>
+    async fn apply<S>(&mut self, entries: S) -> io::Result<()>
     where
-        I: IntoIterator<Item = Entry> + OptionalSend,
-        I::IntoIter: OptionalSend,
+        S: Stream<Item = io::Result<EntryResponder<TypeConfig>>> + Unpin + OptionalSend,
     {
-        let entries: Vec<Entry> = entries.into_iter().collect();
+        let (entries, responders): (Vec<Entry>, Vec<_>) = entries.try_collect().await?;
         let bytes = entries.iter().map(log_store::size).sum();
-        run_blocking_if_large(bytes, || self.apply_entries(entries)).map_err(|error| *error)
+        // An error stops the node at once. openraft would notice a panic only at the next commit.
+        let apply = AssertUnwindSafe(|| run_blocking_if_large(bytes, || self.apply_entries(entries)));
+        let replies = catch_unwind(apply).map_err(|_| io::Error::other("the state machine panicked"))??;
+        // Reply only now that the state is published, so that a proposer on this node sees its own write.
+        for (responder, reply) in responders.into_iter().zip(replies) {
+            if let Some(responder) = responder {
+                responder.send(reply);
+            }
+        }
+        Ok(())
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
@@ -330,31 +331,27 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         }
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<SnapshotFile>, StorageError> {
-        Ok(Box::default())
-    }
-
     async fn install_snapshot(
         &mut self,
-        _meta: &SnapshotMeta<NodeId, Member>,
-        snapshot: Box<SnapshotFile>,
-    ) -> Result<(), StorageError> {
-        let (snapshots, file, level) = (self.snapshots.clone(), (*snapshot).clone(), self.supported_level);
+        _meta: &SnapshotMetaOf<TypeConfig>,
+        snapshot: SnapshotFile,
+    ) -> io::Result<()> {
+        let (snapshots, file, level) = (self.snapshots.clone(), snapshot.clone(), self.supported_level);
         let open = Arc::downgrade(&self.published);
         let load = move || retry_transient(&open, "read", || state_snapshot::load(&snapshots, &file, level));
-        let loaded = tokio::task::spawn_blocking(load).await.map_err(snapshot_error(ErrorVerb::Read))?;
-        let loaded = loaded.map_err(snapshot_error(ErrorVerb::Read))?;
+        let loaded = tokio::task::spawn_blocking(load).await.map_err(io::Error::other)?;
+        let loaded = loaded.map_err(io::Error::other)?;
         let old = std::mem::take(&mut self.state);
         (self.state, self.last_applied, self.membership) = loaded;
         self.published.snapshots.received.fetch_add(1, Ordering::Relaxed);
-        self.published.set_snapshot(*snapshot);
+        self.published.set_snapshot(snapshot);
         self.publish();
         // Freeing a large state is slow, so do it on a blocking thread to avoid delaying the next log entries.
         drop(tokio::task::spawn_blocking(move || drop(old)));
         Ok(())
     }
 
-    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<TypeConfig>>, StorageError> {
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
         Ok(self.published.snapshot().map(to_raft_snapshot))
     }
 }
@@ -384,12 +381,12 @@ impl CheckpointSlot {
 
 #[cfg(test)]
 mod tests {
-    use openraft::CommittedLeaderId;
     use tessera_core::record::{Key, Record};
     use tessera_core::txn::{Txn, TxnId};
 
     use super::*;
     use crate::batch::encode_command;
+    use crate::ids::log_id;
     use crate::type_config::ClusterId;
 
     fn store(dir: &tempfile::TempDir) -> StateMachine {
@@ -399,7 +396,7 @@ mod tests {
 
     fn entry(index: u64, commands: Vec<bytes::Bytes>) -> Entry {
         let batch = Batch { commands, ..Batch::default() };
-        let log_id = LogId::new(CommittedLeaderId::new(1, 1), index);
+        let log_id = log_id(1, 1, index);
         Entry { log_id, payload: EntryPayload::Normal(batch.encode().unwrap()) }
     }
 
@@ -414,23 +411,23 @@ mod tests {
         commands.iter().map(|command| encode_command(command).unwrap()).collect()
     }
 
-    #[tokio::test]
-    async fn unknown_command_fails_before_entry_is_applied() {
+    #[test]
+    fn unknown_command_fails_before_entry_is_applied() {
         let dir = tempfile::tempdir().unwrap();
         let mut store = store(&dir);
         let mut commands = set_level_commands(1);
         // No `Command` variant has this index.
         commands.push(bytes::Bytes::from_static(&[250]));
-        let error = store.apply(vec![entry(1, commands)]).await.unwrap_err().to_string();
+        let error = store.apply_entries(vec![entry(1, commands)]).unwrap_err().to_string();
         assert!(error.contains("cannot read") && error.contains("upgrade this node"), "{error}");
         assert!(store.state.is_empty() && store.last_applied().is_none());
     }
 
-    #[tokio::test]
-    async fn unsupported_level_fails_and_is_not_published() {
+    #[test]
+    fn unsupported_level_fails_and_is_not_published() {
         let dir = tempfile::tempdir().unwrap();
         let mut store = store(&dir);
-        let error = store.apply(vec![entry(1, set_level_commands(2))]).await.unwrap_err().to_string();
+        let error = store.apply_entries(vec![entry(1, set_level_commands(2))]).unwrap_err().to_string();
         assert!(error.contains("format level 2") && error.contains("only level 1"), "{error}");
         assert_eq!(
             (store.published_state().format_level(), store.published_state().state().format_level()),
@@ -445,7 +442,7 @@ mod tests {
         let checkpoint = encode_command(&Command::Checkpoint).unwrap();
         let mut commands = vec![checkpoint];
         commands.extend(set_level_commands(1));
-        let replies = store.apply(vec![entry(5, commands)]).await.unwrap();
+        let replies = store.apply_entries(vec![entry(5, commands)]).unwrap();
         assert_eq!(replies[0].0[0], CommandReply::Checkpoint(5));
         let (index, state) = store.published_state().checkpoint.take().await;
         assert_eq!((index, state.digest()), (5, store.state.digest()));

@@ -39,6 +39,8 @@ pub struct LocalStatus {
     pub stalled: bool,
     /// Whether the state machine lags by at least half the commit timeout, or has not caught up since startup.
     pub is_lagging: bool,
+    /// Entries not yet applied, including committed ones that this node has not received.
+    pub lag: u64,
     pub clock_synced: bool,
     /// Whether an election is in progress and the last leader contact was within the commit timeout.
     pub electing: bool,

@@ -4,10 +4,9 @@ use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use openraft::Raft;
 use tokio::time::sleep;
 
-use crate::type_config::TypeConfig;
+use crate::raft_handle::Raft;
 
 /// Initial restart delay. It doubles after each panic, because the same data is likely to cause another panic.
 const BACKOFF_MIN: Duration = Duration::from_millis(250);
@@ -27,7 +26,7 @@ pub async fn supervise<Job: Future<Output = ()>>(name: &'static str, mut start: 
 
 /// Spawns a task and shuts down Raft if the task panics, so that the node exits and is restarted. Otherwise the node
 /// could remain leader and report ready without committing anything.
-pub(crate) fn spawn_critical(raft: &Raft<TypeConfig>, task: impl Future<Output = ()> + Send + 'static) {
+pub(crate) fn spawn_critical(raft: &Raft, task: impl Future<Output = ()> + Send + 'static) {
     let (raft, task) = (raft.clone(), tokio::spawn(task));
     tokio::spawn(async move {
         if task.await.is_err_and(|error| error.is_panic()) {

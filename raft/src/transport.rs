@@ -16,15 +16,15 @@ pub(crate) mod tls;
 
 use std::time::Duration;
 
-use openraft::CommittedLeaderId;
 use tonic::Status;
 
+use crate::ids::log_id;
 use crate::proto;
 use crate::type_config::{LogId, NodeId, Vote};
 
-pub(crate) use raft_network::{APPEND_TIMEOUT, Network};
+pub(crate) use raft_network::Network;
 #[cfg(test)]
-pub(crate) use raft_network::{disown_early_vote, withhold_membership};
+pub(crate) use raft_network::{disown_vote, withhold_membership};
 
 /// Maximum message size in bytes. Append requests are capped at 256 KiB and batches at 128 KiB, unless a single entry
 /// or command is larger.
@@ -66,7 +66,7 @@ impl From<LogId> for proto::LogId {
 
 impl From<proto::LogId> for LogId {
     fn from(id: proto::LogId) -> Self {
-        Self::new(CommittedLeaderId::new(id.term, id.node), id.index)
+        log_id(id.term, id.node, id.index)
     }
 }
 

@@ -1,10 +1,13 @@
 //! openraft type configuration.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use openraft::impls::leader_id_adv::LeaderId;
+use openraft::type_config::alias::{EntryOf, StoredMembershipOf};
 use serde::{Deserialize, Serialize};
 
 use crate::batch::CommandReply;
 use crate::codec::MembershipV1;
-use crate::snapshot::SnapshotFile;
 
 pub use crate::batch::Payload;
 pub use crate::ids::{ClusterId, LogId, NodeId};
@@ -28,14 +31,21 @@ openraft::declare_raft_types!(
         R = BatchReply,
         NodeId = NodeId,
         Node = Member,
-        SnapshotData = SnapshotFile,
 );
 
-pub type Vote = openraft::Vote<NodeId>;
-pub type Entry = openraft::Entry<TypeConfig>;
+pub type Vote = openraft::Vote<LeaderId<u64, NodeId>>;
+pub type Entry = EntryOf<TypeConfig>;
 pub type Membership = openraft::Membership<NodeId, Member>;
-pub type StoredMembership = openraft::StoredMembership<NodeId, Member>;
-pub type StorageError = openraft::StorageError<NodeId>;
+pub type StoredMembership = StoredMembershipOf<TypeConfig>;
+
+/// Builds a membership. A voter that `nodes` lacks gets empty addresses.
+pub(crate) fn membership(configs: Vec<BTreeSet<NodeId>>, mut nodes: BTreeMap<NodeId, Member>) -> Membership {
+    for voter in configs.iter().flatten() {
+        nodes.entry(*voter).or_default();
+    }
+    // The only error is a voter without a node.
+    Membership::new(configs, nodes).unwrap_or_default()
+}
 
 impl From<&Membership> for MembershipV1 {
     fn from(membership: &Membership) -> Self {
@@ -52,11 +62,11 @@ impl From<&Membership> for MembershipV1 {
 impl From<MembershipV1> for Membership {
     fn from(stored: MembershipV1) -> Self {
         let configs = stored.configs.into_iter().map(|ids| ids.into_iter().collect()).collect();
-        let nodes: std::collections::BTreeMap<u64, Member> = stored
+        let nodes: BTreeMap<u64, Member> = stored
             .nodes
             .into_iter()
             .map(|(id, raft_addr, api_url)| (id, Member { raft_addr, api_url }))
             .collect();
-        Self::new(configs, nodes)
+        membership(configs, nodes)
     }
 }

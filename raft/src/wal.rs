@@ -41,7 +41,7 @@ pub(crate) use write_timing::{DiskActivity, latency_allowance};
 
 /// Default segment rollover size, in bytes.
 pub const SEGMENT_BYTES: u64 = 16 * 1024 * 1024;
-const QUEUE_CAPACITY: usize = 1024;
+pub(crate) const QUEUE_CAPACITY: usize = 1024;
 
 /// Called once the request is durable or has failed permanently.
 pub type Completion = Box<dyn FnOnce(Result<(), WalFailure>) + Send>;
@@ -135,8 +135,7 @@ impl Shared {
 
 /// An open log. Dropping it flushes queued requests and stops the writer thread.
 ///
-/// Requests are processed in order. Calls block only when the queue is full, which does not happen with openraft
-/// because it awaits each write.
+/// Requests are processed in order. Calls block only when the queue is full, which `log_store.rs` prevents.
 #[derive(Debug)]
 pub struct Wal {
     requests: SyncSender<Request>,

@@ -91,7 +91,6 @@ pub(crate) fn write(text: &mut String, call: &Call) {
 
 fn raft_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<MetricLine> {
     use MetricType::{Counter, Gauge, Micros};
-    let lag = status.last_log_index.saturating_sub(status.applied_index);
     vec![
         ("raft_term", Gauge, "The current term.", status.term),
         (
@@ -101,7 +100,7 @@ fn raft_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<MetricLine>
             u64::from(status.leader == Some(status.node_id)),
         ),
         ("raft_quorum", Gauge, "1 while this node can reach a quorum.", u64::from(status.has_quorum)),
-        ("raft_lag_entries", Gauge, "Log entries not yet applied on this node.", lag),
+        ("raft_lag_entries", Gauge, "Log entries not yet applied on this node.", status.lag),
         ("raft_applied_index", Gauge, "Index of the last entry applied.", metrics.applied_index),
         ("raft_batches_total", Counter, "Log entries proposed as leader.", metrics.batches),
         ("raft_batch_commands_total", Counter, "Commands in proposed entries.", metrics.batch_commands),

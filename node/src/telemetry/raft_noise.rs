@@ -12,35 +12,30 @@ use tracing_subscriber::layer::{Context, Layer};
 
 /// Substrings that identify routine Raft warnings.
 const WARNINGS: [&str; 10] = [
-    "error replication to target",
-    "backoff mode: drain events",
+    "recv RPCError",
     "update progress error",
-    "heartbeat error",
-    "will be ignored because vote changed",
-    "membership_log_id changed",
-    "limited_get_log_entries",
-    "weak_tx",
-    "leader has removed target",
-    "OneshotConsumer.tx.send",
-];
-/// The full message texts of errors that occur during normal operation.
-const ROUTINE_ERRORS: [&str; 5] = [
-    "RPCError",
-    "fail to send HigherVote to RaftCore",
-    "timeout",
+    "heartbeat failed",
     "while requesting vote",
-    "timeout while confirming leadership for read request",
+    "A message will be ignored because",
+    "not found in progress tracker",
+    "limited_get_log_entries",
+    "ProgressResponder.",
+    "failed to forward IO completion",
+    "failed to get snapshot from state machine",
 ];
-/// Substrings of error messages that merely report that Raft has stopped. If Raft stopped because of a failure, the
-/// cause is logged separately.
-const SHUTDOWN_ERRORS: [&str; 7] = [
-    "error when ",
+/// Substrings of errors that are also returned to the caller, or merely report that Raft has stopped. If Raft stopped
+/// because of a failure, the cause is logged separately.
+const ERRORS: [&str; 10] = [
+    " step error: ",
+    "raft stopped",
     "to-Raft tx send error",
-    "failure sending",
-    "failure receiving rx",
-    "core_call fatal error",
     "rx recv error",
-    "was cancelled",
+    "failed to receive from RaftCore",
+    "failed to receive snapshot",
+    "failed to send RaftMsg",
+    "failed to send response to user",
+    " to RaftCore; when:",
+    "stream_append: RaftCore stopped",
 ];
 
 /// Drops routine messages, unless debug logging is enabled for any target.
@@ -64,8 +59,7 @@ impl<S: Subscriber> Layer<S> for HideRaftNoise {
 
 fn is_routine(level: Level, message: &str) -> bool {
     (level == Level::WARN && WARNINGS.iter().any(|fragment| message.contains(fragment)))
-        || (level == Level::ERROR && ROUTINE_ERRORS.contains(&message))
-        || (level == Level::ERROR && SHUTDOWN_ERRORS.iter().any(|fragment| message.contains(fragment)))
+        || (level == Level::ERROR && ERRORS.iter().any(|fragment| message.contains(fragment)))
 }
 
 #[cfg(test)]
@@ -74,12 +68,12 @@ mod tests {
 
     #[test]
     fn storage_failures_are_not_filtered_out() {
-        assert!(is_routine(Level::WARN, "error replication to target=2"));
-        assert!(is_routine(Level::ERROR, "timeout"));
-        assert!(!is_routine(Level::ERROR, "error replication to target=2"));
-        assert!(!is_routine(Level::ERROR, "LogFlush error: timeout, while flushing upto 7"));
-        assert!(is_routine(Level::ERROR, "failure sending RaftMsg to RaftCore; message: AppendEntries"));
-        assert!(!is_routine(Level::ERROR, "quit RaftCore::main on error"));
+        assert!(is_routine(Level::WARN, "ReplicationCore recv RPCError: Unreachable node"));
+        assert!(is_routine(Level::WARN, "timeout while requesting vote"));
+        assert!(!is_routine(Level::ERROR, "error replication to target: 2"));
+        assert!(!is_routine(Level::ERROR, "io_completed: IOFlushed error: timeout, while flushing IO: 7"));
+        assert!(is_routine(Level::ERROR, "failed to send RaftMsg to RaftCore: AppendEntries"));
+        assert!(!is_routine(Level::ERROR, "RaftCore::main error: when Write Logs"));
         assert!(!is_routine(Level::WARN, "failed to send snapshot"));
     }
 }

@@ -15,7 +15,7 @@ use crate::mutex::locked;
 use crate::proto::OrderRequest;
 use crate::proto::join_reply::Reply;
 use crate::proto::order_request::Order;
-use crate::raft_metrics::server_metrics;
+use crate::raft_handle::server_metrics;
 use crate::type_config::NodeId;
 
 /// Timeout for a join request. It must exceed the time that the remote node may take to decide on the request.

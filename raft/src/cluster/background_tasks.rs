@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::{Raft, ServerState};
+use openraft::ServerState;
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, timeout};
@@ -14,9 +14,8 @@ use crate::cluster_time::monotonic_ms;
 use crate::context::NodeContext;
 use crate::format_level::TIME_REWIND_LEVEL;
 use crate::proposer::{Leader, current_leader};
-use crate::raft_metrics::{is_running, server_metrics, wait_until};
+use crate::raft_handle::{Raft, is_running, server_metrics, wait_until};
 use crate::supervisor::{spawn_critical, supervise};
-use crate::type_config::TypeConfig;
 use crate::{divergence_check, fault_injection, history_repair, quarantine, snapshot_check};
 
 /// Interval between clock synchronization rounds.
@@ -80,7 +79,7 @@ async fn stop_without_history_writer(context: Arc<NodeContext>) {
 /// Maintains the cluster time. Followers poll the leader, and the leader tracks the members' wall clocks.
 /// Synchronizes every second, and immediately after a leader change.
 async fn clock_loop(context: Arc<NodeContext>, no_rewind_until: Instant) {
-    let mut metrics = context.raft.server_metrics();
+    let mut metrics = context.raft.watch_server();
     loop {
         let current = metrics.borrow_and_update().clone();
         let leader = current_leader(&current);
@@ -147,7 +146,7 @@ async fn snapshot_loop(context: Arc<NodeContext>) {
         if !is_running(raft) {
             return;
         }
-        let snapshot = raft.metrics().borrow().snapshot.map(|id| id.index);
+        let snapshot = raft.current_metrics().snapshot.map(|id| id.index);
         if let Some(upto) = snapshot.and_then(|snapshot| log.purge_target(policy.log_bytes, snapshot))
             && raft.trigger().purge_log(upto).await.is_err()
         {
@@ -174,7 +173,7 @@ async fn snapshot_loop(context: Arc<NodeContext>) {
 }
 
 /// Waits for the next tick at which this node is the leader. Returns false once Raft has stopped.
-async fn next_tick_as_leader(raft: &Raft<TypeConfig>, ticks: &mut Interval) -> bool {
+async fn next_tick_as_leader(raft: &Raft, ticks: &mut Interval) -> bool {
     loop {
         ticks.tick().await;
         let is_leader = server_metrics(raft).state == ServerState::Leader;
@@ -223,7 +222,7 @@ async fn expire_sessions(context: Arc<NodeContext>) {
 
 /// Opens the node's first session as soon as there is a leader.
 async fn open_session(context: Arc<NodeContext>) {
-    let mut metrics = context.raft.server_metrics();
+    let mut metrics = context.raft.watch_server();
     while wait_until(&mut metrics, |metrics| current_leader(metrics) != Leader::Unknown).await {
         if context.sessions.open(context.config.commit_timeout).await {
             return;
@@ -233,7 +232,7 @@ async fn open_session(context: Arc<NodeContext>) {
 
 /// Completes any interrupted membership change when this node becomes leader.
 async fn complete_membership_changes(context: Arc<NodeContext>) {
-    let mut metrics = context.raft.server_metrics();
+    let mut metrics = context.raft.watch_server();
     while wait_until(&mut metrics, |metrics| metrics.state == ServerState::Leader).await {
         if let Err(error) = context.membership.complete_joint_change().await {
             tracing::warn!(error = %error, "failed to complete the membership change");

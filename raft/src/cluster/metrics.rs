@@ -17,7 +17,7 @@ impl Store {
         let log = inner.log.stats();
         let checkpoints = &inner.divergence.checkpoints;
         let (snapshots, history) = (&inner.published_state.snapshots, inner.history.reader().status());
-        let data = inner.raft.data_metrics().borrow().clone();
+        let data = inner.raft.current_metrics();
         StoreMetrics {
             batches: sizes.count,
             batch_commands: sizes.sum,

@@ -7,7 +7,6 @@ use std::sync::{Arc, Mutex};
 
 use arc_swap::ArcSwap;
 use openraft::storage::RaftLogStorage;
-use openraft::{Config, Raft, SnapshotPolicy};
 use thiserror::Error;
 use tokio::net::TcpListener;
 use tokio::task::spawn_blocking;
@@ -26,18 +25,19 @@ use crate::identity_file::{IdentityError, NodeIdentity};
 use crate::log_store::{LogOpenError, LogStore};
 use crate::membership::MembershipManager;
 use crate::proposer::Proposer;
+use crate::raft_handle::Raft;
 use crate::read_index::ReadIndexBatcher;
 use crate::readiness::Health;
 use crate::snapshot::{SnapshotDir, SnapshotError};
 use crate::state_machine::{HistorySink, StateMachine};
 use crate::supervisor::spawn_critical;
+use crate::transport::Network;
 use crate::transport::client::Peers;
 use crate::transport::forward_client::Forwarder;
 use crate::transport::join_queue::JoinQueue;
-use crate::transport::{APPEND_TIMEOUT, Network};
 use crate::type_config::{ClusterId, Member};
 use crate::wal::WalConfig;
-use crate::{fault_injection, quarantine, server};
+use crate::{quarantine, server};
 
 #[derive(Debug, Error)]
 pub enum OpenError {
@@ -107,14 +107,15 @@ fn open_storage(config: &StoreConfig, cluster: ClusterId) -> Result<Storage, Ope
     Ok(Storage { identity, log, snapshots, state, history })
 }
 
-/// Checks that there is no gap between the latest snapshot and the log.
-async fn check_continuity(storage: &mut Storage) -> Result<(), OpenError> {
+/// Checks that there is no gap between the latest snapshot and the log, and removes entries that contradict it.
+async fn ensure_continuity(storage: &mut Storage) -> Result<(), OpenError> {
     let log = storage.log.get_log_state().await.map_err(raft_error)?;
     match (log.last_purged_log_id, storage.state.last_applied()) {
         (Some(purged), snapshot) if snapshot.is_none_or(|snapshot| snapshot.index < purged.index) => {
             Err(OpenError::Gap { snapshot: snapshot.map_or(0, |id| id.index), purged_index: purged.index })
         }
-        _ => Ok(()),
+        (_, Some(snapshot)) => storage.log.discard_conflict_with(snapshot).await.map_err(raft_error),
+        (_, None) => Ok(()),
     }
 }
 
@@ -124,29 +125,6 @@ fn history_sink(history: Arc<History>) -> HistorySink {
         // the node is about to stop.
         let _ = history.append(rows);
     })
-}
-
-fn raft_config(config: &StoreConfig) -> Result<Arc<Config>, OpenError> {
-    let raft = Config {
-        cluster_name: config.cluster_id.clone(),
-        heartbeat_interval: config.timing.heartbeat_ms,
-        election_timeout_min: config.timing.election_min_ms,
-        election_timeout_max: config.timing.election_max_ms,
-        install_snapshot_timeout: 60_000,
-        snapshot_policy: SnapshotPolicy::Never,
-        max_in_snapshot_log_to_keep: fault_injection::log_entries_to_keep()
-            .unwrap_or(config.snapshot.keep_entries),
-        replication_lag_threshold: config.snapshot.keep_entries.max(1),
-        // Disable openraft's election timer. `ElectionDriver` starts elections after a successful pre-vote.
-        enable_elect: false,
-        enable_heartbeat: false,
-        ..Config::default()
-    };
-    let raft = raft.validate().map_err(raft_error)?;
-    // openraft also uses the heartbeat interval as the `AppendEntries` timeout, which is too short for slow links.
-    // `election::heartbeat_loop` sends the heartbeats instead, so this value acts only as the timeout.
-    let heartbeat_interval = u64::try_from(APPEND_TIMEOUT.as_millis()).unwrap_or(u64::MAX);
-    Ok(Arc::new(Config { heartbeat_interval, ..raft }))
 }
 
 pub(super) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
@@ -170,7 +148,7 @@ pub(super) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
 async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContext>, OpenError> {
     let copy = config.clone();
     let mut disk = spawn_blocking(move || open_storage(&copy, cluster)).await.map_err(raft_error)??;
-    check_continuity(&mut disk).await?;
+    ensure_continuity(&mut disk).await?;
     let (node, address) = (config.node_id, config.listen);
     let bound = TcpListener::bind(address).await.and_then(|listener| Ok((listener.local_addr()?, listener)));
     let (listen_addr, listener) = bound.map_err(|source| OpenError::Listen { address, source })?;
@@ -184,12 +162,11 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
     let peers =
         Peers::new(&config, cluster, disk.identity.clone(), published.clone(), clock.clone(), health.clone());
     let peers = Arc::new(peers.map_err(OpenError::Certificates)?);
-    let sender = peers.clone();
-    disk.log.set_send_ahead(Box::new(move |request| sender.send_ahead(request)));
     let network = Network { peers: peers.clone(), log: log.clone() };
-    let raft =
-        Raft::new(node, raft_config(&config)?, network, disk.log, disk.state).await.map_err(raft_error)?;
-    health.watch_metrics(raft.server_metrics());
+    let raft_config = Arc::new(config.raft_config().map_err(raft_error)?);
+    let raft = openraft::Raft::new(node, raft_config, network, disk.log, disk.state).await;
+    let raft = Raft::new(raft.map_err(raft_error)?);
+    health.watch_metrics(raft.watch_server());
 
     let batcher = Batcher::start(&raft, clock.clone(), health.clone());
     peers.set_backlog(batcher.backlog());
@@ -240,7 +217,7 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
     Ok(context)
 }
 
-/// Starts the election, heartbeat, history repair and maintenance tasks.
+/// Starts the election, history repair and maintenance tasks.
 fn start_tasks(context: &Arc<NodeContext>) {
     let NodeContext { raft, peers, health, config, .. } = &**context;
     let driver = ElectionDriver {
@@ -255,7 +232,7 @@ fn start_tasks(context: &Arc<NodeContext>) {
         jitter: Box::new(election::jitter),
     };
     spawn_critical(raft, driver.run());
-    let heartbeats = election::heartbeat_loop(raft.clone(), peers.clone(), health.clone(), config.timing);
-    spawn_critical(raft, heartbeats);
+    let watchdog = election::pause_unfit_leader(raft.clone(), peers.clone(), health.clone(), config.timing);
+    spawn_critical(raft, watchdog);
     background_tasks::start(context);
 }

@@ -9,7 +9,7 @@ mod network;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use openraft::{ChangeMembers, Config, SnapshotPolicy};
+use openraft::{ChangeMembers, ReadPolicy};
 use proptest::prelude::*;
 use proptest::sample::subsequence;
 use tokio::task::JoinSet;
@@ -21,7 +21,7 @@ use crate::format_level::FORMAT_LEVEL;
 use crate::log_store::memory::MemoryLog;
 use crate::snapshot::SnapshotDir;
 use crate::state_machine::StateMachine;
-use crate::type_config::{ClusterId, Member};
+use crate::type_config::{ClusterId, Member, Vote};
 use network::{Endpoint, Network, RunningNode};
 
 const NODES: [NodeId; 5] = [1, 2, 3, 4, 5];
@@ -82,7 +82,14 @@ impl Cluster {
         for id in NODES {
             cluster.start(id).await;
         }
-        cluster.network.running_node(1).unwrap().raft.initialize(BTreeSet::from([1, 2, 3])).await.unwrap();
+        cluster
+            .network
+            .running_node(1)
+            .unwrap()
+            .raft
+            .initialize(Membership::new_with_defaults(vec![[1, 2, 3].into()], []))
+            .await
+            .unwrap();
         assert!(cluster.can_commit(&NODES.into()).await);
         cluster
     }
@@ -94,18 +101,12 @@ impl Cluster {
         let tls = NodeTls { ca_pem: vec![], cert_pem: vec![], key_pem: vec![] };
         let config = StoreConfig::new("".into(), String::new(), node, ([127, 0, 0, 1], 0).into(), tls);
         let timing = config.timing;
-        let raft_config = Config {
-            heartbeat_interval: timing.heartbeat_ms,
-            election_timeout_min: timing.election_min_ms,
-            election_timeout_max: timing.election_max_ms,
-            snapshot_policy: SnapshotPolicy::Never,
-            enable_elect: false,
-            ..Config::default()
-        };
+        let raft_config = config.raft_config().unwrap();
         let state = StateMachine::open(self.snapshots.clone(), Box::new(drop), FORMAT_LEVEL).unwrap();
         let (published, log) = (state.published_state(), self.logs[&node].reopened());
         let endpoint = Endpoint::new(&self.network, node, log.reader.clone());
-        let raft = Raft::new(node, Arc::new(raft_config), endpoint.clone(), log, state).await.unwrap();
+        let raft = openraft::Raft::new(node, Arc::new(raft_config), endpoint.clone(), log, state).await;
+        let raft = Raft::new(raft.unwrap());
         let health = Arc::new(Health::new(&config, Arc::default(), published.clone()));
         let (timers, network) = (Arc::new(ElectionTimers::new()), self.network.clone());
         self.network
@@ -133,7 +134,7 @@ impl Cluster {
     }
 
     /// Returns the leader with the highest vote among the given nodes.
-    fn leader(&self, candidates: &BTreeSet<NodeId>) -> Option<(NodeId, Raft<TypeConfig>)> {
+    fn leader(&self, candidates: &BTreeSet<NodeId>) -> Option<(NodeId, Raft)> {
         let rafts = candidates.iter().filter_map(|id| Some((*id, self.network.running_node(*id)?.raft)));
         let leaders = rafts.filter(|(_, raft)| server_metrics(raft).state.is_leader());
         leaders.max_by_key(|(_, raft)| server_metrics(raft).vote.leader_id)
@@ -151,7 +152,7 @@ impl Cluster {
             (Step::CutLink(from, to), _) => self.network.cut_link(node(from), to),
             (Step::Isolate(target), _) => self.network.partition(&[node(target)].into(), &NODES),
             (Step::Heal, _) => self.network.heal(),
-            (Step::Write, Some((_, raft))) => drop(raft.client_write_ff(empty_batch()).await),
+            (Step::Write, Some((_, raft))) => drop(raft.client_write_ff(empty_batch(), None).await),
             (Step::ChangeVoters(voters), Some((id, raft))) => {
                 self.tasks.entry(id).or_default().spawn(change_voters(id, raft, voters));
             }
@@ -193,7 +194,8 @@ fn empty_batch() -> crate::type_config::Payload {
 }
 
 /// Mirrors `membership.rs`: the leader first completes any pending change, and never removes itself.
-async fn change_voters(leader: NodeId, raft: Raft<TypeConfig>, voters: Vec<NodeId>) {
+async fn change_voters(leader: NodeId, raft: Raft, voters: Vec<NodeId>) {
+    raft.wait_for_first_commit().await;
     let members = server_metrics(&raft).membership_config.membership().clone();
     let voters: BTreeSet<NodeId> = match members.get_joint_config().as_slice() {
         [_, target] if target.contains(&leader) => target.clone(),
@@ -248,8 +250,39 @@ async fn a_leader_steps_down_for_its_own_early_votes() {
     }
     cluster.network.heal();
     sleep(ELECTION_TIMEOUT).await;
-    raft.get_read_log_id().await.unwrap();
+    raft.ensure_linearizable(ReadPolicy::ReadIndex).await.unwrap();
     assert!(cluster.can_commit(&NODES.into()).await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_leader_commits_when_round_trips_exceed_the_configured_timeout() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = Cluster::new(1, dir.path()).await;
+    let (_, raft) = cluster.leader(&NODES.into()).unwrap();
+    // The simulated transport measures no round trips, so the election timers would not adapt.
+    cluster.tasks.clear();
+    cluster.network.add_latency(Duration::from_millis(Timing::default().election_max_ms));
+    for _ in 0..5 {
+        raft.client_write(empty_batch()).await.unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_follower_votes_against_a_live_leader_only_in_a_transfer() {
+    let dir = tempfile::tempdir().unwrap();
+    let cluster = Cluster::new(1, dir.path()).await;
+    sleep(ELECTION_TIMEOUT).await;
+    let (leader, raft) = cluster.leader(&NODES.into()).unwrap();
+    let (current, voter) =
+        (server_metrics(&raft).vote, cluster.network.running_node(leader % 3 + 1).unwrap());
+    let vote = Vote::new(current.leader_id.term + 1, (leader + 1) % 3 + 1);
+    for (from, expected) in
+        [(None, false), (Some(Vote::new_committed(0, leader)), false), (Some(current), true)]
+    {
+        let request = VoteRequest { vote, last_log_id: last_log_id(&raft), leadership_transfer_from: from };
+        let reply = handle_vote(&voter.raft, &voter.timers, Timing::default(), request).await.unwrap();
+        assert_eq!(reply.vote_granted, expected, "{from:?}");
+    }
 }
 
 proptest! {

@@ -11,7 +11,7 @@ pub(crate) struct MemoryLog {
 
 impl MemoryLog {
     pub(crate) fn new(node: NodeId) -> Self {
-        Self { reader: LogReader { node, cache: Arc::default() }, committed: Arc::default() }
+        Self { reader: LogReader::new(node, Cache::default()), committed: Arc::default() }
     }
 
     /// Returns the log as [`LogStore::open`] would find it after a crash.
@@ -35,19 +35,10 @@ impl MemoryLog {
     }
 }
 
-impl RaftLogReader<TypeConfig> for MemoryLog {
-    async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
-        &mut self,
-        range: RB,
-    ) -> Result<Vec<Entry>, StorageError> {
-        self.reader.try_get_log_entries(range).await
-    }
-}
-
 impl RaftLogStorage<TypeConfig> for MemoryLog {
     type LogReader = LogReader;
 
-    async fn get_log_state(&mut self) -> Result<LogState<TypeConfig>, StorageError> {
+    async fn get_log_state(&mut self) -> io::Result<LogState<TypeConfig>> {
         Ok(LogState { last_purged_log_id: None, last_log_id: self.reader.last_log_id() })
     }
 
@@ -55,42 +46,42 @@ impl RaftLogStorage<TypeConfig> for MemoryLog {
         self.reader.clone()
     }
 
-    async fn save_vote(&mut self, vote: &Vote) -> Result<(), StorageError> {
+    async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
         locked(&self.reader.cache).vote = Some(*vote);
         Ok(())
     }
 
-    async fn read_vote(&mut self) -> Result<Option<Vote>, StorageError> {
-        Ok(locked(&self.reader.cache).vote)
-    }
-
-    async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), StorageError> {
+    async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         *locked(&self.committed) = committed;
         Ok(())
     }
 
-    async fn read_committed(&mut self) -> Result<Option<LogId>, StorageError> {
+    async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
         Ok(self.committed())
     }
 
-    async fn append<I>(&mut self, entries: I, callback: LogFlushed<TypeConfig>) -> Result<(), StorageError>
+    async fn append<I>(&mut self, entries: I, callback: IOFlushed<TypeConfig>) -> io::Result<()>
     where
         I: IntoIterator<Item = Entry> + OptionalSend,
     {
         for entry in entries {
             locked(&self.reader.cache).push(entry).unwrap();
         }
-        callback.log_io_completed(Ok(()));
+        self.reader.synced_below.send_replace(self.reader.last_log_id().next_index());
+        callback.io_completed(Ok(()));
         Ok(())
     }
 
-    async fn truncate(&mut self, log_id: LogId) -> Result<(), StorageError> {
-        assert!(self.committed().is_none_or(|id| id.index < log_id.index), "truncated a committed entry");
-        locked(&self.reader.cache).truncate(log_id.index);
+    async fn truncate_after(&mut self, keep: Option<LogId>) -> io::Result<()> {
+        assert!(
+            self.committed().is_none_or(|id| id.index < keep.next_index()),
+            "truncated a committed entry"
+        );
+        locked(&self.reader.cache).truncate(keep.next_index());
         Ok(())
     }
 
-    async fn purge(&mut self, _: LogId) -> Result<(), StorageError> {
+    async fn purge(&mut self, _: LogId) -> io::Result<()> {
         unreachable!("the simulation never builds snapshots")
     }
 }

@@ -150,7 +150,7 @@ fn received_snapshot_is_verified_before_rename() {
         complete.push(chunk).unwrap();
     }
     let received = complete.finish().unwrap();
-    assert_eq!((received.id(), &received.header), (file.id(), &file.header));
+    assert_eq!((received.path.file_name(), &received.header), (file.path.file_name(), &file.header));
     assert_eq!(read(&received).unwrap(), contents());
 
     let other_dir = SnapshotDir::open(&receiver.path().join("other"), ClusterId(5)).unwrap();

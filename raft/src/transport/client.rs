@@ -15,7 +15,7 @@ use tonic::{Code, Status};
 use tower::{BoxError, service_fn};
 
 use super::dialer::{Dialer, Route};
-use super::pipeline::{Pipeline, Pipelines, Requests, SentRequest};
+use super::pipeline::SentRequest;
 use super::rollbacks::Rollbacks;
 use super::{CONNECTION_WINDOW, KEEP_ALIVE, MAX_MESSAGE_BYTES, STREAM_WINDOW, protobuf, required};
 use crate::batcher::Backlog;
@@ -27,10 +27,10 @@ use crate::mutex::locked;
 use crate::proto;
 use crate::proto::raft_client::RaftClient;
 use crate::proto::store_client::StoreClient;
-use crate::raft_metrics::wait_until;
+use crate::raft_handle::wait_until;
 use crate::readiness::Health;
 use crate::state_machine::PublishedState;
-use crate::type_config::{ClusterId, LogId, Member, NodeId, TypeConfig, Vote};
+use crate::type_config::{ClusterId, LogId, Member, NodeId, TypeConfig};
 
 /// Two separate connections to a peer, so that heartbeats do not queue behind snapshot frames.
 #[derive(Clone, Debug)]
@@ -52,13 +52,10 @@ pub(crate) struct Peers {
     /// The cluster clock. Wall clock readings from peer responses are recorded in it.
     clock: Arc<Clock>,
     health: Arc<Health>,
-    /// The old leader's vote while leadership is being transferred to this node.
-    transfer_source: Mutex<Option<Vote>>,
     /// While true, this node sends no entries and no heartbeats.
     paused: watch::Sender<bool>,
     /// Set after Raft starts, because the transport must be created first.
     backlog: OnceLock<Backlog>,
-    pipelines: Pipelines,
     pub(crate) rollbacks: Rollbacks,
     /// Set when a transfer fails, until [`crate::snapshot_check`] has verified or rebuilt the file.
     pub(crate) is_snapshot_suspect: AtomicBool,
@@ -80,14 +77,12 @@ impl Peers {
             clock,
             dialer: Arc::new(Dialer::new(config, health.clone())?),
             health,
-            transfer_source: Mutex::default(),
             paused: watch::Sender::new(false),
             node: config.node_id,
             supported_level: config.format_level,
             published_state: published,
             last_rejections: Mutex::default(),
             backlog: OnceLock::new(),
-            pipelines: Pipelines::default(),
             rollbacks: Rollbacks::default(),
             is_snapshot_suspect: AtomicBool::new(false),
             channels: Mutex::default(),
@@ -105,26 +100,18 @@ impl Peers {
         self.backlog.get().is_some_and(Backlog::has_pending)
     }
 
-    /// Replicates an entry in parallel with the leader's local write.
-    pub(crate) fn send_ahead(&self, request: AppendEntriesRequest<TypeConfig>) {
-        if !*self.paused.borrow() {
-            let request = protobuf::append_request_to_proto(request);
-            self.pipelines.send_ahead(&request, |member, request| self.with_metadata(member, request));
-        }
-    }
-
     /// Adds the header to a request, along with the time since the last quorum contact and the round-trip time.
     pub(super) fn with_metadata(
         &self,
         target: NodeId,
-        request: proto::AppendRequest,
+        request: AppendEntriesRequest<TypeConfig>,
     ) -> proto::AppendRequest {
         let millis = |time: Duration| u32::try_from(time.as_millis()).unwrap_or(u32::MAX);
         proto::AppendRequest {
             header: Some(self.header(target)),
             majority_age_ms: millis(self.health.time_since_quorum_ack()),
             round_trip_ms: millis(self.health.round_trip_to(target)),
-            ..request
+            ..protobuf::append_request_to_proto(request)
         }
     }
 
@@ -136,25 +123,6 @@ impl Peers {
             let disk_time = if sent.has_entries { sync } else { Duration::ZERO };
             self.health.record_response(target, sent.at.elapsed().saturating_sub(disk_time), sync);
         }
-    }
-
-    /// Opens a replication pipeline to a member that has already accepted an append request with this vote.
-    pub(super) fn pipeline(
-        self: &Arc<Self>,
-        target: NodeId,
-        mut client: RaftClient<Channel>,
-        vote: Vote,
-        accepted: SentRequest,
-    ) -> Pipeline {
-        let open = |requests: Requests| {
-            async move { client.replicate(requests).await.map(tonic::Response::into_inner) }
-                .try_flatten_stream()
-        };
-        let peers = self.clone();
-        let observe = move |sent, reply: &_| peers.observe(target, sent, reply);
-        let pipeline = Pipeline::start(Some(vote.into()), accepted, open, observe);
-        self.pipelines.add(target, &pipeline);
-        pipeline
     }
 
     pub(super) fn may_send_snapshot(&self) -> bool {
@@ -176,12 +144,6 @@ impl Peers {
             active_level: self.published_state.format_level(),
             version: VERSION.to_owned(),
         }
-    }
-
-    /// Marks outgoing vote requests as part of a leadership transfer, given the old leader's vote. Pass `None` to stop
-    /// marking them.
-    pub(crate) fn set_transfer_source(&self, previous_vote: Option<Vote>) {
-        *locked(&self.transfer_source) = previous_vote;
     }
 
     /// Pauses or resumes sending log entries and heartbeats. Pending requests wait while sending is paused.
@@ -235,6 +197,26 @@ impl Peers {
         Ok(self.channels(target, address)?.store)
     }
 
+    pub(super) async fn vote(
+        &self,
+        target: NodeId,
+        address: &str,
+        rpc: &VoteRequest<TypeConfig>,
+    ) -> Result<VoteResponse<TypeConfig>, Status> {
+        let request = proto::VoteRequest {
+            header: Some(self.header(target)),
+            vote: Some(rpc.vote.into()),
+            last_log: rpc.last_log_id.map(Into::into),
+            hand_over: rpc.leadership_transfer_from.map(Into::into),
+        };
+        let reply = self.raft_client(target, address)?.vote(request).await?.into_inner();
+        let vote = required(reply.vote, "vote")?.into();
+        if reply.granted {
+            self.health.record_vote_from(target);
+        }
+        Ok(VoteResponse { vote, vote_granted: reply.granted, last_log_id: reply.last_log.map(Into::into) })
+    }
+
     /// Asks the target to start an election.
     pub(crate) async fn timeout_now(&self, target: NodeId, address: &str) -> Result<(), Status> {
         let clock = if self.clock.is_synced() { self.clock.now().0 } else { 0 };
@@ -284,8 +266,8 @@ fn open(route: Arc<Route>) -> Result<Channel, Status> {
         .connect_with_connector_lazy(service_fn(move |_| route.clone().connect().map_ok(TokioIo::new))))
 }
 
-/// The RPCs that a candidate sends to other voters.
-pub(crate) trait VoteTransport {
+/// The RPC that precedes an election.
+pub(crate) trait PreVoteTransport {
     /// Asks whether the target would vote for this node, whose log ends at `last`.
     fn pre_vote(
         &self,
@@ -293,16 +275,9 @@ pub(crate) trait VoteTransport {
         address: &str,
         last: Option<LogId>,
     ) -> impl Future<Output = Result<bool, Status>> + Send;
-
-    fn vote(
-        &self,
-        target: NodeId,
-        address: &str,
-        request: &VoteRequest<NodeId>,
-    ) -> impl Future<Output = Result<VoteResponse<NodeId>, Status>> + Send;
 }
 
-impl VoteTransport for Peers {
+impl PreVoteTransport for Peers {
     async fn pre_vote(&self, target: NodeId, address: &str, last: Option<LogId>) -> Result<bool, Status> {
         let request =
             proto::PreVoteRequest { header: Some(self.header(target)), last_log: last.map(Into::into) };
@@ -311,25 +286,5 @@ impl VoteTransport for Peers {
         let reply = reply.inspect_err(|status| self.log_rejection(target, status))?.into_inner();
         self.clock.record_wall_clock(target, sent_at, monotonic_ms(), reply.wall_clock);
         Ok(reply.granted)
-    }
-
-    async fn vote(
-        &self,
-        target: NodeId,
-        address: &str,
-        rpc: &VoteRequest<NodeId>,
-    ) -> Result<VoteResponse<NodeId>, Status> {
-        let request = proto::VoteRequest {
-            header: Some(self.header(target)),
-            vote: Some(rpc.vote.into()),
-            last_log: rpc.last_log_id.map(Into::into),
-            hand_over: locked(&self.transfer_source).map(Into::into),
-        };
-        let reply = self.raft_client(target, address)?.vote(request).await?.into_inner();
-        let vote = required(reply.vote, "vote")?.into();
-        if reply.granted {
-            self.health.record_vote_from(target);
-        }
-        Ok(VoteResponse { vote, vote_granted: reply.granted, last_log_id: reply.last_log.map(Into::into) })
     }
 }

@@ -2,12 +2,12 @@
 //! format.
 
 use openraft::EntryPayload;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, VoteResponse};
 use tonic::Status;
 
 use super::required;
 use crate::proto;
-use crate::type_config::{Entry, Member, Membership, NodeId, Payload, TypeConfig};
+use crate::type_config::{Entry, LogId, Member, Membership, NodeId, Payload, TypeConfig, membership};
 
 impl From<&Membership> for proto::Members {
     fn from(members: &Membership) -> Self {
@@ -34,7 +34,7 @@ impl From<proto::Members> for Membership {
             .into_iter()
             .map(|node| (node.id, Member { raft_addr: node.raft_addr, api_url: node.api_url }))
             .collect();
-        Self::new(configs, nodes)
+        membership(configs, nodes)
     }
 }
 
@@ -86,17 +86,17 @@ pub(crate) fn append_from_proto(
     })
 }
 
-pub(crate) fn append_reply_to_proto(reply: &AppendEntriesResponse<NodeId>) -> proto::AppendReply {
+/// A follower accepts a request whole or not at all.
+pub(crate) fn append_reply_to_proto(reply: &AppendResult<TypeConfig>) -> proto::AppendReply {
     use proto::append_reply::Result as Kind;
-    let (result, matching, vote) = match reply {
-        AppendEntriesResponse::Success => (Kind::Success, None, None),
-        AppendEntriesResponse::PartialSuccess(matching) => (Kind::Partial, *matching, None),
-        AppendEntriesResponse::Conflict => (Kind::Conflict, None, None),
-        AppendEntriesResponse::HigherVote(vote) => (Kind::HigherVote, None, Some(*vote)),
+    let (result, vote) = match reply {
+        Ok(_) => (Kind::Success, None),
+        Err(AppendError::Conflict { .. }) => (Kind::Conflict, None),
+        Err(AppendError::HigherVote(vote)) => (Kind::HigherVote, Some(*vote)),
     };
     proto::AppendReply {
         result: result.into(),
-        matching: matching.map(Into::into),
+        matching: None,
         vote: vote.map(Into::into),
         wall_clock: 0,
         takes_streams: true,
@@ -104,20 +104,25 @@ pub(crate) fn append_reply_to_proto(reply: &AppendEntriesResponse<NodeId>) -> pr
     }
 }
 
+/// Converts the reply to a request that continued the log from `previous` to `last`.
 pub(crate) fn append_reply_from_proto(
     reply: &proto::AppendReply,
-) -> Result<AppendEntriesResponse<NodeId>, Status> {
+    previous: Option<LogId>,
+    last: Option<LogId>,
+) -> Result<AppendResult<TypeConfig>, Status> {
     use proto::append_reply::Result as Kind;
     match reply.result() {
-        Kind::Success => Ok(AppendEntriesResponse::Success),
-        Kind::Partial => Ok(AppendEntriesResponse::PartialSuccess(reply.matching.map(Into::into))),
-        Kind::Conflict => Ok(AppendEntriesResponse::Conflict),
-        Kind::HigherVote => Ok(AppendEntriesResponse::HigherVote(required(reply.vote, "vote")?.into())),
+        Kind::Success => Ok(Ok(last)),
+        Kind::Partial => Ok(Ok(reply.matching.map(Into::into))),
+        Kind::Conflict => {
+            Ok(Err(AppendError::Conflict { log_id: required(previous, "previous entry")?, hint: None }))
+        }
+        Kind::HigherVote => Ok(Err(AppendError::HigherVote(required(reply.vote, "vote")?.into()))),
         Kind::Unspecified => Err(Status::internal("the reply has no result")),
     }
 }
 
-pub(crate) fn vote_reply_to_proto(reply: &VoteResponse<NodeId>) -> proto::VoteReply {
+pub(crate) fn vote_reply_to_proto(reply: &VoteResponse<TypeConfig>) -> proto::VoteReply {
     proto::VoteReply {
         vote: Some(reply.vote.into()),
         granted: reply.vote_granted,
@@ -129,13 +134,12 @@ pub(crate) fn vote_reply_to_proto(reply: &VoteResponse<NodeId>) -> proto::VoteRe
 mod tests {
     use std::collections::{BTreeMap, BTreeSet};
 
-    use openraft::CommittedLeaderId;
-
     use super::*;
-    use crate::type_config::{LogId, Vote};
+    use crate::ids::log_id;
+    use crate::type_config::Vote;
 
     fn id(index: u64) -> LogId {
-        LogId::new(CommittedLeaderId::new(3, 2), index)
+        log_id(3, 2, index)
     }
 
     fn request(previous: Option<LogId>, entries: Vec<Entry>) -> AppendEntriesRequest<TypeConfig> {
@@ -156,7 +160,7 @@ mod tests {
     #[test]
     fn append_request_round_trips() {
         let nodes = BTreeMap::from([(1, Member { raft_addr: "a:1".into(), api_url: "u".into() })]);
-        let members = Membership::new(vec![BTreeSet::from([1]), BTreeSet::from([1])], nodes);
+        let members = membership(vec![BTreeSet::from([1]), BTreeSet::from([1])], nodes);
         let entries = vec![
             Entry { log_id: id(5), payload: EntryPayload::Blank },
             Entry { log_id: id(6), payload: EntryPayload::Normal(Payload(vec![1, 2, 3].into())) },
@@ -172,7 +176,7 @@ mod tests {
 
     #[test]
     fn first_entry_of_the_log_has_index_zero() {
-        let entry = Entry { log_id: LogId::default(), payload: EntryPayload::Blank };
+        let entry = Entry { log_id: log_id(0, 0, 0), payload: EntryPayload::Blank };
         let read = round_trip(request(None, vec![entry.clone()])).unwrap();
         assert_eq!(read.entries, [entry]);
         assert_eq!(read.prev_log_id, None);
@@ -188,17 +192,18 @@ mod tests {
 
     #[test]
     fn append_replies_round_trip() {
-        for reply in [
-            AppendEntriesResponse::Success,
-            AppendEntriesResponse::PartialSuccess(Some(id(3))),
-            AppendEntriesResponse::PartialSuccess(None),
-            AppendEntriesResponse::Conflict,
-            AppendEntriesResponse::HigherVote(Vote::new(9, 1)),
-        ] {
-            let expected = format!("{reply:?}");
-            let wire = append_reply_to_proto(&reply);
-            assert_eq!(format!("{:?}", append_reply_from_proto(&wire).unwrap()), expected);
+        let read = |wire| append_reply_from_proto(&wire, Some(id(2)), Some(id(4)));
+        let conflict = Err(AppendError::Conflict { log_id: id(2), hint: None });
+        assert!(append_reply_from_proto(&append_reply_to_proto(&conflict), None, None).is_err());
+        for reply in [Ok(Some(id(4))), conflict, Err(AppendError::HigherVote(Vote::new(9, 1)))] {
+            assert_eq!(read(append_reply_to_proto(&reply)).unwrap(), reply);
         }
-        assert!(append_reply_from_proto(&proto::AppendReply::default()).is_err());
+        for matching in [Some(id(3)), None] {
+            let result = proto::append_reply::Result::Partial.into();
+            let wire =
+                proto::AppendReply { result, matching: matching.map(Into::into), ..Default::default() };
+            assert_eq!(read(wire).unwrap(), Ok(matching));
+        }
+        assert!(read(proto::AppendReply::default()).is_err());
     }
 }

@@ -1,4 +1,6 @@
 //! Implements openraft's network traits on top of [`Peers`].
+//!
+//! openraft confirms reads with the results of append requests, so every result must come from the peer.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -7,24 +9,27 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use openraft::error::{
-    Fatal, NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable,
-};
-use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
+use futures::future::{BoxFuture, ok};
+use futures::stream::{BoxStream, try_unfold};
+use futures::{FutureExt as _, Stream, StreamExt as _, TryFutureExt as _};
+use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, VoteRequest, VoteResponse,
 };
-use openraft::{EntryPayload, OptionalSend, Snapshot};
+use openraft::{EntryPayload, OptionalSend};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Status};
 
-use super::client::{PeerChannels, Peers, VoteTransport as _};
-use super::pipeline::{Ack, Pipeline, SentRequest};
+use super::client::{PeerChannels, Peers};
+use super::pipeline::{Pipeline, SentRequest, WRITE_TIMEOUT};
 use super::{SNAPSHOT_CHUNK_BYTES, protobuf, required};
 use crate::log_store::LogReader;
 use crate::proto;
+use crate::snapshot::SnapshotFile;
+use crate::state_machine::Snapshot;
 use crate::type_config::{Entry, LogId, Member, NodeId, TypeConfig, Vote};
 
 /// Backoff for unreachable peers.
@@ -33,11 +38,10 @@ const BACKOFF_MAX: Duration = Duration::from_secs(1);
 /// How long to sleep while a log entry is being withheld from a peer. Without this delay, openraft would retry in a
 /// busy loop.
 const WITHHOLD_DELAY: Duration = Duration::from_millis(10);
-/// How long openraft waits for an `AppendEntries` response before retrying.
-pub(crate) const APPEND_TIMEOUT: Duration = Duration::from_secs(10);
 
-type AppendReply = AppendEntriesResponse<NodeId>;
-type RpcError<E = RaftError<NodeId>> = RPCError<NodeId, Member, E>;
+type AppendRequest = AppendEntriesRequest<TypeConfig>;
+type AppendReply = AppendResult<TypeConfig>;
+type RpcError = RPCError<TypeConfig>;
 
 /// Creates openraft's per-peer connections.
 #[derive(Clone)]
@@ -56,7 +60,20 @@ impl RaftNetworkFactory<TypeConfig> for Network {
         }
         let Self { peers, log } = self.clone();
         let (address, channels) = (node.raft_addr.clone(), channels.ok());
-        Connection { target, address, peers, log, channels, mode: SendMode::Unary, acknowledged: None }
+        Connection {
+            target,
+            address,
+            peers,
+            log,
+            channels,
+            is_for_heartbeats: false,
+            takes_streams: false,
+            acknowledged: None,
+        }
+    }
+
+    async fn new_heartbeat_client(&mut self, target: NodeId, node: &Member) -> Connection {
+        Connection { is_for_heartbeats: true, ..self.new_client(target, node).await }
     }
 }
 
@@ -68,93 +85,141 @@ pub(crate) struct Connection {
     log: LogReader,
     /// `None` when the address is invalid.
     channels: Option<PeerChannels>,
-    mode: SendMode,
+    is_for_heartbeats: bool,
+    /// Whether the peer offered streams in its last reply.
+    takes_streams: bool,
     /// The last entry that the peer has acknowledged on this connection.
     acknowledged: Option<LogId>,
 }
 
-/// How the next append request is sent.
-enum SendMode {
-    Unary,
-    /// The peer accepted a unary request, so a pipeline can be opened. Connections that are used for read-index
-    /// requests never open a pipeline.
-    Accepted(SentRequest),
-    Pipelined(Pipeline),
-}
-
 impl Connection {
-    fn unreachable_error(&self, status: &Status) -> Unreachable {
+    fn unreachable_error(&self, status: &Status) -> Unreachable<TypeConfig> {
         self.peers.log_rejection(self.target, status);
         Unreachable::new(status)
     }
 
-    fn snapshot_read_error(&self, error: &io::Error) -> Unreachable {
+    fn snapshot_read_error(&self, error: &io::Error) -> Unreachable<TypeConfig> {
         tracing::warn!(%error, "failed to open the snapshot for transfer; retrying");
         self.peers.is_snapshot_suspect.store(true, Ordering::Relaxed);
         Unreachable::new(error)
     }
 
     /// A connection serves one term, in which a follower never discards an entry that it has acknowledged.
-    fn check_for_rollback(&mut self, previous: Option<LogId>, last: Option<LogId>, reply: &AppendReply) {
+    fn check_for_rollback(&mut self, reply: &AppendReply) {
         match reply {
-            AppendReply::Success => self.acknowledged = self.acknowledged.max(last),
-            AppendReply::PartialSuccess(matched) => self.acknowledged = self.acknowledged.max(*matched),
-            AppendReply::Conflict => {
-                if let Some(lost) = self.acknowledged.take_if(|acknowledged| previous <= Some(*acknowledged))
-                {
+            Ok(matched) => self.acknowledged = self.acknowledged.max(*matched),
+            // A heartbeat names the last acknowledged entry.
+            Err(AppendError::Conflict { log_id, .. }) if self.is_for_heartbeats => {
+                self.peers.rollbacks.record(self.target, *log_id);
+            }
+            Err(AppendError::Conflict { log_id, .. }) => {
+                if let Some(lost) = self.acknowledged.take_if(|acknowledged| *log_id <= *acknowledged) {
                     self.peers.rollbacks.record(self.target, lost);
                 }
             }
-            AppendReply::HigherVote(_) => {}
+            Err(AppendError::HigherVote(_)) => {}
         }
     }
 
-    fn peer(&self) -> Result<PeerChannels, Unreachable> {
+    fn peer(&self) -> Result<PeerChannels, Unreachable<TypeConfig>> {
         self.channels.clone().ok_or_else(|| Unreachable::new(&io::Error::other("invalid node address")))
     }
 
-    /// Sends a request through the pipeline if possible, otherwise as a unary RPC.
-    async fn append(&mut self, rpc: AppendEntriesRequest<TypeConfig>) -> Result<AppendReply, RpcError> {
-        let (target, vote) = (self.target, rpc.vote);
-        let request = self.peers.with_metadata(target, protobuf::append_request_to_proto(rpc));
-        if let SendMode::Accepted(accepted) = self.mode {
-            self.mode = SendMode::Pipelined(self.peers.pipeline(target, self.peer()?.raft, vote, accepted));
-        }
-        if let SendMode::Pipelined(pipeline) = &mut self.mode {
-            match pipeline.append(request.clone(), self.peers.has_pending_commands()).await {
-                Some(Ack::All) => return Ok(AppendReply::Success),
-                Some(Ack::UpTo(last)) => return Ok(AppendReply::PartialSuccess(last.map(Into::into))),
-                None => self.mode = SendMode::Unary,
-            }
-        }
-        let (sent, mut client) = (SentRequest::new(&request), self.peer()?.raft);
-        // Entries need a long timeout on slow links. Heartbeats get a short one, so that reads do not pile up at a
-        // stuck peer.
-        let limit = if sent.has_entries { APPEND_TIMEOUT } else { self.peers.heartbeat_timeout() };
-        let reply =
-            timeout(limit, client.append(request)).await.map_err(|error| NetworkError::new(&error))?;
-        let reply = reply.map_err(|status| self.unreachable_error(&status))?.into_inner();
-        let result =
-            protobuf::append_reply_from_proto(&reply).map_err(|status| self.unreachable_error(&status))?;
-        self.peers.observe(target, sent, &reply);
-        if result == AppendReply::Success && reply.takes_streams {
-            self.mode = SendMode::Accepted(sent);
+    fn read_reply(
+        &mut self,
+        vote: Vote,
+        sent: SentRequest,
+        reply: &proto::AppendReply,
+    ) -> Result<AppendReply, RpcError> {
+        let result = protobuf::append_reply_from_proto(
+            reply,
+            sent.previous.map(Into::into),
+            sent.last.map(Into::into),
+        )
+        .map_err(|status| self.unreachable_error(&status))?;
+        self.peers.observe(self.target, sent, reply);
+        self.takes_streams = reply.takes_streams;
+        self.check_for_rollback(&result);
+        if let Err(AppendError::HigherVote(higher)) = result {
+            return Ok(Err(AppendError::HigherVote(disown_vote(vote, higher))));
         }
         Ok(result)
+    }
+
+    fn open_pipeline(&self) -> Result<Pipeline, Unreachable<TypeConfig>> {
+        let mut client = self.peer()?.raft;
+        Ok(Pipeline::new(|requests| {
+            async move { client.replicate(requests).await.map(tonic::Response::into_inner) }
+                .try_flatten_stream()
+                .boxed()
+        }))
+    }
+}
+
+/// A series of consecutive append requests. openraft starts a new one after an error, or when this one ends.
+///
+/// The first request is a single call, which is all that a heartbeat or a probe needs. The others are pipelined.
+struct Session<'a> {
+    connection: &'a mut Connection,
+    requests: BoxStream<'static, AppendRequest>,
+    option: RPCOption,
+    may_stream: bool,
+    pipeline: Option<(Vote, Pipeline)>,
+    /// Set when no more requests may be sent.
+    is_ending: bool,
+}
+
+impl Session<'_> {
+    async fn next_result(&mut self) -> Result<Option<AppendReply>, RpcError> {
+        let connection = &mut *self.connection;
+        loop {
+            if self.is_ending && self.pipeline.as_ref().is_none_or(|(_, pipeline)| pipeline.is_idle()) {
+                return Ok(None);
+            }
+            let request = match &mut self.pipeline {
+                None => self.requests.next().await,
+                Some((vote, pipeline)) => tokio::select! {
+                    biased;
+                    request = self.requests.next(), if !self.is_ending && pipeline.has_room() => request,
+                    reply = pipeline.next_reply() => {
+                        let (sent, reply) = reply.map_err(|status| connection.unreachable_error(&status))?;
+                        return connection.read_reply(*vote, sent, &reply).map(Some);
+                    }
+                },
+            };
+            let Some(mut request) = request else {
+                self.is_ending = true;
+                continue;
+            };
+            self.is_ending = withhold_membership(&connection.log, connection.target, &mut request);
+            if self.is_ending && request.entries.is_empty() {
+                tokio::time::sleep(WITHHOLD_DELAY).await;
+            }
+            if self.may_stream && self.pipeline.is_none() {
+                self.pipeline = Some((request.vote, connection.open_pipeline()?));
+            }
+            let Some((_, pipeline)) = &mut self.pipeline else {
+                let result = connection.append_entries(request, self.option.clone()).await?;
+                self.may_stream = connection.takes_streams;
+                return Ok(Some(result));
+            };
+            let peers = &connection.peers;
+            pipeline.send(peers.with_metadata(connection.target, request), peers.has_pending_commands());
+        }
     }
 }
 
 /// Withholds an uncommitted membership entry, and all later entries, if that entry does not list the target node as a
-/// voter. In that case, returns the response to give openraft instead of `Success`.
+/// voter. Returns true in that case.
 ///
 /// If only the voter being removed received the entry, it would have the longest log and refuse to vote for the others.
-/// But openraft would not let it campaign either (Ongaro, "Consensus: Bridging Theory and Practice", 4.2.2). The entry
+/// But earlier versions would not campaign either (Ongaro, "Consensus: Bridging Theory and Practice", 4.2.2). The entry
 /// can be committed without the target, which receives it afterwards.
 pub(crate) fn withhold_membership(
     log: &LogReader,
     target: NodeId,
     rpc: &mut AppendEntriesRequest<TypeConfig>,
-) -> Option<AppendReply> {
+) -> bool {
     let is_withheld = |entry: &Entry| match &entry.payload {
         EntryPayload::Membership(members) => {
             Some(entry.log_id) > rpc.leader_commit
@@ -165,17 +230,17 @@ pub(crate) fn withhold_membership(
         }
         EntryPayload::Blank | EntryPayload::Normal(_) => false,
     };
-    let first = rpc.entries.iter().position(is_withheld)?;
+    let Some(first) = rpc.entries.iter().position(is_withheld) else { return false };
     rpc.entries.truncate(first);
-    Some(AppendReply::PartialSuccess(rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id)))
+    true
 }
 
 /// Returns the vote to give openraft when a peer has answered a request that carried `sent` with `received`.
 ///
-/// A node can win an election late, after it has requested early votes for the next term. openraft adopts such a vote
-/// but does not step down for it, which leaves a leader that can neither replicate nor campaign. A vote of that term
-/// for no node makes it a follower.
-pub(crate) fn disown_early_vote(sent: Vote, received: Vote) -> Vote {
+/// A peer can hold a vote for this node from a term that this node does not know: its data directory was rolled back, or
+/// an earlier version requested the vote ahead of an election. openraft adopts such a vote but does not step down for it.
+/// A vote of that term for no node makes it a follower.
+pub(crate) fn disown_vote(sent: Vote, received: Vote) -> Vote {
     const NO_NODE: NodeId = 0;
     let (own, other) = (sent.leader_id, received.leader_id);
     if other.node_id == own.node_id && other.term > own.term {
@@ -185,55 +250,73 @@ pub(crate) fn disown_early_vote(sent: Vote, received: Vote) -> Vote {
     }
 }
 
-impl RaftNetwork<TypeConfig> for Connection {
+impl RaftNetworkV2<TypeConfig> for Connection {
+    type SnapshotData = SnapshotFile;
+
     async fn append_entries(
         &mut self,
-        mut rpc: AppendEntriesRequest<TypeConfig>,
+        rpc: AppendRequest,
         _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
-        let partial = withhold_membership(&self.log, self.target, &mut rpc);
-        if partial.is_some() && rpc.entries.is_empty() {
-            tokio::time::sleep(WITHHOLD_DELAY).await;
-        }
-        self.peers.wait_until_resumed().await;
-        // openraft does not stop a deposed leader's replication tasks. Such a task may read the new leader's entries
-        // from the log and send them to a follower that is still in the old term. That follower would then append them
-        // after stale entries that the new leader never had. Returning `HigherVote` stops the task.
-        if let Some(higher) = self.log.higher_vote(rpc.vote) {
-            return Ok(AppendEntriesResponse::HigherVote(higher));
-        }
-        let vote = rpc.vote;
-        let (previous, last) = (rpc.prev_log_id, rpc.entries.last().map(|entry| entry.log_id));
-        let reply = self.append(rpc).await?;
-        self.check_for_rollback(previous, last.or(previous), &reply);
-        if let AppendEntriesResponse::HigherVote(higher) = reply {
-            return Ok(AppendEntriesResponse::HigherVote(disown_early_vote(vote, higher)));
-        }
-        Ok(partial.filter(|_| reply == AppendReply::Success).unwrap_or(reply))
+    ) -> Result<AppendReply, RpcError> {
+        let (vote, request) = (rpc.vote, self.peers.with_metadata(self.target, rpc));
+        let (sent, mut client) = (SentRequest::new(&request), self.peer()?.raft);
+        // A heartbeat gets a short timeout, because the next one waits for it.
+        let limit = if self.is_for_heartbeats { self.peers.heartbeat_timeout() } else { WRITE_TIMEOUT };
+        let reply =
+            timeout(limit, client.append(request)).await.map_err(|error| NetworkError::new(&error))?;
+        let reply = reply.map_err(|status| self.unreachable_error(&status))?.into_inner();
+        self.read_reply(vote, sent, &reply)
+    }
+
+    fn stream_append<'s, S>(
+        &'s mut self,
+        input: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<AppendReply, RpcError>>, RpcError>>
+    where
+        S: Stream<Item = AppendRequest> + OptionalSend + Unpin + 'static,
+    {
+        let peers = self.peers.clone();
+        let requests = input.then(move |request| {
+            let peers = peers.clone();
+            async move {
+                peers.wait_until_resumed().await;
+                request
+            }
+        });
+        let session = Session {
+            connection: self,
+            requests: requests.boxed(),
+            option,
+            may_stream: false,
+            pipeline: None,
+            is_ending: false,
+        };
+        let results = try_unfold(session, |mut session| async move {
+            Ok(session.next_result().await?.map(|result| (result, session)))
+        });
+        ok(results.boxed()).boxed()
     }
 
     async fn vote(
         &mut self,
-        rpc: VoteRequest<NodeId>,
+        rpc: VoteRequest<TypeConfig>,
         _option: RPCOption,
-    ) -> Result<VoteResponse<NodeId>, RpcError> {
-        let reply = self.peers.vote(self.target, &self.address, &rpc).await;
+    ) -> Result<VoteResponse<TypeConfig>, RpcError> {
+        let reply = timeout(WRITE_TIMEOUT, self.peers.vote(self.target, &self.address, &rpc)).await;
+        let reply = reply.map_err(|error| NetworkError::new(&error))?;
         let reply = reply.map_err(|status| self.unreachable_error(&status))?;
-        Ok(VoteResponse { vote: disown_early_vote(rpc.vote, reply.vote), ..reply })
+        Ok(VoteResponse { vote: disown_vote(rpc.vote, reply.vote), ..reply })
     }
 
     async fn full_snapshot(
         &mut self,
         vote: Vote,
-        snapshot: Snapshot<TypeConfig>,
+        snapshot: Snapshot,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _option: RPCOption,
-    ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
-        // The snapshot invalidates the pipeline's view of the peer's log.
-        self.mode = SendMode::Unary;
+    ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
         if !self.peers.may_send_snapshot() {
-            // openraft resets its backoff for every snapshot attempt.
-            tokio::time::sleep(BACKOFF_MAX).await;
             return Err(Unreachable::new(&io::Error::other("this node has no verified snapshot")).into());
         }
         let mut client = self.peer()?.store;
@@ -263,12 +346,12 @@ impl RaftNetwork<TypeConfig> for Connection {
         }
         let reply = sent.map_err(|status| self.unreachable_error(&status))?.into_inner();
         let received = required(reply.vote, "vote").map_err(|status| NetworkError::new(&status))?;
-        Ok(SnapshotResponse::new(disown_early_vote(vote, received.into())))
+        Ok(SnapshotResponse::new(disown_vote(vote, received.into())))
     }
 
-    fn backoff(&self) -> Backoff {
+    fn backoff(&self) -> Option<Backoff> {
         let next_delay = |wait: &Duration| Some((*wait * 2).min(BACKOFF_MAX));
-        Backoff::new(std::iter::successors(Some(BACKOFF_MIN), next_delay))
+        Some(Backoff::new(std::iter::successors(Some(BACKOFF_MIN), next_delay)))
     }
 }
 

@@ -11,19 +11,23 @@ use crate::type_config::{LogId, NodeId};
 
 /// How long a rollback stays in the cluster status.
 const REPORT_FOR: Duration = Duration::from_secs(24 * 3600);
+/// Heartbeats and replication both notice a rollback, within this time of each other.
+const SAME_ROLLBACK: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
 pub(crate) struct Rollbacks(Mutex<BTreeMap<NodeId, Instant>>);
 
 impl Rollbacks {
     pub(super) fn record(&self, node: NodeId, acknowledged: LogId) {
+        if locked(&self.0).insert(node, Instant::now()).is_some_and(|at| at.elapsed() < SAME_ROLLBACK) {
+            return;
+        }
         tracing::error!(
             node,
             raft.index = acknowledged.index,
             "a member lost log entries that it had acknowledged: its data directory was rolled back, or its disk \
              ignores fsync; sending them again"
         );
-        locked(&self.0).insert(node, Instant::now());
     }
 
     pub(crate) fn recent(&self) -> Vec<NodeId> {

@@ -171,7 +171,9 @@ impl Writer {
     /// Writes and syncs the staged records. The committed position is only written along with other records, or when
     /// the log is closed.
     fn flush(&mut self, close: bool) -> io::Result<()> {
-        let committed = self.shared.committed();
+        // An entry can be committed while it is still in the queue. Recovery would discard that position.
+        let last = self.position.last.map(|last| last.index);
+        let committed = self.shared.committed().filter(|committed| Some(committed.index) <= last);
         let has_advanced = committed.is_some() && committed != self.position.committed;
         if has_advanced && (close || !self.buffer.is_empty()) {
             self.position.committed = committed;

@@ -1,6 +1,4 @@
 //! Tests a leader that is deposed before it has replicated all its entries to a follower.
-//!
-//! openraft's replication task outlives the leadership and retries once after its backoff, even if the log has changed.
 
 use std::time::Duration;
 

@@ -5,21 +5,25 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use openraft::error::{Fatal, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
-use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
+use openraft::OptionalSend;
+use openraft::errors::{RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, VoteRequest, VoteResponse,
 };
-use openraft::{OptionalSend, Raft, Snapshot};
 use tokio::time::sleep;
 use tonic::Status;
 
-use crate::election::{ElectionTimers, would_vote};
+use crate::config::Timing;
+use crate::election::{ElectionTimers, handle_vote, would_vote};
 use crate::log_store::LogReader;
 use crate::mutex::locked;
+use crate::raft_handle::Raft;
 use crate::readiness::Health;
-use crate::transport::client::VoteTransport;
-use crate::transport::{disown_early_vote, withhold_membership};
+use crate::snapshot::SnapshotFile;
+use crate::state_machine::Snapshot;
+use crate::transport::client::PreVoteTransport;
+use crate::transport::{disown_vote, withhold_membership};
 use crate::type_config::{LogId, Member, NodeId, TypeConfig, Vote};
 
 const DELAY_MS: Range<u64> = 1..10;
@@ -27,20 +31,26 @@ const DELAY_MS: Range<u64> = 1..10;
 /// The components of a node that handle RPCs.
 #[derive(Clone)]
 pub(super) struct RunningNode {
-    pub(super) raft: Raft<TypeConfig>,
+    pub(super) raft: Raft,
     pub(super) timers: Arc<ElectionTimers>,
     pub(super) health: Arc<Health>,
 }
 
 pub(super) struct Network {
     random: Mutex<u64>,
+    latency: Mutex<Duration>,
     nodes: Mutex<BTreeMap<NodeId, RunningNode>>,
     cut_links: Mutex<BTreeSet<(NodeId, NodeId)>>,
 }
 
 impl Network {
     pub(super) fn new(seed: u64) -> Self {
-        Self { random: Mutex::new(seed), nodes: Mutex::default(), cut_links: Mutex::default() }
+        Self {
+            random: Mutex::new(seed),
+            latency: Mutex::default(),
+            nodes: Mutex::default(),
+            cut_links: Mutex::default(),
+        }
     }
 
     /// Returns a random duration, using a linear congruential generator with Knuth's constants.
@@ -73,13 +83,18 @@ impl Network {
         }
     }
 
+    pub(super) fn add_latency(&self, one_way: Duration) {
+        *locked(&self.latency) += one_way;
+    }
+
     pub(super) fn heal(&self) {
         locked(&self.cut_links).clear();
     }
 
     /// Delivers one message and returns the receiving node.
     async fn deliver(&self, from: NodeId, to: NodeId) -> Result<RunningNode, Status> {
-        sleep(self.random_delay(DELAY_MS)).await;
+        let latency = *locked(&self.latency);
+        sleep(latency + self.random_delay(DELAY_MS)).await;
         let link_is_up = !locked(&self.cut_links).contains(&(from, to)) && self.running_node(from).is_some();
         self.running_node(to).filter(|_| link_is_up).ok_or_else(|| Status::unavailable("message dropped"))
     }
@@ -102,38 +117,37 @@ impl Endpoint {
     async fn append(
         &self,
         rpc: AppendEntriesRequest<TypeConfig>,
-    ) -> Result<AppendEntriesResponse<NodeId>, Status> {
+    ) -> Result<AppendResult<TypeConfig>, Status> {
         let member = self.network.deliver(self.node, self.target).await?;
         let reply = member.raft.append_entries(rpc).await.map_err(|error| stopped_status(&error))?;
-        if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
+        if !matches!(reply, Err(AppendError::HigherVote(_))) {
             member.timers.record_leader_contact();
         }
         self.network.deliver(self.target, self.node).await.map(|_| reply)
     }
 }
 
-fn stopped_status(error: &RaftError<NodeId>) -> Status {
+fn stopped_status(error: &RaftError<TypeConfig>) -> Status {
     Status::unavailable(error.to_string())
 }
 
-impl VoteTransport for Endpoint {
+impl PreVoteTransport for Endpoint {
     async fn pre_vote(&self, target: NodeId, _: &str, last: Option<LogId>) -> Result<bool, Status> {
         let voter = self.network.deliver(self.node, target).await?;
         let granted = would_vote(&voter.raft, &voter.timers, &voter.health, last);
         self.network.deliver(target, self.node).await.map(|_| granted)
     }
+}
 
-    async fn vote(
+impl Endpoint {
+    async fn request_vote(
         &self,
         target: NodeId,
-        _: &str,
-        request: &VoteRequest<NodeId>,
-    ) -> Result<VoteResponse<NodeId>, Status> {
+        request: &VoteRequest<TypeConfig>,
+    ) -> Result<VoteResponse<TypeConfig>, Status> {
         let voter = self.network.deliver(self.node, target).await?;
-        let reply = voter.raft.vote(request.clone()).await.map_err(|error| stopped_status(&error))?;
-        if reply.vote_granted {
-            voter.timers.record_vote();
-        }
+        let reply = handle_vote(&voter.raft, &voter.timers, Timing::default(), request.clone()).await;
+        let reply = reply.map_err(|error| stopped_status(&error))?;
         self.network.deliver(target, self.node).await.map(|_| reply)
     }
 }
@@ -146,47 +160,46 @@ impl RaftNetworkFactory<TypeConfig> for Endpoint {
     }
 }
 
-type RpcError = RPCError<NodeId, Member, RaftError<NodeId>>;
+type RpcError = RPCError<TypeConfig>;
 
-impl RaftNetwork<TypeConfig> for Endpoint {
+impl RaftNetworkV2<TypeConfig> for Endpoint {
+    type SnapshotData = SnapshotFile;
+
     async fn append_entries(
         &mut self,
         mut rpc: AppendEntriesRequest<TypeConfig>,
         _: RPCOption,
-    ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
-        if let Some(later) = self.log.higher_vote(rpc.vote) {
-            return Ok(AppendEntriesResponse::HigherVote(later));
-        }
-        let partial = withhold_membership(&self.log, self.target, &mut rpc);
+    ) -> Result<AppendResult<TypeConfig>, RpcError> {
+        withhold_membership(&self.log, self.target, &mut rpc);
         let vote = rpc.vote;
         let reply = self.append(rpc).await.map_err(|error| Unreachable::new(&error))?;
-        if let AppendEntriesResponse::HigherVote(higher) = reply {
-            return Ok(AppendEntriesResponse::HigherVote(disown_early_vote(vote, higher)));
+        if let Err(AppendError::HigherVote(higher)) = reply {
+            return Ok(Err(AppendError::HigherVote(disown_vote(vote, higher))));
         }
-        Ok(partial.filter(|_| reply == AppendEntriesResponse::Success).unwrap_or(reply))
+        Ok(reply)
     }
 
     async fn vote(
         &mut self,
-        rpc: VoteRequest<NodeId>,
+        rpc: VoteRequest<TypeConfig>,
         _: RPCOption,
-    ) -> Result<VoteResponse<NodeId>, RpcError> {
-        let reply = VoteTransport::vote(self, self.target, "", &rpc).await;
+    ) -> Result<VoteResponse<TypeConfig>, RpcError> {
+        let reply = self.request_vote(self.target, &rpc).await;
         let reply = reply.map_err(|error| Unreachable::new(&error))?;
-        Ok(VoteResponse { vote: disown_early_vote(rpc.vote, reply.vote), ..reply })
+        Ok(VoteResponse { vote: disown_vote(rpc.vote, reply.vote), ..reply })
     }
 
     async fn full_snapshot(
         &mut self,
         _: Vote,
-        _: Snapshot<TypeConfig>,
+        _: Snapshot,
         _: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _: RPCOption,
-    ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
+    ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
         unreachable!("the simulation never builds snapshots")
     }
 
-    fn backoff(&self) -> Backoff {
-        Backoff::new(std::iter::repeat(Duration::from_millis(100)))
+    fn backoff(&self) -> Option<Backoff> {
+        Some(Backoff::new(std::iter::repeat(Duration::from_millis(100))))
     }
 }

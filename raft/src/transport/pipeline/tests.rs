@@ -1,9 +1,8 @@
 use futures::FutureExt as _;
-use tokio::task::yield_now;
 use tokio::time::advance;
 
 use super::*;
-use append_reply::Result::{Conflict, HigherVote, Success};
+use proto::append_reply::Result::{Conflict, HigherVote, Success};
 
 fn id(index: u64) -> Option<proto::LogId> {
     (index > 0).then(|| proto::LogId { index, ..proto::LogId::default() })
@@ -27,132 +26,86 @@ fn commit_update(previous: u64, committed: u64) -> proto::AppendRequest {
 /// A pipeline and the follower's end of its stream.
 struct Fixture {
     pipeline: Pipeline,
-    pipelines: Pipelines,
     sent: mpsc::UnboundedReceiver<proto::AppendRequest>,
     replies: mpsc::UnboundedSender<Result<proto::AppendReply, Status>>,
 }
 
 impl Fixture {
-    /// Creates a pipeline to a follower that has just accepted entry 7.
     fn new() -> Self {
         let (replies, receiver) = mpsc::unbounded_channel();
         let mut sent = None;
         let open = |requests: Requests| {
             sent = Some(requests.into_inner());
-            UnboundedReceiverStream::new(receiver)
+            UnboundedReceiverStream::new(receiver).boxed()
         };
-        let pipeline = Pipeline::start(None, SentRequest::new(&request(6, 1, 0)), open, |_, _| ());
-        let pipelines = Pipelines::default();
-        pipelines.add(2, &pipeline);
-        Self { pipeline, pipelines, sent: sent.unwrap(), replies }
+        let pipeline = Pipeline::new(open);
+        Self { pipeline, sent: sent.unwrap(), replies }
     }
 
-    async fn reply(&self, result: append_reply::Result) {
+    /// Answers a request, and returns the last index of the request that the pipeline assigns the answer to.
+    async fn reply(&mut self, result: proto::append_reply::Result) -> Result<u64, Status> {
         self.replies.send(Ok(proto::AppendReply { result: result.into(), ..Default::default() })).unwrap();
-        yield_now().await;
+        let (sent, reply) = self.pipeline.next_reply().await?;
+        assert_eq!(reply.result(), result);
+        Ok(sent.last.unwrap().index)
     }
 
     fn sent(&mut self) -> Vec<proto::AppendRequest> {
         std::iter::from_fn(|| self.sent.try_recv().ok()).collect()
     }
-
-    fn send_ahead(&self, request: &proto::AppendRequest) {
-        self.pipelines.send_ahead(request, |_, request| request);
-    }
-
-    fn append(&mut self, request: proto::AppendRequest) -> Outcome {
-        match self.pipeline.append(request, false).now_or_never() {
-            None => Outcome::Pending,
-            Some(None) => Outcome::NeedsUnaryRpc,
-            Some(Some(Ack::All)) => Outcome::All,
-            Some(Some(Ack::UpTo(last))) => Outcome::UpTo(last.unwrap().index),
-        }
-    }
-}
-
-#[derive(Debug, PartialEq)]
-enum Outcome {
-    Pending,
-    NeedsUnaryRpc,
-    All,
-    UpTo(u64),
 }
 
 #[tokio::test(start_paused = true)]
-async fn entries_are_sent_once_and_acked_in_order() {
-    let mut member = Fixture::new();
-    member.send_ahead(&request(7, 1, 7));
-    member.send_ahead(&request(8, 1, 7));
-    assert_eq!(member.append(request(7, 4, 7)), Outcome::Pending);
-    assert_eq!(member.append(request(7, 4, 7)), Outcome::Pending);
-    assert_eq!(member.sent(), [request(7, 1, 7), request(8, 1, 7), request(9, 2, 7)]);
-    member.reply(Success).await;
-    assert_eq!(member.append(request(7, 4, 7)), Outcome::UpTo(8));
-    assert_eq!(member.append(request(8, 3, 7)), Outcome::Pending);
-    member.reply(Success).await;
-    member.reply(Success).await;
-    assert_eq!(member.append(request(8, 2, 7)), Outcome::All);
-    assert_eq!(member.sent(), []);
-}
-
-#[tokio::test(start_paused = true)]
-async fn heartbeat_response_does_not_ack_later_entries() {
-    let mut member = Fixture::new();
-    advance(COMMIT_NOTICE_WINDOW).await;
-    assert_eq!(member.append(request(7, 0, 7)), Outcome::All);
-    member.send_ahead(&request(7, 1, 7));
-    assert_eq!(member.sent(), [request(7, 0, 7), request(7, 1, 7)]);
-    member.reply(Success).await;
-    assert_eq!(member.append(request(7, 1, 7)), Outcome::Pending);
-}
-
-#[tokio::test(start_paused = true)]
-async fn commit_update_is_sent_once_or_piggybacked() {
-    let mut member = Fixture::new();
-    assert_eq!(member.pipeline.append(request(7, 0, 7), true).await, Some(Ack::All));
-    assert_eq!(member.sent(), []);
-    member.append(request(7, 0, 7));
-    member.append(request(7, 0, 7));
-    assert_eq!(member.sent(), [commit_update(7, 7)]);
-}
-
-#[tokio::test(start_paused = true)]
-async fn unsuccessful_reply_closes_the_pipeline() {
-    for result in [Conflict, HigherVote] {
+async fn entries_are_sent_at_once_and_answered_in_order() {
+    for result in [Success, Conflict, HigherVote] {
         let mut member = Fixture::new();
-        member.send_ahead(&request(7, 1, 7));
-        member.reply(result).await;
-        assert_eq!(member.append(request(7, 1, 7)), Outcome::NeedsUnaryRpc);
-        assert_eq!(member.append(request(7, 0, 7)), Outcome::NeedsUnaryRpc);
+        for request in [request(7, 1, 6), request(8, 0, 7), request(8, 2, 7)] {
+            member.pipeline.send(request, false);
+        }
+        assert_eq!(member.sent(), [request(7, 1, 6), commit_update(8, 7), request(8, 2, 7)]);
+        assert!(member.pipeline.next_reply().now_or_never().is_none());
+        assert_eq!(member.reply(Success).await.unwrap(), 8);
+        assert_eq!(member.reply(result).await.unwrap(), 10);
+        assert!(member.reply(Success).await.is_err(), "no request is left");
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn request_with_gap_or_different_vote_is_not_sent() {
+async fn commit_update_is_piggybacked_or_sent_and_never_acknowledged() {
     let mut member = Fixture::new();
-    let other_vote = proto::AppendRequest { vote: Some(proto::VoteValue::default()), ..request(7, 1, 7) };
-    for rejected in [request(8, 1, 7), other_vote] {
-        member.send_ahead(&rejected);
-        assert_eq!(member.append(rejected), Outcome::NeedsUnaryRpc);
-    }
-    assert_eq!(member.sent(), []);
+    member.pipeline.send(request(7, 0, 5), true);
+    member.pipeline.send(request(7, 0, 6), false);
+    advance(PIGGYBACK_WINDOW).await;
+    member.pipeline.send(request(7, 0, 7), true);
+    assert_eq!(member.sent(), [commit_update(7, 6), commit_update(7, 7)]);
+    advance(WRITE_TIMEOUT * 2).await;
+    assert!(member.pipeline.next_reply().now_or_never().is_none());
+}
+
+#[tokio::test(start_paused = true)]
+async fn silent_or_closed_stream_is_an_error() {
+    let mut member = Fixture::new();
+    member.pipeline.send(request(7, 1, 7), false);
+    assert!(member.pipeline.next_reply().await.is_err());
+
+    let mut member = Fixture::new();
+    drop(member.replies);
+    assert!(member.pipeline.next_reply().await.is_err());
 }
 
 #[tokio::test(start_paused = true)]
 async fn in_flight_requests_and_bytes_are_bounded() {
-    let mut member = Fixture::new();
-    for previous in 7..1000 {
-        member.send_ahead(&request(previous, 1, 7));
-        advance(COMMIT_NOTICE_WINDOW).await;
-        member.append(request(7, 0, 7));
+    for (bytes, expected) in [(0, MAX_IN_FLIGHT_REQUESTS), (MAX_READ_BYTES / 2, 2)] {
+        let mut member = Fixture::new();
+        for previous in 7..100 {
+            let mut next = request(previous, 1, 7);
+            next.entries[0].payload = Some(proto::entry::Payload::Batch(vec![0; bytes].into()));
+            if member.pipeline.has_room() {
+                member.pipeline.send(next, false);
+            }
+        }
+        assert_eq!(member.sent().len(), expected);
+        member.reply(Success).await.unwrap();
+        assert!(member.pipeline.has_room());
     }
-    assert_eq!(member.sent().len(), MAX_IN_FLIGHT_REQUESTS);
-
-    let mut member = Fixture::new();
-    for previous in 7..20 {
-        let mut large = request(previous, 1, 7);
-        large.entries[0].payload = Some(proto::entry::Payload::Batch(vec![0; MAX_READ_BYTES / 2].into()));
-        member.send_ahead(&large);
-    }
-    assert_eq!(member.sent().len(), 2);
 }
