@@ -60,11 +60,14 @@ struct State {
     links: BTreeMap<Direction, Link>,
     /// Incrementing a counter resets the connections in that direction.
     resets: BTreeMap<Direction, u64>,
+    /// One-way latency of healthy links.
+    base_delay: Duration,
 }
 
 impl State {
     fn link(&self, direction: Direction) -> Link {
-        self.links.get(&direction).copied().unwrap_or_default()
+        let link = self.links.get(&direction).copied().unwrap_or_default();
+        Link { delay: link.delay.saturating_add(self.base_delay), ..link }
     }
 
     fn reset_count(&self, direction: Direction) -> u64 {
@@ -149,6 +152,11 @@ impl Network {
             let number = state.resets.entry((from, to)).or_default();
             *number = number.wrapping_add(1);
         });
+    }
+
+    /// Sets the round-trip time of all present and future links. Faults add to it, and `heal` keeps it.
+    pub fn set_round_trip(&self, time: Duration) {
+        self.state.send_modify(|state| state.base_delay = time / 2);
     }
 
     /// Restores all links.

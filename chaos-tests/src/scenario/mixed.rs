@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::{Cluster, Disks, Options};
 use crate::environment::{self, SeededRng};
@@ -50,27 +50,67 @@ const REPLAYED_OTPS: usize = 6;
 /// Keeps so few log entries after a snapshot that a lagging node has to install the snapshot.
 const KEEP_ENTRIES: &str = "keep-entries 100";
 
+/// A longer run continues on a new cluster. Otherwise the audit log would outgrow the small disk, and the histories
+/// would become too long for the linearizability search.
+const SECONDS_PER_CLUSTER: u64 = 600;
+
 pub async fn run() -> Result<ScenarioReport> {
     let nodes = u16::try_from(environment::number("TESSERA_CHAOS_NODES", NODES)).unwrap_or(3);
-    let options = Options {
+    let Some(seconds) = environment::optional_number("TESSERA_CHAOS_SECONDS") else {
+        return scenario::run_with("mixed", nodes, &options(), async |cluster, rng, summary| {
+            check_under_load(cluster, rng, summary, run_fixed_rounds).await
+        })
+        .await;
+    };
+    let parts = seconds.div_ceil(SECONDS_PER_CLUSTER).max(1);
+    let duration = Duration::from_secs(seconds.div_ceil(parts));
+    let mut report = ScenarioReport { title: format!("{seconds} s of mixed faults"), lines: Vec::new() };
+    for part in 1..=parts {
+        let name = format!("part {part} of {parts}");
+        let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+            let rng = &mut SeededRng::new(rng.next_u64().wrapping_add(part));
+            check_under_load(cluster, rng, summary, async |cluster, rng| {
+                run_random_rounds(cluster, rng, duration).await
+            })
+            .await?;
+            scenario::report_progress(cluster, &format!("{name} passed"));
+            Ok(())
+        };
+        let summary = scenario::run_with("mixed", nodes, &options(), body).await;
+        let summary = summary.with_context(|| format!("{name}, in {report}"))?;
+        report.add(&name, summary);
+    }
+    Ok(report)
+}
+
+pub(super) fn options() -> Options {
+    Options {
         faults: vec![KEEP_ENTRIES.to_owned()],
         disks: Disks::LastSmall,
         sinks: true,
         use_default_commit_timeout: true,
         ..Options::default()
-    };
-    scenario::run_with("mixed", nodes, &options, scenario).await
+    }
 }
 
-async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+/// Runs `inject_faults` under every workload, then checks all invariants.
+pub(super) async fn check_under_load(
+    cluster: &mut Cluster,
+    rng: &mut SeededRng,
+    summary: &mut ScenarioReport,
+    inject_faults: impl AsyncFnOnce(&mut Cluster, &mut SeededRng) -> Result<()>,
+) -> Result<()> {
+    let round_trip = environment::number("TESSERA_CHAOS_ROUND_TRIP_MS", 0);
+    cluster.network().set_round_trip(Duration::from_millis(round_trip));
     summary.add("nodes", cluster.ids().len());
-    summary.add("network", "loopback addresses, with a proxy on every link");
+    summary.add("network", format!("a proxy on every link, which adds {round_trip} ms per round trip"));
     let disk = if cluster.small_disk_node().is_some() { "a tmpfs, and a switch" } else { "a switch" };
     summary.add("disk-full method", disk);
     let node_clients = cluster.node_clients().await?;
     let tokens = Tokens::new(rng);
     tokens.enroll(&node_clients).await?;
     let clients = tokens.spawn_clients(&node_clients, rng);
+    cluster.wait_for_logins(LOGINS_PER_ROUND).await?;
     let result = inject_faults(cluster, rng).await;
     // Report the progress so far even if a node failed to recover.
     add_statistics(summary, &cluster.history().record());
@@ -186,11 +226,7 @@ impl ShuffledFaults {
     }
 }
 
-async fn inject_faults(cluster: &mut Cluster, rng: &mut SeededRng) -> Result<()> {
-    cluster.wait_for_logins(LOGINS_PER_ROUND).await?;
-    if let Some(seconds) = environment::optional_number("TESSERA_CHAOS_SECONDS") {
-        return run_random_rounds(cluster, rng, Duration::from_secs(seconds)).await;
-    }
+async fn run_fixed_rounds(cluster: &mut Cluster, rng: &mut SeededRng) -> Result<()> {
     for faults in FAULT_SEQUENCE {
         let fault_duration = Duration::from_millis(rng.between(1_500, 2_500));
         run_round(cluster, rng, faults, fault_duration).await?;
