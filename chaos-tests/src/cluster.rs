@@ -67,6 +67,8 @@ pub struct Options {
     pub wan_timing: bool,
     /// If set, the nodes initially run this binary instead of the one under test.
     pub initial_program: Option<PathBuf>,
+    /// Overrides `cluster.snapshot_log_mib`. Unlike a fault switch, this also shortens the log of a release build.
+    pub log_mib: Option<u32>,
 }
 
 #[derive(Debug)]
@@ -84,6 +86,8 @@ struct Node {
 #[derive(Debug)]
 pub struct Cluster {
     program: PathBuf,
+    /// The nodes that run another binary than `program`.
+    node_programs: BTreeMap<u64, PathBuf>,
     nodes: BTreeMap<u64, Node>,
     network: Network,
     history: Arc<History>,
@@ -132,6 +136,7 @@ impl Cluster {
         let (observers, level, options) = (Vec::new(), None, options.clone());
         let mut cluster = Self {
             program,
+            node_programs: BTreeMap::new(),
             nodes: members,
             network,
             history,
@@ -165,9 +170,9 @@ impl Cluster {
         self.format_level = Some(level);
     }
 
-    /// Sets the binary for all nodes and commands started after this call.
-    pub fn set_program(&mut self, program: &Path) {
-        program.clone_into(&mut self.program);
+    /// Sets a node's binary, effective from its next start.
+    pub fn set_program(&mut self, id: u64, program: &Path) {
+        self.node_programs.insert(id, program.to_owned());
     }
 
     /// Sets a node's `node.zone`, effective from its next start.

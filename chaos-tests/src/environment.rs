@@ -28,6 +28,13 @@ pub fn binary_under_test() -> Result<PathBuf> {
     })
 }
 
+/// Returns the binary of the latest release.
+pub fn released_binary() -> Result<PathBuf> {
+    let path = env::var_os("TESSERA_RELEASED_BIN")
+        .context("set TESSERA_RELEASED_BIN to the binary of the latest release, or run `./test soak`")?;
+    PathBuf::from(path).canonicalize().context("cannot resolve TESSERA_RELEASED_BIN")
+}
+
 /// Reads a number from an environment variable, falling back to the default used in CI.
 pub fn number(name: &str, default: u64) -> u64 {
     optional_number(name).unwrap_or(default)

@@ -75,6 +75,17 @@ pub async fn run_expecting_error(cluster: &Cluster, nodes: &[u64], arguments: &[
     Ok(stderr)
 }
 
+/// Makes `target` the leader. A transfer can lose against an election, so it is repeated.
+pub async fn transfer_leadership(cluster: &Cluster, target: u64) -> Result<()> {
+    wait::until_ok(&format!("node {target} to lead"), async || {
+        if cluster.wait_for_leader().await? != target {
+            run_ok(cluster, &[target], &["cluster", "transfer-leadership", &target.to_string()]).await?;
+        }
+        Ok(())
+    })
+    .await
+}
+
 /// Returns a join token, from `tessera cluster token` or `replace`.
 pub async fn join_token(cluster: &Cluster, nodes: &[u64], arguments: &[&str]) -> Result<JoinToken> {
     let all: Vec<&str> = ["cluster"].iter().chain(arguments).chain(&["--json"]).copied().collect();

@@ -206,7 +206,7 @@ impl Cluster {
     fn server_command(&self, id: u64) -> Result<Command> {
         let node_layout = &self.node(id)?.layout;
         let log = OpenOptions::new().create(true).append(true).open(&node_layout.log)?;
-        let mut command = Command::new(&self.program);
+        let mut command = Command::new(self.node_programs.get(&id).unwrap_or(&self.program));
         // The pipe closes whenever the harness exits, even on a crash, and the node then shuts down.
         command.args(["server", "--stop-with-parent", "--config"]).arg(&node_layout.config);
         command.stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log);
@@ -224,6 +224,7 @@ impl Cluster {
         if self.options.wan_timing {
             command.env("TESSERA_CLUSTER_TIMING", "wan");
         }
+        command.envs(self.options.log_mib.map(|mib| ("TESSERA_CLUSTER_SNAPSHOT_LOG_MIB", mib.to_string())));
         command.envs(self.zones.get(&id).map(|zone| ("TESSERA_NODE_ZONE", zone)));
         if let Some(level) = self.format_level {
             command.env("TESSERA_TEST_FORMAT_LEVEL", level.to_string());

@@ -20,7 +20,7 @@ use crate::test_client::TestClient;
 use crate::wait;
 
 /// The default rounds. The faults of a round are injected in order and healed together.
-const FAULT_SEQUENCE: [&[Fault]; 15] = [
+pub(super) const FAULT_SEQUENCE: [&[Fault]; 15] = [
     &[Fault::LeaderKilled],
     &[Fault::FollowerKilled, Fault::Snapshot],
     &[Fault::ClockStep, Fault::LeaderFrozen],
@@ -39,7 +39,7 @@ const FAULT_SEQUENCE: [&[Fault]; 15] = [
 ];
 
 /// Number of logins that must be accepted before each round, and after the last one.
-const LOGINS_PER_ROUND: usize = 50;
+pub(super) const LOGINS_PER_ROUND: usize = 50;
 
 /// Default for `TESSERA_CHAOS_NODES`.
 const NODES: u64 = 3;
@@ -256,7 +256,7 @@ async fn run_random_rounds(cluster: &mut Cluster, rng: &mut SeededRng, duration:
 }
 
 /// Injects faults, heals them after `fault_duration`, and waits until the cluster accepts logins again.
-async fn run_round(
+pub(super) async fn run_round(
     cluster: &mut Cluster,
     rng: &mut SeededRng,
     faults: &[Fault],

@@ -1,9 +1,10 @@
 //! Performs a rolling upgrade from a released binary under load. No login may fail.
 //!
-//! The old and new versions each take a turn as leader and send a snapshot to the other. Both binaries must be debug
-//! builds, because forcing a snapshot requires a fault switch.
+//! The old and new versions each take a turn as leader and send a snapshot to the other. One node is rolled back on
+//! the way.
 
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 
@@ -13,14 +14,17 @@ use crate::environment::{self, SeededRng};
 use crate::scenario::{self, ScenarioReport};
 use crate::{invariant, operator, wait};
 
-/// Enough logins to exceed the nodes' log retention, even if each log entry batches one login from every client.
 const LOGINS_PER_STEP: usize = 500;
+/// A login writes over 200 bytes, so these steps exceed the one MiB of log that the nodes keep.
+const STEPS_TO_FILL_LOG: usize = 11;
+/// A node checks the size of its log once a second.
+const PURGE_DELAY: Duration = Duration::from_secs(3);
 const SNAPSHOT_ATTEMPTS: usize = 5;
 
 /// Starts three nodes with `old_program` and upgrades them to the program under test.
 pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
     let options = Options {
-        faults: vec!["keep-entries 5".to_owned()],
+        log_mib: Some(1),
         initial_program: Some(old_program.to_owned()),
         wan_timing: true,
         use_default_commit_timeout: true,
@@ -37,15 +41,18 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
             ("old leader, new follower", 1, 2, &*new_program),
             ("new leader, old follower", 2, 3, old_program),
             ("old leader, two new followers", 1, 3, &*new_program),
+            ("new leader, follower rolled back", 3, 2, old_program),
+            ("rolled-back leader, new follower", 2, 1, &*new_program),
         ] {
-            cluster.set_program(program);
+            cluster.set_program(follower, program);
             restart_from_snapshot(cluster, leader, follower).await.context(name)?;
             report.add(name, "snapshot installed");
             let level = wait::until("the cluster status", status).await?.format_level;
             ensure!(level == old_level, "the format level changed while an old node was a member");
         }
-        cluster.terminate(1).await?;
-        cluster.restart(&[1]).await?;
+        cluster.set_program(2, &new_program);
+        cluster.terminate(2).await?;
+        cluster.restart(&[2]).await?;
         let new_status = wait::until("the new format level", || async {
             status()
                 .await
@@ -72,9 +79,11 @@ async fn restart_from_snapshot(cluster: &mut Cluster, leader: u64, follower: u64
             operator::run_ok(cluster, &[leader], &["cluster", "transfer-leadership", &leader_id]).await?;
         }
         cluster.terminate(follower).await?;
-        cluster.wait_for_logins(LOGINS_PER_STEP).await?;
+        for _ in 0..STEPS_TO_FILL_LOG {
+            cluster.wait_for_logins(LOGINS_PER_STEP).await?;
+        }
         operator::run_ok(cluster, &[leader], &["cluster", "snapshot", &leader_id]).await?;
-        cluster.wait_for_logins(LOGINS_PER_STEP).await?;
+        wait::pause(PURGE_DELAY).await;
         cluster.restart(&[follower]).await?;
         cluster.wait_for_logins(LOGINS_PER_STEP).await?;
         let received = cluster.metric(follower, "tessera_raft_snapshots_received_total").await?;
@@ -82,5 +91,5 @@ async fn restart_from_snapshot(cluster: &mut Cluster, leader: u64, follower: u64
             return Ok(());
         }
     }
-    bail!("node {leader} sent no snapshot to node {follower}; are both binaries debug builds?")
+    bail!("node {leader} sent no snapshot to node {follower}")
 }

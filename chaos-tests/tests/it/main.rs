@@ -22,6 +22,7 @@ mod membership;
 mod mixed;
 mod partition;
 mod replay;
+mod soak;
 mod time;
 
 use std::fmt;
