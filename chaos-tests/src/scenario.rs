@@ -24,6 +24,7 @@ pub mod replication_panic;
 pub mod rolled_back;
 pub mod rolling_restart;
 pub mod slow_election;
+pub mod slow_follower;
 pub mod slow_links;
 pub mod sms_delivery;
 pub mod snapshot_crash;

@@ -6,9 +6,12 @@
 use std::process::ExitCode;
 
 use anyhow::{Context as _, Result, bail};
-use tessera_chaos_tests::scenario::{ScenarioReport, block_on, measure, sms_delivery, upgrade};
+use tessera_chaos_tests::scenario::{
+    ScenarioReport, block_on, measure, slow_follower, sms_delivery, upgrade,
+};
 
 const USAGE: &str = "usage: tessera-reliability failover|handover|rolling-restart|messages [TIMES]
+       tessera-reliability slow-follower [SECONDS]
        tessera-reliability upgrade-from OLD-PROGRAM";
 
 fn main() -> ExitCode {
@@ -37,6 +40,7 @@ fn run() -> Result<ScenarioReport> {
         "failover" => block_on(measure::measure_failover(times.unwrap_or(50))),
         "handover" => block_on(measure::measure_handover(times.unwrap_or(50))),
         "rolling-restart" => block_on(measure::rolling_restart(times.unwrap_or(5))),
+        "slow-follower" => block_on(slow_follower::measure_latency(times.unwrap_or(30))),
         "messages" => {
             let rounds = u64::try_from(times.unwrap_or(20)).context(USAGE)?;
             block_on(sms_delivery::run_rounds(rounds))

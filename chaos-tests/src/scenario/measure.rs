@@ -62,14 +62,14 @@ pub async fn rolling_restart(times: usize) -> Result<ScenarioReport> {
             }
         }
         clients.stop().await?;
-        report_downtime(summary, "longest gap in successful logins around each restart", gaps);
+        report_times(summary, "longest gap in successful logins around each restart", gaps);
         finish(cluster, &node_clients, rng, summary).await
     };
     scenario::run_with("rolling_restart", 3, &options(), body).await
 }
 
 /// Measurements use the default configuration.
-fn options() -> Options {
+pub(super) fn options() -> Options {
     Options { use_default_commit_timeout: true, ..Options::default() }
 }
 
@@ -116,11 +116,11 @@ async fn stop_leaders(
         cluster.restart(&[leader]).await?;
     }
     clients.stop().await?;
-    report_downtime(summary, "longest gap in successful logins after each stop", gaps);
+    report_times(summary, "longest gap in successful logins after each stop", gaps);
     finish(cluster, &node_clients, rng, summary).await
 }
 
-fn report_downtime(summary: &mut ScenarioReport, name: &str, mut gaps: Vec<Duration>) {
+pub(super) fn report_times(summary: &mut ScenarioReport, name: &str, mut gaps: Vec<Duration>) {
     gaps.sort_unstable();
     let percentile =
         |percent: usize| gaps.get((gaps.len() * percent / 100).min(gaps.len().saturating_sub(1)));
