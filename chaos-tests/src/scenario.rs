@@ -8,6 +8,7 @@ pub mod corrupt_log;
 pub mod failover_time;
 pub mod frozen_follower;
 pub mod full_disk;
+pub mod group_commit;
 pub mod idempotent_retries;
 pub mod injected_defects;
 pub mod killed_while_writing;

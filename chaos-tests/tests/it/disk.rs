@@ -1,15 +1,17 @@
-//! Full disks, and kills and power cuts around snapshots.
+//! Busy and full disks, and kills and power cuts around snapshots.
 
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::process::Command;
 
 use tessera_chaos_tests::process::run;
-use tessera_chaos_tests::scenario::full_disk;
 use tessera_chaos_tests::scenario::snapshot_crash::{self, Crash};
+use tessera_chaos_tests::scenario::{full_disk, group_commit};
 use tessera_chaos_tests::volatile_disk::VolatileDisk;
 
 scenarios! {
+    #[ignore = "chaos: blocks the disk of a real node"]
+    a_follower_syncs_once_for_everything_that_has_arrived: group_commit::run();
     #[ignore = "chaos: needs root to mount disks"]
     a_full_disk_loses_nothing_on_one_node: full_disk::run(1);
     #[ignore = "chaos: needs root to mount disks"]
