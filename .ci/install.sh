@@ -138,7 +138,7 @@ install_helm() {
 }
 
 install_for_benches() {
-    require slapd:slapd openssl:openssl valgrind:valgrind "$MATPLOTLIB"
+    require slapd:slapd openssl:openssl "$MATPLOTLIB"
     install_conda etcd etcd=3.4.16
 }
 

@@ -15,6 +15,8 @@ from relay import OFFSET, relays
 
 RELEASE = Path(os.environ.get("CARGO_TARGET_DIR", Path(__file__).parent.parent / "target")).resolve() / "release"
 LOAD_GENERATOR = Path(os.environ.get("TESSERA_BENCH", RELEASE / "tessera-bench"))
+# The number of tokens that each load enrolls, unless its options choose the accounts.
+USERS = os.environ.get("TESSERA_BENCH_USERS")
 PASSWORD = "password of the benchmark"
 START_SECONDS = 300
 
@@ -61,6 +63,8 @@ class Server:
 
     def command(self, clients: int, seconds: int, *extra: str) -> list[Any]:
         load = [f"--connections={clients}", f"--seconds={seconds}", *extra]
+        if USERS and not any(option.startswith(("--users", "--accounts")) for option in extra):
+            load.append(f"--users={USERS}")
         return [LOAD_GENERATOR, "--json", *(f"--url={url}" for url in self.urls), *self.options, *load]
 
     def load(self, clients: int, seconds: int, *extra: str) -> dict[str, Any]:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Run every benchmark script once with tiny sizes, to check that it still works. `./test benches` calls this."""
+"""Run the benchmark scripts once with tiny sizes, to check that they still work. `./test benches` calls this."""
 
 import argparse
 import os
@@ -15,11 +15,10 @@ HERE = Path(__file__).resolve().parent
 ONCE = "--rounds=1 --seconds=1 --clients=4"
 # The slowest come first, so that the others run beside them.
 COMMANDS = [
-    "instructions.py {program} --seconds=1 --clients=1",
     "compare.py --program={program} --etcd=etcd --all --plot=plot.png " + ONCE,
-    "train.py {program} --tokens=200 --seconds=1",
+    "train.py {program} --tokens=20 --clients=4 --seconds=1",
     "compare.py --program={program} --round-trip=10 " + ONCE,
-    "realistic.py --program={program} --application --users=200 --rate=40 " + ONCE,
+    "realistic.py --program={program} --application --users=60 --rate=20 " + ONCE,
     "protection.py --program={program} --burst=30 " + ONCE,
     "sizes.py --program={program} 20 " + ONCE,
     "migration.py --program={program} --tokens=20",
@@ -28,12 +27,15 @@ COMMANDS = [
     "impact.py --program={program} --users=4 --audit-rows=20 --seconds=1 --rounds=1 --limit=inf",
     "undo.py --program={program} --tokens=20",
 ]
+# Under Valgrind, a debug build takes minutes. `./test soak` runs instructions.py on the optimised build.
+EXCLUDED = {"smoke.py", "instructions.py"}
 PORTS_PER_COMMAND = 120
 
 
 def passes(command: str, program: Path, port: int) -> bool:
     script, *options = shlex.split(command.format(program=shlex.quote(str(program))))
     environment = os.environ | {"TESSERA_BIN": str(program), "TESSERA_BENCH": str(program.with_name("tessera-bench"))}
+    environment["TESSERA_BENCH_USERS"] = "8"
     if script == "tokens.sh":
         environment |= {"FILE": "20", "ALL": "60", "LOAD_SECONDS": "1", "IDLE_SECONDS": "0", "PORT": str(port)}
         words = [str(HERE / script)]
@@ -54,7 +56,7 @@ def main() -> None:
     parser.add_argument("--port", type=int, default=30000, help="first port of a range of 2,000")
     args = parser.parse_args()
     executables = {path.name for path in HERE.iterdir() if path.is_file() and path.read_bytes().startswith(b"#!")}
-    scripts = set(args.scripts) or executables - {Path(__file__).name}
+    scripts = set(args.scripts) or executables - EXCLUDED
     if missing := scripts - {command.split()[0] for command in COMMANDS}:
         sys.exit(f"COMMANDS in {__file__} has no entry for {', '.join(sorted(missing))}")
     # The scripts spend much of their time waiting for clusters to start and stop.

@@ -63,7 +63,7 @@ memory() {
 
 start
 "$load" "${urls[@]/#/--url=}" --admin admin --admin-password secret --passwd-file "$work_dir/users" \
-    --connections 4 --seconds "${LOAD_SECONDS:-60}" --mode fresh > "$work_dir/logins" 2>&1 &
+    --users "${TESSERA_BENCH_USERS:-256}" --connections 4 --seconds "${LOAD_SECONDS:-60}" > "$work_dir/logins" 2>&1 &
 logins=$!
 echo "$file tokens from CSV:"; seconds "$bin" token import "$work_dir/csv" --format oathcsv
 echo "$file tokens from PSKC:"; seconds "$bin" token import "$work_dir/pskc" --format pskc

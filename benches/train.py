@@ -15,10 +15,8 @@ from realistic import add_policies, add_users, check_both_factors, radius_option
 from servers import cluster
 from sizes import LISTS, fill, list_seconds, snapshot
 
-CLIENTS = 64
 
-
-def train(program: Path, directory: Path, port: int, tokens: int, seconds: int) -> None:
+def train(program: Path, directory: Path, port: int, tokens: int, clients: int, seconds: int) -> None:
     """Run the training load. Each process writes its profile counters on exit."""
     radius = port + 20
     cluster_args = (program, directory, port, 3, f"--radius-port={radius}")
@@ -28,15 +26,15 @@ def train(program: Path, directory: Path, port: int, tokens: int, seconds: int) 
     with cluster(*cluster_args) as nodes:
         for query in LISTS.values():
             list_seconds(nodes, query)
-        nodes.load(CLIENTS, 2 * seconds)
-        nodes.load(CLIENTS, seconds, "--mode=mixed")
-        nodes.load(CLIENTS, seconds, *radius_options(radius))
+        nodes.load(clients, 2 * seconds)
+        nodes.load(clients, seconds, "--mode=mixed")
+        nodes.load(clients, seconds, *radius_options(radius))
         nodes.load(1, seconds)
 
 
-def train_realistic(program: Path, directory: Path, port: int, tokens: int, seconds: int) -> None:
+def train_realistic(program: Path, directory: Path, port: int, tokens: int, clients: int, seconds: int) -> None:
     """Send the logins of `realistic.py` to a cluster of their own."""
-    users = [User(number) for number in range(tokens + 2 * CLIENTS)]
+    users = [User(number) for number in range(tokens + 2 * clients)]
     radius, accounts = port + 20, directory / "accounts.csv"
     with (
         openldap(directory / "ldap", port + 30, users) as resolver_options,
@@ -48,7 +46,7 @@ def train_realistic(program: Path, directory: Path, port: int, tokens: int, seco
         write_accounts(accounts, users)
         # Each user can log in once. The rate limit and the spare users keep a fast machine from running out of them.
         pace = ["--warmup=0", f"--rate={tokens // seconds}"]
-        nodes.load(CLIENTS, seconds, *pace, *radius_options(radius), f"--accounts={accounts}")
+        nodes.load(clients, seconds, *pace, *radius_options(radius), f"--accounts={accounts}")
 
 
 def main() -> None:
@@ -56,11 +54,12 @@ def main() -> None:
     parser.add_argument("program", type=Path)
     parser.add_argument("--port", type=int, default=28700, help="first port of a range of 40")
     parser.add_argument("--tokens", type=int, default=10_000)
+    parser.add_argument("--clients", type=int, default=64)
     parser.add_argument("--seconds", type=int, default=5, help="duration of each kind of login load")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
         for load in (train, train_realistic):
-            load(args.program.resolve(), Path(directory), args.port, args.tokens, args.seconds)
+            load(args.program.resolve(), Path(directory), args.port, args.tokens, args.clients, args.seconds)
 
 
 if __name__ == "__main__":
