@@ -11,14 +11,6 @@ use crate::plan::Plan;
 use crate::policies::turns_on;
 use crate::report::Kind;
 
-/// A token that a user had in these realms on the old server, but does not get there in Tessera.
-#[derive(Debug)]
-pub(crate) struct LostAccess {
-    pub(crate) serial: String,
-    pub(crate) owner: MigratedOwner,
-    pub(crate) realms: Vec<String>,
-}
-
 pub(crate) fn add(key: &Key, plan: &mut Plan) {
     let is_needed = plan.policies.allows_tokenless_users()
         || plan.is_enabled("PassOnUserNoToken")

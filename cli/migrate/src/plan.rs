@@ -17,7 +17,6 @@ use tessera_core::url_password::UrlParts;
 
 use crate::database::is_true;
 use crate::names::resolver_name;
-use crate::placeholders::LostAccess;
 use crate::policies::Policies;
 use crate::report::{Direction, Entry, Kind, Logins, Report};
 use crate::rollback::CounterTable;
@@ -80,6 +79,14 @@ pub(crate) struct ProviderDefinition {
     pub(crate) class: String,
     pub(crate) timeout: String,
     pub(crate) config: Map<String, Value>,
+}
+
+/// A token that a user had in these realms on the old server, but does not get there in Tessera.
+#[derive(Debug)]
+pub(crate) struct LostAccess {
+    pub(crate) serial: String,
+    pub(crate) owner: MigratedOwner,
+    pub(crate) realms: Vec<String>,
 }
 
 impl Plan {

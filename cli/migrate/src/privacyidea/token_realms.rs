@@ -6,7 +6,7 @@ use super::directory::Directory;
 use crate::database::{Database, Row};
 use crate::error::MigrationError;
 use crate::names::{resolver_name, split_list};
-use crate::placeholders::LostAccess;
+use crate::plan::LostAccess;
 use crate::report::{Direction, Entry, Logins};
 
 /// Parts of the action names that decide how a token is checked.
