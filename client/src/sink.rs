@@ -20,8 +20,11 @@ pub struct Sink {
     pub format: String,
     /// `auto`, `octet-counting`, `newline` or `bsd`.
     pub framing: String,
-    /// Like `framing`, but the first confirmed delivery replaces `auto` with the detected framing. Syslog only.
+    /// Like `framing`, but the detected framing replaces `auto` once it is certain. Syslog only.
     pub framing_in_use: Option<String>,
+    /// Whether syslog events are repeated if their connection ends early or closes late.
+    #[serde(default)]
+    pub strict_confirmation: bool,
     /// The maximum number of events per webhook request.
     pub batch_size: u32,
     /// The selected event types; empty for all.
@@ -56,6 +59,8 @@ pub struct SinkChange {
     pub format: Option<String>,
     /// `auto`, `octet-counting`, `newline` or `bsd`.
     pub framing: Option<String>,
+    /// Whether syslog events are repeated if their connection ends early or closes late.
+    pub strict_confirmation: Option<bool>,
     /// The maximum number of events per webhook request.
     pub batch_size: Option<u32>,
     /// Event types. A trailing `*` matches any suffix, and a leading `!` excludes.
@@ -113,6 +118,7 @@ impl Client {
             ("enabled", change.enabled.map(bool_param)),
             ("format", change.format.as_deref()),
             ("framing", change.framing.as_deref()),
+            ("strict_confirmation", change.strict_confirmation.map(bool_param)),
             ("batch_size", batch_size.as_deref()),
             ("types", types.as_deref()),
             ("realms", realms.as_deref()),

@@ -36,7 +36,7 @@ pub enum SinkError {
     )]
     Closed,
     #[error(
-        "the server was slow to close the connection, so delivery is uncertain; unless it is down behind a load balancer, set the framing to newline or octet-counting to accept this"
+        "the server was slow to close the connection, so delivery is uncertain; unless it is down behind a load balancer, turn off strict confirmation"
     )]
     ClosedLate { connection_age: Duration },
     #[error("timeout while {0}")]
@@ -116,7 +116,7 @@ impl SinkClient {
     pub const fn resume_with_framing(&mut self, framing: SinkFraming) {
         if let Transport::Syslog(syslog) = &mut self.transport {
             syslog.set_framing(framing);
-            self.sink.framing = framing;
+            self.sink.syslog.framing = framing;
         }
     }
 
@@ -145,6 +145,15 @@ impl SinkClient {
         }
     }
 
+    /// Sends one event and closes. A test has little time and settles no framing, so it does not wait for a stalled server.
+    pub async fn send_test(mut self, event: Event<'_>, now: UnixMillis) -> Result<(), SinkError> {
+        match &mut self.transport {
+            Transport::Syslog(syslog) => syslog.send_at_once(&[event]).await?,
+            Transport::Webhook(_) => self.send(&[event], now).await?,
+        }
+        self.close().await
+    }
+
     /// Takes the next step towards confirming what was sent, if one is due. Call it several times per second.
     pub async fn poll(&mut self) -> Result<(), SinkError> {
         if let Transport::Syslog(syslog) = &mut self.transport
@@ -164,8 +173,8 @@ impl SinkClient {
     /// Returns the framing that this client has chosen for `auto`, once a delivery has confirmed the choice.
     #[must_use]
     pub const fn detected_framing(&self) -> Option<SinkFraming> {
-        match (&self.transport, self.sink.framing) {
-            (Transport::Syslog(syslog), SinkFraming::Auto) if self.confirmed > 0 => Some(syslog.framing()),
+        match (&self.transport, self.sink.syslog.framing) {
+            (Transport::Syslog(syslog), SinkFraming::Auto) if self.confirmed > 0 => syslog.proven_framing(),
             _ => None,
         }
     }

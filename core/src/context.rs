@@ -467,7 +467,7 @@ pub const VERIFIED_BACKUPS_LEVEL: u32 = 5;
 /// Minimum format level for event sinks.
 pub const SINKS_LEVEL: u32 = 5;
 
-/// The format level that adds automatic and BSD framing, the Splunk format and proxies to event sinks.
+/// The format level that adds automatic and BSD framing, strict confirmation, the Splunk format and proxies to event sinks.
 pub const SINK_OPTIONS_LEVEL: u32 = 6;
 
 /// Minimum format level for the queue of notices about token changes.

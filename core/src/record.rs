@@ -72,7 +72,9 @@ pub use protection::{
 };
 pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusClientV2, RadiusCredential, RadiusOptionsV1};
 pub use session::{SessionStage, SessionV1};
-pub use sink::{SinkCursorV1, SinkFailureV1, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
+pub use sink::{
+    SinkCursorV1, SinkFailureV1, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1, SyslogOptions,
+};
 pub use token::{
     AutoResync, CREDENTIAL_ID, ForeignPin, InfoValue, OtpSkipV1, PAIRING_STATE_KEY, Pin, TokenInfo,
     TokenType, TokenV1, UNVERIFIED_KEY, UsageV1, UsedOtpsV1,

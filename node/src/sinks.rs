@@ -57,9 +57,8 @@ impl Node {
     /// Sends a test event from this node. The caller must have been authorized.
     pub async fn send_test_event(&self, name: SinkName, sink: Arc<SinkV1>) -> Result<(), SinkError> {
         let send = async {
-            let (mut client, now) = (open_client(self, name, sink).await?, self.store().now());
-            client.send(&[Event::test(&self.config().cluster.id, self.name(), now)], now).await?;
-            client.close().await
+            let (client, now) = (open_client(self, name, sink).await?, self.store().now());
+            client.send_test(Event::test(&self.config().cluster.id, self.name(), now), now).await
         };
         timeout(TEST_TIMEOUT, send).await.map_err(|_| SinkError::Timeout("waiting for the server"))?
     }

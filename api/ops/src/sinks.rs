@@ -31,6 +31,7 @@ pub fn read(params: &mut Params) -> Result<SetSink, Refusal> {
         is_enabled: params.flag("enabled")?,
         format: params.non_empty("format").map(format).transpose()?,
         framing: params.non_empty("framing").map(framing).transpose()?,
+        is_strict: params.flag("strict_confirmation")?,
         batch_size: params.number("batch_size")?,
         types: list("types"),
         realms: list("realms"),

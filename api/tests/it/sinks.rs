@@ -47,6 +47,14 @@ impl Receiver {
         (String::from_utf8(data).unwrap(), stream)
     }
 
+    async fn read_and_close_late(&self) -> String {
+        let (mut connection, mut text) = (self.accept().await, String::new());
+        timeout(TEST_TIMEOUT, connection.read_to_string(&mut text)).await.unwrap().unwrap();
+        // This delay is the behavior under test, and any longer one has the same effect.
+        sleep(Duration::from_secs(1)).await;
+        text
+    }
+
     async fn read_connection(&self) -> String {
         let mut text = String::new();
         timeout(TEST_TIMEOUT, self.accept().await.read_to_string(&mut text)).await.unwrap().unwrap();
@@ -168,41 +176,60 @@ async fn syslog_is_repeated_until_the_server_outlives_reading_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn syslog_is_repeated_after_a_load_balancer_gives_up() {
-    let check = async |seconds: u64| {
+async fn strict_confirmation_repeats_events_after_a_late_close() {
+    let check = async |framing: &str| {
         let server = Server::start().await;
-        let receiver = Receiver::add(&server.admin().await, "tcp", "types=config.sink&framing=bsd").await;
-        let (message, connection) = receiver.read_start().await;
-        sleep(Duration::from_secs(seconds)).await;
-        drop(connection);
-        assert_eq!(receiver.read_start().await.0, message, "after {seconds} s");
+        let options = format!("types=config.sink&framing={framing}&strict_confirmation=true");
+        let receiver = Receiver::add(&server.admin().await, "tcp", &options).await;
+        let message = receiver.read_and_close_late().await;
+        assert!(message.contains("system/setSink"), "{message}");
+        assert_eq!(receiver.read_start().await.0, message, "{framing}");
     };
-    // One gives up before Tessera closes its half of the connection, and the other afterwards.
-    tokio::join!(Box::pin(check(3)), Box::pin(check(7)));
+    tokio::join!(Box::pin(check("newline")), Box::pin(check("octet-counting")));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn server_that_closes_late_gets_one_copy_with_a_fixed_framing() {
+async fn server_that_closes_late_gets_one_copy_by_default() {
     let check = async |framing: &str| {
         let server = Server::start().await;
         let admin = server.admin().await;
         let receiver = Receiver::add(&admin, "tcp", &format!("types=config.sink&framing={framing}")).await;
-        let (mut connection, mut text) = (receiver.accept().await, String::new());
-        timeout(TEST_TIMEOUT, connection.read_to_string(&mut text)).await.unwrap().unwrap();
-        assert_eq!(text.matches(" config.sink - {").count(), 1, "{text}");
-        sleep(Duration::from_secs(1)).await;
-        drop(connection);
+        let start = status(&admin).await["position"].clone();
+        if framing == "auto" {
+            assert_eq!(receiver.read_and_close_late().await, "");
+        }
+        assert_eq!(receiver.read_and_close_late().await.matches("system/setSink").count(), 1, "{framing}");
         assert_eq!(receiver.read_connection().await, "", "{framing}");
-        assert_eq!(status(&admin).await["error"], Value::Null);
+        wait_until(async || status(&admin).await["position"] != start, "not confirmed").await;
+        // A load balancer without a server behaves the same, so `auto` must stay open.
+        assert_eq!(status(&admin).await["framing_in_use"], framing);
     };
-    tokio::join!(Box::pin(check("newline")), Box::pin(check("octet-counting")));
+    tokio::join!(Box::pin(check("auto")), Box::pin(check("bsd")), Box::pin(check("octet-counting")));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn backlog_gets_a_new_connection_after_the_framing_is_detected() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    let receiver = Receiver::add(&admin, "tcp", "enabled=false").await;
+    admin.post("/system/setSink", "name=siem&enabled=true").await.value();
+    for expected in [0, 1, 1] {
+        assert_eq!(receiver.read_connection().await.matches(" config.sink - {").count(), expected);
+    }
+    let is_settled = async || {
+        let framing = status(&admin).await["framing_in_use"].clone();
+        // The request above is itself an event, so another connection follows.
+        receiver.read_connection().await;
+        framing == "newline"
+    };
+    wait_until(is_settled, "not detected").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn outage_neither_decides_nor_changes_the_framing() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
-    let receiver = Receiver::add(&admin, "tcp", "types=login.*").await;
+    let receiver = Receiver::add(&admin, "tcp", "types=login.*&strict_confirmation=true").await;
     server.post("/validate/check", "user=first&pass=1").await;
     // A relay without a server disconnects upon any data. The outage ends just after it has done so upon a line.
     while !receiver.read_start().await.0.starts_with('<') {}
@@ -219,11 +246,9 @@ async fn outage_neither_decides_nor_changes_the_framing() {
 
     let server = server.restart(|_| {}).await;
     server.post("/validate/check", "user=second&pass=1").await;
-    // The first connection ends like that of a load balancer that gives up.
-    for seconds in [3, 0, 0] {
-        let (text, _connection) = receiver.read_start().await;
+    for _ in 0..3 {
+        let text = receiver.read_start().await.0;
         assert!(text.starts_with('<'), "{text}");
-        sleep(Duration::from_secs(seconds)).await;
     }
     let sink = status(&server.admin().await).await;
     assert_eq!([&sink["framing"], &sink["framing_in_use"]], ["auto", "newline"]);

@@ -71,12 +71,20 @@ pub(crate) struct SinkOptions {
     ///
     /// Over tcp, `auto` sends one message per line, unless the server disconnects upon lines and accepts counted
     /// messages. The first confirmed delivery fixes the choice until you change the URL or framing; `sink list` shows it.
+    /// While the server is slow to close connections, as a load balancer is during an outage, the choice stays open.
     /// Over tls, and until the cluster reaches format level 6, the default is octet counting.
     ///
     /// `bsd` sends lines that start with `<PRIORITY>TIME HOST tessera:`, for servers that do not parse RFC 5424. The
     /// time is in RFC 3339 format.
     #[arg(long, value_parser = ["auto", "octet-counting", "newline", "bsd"])]
     framing: Option<String>,
+    /// Detect syslog outages behind a proxy or load balancer [default: false]
+    ///
+    /// Events are repeated if their connection ends within four seconds or closes late, so a receiver that limits the
+    /// age or idle time of connections can get copies without end. An outage still goes unnoticed if the receiver was
+    /// already slow, or if the proxy closes as soon as Tessera does (`option abortonclose`).
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    strict_confirmation: Option<bool>,
     /// Events per webhook request, 1 to 1000 [default: 100]
     ///
     /// A payload has the type `batch` and lists the events in `data`. With a size of 1, the payload is the event itself.
@@ -165,6 +173,7 @@ impl SinkOptions {
         change.enabled = self.enabled;
         change.format = self.format;
         change.framing = self.framing;
+        change.strict_confirmation = self.strict_confirmation;
         change.batch_size = self.batch_size;
         change.types = self.types;
         change.realms = self.realms;

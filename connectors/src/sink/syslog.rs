@@ -13,7 +13,7 @@
 //! connection that must stay open for twice as long. A slow server passes that test, and the load balancer does not.
 //!
 //! A server that limits the age of its connections fails it too, and nothing tells the two apart. So this strict check
-//! applies only to the framings `auto` and `bsd`, which no sink from before format level 6 has.
+//! is an option.
 
 use std::io;
 use std::sync::Arc;
@@ -56,6 +56,10 @@ pub(super) struct Syslog {
     format: SinkFormat,
     /// The first event replaces `Auto` with the framing that the server accepts.
     framing: SinkFraming,
+    /// The number of consecutive connections that the server has closed as soon as we did.
+    prompt_closes: u8,
+    /// False while the lines may have gone to a load balancer without a server, which accepts any framing.
+    has_server_accepted_lines: bool,
     is_strict: bool,
     /// Replaces [`STRICT_LIFETIME`] for as long as the server closes late.
     extended_lifetime: Option<Duration>,
@@ -66,6 +70,8 @@ pub(super) struct Syslog {
 struct Connection {
     stream: Box<dyn Stream>,
     opened_at: Instant,
+    /// Whether this connection has waited for the rejection of a line.
+    is_probe: bool,
     /// The last event written to this connection.
     written: Option<u64>,
     /// The last event of the previous connection, until it is confirmed.
@@ -85,8 +91,10 @@ impl Syslog {
             destination,
             tls: Arc::new(tls).into(),
             format: sink.format,
-            framing: sink.framing,
-            is_strict: matches!(sink.framing, SinkFraming::Auto | SinkFraming::Bsd),
+            framing: sink.syslog.framing,
+            prompt_closes: 0,
+            has_server_accepted_lines: false,
+            is_strict: sink.syslog.is_strict,
             extended_lifetime: None,
             connection: None,
         }
@@ -100,15 +108,27 @@ impl Syslog {
         self.framing = framing;
     }
 
-    pub(super) const fn framing(&self) -> SinkFraming {
-        self.framing
+    /// Returns the framing, if a confirmed delivery proves it right.
+    pub(super) const fn proven_framing(&self) -> Option<SinkFraming> {
+        let is_proven =
+            !matches!(self.framing, SinkFraming::Newline) || self.is_strict || self.has_server_accepted_lines;
+        if is_proven { Some(self.framing) } else { None }
     }
 
     pub(super) const fn is_idle(&self) -> bool {
         self.connection.is_none()
     }
 
-    pub(super) async fn send(&mut self, mut events: &[Event<'_>]) -> Result<(), SinkError> {
+    pub(super) async fn send(&mut self, events: &[Event<'_>]) -> Result<(), SinkError> {
+        if self.framing == SinkFraming::Auto {
+            // Wait until the server is reading, or a stalled one would seem to accept a line.
+            let connection = self.connect().await?;
+            self.measure_close(connection).await?;
+        }
+        self.send_at_once(events).await
+    }
+
+    pub(super) async fn send_at_once(&mut self, mut events: &[Event<'_>]) -> Result<(), SinkError> {
         let Some(last) = events.last() else { return Ok(()) };
         if self.framing == SinkFraming::Auto
             && let Some((first, rest)) = events.split_at_checked(1)
@@ -125,6 +145,15 @@ impl Syslog {
                 }
             }
         }
+        // A server that limits the age of connections would leave too little time for a backlog. Strict confirmation
+        // has yet to check the probe, so it keeps the connection.
+        if !self.is_strict
+            && !events.is_empty()
+            && let Some(mut probe) = self.connection.take_if(|connection| connection.is_probe)
+        {
+            probe.check_open()?;
+            self.measure_close(probe).await?;
+        }
         let mut connection = match self.connection.take() {
             Some(connection) => connection,
             None => self.connect().await?,
@@ -137,9 +166,7 @@ impl Syslog {
     /// Lines come first, because only this mistake can be noticed: a server that expects lines reads counted messages
     /// without complaint, and garbles them.
     async fn offer_line(&self, line: &[u8]) -> Result<LineOutcome, SinkError> {
-        // Wait until the server is reading, or a stalled one would seem to accept the line.
-        self.connect().await?.close().await?;
-        let mut connection = self.connect().await?;
+        let mut connection = Connection { is_probe: true, ..self.connect().await? };
         connection.write(line).await?;
         Ok(match connection.expect_to_stay_open(REJECTION_TIMEOUT).await {
             Ok(()) => LineOutcome::Accepted(connection),
@@ -179,9 +206,7 @@ impl Syslog {
         match (confirmed.or(connection.settling), connection.written) {
             (None, None) => connection.close().await?,
             (None, settling @ Some(_)) if age >= lifetime => {
-                let closing_since = Instant::now();
-                connection.close().await?;
-                let delay = closing_since.elapsed();
+                let delay = self.measure_close(connection).await?;
                 if delay <= CLOSE_DELAY_MAX {
                     self.extended_lifetime = None;
                 } else if self.is_strict && self.extended_lifetime.is_none() {
@@ -192,6 +217,17 @@ impl Syslog {
             _ => self.connection = Some(connection),
         }
         Ok(confirmed)
+    }
+
+    /// Closes a connection and returns how long the server took to follow.
+    async fn measure_close(&mut self, connection: Connection) -> Result<Duration, SinkError> {
+        let started = Instant::now();
+        connection.close().await?;
+        let delay = started.elapsed();
+        self.prompt_closes = if delay <= CLOSE_DELAY_MAX { self.prompt_closes.saturating_add(1) } else { 0 };
+        // The first prompt close can be a rejection by a server that has just come up.
+        self.has_server_accepted_lines |= self.prompt_closes >= 2;
+        Ok(delay)
     }
 
     pub(super) async fn close(self) -> Result<(), SinkError> {
@@ -205,7 +241,7 @@ impl Syslog {
     async fn connect(&self) -> Result<Connection, SinkError> {
         let stream = timeout(CONNECT_TIMEOUT, self.open_stream()).await;
         let stream = stream.map_err(|_| SinkError::Timeout("connecting"))?.map_err(SinkError::Connect)?;
-        Ok(Connection { stream, opened_at: Instant::now(), written: None, settling: None })
+        Ok(Connection { stream, opened_at: Instant::now(), is_probe: false, written: None, settling: None })
     }
 
     async fn open_stream(&self) -> io::Result<Box<dyn Stream>> {

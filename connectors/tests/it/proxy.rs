@@ -157,7 +157,7 @@ impl Origin {
             url: self.url.as_str().into(),
             is_enabled: true,
             format: SinkFormat::Json,
-            framing: SinkFraming::Newline,
+            syslog: SinkFraming::Newline.into(),
             batch_size: 1,
             filter: SinkFilterV1::default(),
             ca_certificate: Some(self.ca.as_str().into()),

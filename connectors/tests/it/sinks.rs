@@ -21,7 +21,7 @@ fn sink(url: &str, format: SinkFormat) -> SinkV1 {
         url: url.into(),
         is_enabled: true,
         format,
-        framing: SinkFraming::Auto,
+        syslog: SinkFraming::Auto.into(),
         batch_size: 1000,
         filter: SinkFilterV1::default(),
         ca_certificate: None,

@@ -14,7 +14,7 @@ pub struct SinkV1 {
     pub url: Box<str>,
     pub is_enabled: bool,
     pub format: SinkFormat,
-    pub framing: SinkFraming,
+    pub syslog: SyslogOptions,
     /// The maximum number of events in one webhook request.
     pub batch_size: u32,
     pub filter: SinkFilterV1,
@@ -54,6 +54,49 @@ impl SinkFormat {
         [Self::Json, Self::Cef, Self::Splunk]
             .into_iter()
             .find(|known| known.name().eq_ignore_ascii_case(name))
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "StoredSyslogOptions", into = "StoredSyslogOptions")]
+pub struct SyslogOptions {
+    pub framing: SinkFraming,
+    /// Repeats events if their connection ends like that of a load balancer without a server.
+    pub is_strict: bool,
+}
+
+impl From<SinkFraming> for SyslogOptions {
+    fn from(framing: SinkFraming) -> Self {
+        Self { framing, is_strict: false }
+    }
+}
+
+/// Format level 5 stores only one of two framings.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+enum StoredSyslogOptions {
+    OctetCounting,
+    Newline,
+    /// Requires format level 6.
+    Extended(SinkFraming, bool),
+}
+
+impl From<SyslogOptions> for StoredSyslogOptions {
+    fn from(options: SyslogOptions) -> Self {
+        match (options.framing, options.is_strict) {
+            (SinkFraming::OctetCounting, false) => Self::OctetCounting,
+            (SinkFraming::Newline, false) => Self::Newline,
+            (framing, is_strict) => Self::Extended(framing, is_strict),
+        }
+    }
+}
+
+impl From<StoredSyslogOptions> for SyslogOptions {
+    fn from(stored: StoredSyslogOptions) -> Self {
+        match stored {
+            StoredSyslogOptions::OctetCounting => SinkFraming::OctetCounting.into(),
+            StoredSyslogOptions::Newline => SinkFraming::Newline.into(),
+            StoredSyslogOptions::Extended(framing, is_strict) => Self { framing, is_strict },
+        }
     }
 }
 

@@ -200,7 +200,11 @@ fn only_new_tcp_sinks_detect_their_framing() {
             state.set_format_level(level);
             state.run(&set(url, &[])).unwrap();
         }
-        assert_eq!(Configuration::load(&state).sinks.values().next().unwrap().framing, expected, "{steps:?}");
+        assert_eq!(
+            Configuration::load(&state).sinks.values().next().unwrap().syslog.framing,
+            expected,
+            "{steps:?}"
+        );
     }
 }
 
@@ -233,6 +237,7 @@ fn detected_framing_is_kept_until_the_url_or_framing_changes() {
 fn options_that_older_nodes_cannot_read_wait_for_the_upgrade() {
     for (request, is_signed) in [
         (SetSink { framing: Some(SinkFraming::Auto), ..set("tcp://a", &[]) }, false),
+        (SetSink { is_strict: Some(true), ..set("tls://a", &[]) }, false),
         (SetSink { framing: Some(SinkFraming::Bsd), ..set("tcp://a", &[]) }, false),
         (SetSink { format: Some(SinkFormat::Splunk), ..set("https://a", &[]) }, false),
         (set("https://a", &[(SinkSecret::Proxy, "http://me:hush@p:3128")]), true),

@@ -494,6 +494,13 @@ FILES = {
     "resolver_kind": {"passwd": variant(0), "ldap": variant(1), "sql": variant(2), "scim": variant(3), "entra": variant(4)},
     "sink_format": {"json": variant(0), "cef": variant(1), "splunk": variant(2)},
     "sink_framing": {"octet-counting": variant(0), "newline": variant(1), "auto": variant(2), "bsd": variant(3)},
+    "syslog_options": {
+        "octet-counting": variant(0),
+        "newline": variant(1),
+        "auto": variant(2, variant(2), flag(False)),
+        "bsd": variant(2, variant(3), flag(False)),
+        "strict": variant(2, variant(1), flag(True)),
+    },
     "sink_secret": {"secret": variant(0), "authorization": variant(1), "client_certificate": variant(2), "proxy": variant(3)},
     "parameter": {"plain": variant(0, text("x")), "secret": variant(1, SEALED)},
     "setting_value": {"plain": variant(0, text("x")), "secret": variant(1, SEALED)},

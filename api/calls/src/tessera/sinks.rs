@@ -22,8 +22,10 @@ struct EventSink {
     enabled: bool,
     format: &'static str,
     framing: &'static str,
-    /// Like `framing`, but the first confirmed delivery replaces `auto` with the detected framing. Syslog only.
+    /// Like `framing`, but the detected framing replaces `auto` once it is certain. Syslog only.
     framing_in_use: Option<&'static str>,
+    /// Whether syslog events are repeated if their connection ends early or closes late.
+    strict_confirmation: bool,
     batch_size: u32,
     types: Vec<String>,
     realms: Vec<String>,
@@ -52,8 +54,9 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
             url: sink.url.to_string(),
             enabled: sink.is_enabled,
             format: sink.format.name(),
-            framing: sink.framing.name(),
+            framing: sink.syslog.framing.name(),
             framing_in_use: framing_in_use.map(SinkFraming::name),
+            strict_confirmation: sink.syslog.is_strict,
             batch_size: sink.batch_size,
             types: sink.filter.types.iter().map(ToString::to_string).collect(),
             realms: sink.filter.realms.iter().map(ToString::to_string).collect(),
@@ -85,6 +88,7 @@ pub(crate) const SET: Doc = Doc::new("Adds or updates an event sink.", &[value::
             optional("realms", Text, "comma-separated realms; if empty, all events"),
             optional("format", OneOf(&["json", "cef", "splunk"]), "`cef` is for syslog, `splunk` for Splunk's HTTP Event Collector"),
             optional("framing", OneOf(&["octet-counting", "newline", "auto", "bsd"]), "syslog: how messages are delimited; `bsd` is lines with a BSD header; new `tcp://` sinks default to `auto`"),
+            optional("strict_confirmation", Flag, "syslog behind a proxy or load balancer: repeat events if their connection ends early or closes late; off by default"),
             optional("batch_size", Number, "webhook: events per request, 1 to 1000"),
             optional("secret", Secret, "webhook: the signing secret, `whsec_…`; if empty, one is generated"),
             optional("authorization", Secret, "webhook: the `Authorization` header; if empty, none"),

@@ -92,7 +92,7 @@ impl Receiver {
             event.kind = kind;
             events.push(event);
         }
-        let mut client = client(&SinkV1 { framing, ..sink(&self.url, format) });
+        let mut client = client(&SinkV1 { syslog: framing.into(), ..sink(&self.url, format) });
         client.send(&events, NOW).await.unwrap();
         client.close().await.unwrap();
         for (record, event) in self.records(events.len()).await.iter().zip(&events) {
@@ -136,7 +136,7 @@ async fn every_event_type_is_parsed() {
 async fn explicit_newlines_fail_at_a_server_that_counts_octets() {
     let receiver = Receiver::syslog_ng("syslog", "");
     let mut client =
-        client(&SinkV1 { framing: SinkFraming::Newline, ..sink(&receiver.url, SinkFormat::Json) });
+        client(&SinkV1 { syslog: SinkFraming::Newline.into(), ..sink(&receiver.url, SinkFormat::Json) });
     client.send(&[login(1, "alice")], NOW).await.unwrap();
     let error = client.close().await.unwrap_err().to_string();
     assert!(error.contains("another framing"), "{error}");

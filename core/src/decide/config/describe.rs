@@ -147,7 +147,9 @@ impl Reader<'_> {
             .with("url", &*sink.url)
             .with("enabled", sink.is_enabled)
             .with("format", sink.format.name())
-            .with("framing", sink.framing.name())
+            .with("framing", sink.syslog.framing.name())
+            // Omitted when off, because older nodes reject a file with this field.
+            .with("strict_confirmation", sink.syslog.is_strict.then_some(true))
             .with("batch_size", sink.batch_size)
             .with("types", Value::from_iter(sink.filter.types.iter().map(ToString::to_string)))
             .with("realms", Value::from_iter(sink.filter.realms.iter().map(ToString::to_string)))

@@ -304,7 +304,17 @@ fn set_radius_client(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(
 }
 
 fn set_sink(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
-    let options = ["url", "enabled", "types", "realms", "format", "framing", "batch_size", "ca_certificate"];
+    let options = [
+        "url",
+        "enabled",
+        "types",
+        "realms",
+        "format",
+        "framing",
+        "strict_confirmation",
+        "batch_size",
+        "ca_certificate",
+    ];
     item.allow_only(&Vec::from_iter(options.into_iter().chain(SinkSecret::ALL.map(SinkSecret::name))))?;
     let list =
         |field| item.text(field).split(',').flat_map(str::split_whitespace).map(str::to_owned).collect();
@@ -313,8 +323,7 @@ fn set_sink(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> 
     let format = item.parse("format", "json, cef or splunk", SinkFormat::from_name)?;
     let framing = item.parse("framing", "auto, octet-counting, newline or bsd", SinkFraming::from_name)?;
     // A file that omits the framing must not switch the sink that it created in an earlier version to `auto`.
-    let has_fixed_framing =
-        matches!(cx.view.get(&id.key()), Some(Record::Sink(sink)) if sink.framing != SinkFraming::Auto);
+    let has_fixed_framing = matches!(cx.view.get(&id.key()), Some(Record::Sink(sink)) if sink.syslog.framing != SinkFraming::Auto);
     let batch_size = item.parse("batch_size", "a number", |text| text.parse().ok())?;
     let request = SetSink {
         name: id.name.clone(),
@@ -323,6 +332,7 @@ fn set_sink(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> 
         is_enabled: Some(item.flag("enabled", true)?),
         format: Some(format.unwrap_or(SinkFormat::Json)),
         framing: framing.or(has_fixed_framing.then_some(SinkFraming::OctetCounting)),
+        is_strict: Some(item.flag("strict_confirmation", false)?),
         batch_size: Some(batch_size.unwrap_or(DEFAULT_BATCH_SIZE)),
         types: Some(list("types")),
         realms: Some(list("realms")),

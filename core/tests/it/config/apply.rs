@@ -176,3 +176,16 @@ fn a_file_without_framing_keeps_the_default_that_each_sink_was_created_with() {
         assert_eq!([&sinks["old"]["framing"], &sinks["new"]["framing"]], ["octet-counting", "auto"]);
     }
 }
+
+#[test]
+fn strict_confirmation_follows_the_file_and_is_only_for_syslog() {
+    let mut state = cluster();
+    state.set_format_level(6);
+    let strict = json!({ "url": "tls://a", "strict_confirmation": true });
+    for sink in [strict, json!({ "url": "tls://a" })] {
+        apply(&mut state, &json!({ "sinks": { "siem": sink } })).unwrap();
+        assert_eq!(export(&mut state)["sinks"]["siem"]["strict_confirmation"], sink["strict_confirmation"]);
+    }
+    let file = json!({ "sinks": { "soc": { "url": "https://a", "strict_confirmation": true } } });
+    assert!(apply(&mut state, &file).unwrap_err().to_string().contains("only to syslog"));
+}

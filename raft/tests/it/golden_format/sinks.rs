@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tessera_core::record::{
     Record, SinkCursorV1, SinkFailureV1, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1,
+    SyslogOptions,
 };
 use tessera_core::time::UnixMillis;
 
@@ -16,7 +17,7 @@ pub(super) fn sink() -> Record {
         url: "tls://x".into(),
         is_enabled: true,
         format: SinkFormat::Cef,
-        framing: SinkFraming::OctetCounting,
+        syslog: SinkFraming::OctetCounting.into(),
         batch_size: 100,
         filter: SinkFilterV1 { types: vec!["login.*".into()], realms: vec!["corp".into()] },
         ca_certificate: Some("ca".into()),
@@ -37,5 +38,8 @@ fn options_keep_their_encoding() {
     check_enum("sink_format", formats.map(|format| (format.name(), format)).into());
     let framings = [SinkFraming::OctetCounting, SinkFraming::Newline, SinkFraming::Auto, SinkFraming::Bsd];
     check_enum("sink_framing", framings.map(|framing| (framing.name(), framing)).into());
+    let mut options = Vec::from(framings.map(|framing| (framing.name(), SyslogOptions::from(framing))));
+    options.push(("strict", SyslogOptions { framing: SinkFraming::Newline, is_strict: true }));
+    check_enum("syslog_options", options);
     check_enum("sink_secret", SinkSecret::ALL.map(|kind| (kind.name(), kind)).into());
 }

@@ -27,12 +27,13 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
 }
 
 async fn run_action(call: &mut Call, action: &str) -> Result<Reply, Failure> {
-    let SinkForm { name, is_enabled, cleared, .. } = submitted_form(&call.params);
+    let SinkForm { name, is_enabled, is_strict, cleared, .. } = submitted_form(&call.params);
     match action {
         "create" | "edit" => {
             let mut request = SetSink {
                 is_new: Some(action == "create"),
                 is_enabled: Some(is_enabled),
+                is_strict: Some(is_strict),
                 ..read(&mut call.params)?
             };
             // The form never shows a stored secret, so an empty field keeps it.
@@ -65,6 +66,7 @@ fn submitted_form(params: &Params) -> SinkForm {
         realms: text("realms"),
         format: text("format"),
         framing: text("framing"),
+        is_strict: params.is_set("strict_confirmation"),
         batch_size: text("batch_size"),
         ca_certificate: text("ca_certificate"),
         cleared: SinkSecret::ALL.into_iter().filter(|kind| params.is_set(&clear_parameter(*kind))).collect(),
@@ -79,7 +81,8 @@ fn stored_form(SinkStatus { name, sink, .. }: &SinkStatus) -> SinkForm {
         types: sink.filter.types.join(", "),
         realms: sink.filter.realms.iter().map(RealmName::as_str).collect::<Vec<_>>().join(", "),
         format: sink.format.name().to_owned(),
-        framing: sink.framing.name().to_owned(),
+        framing: sink.syslog.framing.name().to_owned(),
+        is_strict: sink.syslog.is_strict,
         batch_size: sink.batch_size.to_string(),
         ca_certificate: sink.ca_certificate.as_deref().unwrap_or_default().to_owned(),
         cleared: Vec::new(),

@@ -24,6 +24,7 @@ pub(super) struct SinkForm {
     pub(super) realms: String,
     pub(super) format: String,
     pub(super) framing: String,
+    pub(super) is_strict: bool,
     pub(super) batch_size: String,
     pub(super) ca_certificate: String,
     /// The stored secrets that are to be removed.
@@ -217,6 +218,8 @@ impl SinksPage<'_> {
                 summary { (language.say("Syslog options", "Syslog-Optionen")) }
                 div.settings {
                     (field("framing", "Framing", "", None, &dropdown("framing", &framings, &form.framing)))
+                    (checkbox("strict_confirmation", "1", form.is_strict, language.say(
+                        "Strict confirmation (behind a proxy or load balancer)", "Strenge Zustellprüfung (hinter Proxy oder Load Balancer)")))
                 }
             }
             details open[self.problem.is_some()] {

@@ -19,12 +19,12 @@ pub fn read(state: &dyn StateRead, name: &SinkName) -> Arc<SinkCursorV1> {
     }
 }
 
-/// Returns the framing to use, which is `Auto` only until the first confirmed delivery.
+/// Returns the framing to use, which is `Auto` only until a delivery has settled it.
 #[must_use]
 pub fn framing(state: &dyn StateRead, name: &SinkName, sink: &SinkV1) -> SinkFraming {
     match state.record(&Key::SinkFraming(name.clone())).map(|slot| slot.record) {
-        Some(Record::SinkFraming(detected)) if sink.framing == SinkFraming::Auto => detected,
-        _ => sink.framing,
+        Some(Record::SinkFraming(detected)) if sink.syslog.framing == SinkFraming::Auto => detected,
+        _ => sink.syslog.framing,
     }
 }
 
@@ -45,7 +45,7 @@ pub(crate) fn follow_sink_writes(cx: &mut Context<'_>) {
 
 fn forget_outdated_framing(cx: &mut Context<'_>, name: &SinkName) {
     let detecting_url = |record: Option<Record>| match record {
-        Some(Record::Sink(sink)) if sink.framing == SinkFraming::Auto => Some(sink.url.clone()),
+        Some(Record::Sink(sink)) if sink.syslog.framing == SinkFraming::Auto => Some(sink.url.clone()),
         _ => None,
     };
     let key = Key::Sink(name.clone());
@@ -78,7 +78,7 @@ impl Request for AdvanceCursor {
         if cx.view.configuration().sinks.get(&self.name) != Some(&self.sink) {
             return Ok(());
         }
-        if let (SinkFraming::Auto, Some(framing)) = (self.sink.framing, self.detected_framing) {
+        if let (SinkFraming::Auto, Some(framing)) = (self.sink.syslog.framing, self.detected_framing) {
             let key = Key::SinkFraming(self.name.clone());
             if cx.view.get(&key).is_none() {
                 cx.view.put(key, Record::SinkFraming(framing));

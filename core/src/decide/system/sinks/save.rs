@@ -36,6 +36,7 @@ pub struct SetSink {
     pub is_enabled: Option<bool>,
     pub format: Option<SinkFormat>,
     pub framing: Option<SinkFraming>,
+    pub is_strict: Option<bool>,
     pub batch_size: Option<u32>,
     pub types: Option<Vec<String>>,
     pub realms: Option<Vec<String>>,
@@ -76,8 +77,8 @@ impl SetSink {
         // RFC 5425 prescribes octet counting for TLS.
         let can_detect =
             !destination.is_webhook && !destination.uses_tls && format_level(cx) >= SINK_OPTIONS_LEVEL;
-        if sink.framing == SinkFraming::Auto && !can_detect {
-            sink.framing = SinkFraming::OctetCounting;
+        if sink.syslog.framing == SinkFraming::Auto && !can_detect {
+            sink.syslog.framing = SinkFraming::OctetCounting;
         }
         if stored.as_ref().is_some_and(|stored| stored.url != sink.url || is_rerouted) {
             self.require_credentials_again(&sink)?;
@@ -134,6 +135,7 @@ impl SetSink {
             ),
             ("the Splunk format", self.format == Some(SinkFormat::Splunk)),
             ("automatic framing", self.framing == Some(SinkFraming::Auto)),
+            ("strict confirmation", self.is_strict == Some(true)),
             ("BSD framing", self.framing == Some(SinkFraming::Bsd)),
         ];
         match options.into_iter().find(|(_, is_used)| *is_used) {
@@ -164,7 +166,8 @@ impl SetSink {
         sink.url = unmask("url", url.trim(), stored, Syntax::Endpoint)?.into();
         sink.is_enabled = self.is_enabled.unwrap_or(sink.is_enabled);
         sink.format = self.format.unwrap_or(sink.format);
-        sink.framing = self.framing.unwrap_or(sink.framing);
+        sink.syslog.framing = self.framing.unwrap_or(sink.syslog.framing);
+        sink.syslog.is_strict = self.is_strict.unwrap_or(sink.syslog.is_strict);
         sink.batch_size = self.batch_size.unwrap_or(sink.batch_size);
         Ok(())
     }
@@ -221,7 +224,7 @@ fn default_sink() -> SinkV1 {
         url: Box::default(),
         is_enabled: true,
         format: SinkFormat::Json,
-        framing: SinkFraming::Auto,
+        syslog: SinkFraming::Auto.into(),
         batch_size: DEFAULT_BATCH_SIZE,
         filter: SinkFilterV1::default(),
         ca_certificate: None,
@@ -307,7 +310,8 @@ fn check_options(sink: &SinkV1, destination: &Destination) -> Result<(), Refusal
             !is_webhook && sink.format == SinkFormat::Splunk,
             "must be json or cef for syslog; splunk needs an https:// or http:// URL",
         ),
-        ("framing", is_webhook && sink.framing != SinkFraming::OctetCounting, SYSLOG_ONLY),
+        ("framing", is_webhook && sink.syslog.framing != SinkFraming::OctetCounting, SYSLOG_ONLY),
+        ("strict_confirmation", is_webhook && sink.syslog.is_strict, "applies only to syslog"),
         ("batch_size", !(1..=BATCH_SIZE_MAX).contains(&sink.batch_size), "must be between 1 and 1000"),
         ("secret", !is_webhook && has(SinkSecret::Signing), WEBHOOK_ONLY),
         ("authorization", !is_webhook && has(SinkSecret::Authorization), WEBHOOK_ONLY),
