@@ -5,6 +5,7 @@
 //! translates them by key.
 
 pub mod ignored_settings;
+pub mod number_format;
 pub mod provider;
 pub mod proxy;
 #[cfg(test)]

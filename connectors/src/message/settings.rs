@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use serde_json::{Map, Value};
 use tessera_core::fields::ignored_settings::{CERTIFICATE_KEYS, PRIVATE_KEY_SETTING_NAMES};
-use tessera_core::fields::provider::{DEFAULT_COUNTRY_CODE, supported_fields};
+use tessera_core::fields::number_format::format_number;
+use tessera_core::fields::provider::supported_fields;
 use tessera_core::fields::secret_masking::redact_response;
 use tessera_core::fields::{self, Field};
 use tessera_core::message::ProviderRef;
-use tessera_core::message::phone_number::{DefaultCountry, NumberError, NumberFormat, normalize};
+use tessera_core::message::phone_number::NumberError;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 use tessera_core::sealed_fields::provider_encryption_context;
@@ -152,39 +153,15 @@ impl Settings {
 
     /// Formats the recipient's phone number for this provider.
     pub(super) fn format_number(&self, number: &str) -> Result<String, ProviderError> {
-        let convert =
-            |number: &str, format: NumberFormat<'_>| normalize(number, format).map_err(number_error);
-        let is_sms = self.class != ProviderClass::CustomVoice;
-        let prefix = self.text("SUPPRESS_PREFIX").filter(|_| is_sms).unwrap_or_default();
-        let without_prefix = |number: &str| number.strip_prefix(prefix).unwrap_or(number).to_owned();
-        if let Some(country) = self.default_country()? {
-            return Ok(without_prefix(&convert(number, NumberFormat::E164(Some(&country)))?));
-        }
-        let number = without_prefix(number.trim_start());
-        if self.class == ProviderClass::VonageSms {
-            // Vonage reads the first digits of any number as its country code.
-            convert(&number, NumberFormat::E164(None))
-        } else if self.class == ProviderClass::TwilioSms {
-            convert(&number, NumberFormat::E164IfMarked)
-        } else if is_sms && self.is_on("MSISDN") {
-            convert(&number, NumberFormat::Compact)
-        } else {
-            Ok(number)
-        }
-    }
-
-    fn default_country(&self) -> Result<Option<DefaultCountry>, ProviderError> {
-        let code = self.value(DEFAULT_COUNTRY_CODE.key).map(as_text).filter(|code| !code.trim().is_empty());
-        let invalid = || refused_error(format!("DEFAULT_COUNTRY_CODE must be {}", DefaultCountry::EXPECTED));
-        code.map(|code| DefaultCountry::parse(&code).ok_or_else(invalid)).transpose()
-    }
-}
-
-fn number_error(error: NumberError) -> ProviderError {
-    match error {
-        NumberError::NotOneNumber | NumberError::Length => recipient_error(error),
-        // The next provider may have another default country, or take national numbers.
-        NumberError::NoCountry | NumberError::Ambiguous(_) => rejection(Concern::Unclear, error),
+        format_number(self.class, &self.values, number).map_err(|error| {
+            if error == NumberError::InvalidDefaultCountry {
+                refused_error(error)
+            } else if error.concerns_recipient() {
+                recipient_error(error)
+            } else {
+                rejection(Concern::Unclear, error)
+            }
+        })
     }
 }
 

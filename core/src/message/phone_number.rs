@@ -54,6 +54,16 @@ pub enum NumberError {
         "the phone number is ambiguous or does not fit the default country +{0}; add its country code with +"
     )]
     Ambiguous(&'static str),
+    #[error("DEFAULT_COUNTRY_CODE must be {}", DefaultCountry::EXPECTED)]
+    InvalidDefaultCountry,
+}
+
+impl NumberError {
+    /// Returns false if the next provider is tried, which may have another default country or take national numbers.
+    #[must_use]
+    pub const fn concerns_recipient(self) -> bool {
+        matches!(self, Self::NotOneNumber | Self::Length)
+    }
 }
 
 /// Normalizes a number. Text around it, such as `tel:` or `(private)`, is ignored.
