@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::message::RecipientProblem;
 use crate::record::{FirstFactor, TokenType};
 use crate::user::Serial;
 
@@ -12,6 +13,7 @@ pub(crate) struct Assumption {
     /// The secret that the login has checked besides the token.
     pub(crate) first_factor: Option<FirstFactor>,
     pub(crate) is_forwarded: bool,
+    pub(crate) recipient_problem: Option<RecipientProblem>,
     /// In the order in which the login has tried them.
     pub(crate) rules: Vec<TokenlessRule>,
     /// One token of each type that the login could have assigned to the user.

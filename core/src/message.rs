@@ -11,6 +11,7 @@ use crate::record::{Channel, ProviderV1};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use self::phone_number::NumberError;
 use self::template::Content;
 use crate::user::{ProviderName, TransactionId};
 
@@ -53,4 +54,13 @@ pub struct OutgoingMessage {
     /// The providers to try, in order.
     pub providers: Vec<ProviderRef>,
     pub content: Content,
+}
+
+/// Why a token's OTP cannot be addressed to anyone.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RecipientProblem {
+    #[error("there is no phone number or address")]
+    Missing,
+    #[error("provider {0}: {1}")]
+    Refused(ProviderName, NumberError),
 }

@@ -147,9 +147,14 @@ impl WhyArgs {
                 let mut value = value(&diagnosis, notes, password_problem, &networks);
                 if let Some(fields) = value.as_object_mut() {
                     fields.insert("former_factor".to_owned(), has_former_factor.into());
-                    for name in
-                        ["last_login_unknown", "hash_problem", "failure", "application", "applications"]
-                    {
+                    for name in [
+                        "last_login_unknown",
+                        "hash_problem",
+                        "recipient_problems",
+                        "failure",
+                        "application",
+                        "applications",
+                    ] {
                         fields.extend(result.get(name).map(|field| (name.to_owned(), field.clone())));
                     }
                 }
@@ -159,6 +164,14 @@ impl WhyArgs {
                 applications.lines(&diagnosis, notes).iter().for_each(|line| output::line(line));
                 if let Some(problem) = result.get("hash_problem").and_then(Value::as_str) {
                     output::line(&format!("password logins, including the portal, will fail: {problem}"));
+                }
+                for (serial, problem) in
+                    result.get("recipient_problems").and_then(Value::as_object).into_iter().flatten()
+                {
+                    output::line(&format!(
+                        "cannot send the OTP of {serial}: {}",
+                        problem.as_str().unwrap_or_default()
+                    ));
                 }
                 print(&diagnosis, notes, password_problem, &networks, applications.application.is_some());
                 if let Some(cause) = unknown.and_then(|unknown| unknown.get("message")?.as_str()) {
@@ -281,6 +294,7 @@ fn summary(diagnosis: &Diagnosis, notes: LoginNotes<'_>) -> String {
         Reason::Locked => {
             "the token is locked after too many wrong PINs or OTPs; `tessera token reset` unlocks it"
         }
+        Reason::NoRecipient => "no recipient; the phone number or address is missing or unusable",
         Reason::UsedUp => "the token has reached its usage limit; change it with `tessera token limit`",
         Reason::Expired => "the token has expired; extend it with `tessera token limit`",
         Reason::NotYetValid => {
@@ -373,6 +387,7 @@ fn describe_last_login(login: &LastLogin, notes: LoginNotes<'_>) -> String {
 /// Returns the value of a token's STATE column.
 fn token_state(reason: &str) -> &str {
     match Reason::from_name(reason) {
+        Some(Reason::NoRecipient) => "no recipient",
         Some(Reason::UsedUp) => "used up",
         Some(Reason::NotYetValid) => "not yet valid",
         Some(Reason::TokenForbidden) => "forbidden by a policy",

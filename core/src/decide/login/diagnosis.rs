@@ -29,6 +29,7 @@ use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_r
 use crate::decide::usage::lockout::Lock;
 use crate::decision::{Refusal, Stop};
 use crate::hash_problem::HashProblem;
+use crate::message::RecipientProblem;
 use crate::policy::catalogue::admin;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenType};
@@ -51,6 +52,7 @@ pub struct DiagnosedToken {
     pub reason: DiagnosisReason,
     /// When the lock expires, if it is temporary.
     pub locked_until: Option<UnixMillis>,
+    pub recipient_problem: Option<RecipientProblem>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -289,6 +291,7 @@ fn diagnose_tokens(
             Err(_) => DiagnosisReason::Corrupt,
         };
         tokens.push(DiagnosedToken {
+            recipient_problem: report.recipient_problems.get(&serial).cloned(),
             serial,
             token_type: token.token_type,
             description: token.description.clone(),

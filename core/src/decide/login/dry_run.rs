@@ -8,7 +8,7 @@ pub mod overview;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
@@ -21,6 +21,7 @@ use crate::context::Context;
 use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{Answer, ClientKind, Facts, Question};
+use crate::message::RecipientProblem;
 use crate::nas_identifier::NasKey;
 use crate::policy::condition::client::RequestClient;
 use crate::policy::{Policy, Scope};
@@ -112,6 +113,7 @@ pub struct Report {
     pub application: Option<ApplicationName>,
     /// The outcome with each of the user's confirmed tokens.
     pub tokens: Vec<(Serial, Outcome)>,
+    pub recipient_problems: BTreeMap<Serial, RecipientProblem>,
     /// The rules that the login tries for lack of a token, in order.
     pub rules: Vec<TokenlessRule>,
 }
@@ -166,6 +168,7 @@ impl DryRun {
                 user: UserResolution::NoUser,
                 application: self.client.application.clone(),
                 tokens: Vec::new(),
+                recipient_problems: BTreeMap::new(),
                 rules: Vec::new(),
             }),
             result => result,

@@ -19,7 +19,7 @@ use crate::policy::catalogue::authentication::{
 };
 use crate::policy::value::words;
 use crate::policy::{Policy, PolicySet, Scope};
-use crate::record::{Channel, TokenType, TokenV1};
+use crate::record::{Channel, TokenV1};
 use crate::token_info;
 use crate::user::{PolicyName, ProviderName, RealmName};
 
@@ -123,26 +123,6 @@ pub(super) fn token_providers(
         return Ok(vec![name]);
     }
     providers(cx, channel, recipient)
-}
-
-/// Fails if the token sends its OTPs by SMS, call or email, and has no address to send them to.
-pub(crate) fn check_address(
-    cx: &mut Context<'_>,
-    user: Option<&KnownUser>,
-    token: &TokenV1,
-) -> Result<(), Stop> {
-    let senders = [
-        (TokenType::Sms, Channel::Sms, "phone"),
-        (TokenType::Voice, Channel::Voice, "phone"),
-        (TokenType::Email, Channel::Email, "email_address"),
-    ];
-    for (token_type, channel, key) in senders {
-        if token.token_type == token_type && token_info::text(&token.info, key).is_none() {
-            let recipient = Recipient::resolve(cx, user, token)?;
-            address(cx, channel, &recipient, token, key)?;
-        }
-    }
-    Ok(())
 }
 
 /// Returns the recipient's phone number or email address, or fails if there is none.

@@ -1,5 +1,7 @@
 //! `ANY /admin/why`: explains why a user cannot log in. Tessera extension.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
@@ -23,7 +25,7 @@ use tessera_node::audit::AuditLogRow;
 struct LoginDiagnosisResponse {
     /// `ready` if the user can log in, otherwise one of:
     ///
-    /// `locked`, `used_up`, `expired`, `not_yet_valid`, `disabled`, `unconfirmed`,
+    /// `locked`, `no_recipient`, `used_up`, `expired`, `not_yet_valid`, `disabled`, `unconfirmed`,
     /// `unconnected`, `token_forbidden`, `out_of_scope`, `damaged`, `no_token`,
     /// `user_forbidden`, `source_blocked`, `forwarded`, `unknown_user`, `ambiguous_user`, `silent_store`,
     /// `guest_account`, `account_disabled`, `account_expired`, `account_locked`, `password_expired`, `password_must_change` or
@@ -47,6 +49,9 @@ struct LoginDiagnosisResponse {
     /// Settings and policy actions that let unknown users, or users without a token, log in.
     rules: Vec<&'static str>,
     tokens: Vec<Token>,
+    /// By serial, what is wrong with the phone number or address of each token whose reason is `no_recipient`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    recipient_problems: BTreeMap<String, String>,
     /// The application that `application` or `client` selects. If absent, `reason` ignores the rules of applications.
     #[serde(skip_serializing_if = "Option::is_none")]
     application: Option<String>,
@@ -160,6 +165,12 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         user: login,
         realm: realm.map(|realm| realm.to_string()),
         rules,
+        recipient_problems: tokens
+            .iter()
+            .filter_map(|token| {
+                Some((token.serial.to_string(), token.recipient_problem.as_ref()?.to_string()))
+            })
+            .collect(),
         tokens: tokens.into_iter().map(Token::from).collect(),
         application: found.application.map(|name| name.to_string()),
         applications: found

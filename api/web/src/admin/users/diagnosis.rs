@@ -68,6 +68,7 @@ impl UserPage<'_> {
                 (Tone::Info, title)
             }
             DiagnosisReason::Locked
+            | DiagnosisReason::NoRecipient
             | DiagnosisReason::UsedUp
             | DiagnosisReason::Expired
             | DiagnosisReason::NotYetValid
@@ -140,6 +141,10 @@ impl UserPage<'_> {
             DiagnosisReason::Locked => (
                 "The only token is locked after too many wrong codes.",
                 "Das einzige Token ist nach zu vielen falschen Codes gesperrt.",
+            ),
+            DiagnosisReason::NoRecipient => (
+                "The phone number or address is missing or unusable. Enter a number with + and its country code.",
+                "Die Telefonnummer oder Adresse fehlt oder ist unbrauchbar. Geben Sie Nummern mit + und Ländervorwahl an.",
             ),
             DiagnosisReason::UsedUp => {
                 ("The token has reached its usage limit.", "Das Token hat sein Nutzungslimit erreicht.")
@@ -300,7 +305,7 @@ impl UserPage<'_> {
                 DiagnosisReason::TokenForbidden | DiagnosisReason::UserForbidden | DiagnosisReason::Forwarded => {
                     @if self.rules.is_some() { (button("", "/manage/policies", None, language.say("Policies", "Richtlinien"))) }
                 }
-                DiagnosisReason::OutOfScope | DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser | DiagnosisReason::ResolverUnavailable => {}
+                DiagnosisReason::NoRecipient | DiagnosisReason::OutOfScope | DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser | DiagnosisReason::ResolverUnavailable => {}
                 DiagnosisReason::AccountDisabled | DiagnosisReason::GuestAccount | DiagnosisReason::AccountExpired | DiagnosisReason::SourceBlocked => {}
                 DiagnosisReason::AccountLocked | DiagnosisReason::PasswordExpired | DiagnosisReason::PasswordMustChange | DiagnosisReason::UnverifiablePassword => {}
             }

@@ -5,9 +5,9 @@ use super::state::{CandidateToken, CheckResult, Interruption};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::login::application::has_pin;
-use crate::decide::messages::compose::check_address;
+use crate::decide::messages::recipient_check::find_recipient_problem;
 use crate::decide::stored::message_quota::Quota;
-use crate::decision::Stop;
+use crate::message::RecipientProblem;
 use crate::record::{ApplicationKind, EntryPoint, FirstFactor, TokenType};
 use crate::token::push::uses_privacyidea_app;
 use crate::token::{Proof, TokenError};
@@ -37,12 +37,17 @@ impl TokenChecker<'_> {
             self.skip_reason = Some(FailureReason::TooManyPushes);
             return Err(TokenError::Unusable("no more prompts may be sent").into());
         }
-        match check_address(cx, self.login.auth.user, source) {
-            Err(Stop::Refuse(_)) => {
-                self.skip_reason = Some(FailureReason::NoRecipient);
-                return Err(TokenError::Unusable("it has no recipient").into());
+        if let Some(problem) =
+            find_recipient_problem(cx, self.login.auth.user, source).map_err(Interruption::Stop)?
+        {
+            self.skip_reason = Some(match problem {
+                RecipientProblem::Missing => FailureReason::NoRecipient,
+                RecipientProblem::Refused(..) => FailureReason::MessageNotSent,
+            });
+            if let Some(assumption) = cx.assumption() {
+                assumption.recipient_problem = Some(problem);
             }
-            result => result.map_err(Interruption::Stop)?,
+            return Err(TokenError::Unusable("it has no recipient").into());
         }
         let is_local = candidate.checks_pin();
         if is_local

@@ -12,6 +12,8 @@ pub enum DiagnosisReason {
     Ready,
     /// Locked after too many wrong PINs or OTPs.
     Locked,
+    /// The token has no phone number or address, or its providers refuse the number.
+    NoRecipient,
     /// The usage limit has been reached.
     UsedUp,
     Expired,
@@ -68,6 +70,7 @@ macro_rules! reason_names {
 reason_names! {
     Ready = "ready",
     Locked = "locked",
+    NoRecipient = "no_recipient",
     UsedUp = "used_up",
     Expired = "expired",
     NotYetValid = "not_yet_valid",
@@ -113,6 +116,7 @@ impl DiagnosisReason {
         use FailureReason as R;
         Some(match reason {
             R::UnfamiliarNetwork | R::TooManyPushes => Self::Locked,
+            R::NoRecipient | R::MessageNotSent => Self::NoRecipient,
             R::TokenDisabled => Self::Disabled,
             R::TokenNotSetUp => Self::Unpaired,
             R::NoMatchingToken => Self::OutOfScope,

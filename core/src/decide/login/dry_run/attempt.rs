@@ -1,5 +1,6 @@
 //! Sends a dry run's attempts through the login code, one for each token that the user could be holding.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{Acceptance, DryRun, Outcome, Rejection, Report};
@@ -114,12 +115,15 @@ impl<'a> SimulatedLogin<'a> {
         filter_by_type(cx, &mut serials, self.method.map(TokenType::name));
         let user = user.resolution;
         let (mut tokens, mut others, mut rules) = (Vec::new(), Vec::new(), Vec::new());
+        let mut recipient_problems = BTreeMap::new();
         if matches!(&self.client, Some(LoginClient::Application(found)) if !found.record.is_reachable()) {
             let outcome = Refusal::Conflict("the application has no connection".to_owned()).into();
-            return Ok(Report { outcome, user, application, tokens, rules });
+            return Ok(Report { outcome, user, application, tokens, recipient_problems, rules });
         }
         for serial in serials {
-            tokens.push((serial.clone(), self.attempt(&user, Some(serial))?.0));
+            let (outcome, seen) = self.attempt(&user, Some(serial.clone()))?;
+            recipient_problems.extend(seen.recipient_problem.map(|problem| (serial.clone(), problem)));
+            tokens.push((serial, outcome));
         }
         if tokens.is_empty() {
             let (outcome, seen) = self.attempt(&user, None)?;
@@ -130,7 +134,7 @@ impl<'a> SimulatedLogin<'a> {
             }
         }
         let outcome = easiest(&tokens, &others);
-        Ok(Report { outcome, user, application, tokens, rules })
+        Ok(Report { outcome, user, application, tokens, recipient_problems, rules })
     }
 
     fn attempt(&self, user: &UserResolution, token: Option<Serial>) -> Result<(Outcome, Assumption), Stop> {
