@@ -195,16 +195,38 @@ def check_qr(cluster):
 
 
 class PushService(http.server.BaseHTTPRequestHandler):
-    """A mock push notification service for LinOTP's app."""
+    """A mock push notification service for LinOTP's app. The path selects the account.
 
+    We know of no published error replies or quota, so the statuses are those of RFC 9110 and RFC 6585.
+    """
+
+    ACCOUNTS = {"/": 200, "/unpaid": 402, "/barred": 403, "/throttled": 429, "/no-phones": 404}
     arrived = queue.Queue()
+    statuses = []
+
+    def status_for(self, body):
+        if self.headers["Content-Type"] != "application/json":
+            return 415
+        try:
+            challenge = json.loads(body)["challenge"]
+            if not all(challenge[name] for name in ("transactionId", "gda", "challenge")):
+                return 400
+        except (ValueError, KeyError, TypeError):
+            return 400
+        return self.ACCOUNTS.get(self.path, 401) if challenge["gda"] == "DEADBEEF" else 404
 
     def do_POST(self):  # noqa: N802
         simulate_latency()
-        self.arrived.put(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
-        self.send_response(200)
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        status = self.status_for(body)
+        self.statuses.append(status)
+        if status == 200:
+            self.arrived.put(json.loads(body))
+        self.send_response(status)
+        if status == 429:
+            self.send_header("Retry-After", "3600")
         self.end_headers()
-        self.wfile.write(b"ok")
+        self.wfile.write(http.HTTPStatus(status).phrase.encode())
 
     def log_message(self, *_):
         pass
@@ -247,10 +269,28 @@ class PushPhone:
 def start_push_service(cluster):
     service = http.server.ThreadingHTTPServer(("127.0.0.1", 0), PushService)
     threading.Thread(target=service.serve_forever, daemon=True).start()
-    config = json.dumps({"push_url": f"http://127.0.0.1:{service.server_port}/"})
-    provider = {"type": "push", "name": "vendor", "class": "DefaultPushProvider", "timeout": "60", "config": config}
-    cluster.manage("/system/setProvider", provider)
+    set_push_provider(cluster, service, "vendor", "/")
     return service
+
+
+def set_push_provider(cluster, service, name, account):
+    config = json.dumps({"push_url": f"http://127.0.0.1:{service.server_port}{account}"})
+    provider = {"type": "push", "name": name, "class": "DefaultPushProvider", "timeout": "60", "config": config}
+    cluster.manage("/system/setProvider", provider)
+
+
+def check_push_failover(cluster, service, phone):
+    """Each error selects the next provider. That includes 404, which may also mean a wrong URL."""
+    failing = ["unknown", "unpaid", "barred", "throttled", "no-phones"]
+    for name in failing:
+        set_push_provider(cluster, service, name, f"/{name}")
+    cluster.policy("providers", "authentication", f"push_provider={' '.join(failing)} vendor")
+    PushService.statuses.clear()
+    transaction, _ = cluster.challenge("PU1", data="failover")
+    assert phone.decide(transaction, phone.asked()[2], "ACCEPT")
+    assert cluster.answer("PU1", transaction, "")
+    assert PushService.statuses == [401, 402, 403, 429, 404, 200], PushService.statuses
+    cluster.policy("providers", "authentication", "push_provider=vendor")
 
 
 def check_push(cluster):
@@ -262,6 +302,8 @@ def check_push(cluster):
     asked, shown, signed = phone.asked()
     assert (asked, shown) == (transaction, "PU1"), (asked, shown)
     assert phone.decide(transaction, signed, "ACCEPT")
+
+    check_push_failover(cluster, service, phone)
 
     # An approval sent to all nodes at once closes the challenge once and allows one login.
     transaction, _ = cluster.challenge("PU1", data="Is it you?")

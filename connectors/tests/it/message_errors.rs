@@ -7,14 +7,14 @@ use serde_json::json;
 use tessera_connectors::Concern::{Account, Recipient, Unclear};
 use tessera_connectors::Connectors;
 use tessera_core::message::OutgoingMessage;
-use tessera_core::message::template::{MailText, MessageBody, SmsText};
+use tessera_core::message::template::{MailText, MessageBody, SmsText, VoiceCallText};
 use tessera_core::record::Channel;
 
 use super::clock::Clock;
 use super::forward::{reply, unreachable_url};
 use super::mail::start_mock_smtp_server;
 use super::message::{content, deliver_with, provider};
-use super::message_retries::Gateway;
+use super::message_retries::{Gateway, provider_at};
 use super::sms_service::{self, BAD_NUMBERS, VONAGE_PER_SECOND};
 use super::support::keyring;
 
@@ -128,6 +128,47 @@ async fn an_unclear_error_is_repeated_from_the_third_recipient_in_a_row() {
             OutgoingMessage { id: "1".into(), channel: Channel::Sms, providers: vec![only.clone()], content };
         let result = node.delivery_attempts(&message).send(&only, &keyring(), Duration::from_secs(5)).await;
         assert_eq!(result.map_err(|failure| failure.is_repeated), expected, "{user}");
+    }
+}
+
+/// Only the status is known for these services, and none proves that the recipient is at fault.
+#[tokio::test]
+async fn push_and_voice_errors_are_classified_by_status() {
+    let _clock = Clock::stop();
+    let call = MessageBody::Call(VoiceCallText { message: "{otp}".into(), language: None });
+    for (channel, class, body) in [
+        (Channel::Push, "DefaultPushProvider", MessageBody::Push),
+        (Channel::Voice, "CustomVoiceProvider", call),
+    ] {
+        for (status, concern) in [
+            ("401 Unauthorized", Account),
+            ("402 Payment Required", Account),
+            ("429 Too Many Requests", Account),
+            ("503 Service Unavailable", Account),
+            ("400 Bad Request", Unclear),
+            ("403 Forbidden", Unclear),
+            ("404 Not Found", Unclear),
+        ] {
+            let service = Gateway::start(vec![reply(status, "")]).await;
+            let providers = ["A", "B"].map(|name| provider_at((channel, class), name, &service.url)).into();
+            let message = OutgoingMessage {
+                id: "1".into(),
+                channel,
+                providers,
+                content: content(NUMBER, body.clone()),
+            };
+            let node = Connectors::new(PathBuf::new());
+            let mut attempts = node.delivery_attempts(&message);
+            // The limit is too short for a retry.
+            let (first, limit) = (attempts.provider().unwrap(), Duration::from_millis(500));
+            let failure = attempts.send(first, &keyring(), limit).await.unwrap_err();
+            assert_eq!(
+                (failure.concern, attempts.provider().unwrap().name.as_str()),
+                (concern, "B"),
+                "{failure}"
+            );
+            assert_eq!((service.requests().len(), node.status().blocked_servers), (1, 0), "{failure}");
+        }
     }
 }
 

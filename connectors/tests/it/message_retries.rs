@@ -67,7 +67,7 @@ impl Gateway {
 }
 
 /// Builds a provider with settings that are valid for every provider class.
-fn provider_at((channel, class): (Channel, &str), name: &str, url: &str) -> ProviderRef {
+pub(crate) fn provider_at((channel, class): (Channel, &str), name: &str, url: &str) -> ProviderRef {
     let config = json!({
         "URL": url, "server_url": url, "push_url": url, "SMS_PHONENUMBER_KEY": "to", "SMS_TEXT_KEY": "text",
         "twilioConfig": {"accountSid": "a", "authToken": "t", "callerNumber": "+1"},
