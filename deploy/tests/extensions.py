@@ -176,8 +176,8 @@ def nested_groups_are_searched_together(site):
     log = site.directory / f"{SCIM_PORT}.log"
     before = log.read_text().count("GET /v2/Groups")
     assert not site.check("dora", PIN + site.otps["dora"].pop(0))
-    # Two pages, the control, two pages that test `or`, and one search per level.
-    assert log.read_text().count("GET /v2/Groups") - before == 7, log.read_text()
+    # Three each for the teams, the test of `or` and the parent; one each for the control and the empty last level.
+    assert log.read_text().count("GET /v2/Groups") - before == 11, log.read_text()
 
 
 def an_outage_admits_no_one(site, server):

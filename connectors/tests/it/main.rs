@@ -39,6 +39,7 @@ mod proxy;
 mod radius;
 mod radius_timeouts;
 mod scim;
+mod scim_false_totals;
 mod scim_limits;
 mod sinks;
 mod slapd;

@@ -40,6 +40,7 @@ fn careless(request: &Request) -> Response {
     match (request.url.path(), request.param("filter").as_str()) {
         ("/Groups", r#"members.value eq "u1""# | r#"members.value eq "g2""#) => list(1, &[group("g1")]),
         ("/Groups", r#"members.value eq "g1""#) => list(1, &[group("g2")]),
+        ("/Groups", "") => list(2, &[group("g1"), group("g2")]),
         ("/Groups", _) => list(0, &[]),
         ("/Users" | "/Users/.search", _) => list(1, &[barbara()]),
         _ => (OK, barbara()),
@@ -126,7 +127,9 @@ async fn bad_replies_are_failures_rather_than_empty_results() {
         ("/Groups", list(2, &[group("g1")]), "incomplete"),
         ("/Groups", list(2, &[group("g1"), group("g1")]), "twice"),
         ("/Groups", (OK, json!({ "nextCursor": "a" })), "same cursor"),
-        ("/Groups", list(1, &[group("g1")]), "filter on members.value"),
+        ("/Groups", list(1, &[group("g1")]), "may be incomplete"),
+        ("/Groups", (OK, json!({ "Resources": [group("g1")] })), "no SCIM list"),
+        ("/Groups", (OK, json!({ "totalResults": "many", "nextCursor": "a" })), "no SCIM list"),
     ] {
         let server = overriding(path, response).await;
         assert_fails(scim(&server.url, &[]).by_login("bjensen").await, expected);
@@ -149,7 +152,8 @@ async fn short_pages_are_followed_to_the_end() {
     let _clock = Clock::stop();
     let server = JsonServer::start(|request| {
         let index = request.param("startIndex");
-        list(3, &[json!({ "id": index, "userName": format!("user{index}") })])
+        let user = json!({ "id": index, "userName": format!("user{index}") });
+        list(3, (index != "4").then_some(user).as_slice())
     })
     .await;
     let users = scim(&server.url, &[]);
@@ -199,4 +203,15 @@ async fn the_server_certificate_is_verified() {
     assert_eq!(failure.cause.code(), "unknown_certificate_authority", "{failure}");
     let ca = std::fs::read_to_string(server.ca_file()).unwrap();
     assert_fails(scim(&url, &[("CACERTIFICATE", &ca)]).by_login("a").await, "status 200");
+}
+
+#[tokio::test]
+async fn an_ignored_member_filter_grants_no_groups() {
+    let _clock = Clock::stop();
+    let server = JsonServer::start(|request| match request.url.path() {
+        "/Groups" => list(1, (request.param("startIndex") == "1").then(|| group("g1")).as_slice()),
+        _ => careless(request),
+    })
+    .await;
+    assert_fails(scim(&server.url, &[]).by_login("bjensen").await, "filter on members.value");
 }

@@ -172,21 +172,22 @@ async fn complete_lists_need_evidence_but_no_paging() {
 
         let (server, users) = start(Scim { dialect, ..with_groups(20) }, "direct").await;
         assert_eq!(groups_of_anna(&users).await, Ok(uuids(1, 20)));
-        // One more than with paging.
-        assert_eq!(server.requests("").len(), 5);
+        // The user, two pages, the cursor, `id ne`, a lower count and the control; perhaps the unfiltered page.
+        assert_eq!(server.requests("").len(), if is_proven { 7 } else { 8 });
     }
 }
 
 #[tokio::test]
 async fn the_test_names_a_list_that_may_be_incomplete() {
     let _clock = Clock::stop();
-    for (mock, expected) in [
+    for (mut mock, expected) in [
         (sized(Dialect::Unpaged, 1000, 1200, 1), "the list of /Users may be incomplete"),
         (sized(Dialect::FirstPageOnly, 24, 450, 1), "the list of /Users may be incomplete"),
         (sized(Dialect::CountOnly, 100, 50, 1), ""),
         (sized(Dialect::Aws, 100, 50, 1), ""),
         (sized(Dialect::Standard, 100, 450, 10), ""),
     ] {
+        mock.groups.push(("other".to_owned(), "ben".to_owned()));
         let (_, users) = start(mock, "direct").await;
         assert_eq!(warning(&users).await.split(':').next(), Some(expected));
     }
@@ -240,10 +241,10 @@ async fn a_roster_says_if_the_server_hides_the_members() {
 }
 
 #[tokio::test]
-async fn a_login_with_forty_groups_costs_eight_requests() {
+async fn a_login_with_forty_groups_costs_ten_requests() {
     let _clock = Clock::stop();
-    // The user, two pages of groups and the control; then two pages that test `or`, and two batches.
-    for (lookup, requests) in [("direct", 4), ("nested", 8)] {
+    // The user, two pages of groups, `id ne` and the control; then three that test `or`, and two batches.
+    for (lookup, requests) in [("direct", 5), ("nested", 10)] {
         let (server, users) = start(with_groups(40), lookup).await;
         assert_eq!(groups_of_anna(&users).await, Ok(uuids(1, 40)));
         assert_eq!(server.requests("").len(), requests);
@@ -255,7 +256,7 @@ async fn a_login_with_forty_groups_costs_eight_requests() {
 async fn a_misread_or_neither_loses_nor_invents_groups_or_owners() {
     let _clock = Clock::stop();
     for or in FAULTY_OR.into_iter().chain([Or::Applied]) {
-        let mut mock = Scim { or, ..with_groups(12) };
+        let mut mock = Scim { or, quota: Quota::new(60, Duration::from_secs(1)), ..with_groups(12) };
         mock.groups.extend(uuids(2, 12).into_iter().zip(uuids(1, 12)));
         let (_, users) = start(mock, "nested").await;
         assert_eq!(groups_of_anna(&users).await, Ok([uuids(1, 12), uuids(2, 12)].concat()), "{or:?}");
@@ -284,4 +285,24 @@ async fn single_lookups_outlast_the_quota() {
     // Opening the resolver takes real time.
     assert_eq!(users.by_login("nobody").await, Ok(None));
     assert_eq!(clock.fast_forward_through(users.existing_ids(&uuids(1, 100))).await, Ok(uuids(1, 100)));
+}
+
+#[tokio::test]
+async fn the_paging_test_reads_the_first_page_once_and_reports_its_error() {
+    let _clock = Clock::stop();
+    for fails in [false, true] {
+        let mut mock = with_groups(1);
+        let server = JsonServer::start(move |request| {
+            let is_paging_test = request.url.query().is_some_and(|query| query.starts_with("excluded"))
+                && request.param("filter").is_empty();
+            if fails && is_paging_test { ("403 Forbidden", json!({})) } else { mock.respond(request) }
+        })
+        .await;
+        assert_eq!(warning(&scim(&server.url, &[])).await.contains("403"), fails);
+        let requests = server.requests("");
+        let first_pages = requests
+            .iter()
+            .filter(|request| request.url.as_str().contains("?excludedAttributes=members&startIndex=1&"));
+        assert_eq!(first_pages.count(), 1);
+    }
 }

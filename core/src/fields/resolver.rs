@@ -251,16 +251,17 @@ const SCIM: &[Field] = &[
         .role(Role::Server)
         .help("For example https://id.example.com/scim/v2")
         .details(
-            "Omit `/Users`. HTTPS is required, except on a loopback address. Tessera asks for the page after \
-             any that may be full, by `startIndex` or else by `cursor`. If the server supports neither, \
-             control queries must show that the list is complete: a true `totalResults` with `count=1`, one \
-             resource fewer with `id ne`, or a longer page from that endpoint. Without such evidence, a \
-             user's groups count as unreadable; if the user is in every group, add an empty group. A list \
-             of all users or groups fails if there are signs of a limit, and is otherwise used, with a \
-             warning, as if truncated. If `totalResults` is false, these limits can go unnoticed: pages \
-             of one resource, a lower limit for searches, and a list that ends early \
-             with an empty or short page. Token lists search for 25 owners per request, and ask singly for \
-             those not found.",
+            "Omit `/Users`. HTTPS is required, except on a loopback address. Tessera pages by `startIndex` \
+             until a page is empty, or else by `cursor`. Without a cursor, it then repeats the last page \
+             with one resource excluded by `id ne`; if a new one appears, the list fails. A server that \
+             supports none of these must show that the list is complete: by the same `totalResults` with a \
+             lower `count`, or by a longer page without the filter. Otherwise, a user's groups count as \
+             unreadable (if the user is in every group, add an empty group), and a list of all users or \
+             groups is used, with a warning, as if truncated. No client can detect resources that the \
+             server omits from every reply and total. If `totalResults` is false, a search also looks \
+             complete when its cursor ends early or, on a server without `id ne`, when no page reaches \
+             beyond a limit on search results. With such a server, use groups only to grant access, not to \
+             restrict it. Token lists search for 25 owners per request, and ask singly for those not found.",
         ),
     Field::new("USERNAME", Text, "Username")
         .role(Role::Account)
@@ -281,8 +282,11 @@ const SCIM: &[Field] = &[
         .details(
             "Groups are read at each login once a policy or role refers to them. Many servers leave \
              `User.groups` empty, so `direct` also searches `/Groups` for `members.value eq \"ID\"`, \
-             which costs up to three requests. `nested` adds one request per 25 groups and level, and two \
-             that test `or` in filters. If that test fails, it adds one per group. `attribute` reads only \
+             which costs up to four requests if the groups fit on one page. `nested` adds one search per 25 \
+             groups and level, and one that tests `or` in filters. If that test fails, it adds one per \
+             group. A search costs one request if it finds nothing, and otherwise two more than its pages, \
+             or up to seven more on a server that does not conform. \
+             `attribute` reads only \
              `User.groups`. Use `direct` for AWS IAM Identity Center.",
         ),
     GROUP_NAMES,

@@ -110,7 +110,7 @@ impl Directory for Scim {
     async fn find_by_login(&self, login: &str, deadline: Instant) -> Result<Vec<User>> {
         let filter = equals("userName", login);
         let query = Query { endpoint: "Users", parameters: &[("filter", &filter)], limit: 1, deadline };
-        self.server.list(query, |user| self.parse_user(user)).await
+        self.server.list_unique(query, |user| self.parse_user(user)).await
     }
 
     async fn find_by_id(&self, id: &str, deadline: Instant) -> Result<Option<User>> {

@@ -1,4 +1,4 @@
-//! Looks for evidence that a page which the server does not continue is the whole list.
+//! Control queries that check whether a list has really ended.
 //!
 //! Nothing is remembered between lists, because the server's page size can be lowered at any time. Only the
 //! list's own endpoint is asked, because each endpoint can have its own limit.
@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::server::{Query, Server, total_results};
+use super::filter::random_id;
+use super::server::{Query, Server, is_unsupported, total_results};
 use crate::resolver::http::attributes::{items, text};
 use crate::resolver::http::client::Result;
 
@@ -18,81 +19,116 @@ pub(super) enum Completeness {
     Unknown,
 }
 
-/// The reply to a control query. It is empty if the server does not support the query.
-#[derive(Default)]
+/// The server's reply to the request for the next page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum NextPage {
+    Empty,
+    Repeated,
+    Rejected,
+}
+
+/// The reply to a control query.
 struct Sample {
     ids: BTreeSet<String>,
     total: usize,
 }
 
-/// A list that is at least as long as its `totalResults`.
-pub(super) struct StuckList<'a> {
+/// A list that is at least as long as its `totalResults`, and that the server does not continue.
+pub(super) struct EndedList<'a> {
     pub(super) server: &'a Server,
     pub(super) query: Query<'a>,
     pub(super) ids: &'a BTreeSet<String>,
-    /// Whether it has the requested length, so that `count` may have cut it.
-    pub(super) fills_count: bool,
+    /// The requested page size.
+    pub(super) size: usize,
+    /// The lengths of the pages that were not empty.
+    pub(super) pages: &'a [usize],
+    pub(super) next: NextPage,
 }
 
-impl StuckList<'_> {
-    async fn sample(&self, query: Query<'_>, start: usize, count: usize) -> Result<Sample> {
+impl EndedList<'_> {
+    pub(super) async fn judge(&self) -> Result<Completeness> {
+        match self.without_one().await? {
+            Completeness::Unknown if self.next == NextPage::Empty => Ok(Completeness::Complete),
+            Completeness::Unknown => self.judge_without_exclusion().await,
+            known @ (Completeness::Complete | Completeness::Truncated) => Ok(known),
+        }
+    }
+
+    /// Repeats the last page with one resource excluded. Whatever the limit, this makes room for one that was cut off.
+    async fn without_one(&self) -> Result<Completeness> {
+        let (Some(first), Some(&length)) = (self.ids.first(), self.pages.last()) else {
+            return Ok(Completeness::Unknown);
+        };
+        let start = self.ids.len() - length + 1;
+        let Some(rest) = self.excluding(first, start).await?.filter(|rest| !rest.contains(first)) else {
+            return Ok(Completeness::Unknown);
+        };
+        let verdict = if !rest.is_subset(self.ids) {
+            Completeness::Truncated
+        } else if rest.len() + 1 == length && self.next != NextPage::Empty {
+            Completeness::Complete
+        } else {
+            return Ok(Completeness::Unknown);
+        };
+        // A server that misreads the filter also finds other resources, or none. A failed control clears no suspicion.
+        let control = self.excluding(&random_id()?, start).await?;
+        let is_applied = control
+            .map_or(verdict == Completeness::Truncated, |ids| ids.len() == length && ids.is_subset(self.ids));
+        Ok(if is_applied { verdict } else { Completeness::Unknown })
+    }
+
+    /// Tries weaker evidence, strongest first, so that minimal servers remain usable.
+    async fn judge_without_exclusion(&self) -> Result<Completeness> {
+        let (count, filter) = (self.ids.len(), self.query.filter());
+        let is_one_page = self.pages.len() == 1;
+        let may_apply_index = self.next == NextPage::Rejected || !is_one_page;
+        if may_apply_index && let Some(tail) = self.sample(filter, count, 2).await? {
+            if !tail.ids.is_subset(self.ids) {
+                return Ok(Completeness::Truncated);
+            }
+            if tail.ids.len() == 1 && self.pages.iter().any(|length| *length > 1) {
+                return Ok(Completeness::Complete);
+            }
+        }
+        // A total that stays the same on a shorter page is not just the page's length.
+        let shorter = self.sample(filter, 1, usize::from(count > 1)).await?;
+        if let Some(shorter) = shorter.filter(|shorter| shorter.ids.len() < count) {
+            if shorter.total == count {
+                return Ok(Completeness::Complete);
+            }
+            if shorter.total > count || count == self.size {
+                return Ok(Completeness::Truncated);
+            }
+        }
+        if !is_one_page {
+            return Ok(Completeness::Truncated);
+        }
+        // A page of the requested size had room only if the server ignores that size.
+        let full = count + usize::from(count == self.size);
+        let had_room = filter.is_some()
+            && self.sample(None, 1, count + 1).await?.is_some_and(|all| all.ids.len() > full);
+        Ok(if had_room { Completeness::Complete } else { Completeness::Unknown })
+    }
+
+    async fn excluding(&self, id: &str, start: usize) -> Result<Option<BTreeSet<String>>> {
+        let own = self.query.filter().map(|filter| format!("({filter}) and ")).unwrap_or_default();
+        let filter = format!("{own}id ne {}", Value::from(id));
+        Ok(self.sample(Some(&filter), start, self.size).await?.map(|sample| sample.ids))
+    }
+
+    /// Returns `None` unless the reply is a SCIM list, so that an error never counts as an empty one.
+    async fn sample(&self, filter: Option<&str>, start: usize, count: usize) -> Result<Option<Sample>> {
+        let mut parameters = self.query.parameters.to_vec();
+        parameters.retain(|(name, _)| *name != "filter");
+        parameters.extend(filter.map(|filter| ("filter", filter)));
+        let query = Query { parameters: &parameters, ..self.query };
         let reply = self.server.page(query, ("startIndex", &start.to_string()), count).await?;
-        let is_unreadable = reply.status == 200 && !reply.body.is_object();
-        if is_unreadable || matches!(reply.status, 400 | 403..=422 | 500 | 501) {
-            return Ok(Sample::default());
+        if is_unsupported(&reply) {
+            return Ok(None);
         }
         let page = reply.into_json()?;
-        let ids = items(&page, "Resources").iter().filter_map(|resource| text(resource, "id")).collect();
-        Ok(Sample { ids, total: total_results(&page).unwrap_or(0) })
-    }
-
-    /// Returns true if the page had room for more. One that fills `count` had room only if `count` is ignored.
-    async fn is_shorter_than_unfiltered(&self) -> Result<bool> {
-        let parameters = self.parameters_without_filter();
-        let all = self.sample(Query { parameters: &parameters, ..self.query }, 1, self.ids.len() + 1).await?;
-        Ok(all.ids.len() > self.ids.len() + usize::from(self.fills_count))
-    }
-
-    fn parameters_without_filter(&self) -> Vec<(&str, &str)> {
-        self.query.parameters.iter().copied().filter(|(name, _)| *name != "filter").collect()
-    }
-
-    /// Asks for two resources from the last one on, for servers that refuse an index past the end.
-    pub(super) async fn ends_at_last_index(&self) -> Result<bool> {
-        let tail = self.sample(self.query, self.ids.len(), 2).await?;
-        Ok(tail.ids.len() == 1 && tail.ids.is_subset(self.ids))
-    }
-
-    /// Excludes one resource, which makes room for one that was cut off.
-    async fn without_one(&self) -> Result<Completeness> {
-        let Some(first) = self.ids.first() else { return Ok(Completeness::Unknown) };
-        let exclusion = format!("id ne {}", Value::from(first.as_str()));
-        let own = self.query.filter().map(|filter| format!("({filter}) and "));
-        let filter = own.unwrap_or_default() + &exclusion;
-        let mut parameters = self.parameters_without_filter();
-        parameters.push(("filter", filter.as_str()));
-        let rest = self.sample(Query { parameters: &parameters, ..self.query }, 1, self.ids.len()).await?.ids;
-        Ok(if rest.iter().eq(self.ids.iter().skip(1)) {
-            Completeness::Complete
-        } else if rest.len() == self.ids.len() && !rest.contains(first) {
-            Completeness::Truncated
-        } else {
-            Completeness::Unknown
-        })
-    }
-
-    /// Judges a list of one page. For a user's groups, the first request usually decides.
-    pub(super) async fn judge(&self) -> Result<Completeness> {
-        if self.query.filter().is_some() && self.is_shorter_than_unfiltered().await? {
-            return Ok(Completeness::Complete);
-        }
-        let single = self.sample(self.query, 1, 1).await?;
-        let applies_count = single.ids.len() == 1;
-        if applies_count && single.total == self.ids.len() {
-            return Ok(Completeness::Complete);
-        }
-        let verdict = self.without_one().await?;
-        let is_cut_by_count = verdict == Completeness::Unknown && applies_count && self.fills_count;
-        Ok(if is_cut_by_count { Completeness::Truncated } else { verdict })
+        let ids: Option<BTreeSet<_>> =
+            items(&page, "Resources").iter().map(|resource| text(resource, "id")).collect();
+        Ok(ids.zip(total_results(&page).ok()).map(|(ids, total)| Sample { ids, total }))
     }
 }

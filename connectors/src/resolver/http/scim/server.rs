@@ -1,7 +1,7 @@
 //! Sends SCIM requests and reads lists to their end.
 //!
-//! `totalResults` does not prove that a list is complete, because some servers report the length of the page. Others
-//! ignore `startIndex` and page only by cursor (RFC 9865), or not at all.
+//! Neither `totalResults` nor a short page ends a list, because some servers report the length of the page and each
+//! has its own page size. Others ignore `startIndex` and page only by cursor (RFC 9865), or not at all.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use tessera_core::resolver_failure::ResolverFailure;
 use tessera_core::secret::SecretText;
 use tokio::time::Instant;
 
-use super::completeness::{Completeness, StuckList};
+use super::completeness::{Completeness, EndedList, NextPage};
 use crate::resolver::definition::{Definition, DefinitionError};
 use crate::resolver::http::attributes::{attribute, items, required, text};
 use crate::resolver::http::client::{HttpClient, Reply, Result, base_url, invalid_reply, join};
@@ -38,11 +38,15 @@ impl Query<'_> {
         self.parameters.iter().find(|(name, _)| *name == "filter").map(|(_, filter)| *filter)
     }
 
-    fn doubtful(&self, count: usize) -> ResolverFailure {
-        ResolverFailure::other(format!(
-            "the list of /{} may be incomplete: the server does not page, and {count} resources may be its limit",
-            self.endpoint
-        ))
+    fn require_complete<T>(&self, listed: Listed<T>) -> Result<Vec<T>> {
+        if !listed.is_doubtful {
+            return Ok(listed.items);
+        }
+        Err(ResolverFailure::other(format!(
+            "the list of /{} may be incomplete: the server does not page, and {} resources may be its limit",
+            self.endpoint,
+            listed.items.len()
+        )))
     }
 
     fn incomplete(&self, reason: &str) -> ResolverFailure {
@@ -55,23 +59,14 @@ struct Listing<T> {
     found: Vec<T>,
     ids: BTreeSet<String>,
     /// The highest `totalResults`. If the list shrinks between pages, an entry may be skipped, and this detects it.
-    total: usize,
-    last_page: usize,
-    longest_page: usize,
-    /// Whether nothing shows that the list is complete, or that it is not.
-    is_doubtful: bool,
+    total: Option<usize>,
+    /// The lengths of the pages that were not empty.
+    pages: Vec<usize>,
 }
 
 impl<T> Listing<T> {
-    const fn expecting(total: usize) -> Self {
-        Self {
-            found: Vec::new(),
-            ids: BTreeSet::new(),
-            total,
-            last_page: 0,
-            longest_page: 0,
-            is_doubtful: false,
-        }
+    const fn expecting(total: Option<usize>) -> Self {
+        Self { found: Vec::new(), ids: BTreeSet::new(), total, pages: Vec::new() }
     }
 
     fn add(&mut self, query: Query<'_>, page: &Value, parse: impl Fn(&Value) -> Result<T>) -> Result<()> {
@@ -82,31 +77,32 @@ impl<T> Listing<T> {
             }
             self.found.push(parse(resource)?);
         }
-        self.total = self.total.max(total_results(page).unwrap_or(0));
-        self.last_page = resources.len();
-        self.longest_page = self.longest_page.max(self.last_page);
+        // Only cursor pages may omit the total; `read` requires it of the others.
+        if !attribute(page, "totalResults").is_null() {
+            self.total = self.total.max(Some(total_results(page)?));
+        }
+        if !resources.is_empty() {
+            self.pages.push(resources.len());
+        }
         Ok(())
     }
 
-    /// The server's own page size is unknown, so any page may be full unless a longer one has been seen.
-    fn may_continue(&self) -> bool {
-        self.last_page > 0 && (self.found.len() != self.total || self.last_page >= self.longest_page.max(2))
-    }
-
-    /// Returns true if the server has refused the next page or repeated an earlier one.
-    fn is_stuck(&self, reply: &Reply) -> bool {
+    /// Returns how this reply fails to be the next page, if it does.
+    fn stuck_at(&self, reply: &Reply) -> Option<NextPage> {
+        if matches!(reply.status, 400 | 403..=422 | 500..) {
+            return Some(NextPage::Rejected);
+        }
         let is_known = |resource: &Value| text(resource, "id").is_some_and(|id| self.ids.contains(&id));
         let resources = items(&reply.body, "Resources");
-        matches!(reply.status, 400 | 403..=422 | 500..)
-            || (!resources.is_empty() && resources.iter().all(is_known))
+        (!resources.is_empty() && resources.iter().all(is_known)).then_some(NextPage::Repeated)
     }
 
-    fn finish(self, query: Query<'_>) -> Result<Self> {
-        let (count, total) = (self.found.len(), self.total);
-        if count < total && count <= query.limit {
+    fn finish(self, query: Query<'_>) -> Result<Listed<T>> {
+        let count = self.found.len();
+        if let Some(total) = self.total.filter(|total| count < *total && count <= query.limit) {
             return Err(query.incomplete(&format!("only {count} of {total} resources")));
         }
-        Ok(self)
+        Ok(Listed { items: self.found, is_doubtful: false })
     }
 }
 
@@ -168,11 +164,20 @@ impl Server {
         query: Query<'_>,
         parse: impl Fn(&Value) -> Result<T> + Send + Sync,
     ) -> Result<Vec<T>> {
-        let listing = self.read(query, parse).await?;
-        if listing.is_doubtful {
-            return Err(query.doubtful(listing.found.len()));
+        query.require_complete(self.list_partial(query, parse).await?)
+    }
+
+    /// Like [`Self::list`], for a filter on a unique attribute: a single match needs no further request.
+    pub(super) async fn list_unique<T: Send>(
+        &self,
+        query: Query<'_>,
+        parse: impl Fn(&Value) -> Result<T> + Send + Sync,
+    ) -> Result<Vec<T>> {
+        let (size, page) = self.open(query).await?;
+        if let ([only], Ok(1), None) = (items(&page, "Resources"), total_results(&page), next_cursor(&page)) {
+            return Ok(vec![parse(only)?]);
         }
-        Ok(listing.found)
+        query.require_complete(self.read(query, size, page, parse).await?)
     }
 
     /// Like [`Self::list`], but also returns a list that cannot be shown to be complete. Not for logins.
@@ -181,11 +186,11 @@ impl Server {
         query: Query<'_>,
         parse: impl Fn(&Value) -> Result<T> + Send + Sync,
     ) -> Result<Listed<T>> {
-        let listing = self.read(query, parse).await?;
-        Ok(Listed { items: listing.found, is_doubtful: listing.is_doubtful })
+        let (size, page) = self.open(query).await?;
+        self.read(query, size, page, parse).await
     }
 
-    /// Fails unless the list is complete or continues after its first page. Other tests report an unreadable list.
+    /// Fails unless the list is complete or continues after its first page.
     pub(super) async fn test_paging(
         &self,
         endpoint: &str,
@@ -193,86 +198,82 @@ impl Server {
         deadline: Instant,
     ) -> Result<()> {
         let query = Query { endpoint, parameters, limit: LARGE_PAGE_SIZE, deadline };
-        let length = items(&self.first_page(query).await?.body, "Resources").len();
-        if length == 0 {
-            return Ok(());
+        let (size, page) = self.open(query).await?;
+        let query = Query { limit: items(&page, "Resources").len().max(query.limit), ..query };
+        query.require_complete(self.read(query, size, page, |_| Ok(())).await?).map(drop)
+    }
+
+    /// Returns the page size that the server has accepted, and the first page.
+    async fn open(&self, query: Query<'_>) -> Result<(usize, Value)> {
+        if query.filter().is_none() {
+            let reply = self.page(query, ("startIndex", "1"), LARGE_PAGE_SIZE).await?;
+            if reply.status != 400 {
+                return Ok((LARGE_PAGE_SIZE, reply.into_json()?));
+            }
         }
-        self.list(Query { limit: length.max(query.limit), ..query }, |_| Ok(())).await.map(drop)
+        Ok((PAGE_SIZE, self.first_page(query).await?.into_json()?))
     }
 
     async fn read<T: Send>(
         &self,
         query: Query<'_>,
+        size: usize,
+        mut page: Value,
         parse: impl Fn(&Value) -> Result<T> + Send + Sync,
-    ) -> Result<Listing<T>> {
-        let mut size = if query.filter().is_some() { PAGE_SIZE } else { LARGE_PAGE_SIZE };
-        let mut reply = self.page(query, ("startIndex", "1"), size).await?;
-        if reply.status == 400 && size > PAGE_SIZE {
-            size = PAGE_SIZE;
-            reply = self.first_page(query).await?;
-        }
-        let mut listing = Listing::expecting(0);
-        loop {
-            let page = reply.into_json()?;
+    ) -> Result<Listed<T>> {
+        let mut listing = Listing::expecting(None);
+        let (next, failure) = loop {
             if next_cursor(&page).is_some() {
                 return self.follow_cursor(query, size, page, listing, parse).await;
             }
             total_results(&page)?;
             listing.add(query, &page, &parse)?;
-            if listing.found.len() > query.limit || !listing.may_continue() {
+            if listing.found.len() > query.limit {
                 return listing.finish(query);
             }
+            if items(&page, "Resources").is_empty() {
+                break (NextPage::Empty, None);
+            }
             let start = (listing.found.len() + 1).to_string();
-            reply = self.page(query, ("startIndex", &start), size).await?;
-            if listing.is_stuck(&reply) {
-                return Box::pin(self.finish_without_index(query, size, reply, listing, parse)).await;
+            let reply = self.page(query, ("startIndex", &start), size).await?;
+            if let Some(next) = listing.stuck_at(&reply) {
+                // A passing fault must not be taken for a server without paging.
+                let may_pass = !matches!(reply.status, 400 | 404 | 501);
+                break (next, reply.into_json().err().filter(|_| may_pass));
+            }
+            page = reply.into_json()?;
+        };
+        let count = listing.found.len();
+        if next != NextPage::Empty
+            && let Some(page) = self.first_cursor_page(query).await?
+        {
+            let restarted = Listing::expecting(listing.total.max(Some(count)));
+            return self.follow_cursor(query, PAGE_SIZE, page, restarted, parse).await;
+        }
+        if listing.total > Some(count) {
+            return failure.map_or_else(|| listing.finish(query), Err);
+        }
+        let ended = EndedList { server: self, query, ids: &listing.ids, size, pages: &listing.pages, next };
+        let verdict = Box::pin(ended.judge()).await?;
+        match (verdict, failure) {
+            (Completeness::Complete, _) => listing.finish(query),
+            (_, Some(failure)) => Err(failure),
+            (Completeness::Unknown, None) => Ok(Listed { items: listing.found, is_doubtful: true }),
+            (Completeness::Truncated, None) => {
+                Err(query.incomplete(&format!("it does not continue after {count} resources")))
             }
         }
     }
 
-    /// `next` is the reply that should have been the next page.
-    async fn finish_without_index<T: Send>(
-        &self,
-        query: Query<'_>,
-        size: usize,
-        next: Reply,
-        listing: Listing<T>,
-        parse: impl Fn(&Value) -> Result<T> + Send + Sync,
-    ) -> Result<Listing<T>> {
-        let count = listing.found.len();
-        let is_one_page = count == listing.last_page;
-        let has_real_total = !is_one_page && count == listing.total;
-        let has_room = listing.last_page < listing.longest_page.max(2);
-        let stuck = StuckList { server: self, query, ids: &listing.ids, fills_count: count == size };
-        let verdict = if count < listing.total {
-            Completeness::Truncated
-        } else if has_real_total || has_room || (next.status != 200 && stuck.ends_at_last_index().await?) {
-            Completeness::Complete
-        } else if is_one_page {
-            stuck.judge().await?
-        } else {
-            Completeness::Truncated
-        };
-        if verdict == Completeness::Complete {
-            return Ok(listing);
-        }
-        // A passing fault must not be taken for a server without paging.
-        if !matches!(next.status, 400 | 404 | 501) {
-            next.into_json()?;
-        }
+    /// Returns `None` if the server does not page by cursor.
+    async fn first_cursor_page(&self, query: Query<'_>) -> Result<Option<Value>> {
         let reply = self.page(query, ("cursor", ""), PAGE_SIZE).await?;
-        if !matches!(reply.status, 400 | 422 | 501) {
-            let page = reply.into_json()?;
-            // A server that ignores the cursor replies as before, with a total.
-            if next_cursor(&page).is_some() || total_results(&page).is_err() {
-                let restarted = Listing::expecting(listing.total.max(count));
-                return self.follow_cursor(query, PAGE_SIZE, page, restarted, parse).await;
-            }
+        if is_unsupported(&reply) {
+            return Ok(None);
         }
-        if verdict == Completeness::Unknown {
-            return Ok(Listing { is_doubtful: true, ..listing });
-        }
-        Err(query.incomplete(&format!("neither startIndex nor cursor continues it after {count} resources")))
+        // A server that ignores the cursor replies as before, with a total.
+        let page = reply.into_json()?;
+        Ok((next_cursor(&page).is_some() || attribute(&page, "totalResults").is_null()).then_some(page))
     }
 
     /// `size` must be that of the first request (RFC 9865).
@@ -283,7 +284,7 @@ impl Server {
         mut page: Value,
         mut listing: Listing<T>,
         parse: impl Fn(&Value) -> Result<T> + Send + Sync,
-    ) -> Result<Listing<T>> {
+    ) -> Result<Listed<T>> {
         let mut cursors = BTreeSet::new();
         loop {
             let members = ["Resources", "itemsPerPage", "totalResults", "nextCursor"];
@@ -294,12 +295,17 @@ impl Server {
             let Some(cursor) = next_cursor(&page).filter(|_| listing.found.len() <= query.limit) else {
                 return listing.finish(query);
             };
-            if !cursors.insert(cursor.clone()) && listing.last_page == 0 {
+            if !cursors.insert(cursor.clone()) && items(&page, "Resources").is_empty() {
                 return Err(query.incomplete("the same cursor appears twice"));
             }
             page = self.page(query, ("cursor", &cursor), size).await?.into_json()?;
         }
     }
+}
+
+/// Returns true if the server may have sent this reply because it lacks an optional feature.
+pub(super) fn is_unsupported(reply: &Reply) -> bool {
+    matches!(reply.status, 400 | 403..=422 | 500 | 501) || (reply.status == 200 && !reply.body.is_object())
 }
 
 fn next_cursor(page: &Value) -> Option<String> {
