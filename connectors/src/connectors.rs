@@ -198,8 +198,8 @@ impl Connectors {
             Question::GroupIsReadable { resolver, id } => {
                 Answer::Verdict(self.resolver(resolver, keyring).await?.can_read_group(id).await?)
             }
-            Question::GroupIsHidden { resolver, dn } => {
-                Answer::Verdict(self.resolver(resolver, keyring).await?.hides_group(dn).await?)
+            Question::GroupIsHidden { resolver, group, gap } => {
+                Answer::Verdict(self.resolver(resolver, keyring).await?.hides_group(group, *gap).await?)
             }
             Question::LoadResolver { resolver } => {
                 // The definition might never be stored, so the resolver is not cached.

@@ -28,7 +28,7 @@ pub(crate) use sql::SqlResolver;
 
 use tessera_core::account::AccountRestriction;
 use tessera_core::facts::{ResolverTest, SearchTerm};
-use tessera_core::group::Group;
+use tessera_core::group::{GroupGap, GroupKey, VisibleGroups};
 use tessera_core::hash_problem::HashProblem;
 use tessera_core::resolver_failure::FailureCause;
 use tessera_core::roster::Roster;
@@ -107,10 +107,11 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
         })
     }
 
-    /// Returns all groups of a user or fails, because a partial list could lift a restriction.
-    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Vec<Arc<Group>>> {
+    /// Returns all groups of a user, reports a gap or fails, because a partial list could lift a restriction.
+    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, VisibleGroups> {
         Box::pin(async move {
-            Ok(self.find_by_uid(uid).await?.map(|user| user.groups_from_field()).unwrap_or_default())
+            let list = self.find_by_uid(uid).await?.map(|user| user.groups_from_field()).unwrap_or_default();
+            Ok(VisibleGroups { list, gap: None })
         })
     }
 
@@ -119,8 +120,8 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
         Box::pin(async { Ok(true) })
     }
 
-    /// Returns true if a user's `memberOf` may omit the group with this DN.
-    fn hides_group<'a>(&'a self, _dn: &'a str) -> ResolverFuture<'a, bool> {
+    /// Returns true if the gap may hide a membership in the group.
+    fn hides_group<'a>(&'a self, _group: &'a GroupKey, _gap: GroupGap) -> ResolverFuture<'a, bool> {
         Box::pin(async { Ok(false) })
     }
 

@@ -36,3 +36,9 @@ impl<T> Availability<T> {
         }
     }
 }
+
+pub(crate) fn unknown_membership(resolver: &str, group: &str) -> Refusal {
+    Refusal::Conflict(format!(
+        "failed to apply a policy: resolver {resolver} cannot read all of the user's groups, so membership in {group} is unknown"
+    ))
+}

@@ -9,7 +9,7 @@ use zeroize::Zeroizing;
 
 use crate::account::AccountRestriction;
 use crate::foreign_hash::ForeignHash;
-use crate::group::Group;
+use crate::group::{GroupGap, GroupKey, VisibleGroups};
 use crate::hash_problem::{HashProblem, UnverifiablePasswords};
 use crate::message::ProviderRef;
 use crate::message::template::Content;
@@ -249,10 +249,11 @@ pub enum Question {
         resolver: ResolverRef,
         id: Box<str>,
     },
-    /// Checks whether the group with this DN may have nested members that a lookup misses. The answer is a verdict.
+    /// Checks whether a user with this gap may be in a group that the lookup did not find. The answer is a verdict.
     GroupIsHidden {
         resolver: ResolverRef,
-        dn: Box<str>,
+        group: GroupKey,
+        gap: GroupGap,
     },
     /// Fetches a value that changes whenever the user's password does.
     PasswordFingerprint {
@@ -375,7 +376,7 @@ pub enum Answer {
     /// Answers `ForwardLogin`.
     Remote(RemoteReply),
     Roster(Arc<Roster>),
-    Groups(Vec<Arc<Group>>),
+    Groups(VisibleGroups),
     HashInspected(Option<HashProblem>),
     ResolverTested(ResolverTest),
     ProviderTested(ProviderTest),

@@ -43,12 +43,40 @@ pub struct KnownGroups {
 /// What the directory hides about a user's groups, from least to most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GroupGap {
-    /// A group's entry. Its parents are known only if their members can be searched.
-    Entry,
-    /// The container of a group, and so all groups next to it.
-    Container,
+    /// The entries of groups whose SIDs are known. Other security groups can be ruled out by SID.
+    SecurityGroups,
+    /// The entries of any groups. A group can be ruled out only by reading all its members.
+    AnyGroups,
     /// Which group is the primary one. No group can be ruled out.
     PrimaryGroup,
+}
+
+/// A user's groups, as far as the directory shows them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct VisibleGroups {
+    pub list: Vec<Arc<Group>>,
+    pub gap: Option<GroupGap>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum GroupKey {
+    Id(Box<str>),
+    Dn(Box<str>),
+}
+
+/// What it means for a user to match a group condition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MatchEffect {
+    pub excludes: bool,
+    /// Whether the policy only grants or denies access. Any other policy may restrict either members or non-members.
+    pub decides_access: bool,
+}
+
+impl MatchEffect {
+    /// Returns true if this result could lift a restriction if it were wrong.
+    pub(crate) const fn needs_proof(self, is_match: bool) -> bool {
+        !self.decides_access || is_match != self.excludes
+    }
 }
 
 #[must_use]

@@ -14,6 +14,7 @@ use tessera_core::decide::messages::outbox::{ClaimMessage, FinishDelivery, uncla
 use tessera_core::decision::{Decision, Effect, Refusal, Step};
 use tessera_core::facts::{Answer, Caller, Facts, LongList, ProviderTest, Question, ResolverTest};
 use tessera_core::foreign_hash::ForeignHash;
+use tessera_core::group::VisibleGroups;
 use tessera_core::message::OutgoingMessage;
 use tessera_core::record::{
     IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, SettingV1, SettingValue, TokenHead, TokenV1,
@@ -433,7 +434,8 @@ impl TestState {
             }
             Question::UserGroups { resolver, user_id } => {
                 let user = find_user(&resolver.spec, &|user| user.entry.user_id == *user_id);
-                Answer::Groups(user.map(|user| user.entry.groups_from_field()).unwrap_or_default())
+                let list = user.map(|user| user.entry.groups_from_field()).unwrap_or_default();
+                Answer::Groups(VisibleGroups { list, gap: None })
             }
             Question::GroupIsReadable { resolver, id } => {
                 Answer::Verdict(Roster::from_entries(&self.users_of(&resolver.spec)).group(id).is_some())

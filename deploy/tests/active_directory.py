@@ -178,7 +178,7 @@ def groups_match_the_servers_own_chain_search(site, dc):
         assert groups() == expected, (name, rights)
 
 
-def hidden_groups_lift_no_exclusion(site, dc):
+def hidden_groups_lift_no_restriction(site, dc):
     unit = f"OU=Hidden,{BASE}"
     inner, outer = f"CN=Inner,{unit}", f"CN=Outer,{unit}"
     dc.add(unit, "organizationalUnit")
@@ -188,36 +188,61 @@ def hidden_groups_lift_no_exclusion(site, dc):
         site.enroll(login, "--realm=guarded")
     dc.add(inner, "group", groupType=2, member=dn_of("hugo"))
     dc.add(outer, "group", groupType=2, member=inner)
+    dc.add_group("Top", outer)
     dc.add("Bulletin", "group", groupType=2, member=dn_of("Domain Users"))
     account = dc.read("tessera", "objectSid")
 
     def deny(name, rights):
         dc.modify(name, nTSecurityDescriptor=f"O:DAG:DAD:P{rights}(A;;RPLCLORC;;;AU)")
 
-    def admitted(owner):
-        site.tessera(
-            "policy", "set", "guard", "--scope=authorization", "--realm=guarded", "--action=authorize", "--owner", owner
-        )
-        return [login for login in ("hugo", "olga") if site.check(login, site.otps[login].pop(0), realm="guarded")]
+    def admitted(owner, action="authorize"):
+        site.tessera("policy", "set", "guard", "--scope=authorization", "--realm=guarded", "--action", action, "--owner", owner)
+        logins = [login for login in ("hugo", "olga") if site.check(login, site.otps[login].pop(0), realm="guarded")]
+        # Keep the counters in step, so that only the policy can reject the next login.
+        site.tessera("policy", "delete", "guard")
+        assert all(site.check(login, site.otps[login].pop(0), realm="guarded") for login in {"hugo", "olga"} - set(logins))
+        return logins
 
+    def unrestricted(owner):
+        # Both users have HOTP tokens.
+        return admitted(owner, "tokentype=totp")
+
+    deny("nina", "")
+    assert "cannot read" not in site.tessera("resolver", "test", "directory")
     deny(unit, f"(D;;LC;;;{account})")
-    for owner in (f"*, !#memberOf == {outer}", f"#memberOf != {outer}", "*, !#memberOf ~= ^CN=Outer"):
-        assert admitted(owner) == ["olga"], owner
+    assert "cannot read all groups of CN=hugo" in site.tessera("resolver", "test", "directory")
+    for owner in (f"#memberOf == {outer}", f"#memberOf == {dn_of('Top')}", "group:Top", "#memberOf ~= ^CN=Outer"):
+        assert unrestricted(owner) == admitted(f"*, !{owner}") == ["olga"], owner
+    assert unrestricted("group:Administrators") == ["hugo", "olga"]
+    assert admitted(f"#memberOf == {outer}, #memberOf == {inner}", "tokentype=hmac") == ["hugo", "olga"]
+    assert admitted(f"#memberOf != {outer}") == ["olga"]
     assert admitted(f"#memberOf == {inner}") == ["hugo"]
     no_admins, no_bulletin = (f"*, !#memberOf == {dn_of(name)}" for name in ("Domain Admins", "Bulletin"))
     for owner in (no_admins, "*, !#memberOf == CN=Partners,DC=other,DC=example"):
         assert admitted(owner) == ["hugo", "olga"], owner
+
+    # Only `tokenGroups` can rule out a group that has a hidden member.
+    team, division = f"CN=Team,{unit}", f"CN=Division,{unit}"
+    dc.add(team, "group", member=dn_of("olga"))
+    dc.add(division, "group", member=team)
+    dc.add("Digest", "group", groupType=2, member=division)
+    assert unrestricted("group:Top") == ["olga"]
+    assert unrestricted("group:Digest") == []
+    deny("olga", f"(OD;;RP;{TOKEN_GROUPS};;{account})")
+    assert unrestricted("group:Top") == unrestricted("group:Digest") == []
+    assert admitted(no_admins) == ["hugo", "olga"]
+    deny("olga", "")
     deny(unit, "")
 
     deny("Domain Users", f"(D;;RPLCLO;;;{account})")
     assert admitted(no_bulletin) == admitted(f"*, !#memberOf == {dn_of('Domain Users')}") == []
-    assert admitted(no_admins) == admitted("*, !#memberOf ~= Admins") == ["hugo", "olga"]
+    assert admitted(no_admins) == ["hugo", "olga"]
+    assert admitted("*, !#memberOf ~= ^CN=Domain.Users") == []
     deny("Domain Users", "")
 
     deny("hugo", "".join(f"(OD;;RP;{guid};;{account})" for guid in (PRIMARY_GROUP, TOKEN_GROUPS)))
-    assert admitted(no_bulletin) == []
+    assert admitted(no_bulletin) == admitted("*, !group:Bulletin") == unrestricted("group:Bulletin") == []
     assert admitted(f"#memberOf == {outer}") == ["hugo"]
-    site.tessera("policy", "delete", "guard")
 
 
 def an_unencrypted_bind_is_advised_to_use_tls(site, dc):
@@ -351,7 +376,7 @@ CASES = [
     only_people_are_listed,
     a_changed_primary_group_counts,
     groups_match_the_servers_own_chain_search,
-    hidden_groups_lift_no_exclusion,
+    hidden_groups_lift_no_restriction,
     an_unencrypted_bind_is_advised_to_use_tls,
     windows_names_work_at_every_entry_point,
     windows_names_obey_the_base_and_the_filter,

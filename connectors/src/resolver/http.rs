@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::fields::resolver::CHECK_PASSWORDS;
-use tessera_core::group::{Group, KnownGroups};
+use tessera_core::group::{Group, KnownGroups, VisibleGroups};
 use tessera_core::resolver_failure::ResolverFailure;
 use tessera_core::roster::{Roster, RosterUser};
 use tessera_core::secret::SecretText;
@@ -225,11 +225,12 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
         })
     }
 
-    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Vec<Arc<Group>>> {
+    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, VisibleGroups> {
         self.lookup(move |deadline| async move {
             let user =
                 self.by_id(uid, deadline).await?.ok_or_else(|| invalid_reply("no user with this ID"))?;
-            Ok(self.group_names.describe(&self.directory.groups_of(&user, deadline).await?))
+            let list = self.group_names.describe(&self.directory.groups_of(&user, deadline).await?);
+            Ok(VisibleGroups { list, gap: None })
         })
     }
 

@@ -4,6 +4,7 @@ mod account;
 mod ad_access;
 mod ad_account;
 mod ad_groups;
+mod ad_hidden_groups;
 mod bind_pool;
 mod by_id;
 mod config;
@@ -32,7 +33,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use futures::TryFutureExt as _;
 use ldap3::Scope;
 use tessera_core::facts::{ResolverTest, SearchTerm};
-use tessera_core::group::Group;
+use tessera_core::group::{GroupGap, GroupKey, VisibleGroups};
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::{AccountStatus, UserEntry, UserId};
@@ -237,7 +238,7 @@ impl LdapResolver {
             }
         }
         if !config.groups.is_empty() && resolves_groups {
-            let ad_groups::AdGroups { found, unlisted, gap } =
+            let ad_groups::AdGroups { found, unlisted, gap, .. } =
                 Box::pin(self.ad_groups(entry, deadline)).await?;
             user.groups.gaps =
                 config.groups.iter().filter_map(|name| gap.map(|gap| (name.clone(), gap))).collect();
@@ -387,12 +388,12 @@ impl UserIdResolver for LdapResolver {
         self.run(self.find_users(uids))
     }
 
-    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Vec<Arc<Group>>> {
+    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, VisibleGroups> {
         self.run(self.all_groups(uid))
     }
 
-    fn hides_group<'a>(&'a self, dn: &'a str) -> ResolverFuture<'a, bool> {
-        self.run(self.is_group_hidden(dn))
+    fn hides_group<'a>(&'a self, group: &'a GroupKey, gap: GroupGap) -> ResolverFuture<'a, bool> {
+        self.run(self.is_group_hidden(group, gap))
     }
 
     fn can_read_group<'a>(&'a self, id: &'a str) -> ResolverFuture<'a, bool> {

@@ -85,7 +85,7 @@ async fn groups_cost_nothing_unless_a_rule_needs_them() {
     let user_id = resolver.by_login("bob").await.unwrap().unwrap().user_id.clone();
     assert_eq!(server.lock().unwrap().searches.len(), 1);
     let answer = resolver.ask(&Question::UserGroups { resolver: resolver.resolver.clone(), user_id }).await;
-    assert!(matches!(&answer, Answer::Groups(all) if all.len() == GROUPS.len()), "{answer:?}");
+    assert!(matches!(&answer, Answer::Groups(all) if all.list.len() == GROUPS.len()), "{answer:?}");
     assert_eq!(server.lock().unwrap().searches.len(), 1 + 6);
 }
 

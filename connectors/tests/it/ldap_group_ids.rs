@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use tessera_core::facts::{Answer, Question};
-use tessera_core::group::Group;
+use tessera_core::group::{Group, VisibleGroups};
 use tessera_core::roster::Freshness;
 
 use super::clock::Clock;
@@ -35,7 +35,9 @@ async fn groups(users: &TestResolver, login: &str) -> BTreeMap<String, Arc<Group
             .ask(&Question::Roster { resolver: users.resolver.clone(), freshness: Freshness::Current })
             .await,
     );
-    let (Answer::Groups(found), Answer::Roster(roster)) = &answers else { panic!("{answers:?}") };
+    let (Answer::Groups(VisibleGroups { list: found, .. }), Answer::Roster(roster)) = &answers else {
+        panic!("{answers:?}")
+    };
     let listed = &roster.users().iter().find(|user| *user.login == *login).unwrap().groups;
     let [found, listed]: [BTreeMap<_, _>; 2] = [found, listed]
         .map(|all| all.iter().map(|group| (group.name.to_string(), Arc::clone(group))).collect());

@@ -11,7 +11,8 @@ use crate::decide::directory::is_deleted;
 use crate::decide::directory::user::{KnownUser, realms_of};
 use crate::decision::{Refusal, Stop};
 use crate::entry_rules::Authorization;
-use crate::facts::{Administrator, Question};
+use crate::facts::Administrator;
+use crate::group::{GroupGap, GroupKey, MatchEffect};
 use crate::masking::{Syntax, mask};
 use crate::policy::catalogue::Action;
 use crate::policy::combination::is_in_wildcard;
@@ -108,7 +109,12 @@ impl Directory for Context<'_> {
         }
     }
 
-    fn is_in_group(&mut self, user: &Identity<'_>, group: &GroupV1, excludes: bool) -> Result<bool, Stop> {
+    fn is_in_group(
+        &mut self,
+        user: &Identity<'_>,
+        group: &GroupV1,
+        effect: MatchEffect,
+    ) -> Result<bool, Stop> {
         let configuration = self.view.configuration();
         let name = group.resolver.as_str();
         let Some(record) = configuration.resolvers.get(&group.resolver) else { return Ok(false) };
@@ -123,13 +129,13 @@ impl Directory for Context<'_> {
             return Ok(false);
         }
         if is_own && let Some(entry) = user.entry {
-            return groups::matches_condition(self, resolver, entry, group, excludes);
+            return groups::matches_condition(self, resolver, entry, group, effect);
         }
         match self.find(name, user.login)? {
             Some(entry) if user.entry.is_none_or(|own| own.user_id == entry.user_id) => {
-                groups::matches_condition(self, resolver, &entry, group, excludes)
+                groups::matches_condition(self, resolver, &entry, group, effect)
             }
-            None if excludes && self.is_inconclusive(name, user.login)? => {
+            None if effect.excludes && self.is_inconclusive(name, user.login)? => {
                 Err(Refusal::Unavailable(format!("failed to check group {} in resolver {name}", group.name))
                     .into())
             }
@@ -137,11 +143,8 @@ impl Directory for Context<'_> {
         }
     }
 
-    fn hides_group(&mut self, resolver: &str, dn: &str) -> Result<bool, Stop> {
-        groups::ask_about_group(self, resolver, |resolver| Question::GroupIsHidden {
-            resolver,
-            dn: dn.into(),
-        })
+    fn hides_group(&mut self, resolver: &str, dn: &str, gap: GroupGap) -> Result<bool, Stop> {
+        groups::is_hidden(self, resolver, GroupKey::Dn(dn.into()), gap)
     }
 
     fn is_inconclusive(&mut self, resolver: &str, login: &str) -> Result<bool, Stop> {

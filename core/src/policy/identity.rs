@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::decision::Stop;
+use crate::group::{GroupGap, MatchEffect};
 use crate::record::GroupV1;
 use crate::resolver_name::LOCAL_ADMIN_RESOLVER;
 use crate::user::UserEntry;
@@ -13,14 +14,19 @@ pub trait Directory {
     /// missing, does not respond or has no such user.
     fn find(&mut self, resolver: &str, login: &str) -> Result<Option<Arc<UserEntry>>, Stop>;
 
-    /// Fails if the membership is unknown. If the condition `excludes` members, that includes a group that is missing,
+    /// Fails if the membership is unknown. If the condition excludes members, that includes a group that is missing,
     /// because a hidden group looks the same.
-    fn is_in_group(&mut self, _user: &Identity<'_>, _group: &GroupV1, _excludes: bool) -> Result<bool, Stop> {
+    fn is_in_group(
+        &mut self,
+        _user: &Identity<'_>,
+        _group: &GroupV1,
+        _effect: MatchEffect,
+    ) -> Result<bool, Stop> {
         Ok(false)
     }
 
-    /// Returns true if the group with this DN may have members that the resolver cannot see.
-    fn hides_group(&mut self, _resolver: &str, _dn: &str) -> Result<bool, Stop> {
+    /// Returns true if the gap may hide a membership in the group with this DN.
+    fn hides_group(&mut self, _resolver: &str, _dn: &str, _gap: GroupGap) -> Result<bool, Stop> {
         Ok(true)
     }
 
@@ -55,12 +61,17 @@ impl Directory for WatchedDirectory<'_> {
         self.inner.matches_all_logins()
     }
 
-    fn is_in_group(&mut self, user: &Identity<'_>, group: &GroupV1, excludes: bool) -> Result<bool, Stop> {
-        self.inner.is_in_group(user, group, excludes)
+    fn is_in_group(
+        &mut self,
+        user: &Identity<'_>,
+        group: &GroupV1,
+        effect: MatchEffect,
+    ) -> Result<bool, Stop> {
+        self.inner.is_in_group(user, group, effect)
     }
 
-    fn hides_group(&mut self, resolver: &str, dn: &str) -> Result<bool, Stop> {
-        self.inner.hides_group(resolver, dn)
+    fn hides_group(&mut self, resolver: &str, dn: &str, gap: GroupGap) -> Result<bool, Stop> {
+        self.inner.hides_group(resolver, dn, gap)
     }
 
     fn find(&mut self, resolver: &str, login: &str) -> Result<Option<Arc<UserEntry>>, Stop> {

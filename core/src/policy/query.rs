@@ -366,6 +366,7 @@ impl Policy {
     /// Makes sure that an outage never admits a user.
     fn when_unknown(&self, lookup: &Lookup<'_>) -> WhenUnknown {
         match lookup.admission() {
+            None if self.role.is_some() => WhenUnknown::Exclude,
             None => WhenUnknown::Ignore,
             Some(action) if self.prohibits(action) => WhenUnknown::Include,
             Some(_) => WhenUnknown::Exclude,

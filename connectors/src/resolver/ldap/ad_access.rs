@@ -9,7 +9,7 @@ pub(super) const SECURITY_DESCRIPTOR: &str = "nTSecurityDescriptor";
 /// The schema GUID bf967991-0de6-11d0-a285-00aa003049e2.
 const MEMBER_OF_GUID: &[u8; 16] = b"\x91\x79\x96\xbf\xe6\x0d\xd0\x11\xa2\x85\x00\xaa\x00\x30\x49\xe2";
 /// The start of S-1-5-21-x-y-z-RID.
-const DOMAIN_SID_PREFIX: &[u8] = &[1, 5, 0, 0, 0, 0, 0, 5, 21, 0, 0, 0];
+pub(super) const DOMAIN_SID_PREFIX: &[u8] = &[1, 5, 0, 0, 0, 0, 0, 5, 21, 0, 0, 0];
 
 const ALLOWED: u8 = 0;
 const DENIED: u8 = 1;

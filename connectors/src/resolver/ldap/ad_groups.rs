@@ -14,7 +14,7 @@ use data_encoding::HEXLOWER;
 use futures::future::try_join_all;
 use tessera_core::group::GroupGap;
 
-use super::ad_access::{SECURITY_DESCRIPTOR, shows_member_of};
+use super::ad_access::{DOMAIN_SID_PREFIX, SECURITY_DESCRIPTOR, shows_member_of};
 use super::config::{MEMBER_OF, SID_ATTR};
 use super::entry::Entry;
 use super::error::DirectoryError;
@@ -32,6 +32,8 @@ pub(super) struct AdGroups {
     /// The DNs of groups that are known only from `memberOf`.
     pub(super) unlisted: Vec<String>,
     pub(super) gap: Option<GroupGap>,
+    /// Whether the domain withholds the user's `tokenGroups`, so that a gap can go unnoticed.
+    pub(super) hides_token: bool,
 }
 
 impl LdapResolver {
@@ -60,8 +62,9 @@ impl LdapResolver {
         let primary = primary_group_sid(user);
         let sids: Vec<&[u8]> = token.values(TOKEN_GROUPS).iter().chain(&primary).map(Vec::as_slice).collect();
         // Only a real domain reports the bind account's SIDs, and there every user has a primary group.
-        let hides_primary =
-            sids.is_empty() && !walk.account.is_empty() && self.config().filters.active_directory;
+        let is_domain = !walk.account.is_empty() && self.config().filters.active_directory;
+        let hides_primary = is_domain && sids.is_empty();
+        let has_token = !token.values(TOKEN_GROUPS).is_empty() && !token.is_truncated(TOKEN_GROUPS);
         walk.climb(primary.clone()).await?;
         let missed = walk.find_missed(token.values(TOKEN_GROUPS)).await?;
         // The schema or a proxy can hide `memberOf` whatever the access rights say. By default, even Domain Users has it.
@@ -74,16 +77,23 @@ impl LdapResolver {
             walk.add(missed)?;
             walk.climb(None).await?;
         }
-        let has_hidden_sids = walk.climb_from_hidden_sids(user, sids).await?;
+        let hidden_sids = walk.climb_from_hidden_sids(user, sids).await?;
         let is_blank = |group: &Entry| group.values(SID_ATTR).is_empty() && lacks_member_of(group);
+        let hidden_dns = walk.unlisted.len() + walk.found.values().filter(|group| is_blank(group)).count();
+        // A hidden DN without a SID means a distribution group, and `tokenGroups` omits all groups above it.
+        let has_all_sids = has_token
+            && hidden_dns <= hidden_sids.iter().filter(|sid| Some(*sid) != primary.as_ref()).count();
         let gap = if hides_primary {
             Some(GroupGap::PrimaryGroup)
-        } else if walk.unlisted.is_empty() {
-            (has_hidden_sids || walk.found.values().any(is_blank)).then_some(GroupGap::Entry)
+        } else if hidden_dns == 0 && hidden_sids.is_empty() {
+            None
+        } else if has_all_sids {
+            Some(GroupGap::SecurityGroups)
         } else {
-            Some(GroupGap::Container)
+            Some(GroupGap::AnyGroups)
         };
-        Ok(AdGroups { found: walk.found.into_values().collect(), unlisted: walk.unlisted, gap })
+        let hides_token = is_domain && !has_token;
+        Ok(AdGroups { found: walk.found.into_values().collect(), unlisted: walk.unlisted, gap, hides_token })
     }
 
     async fn read_token(
@@ -138,23 +148,25 @@ impl Walk<'_> {
         }
     }
 
-    /// Finds the parents of groups that are known only by SID, and returns true if there are such groups. Built-in,
+    /// Finds the parents of groups that are known only by SID, and returns those SIDs. Built-in,
     /// well-known and foreign SIDs need not have an entry, so they do not count.
     async fn climb_from_hidden_sids(
         &mut self,
         user: &Entry,
         sids: Vec<&[u8]>,
-    ) -> Result<bool, DirectoryError> {
-        let Some((domain, _)) = user.first_raw_value(SID_ATTR).and_then(<[u8]>::split_last_chunk::<4>) else {
-            return Ok(false);
-        };
+    ) -> Result<BTreeSet<Vec<u8>>, DirectoryError> {
+        let own = user.first_raw_value(SID_ATTR).and_then(<[u8]>::split_last_chunk::<4>);
+        let domain = own.map_or(DOMAIN_SID_PREFIX, |(domain, _)| domain);
         let known = self.known_sids();
-        let hidden: Vec<&[u8]> =
-            sids.into_iter().filter(|sid| sid.starts_with(domain) && !known.contains(*sid)).collect();
+        let hidden: BTreeSet<Vec<u8>> = sids
+            .into_iter()
+            .filter(|sid| sid.starts_with(domain) && !known.contains(*sid))
+            .map(<[u8]>::to_vec)
+            .collect();
         // An alternative form of a DN (MS-ADTS 3.1.1.3.1.2.4).
         self.unknown_parents.extend(hidden.iter().map(|sid| format!("<SID={}>", HEXLOWER.encode(sid))));
         self.climb(None).await?;
-        Ok(!hidden.is_empty())
+        Ok(hidden)
     }
 
     fn add(&mut self, groups: Vec<Entry>) -> Result<(), DirectoryError> {

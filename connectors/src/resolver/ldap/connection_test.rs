@@ -1,5 +1,6 @@
 //! Tests a definition against the directory.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use ldap3::Scope;
@@ -19,21 +20,24 @@ impl LdapResolver {
     pub(super) async fn run_test(&self) -> Result<ResolverTest, DirectoryError> {
         let config = self.config();
         let query = self.query(&config.base_dn, Scope::Subtree, config.filters.list_filter(""));
-        let query = search::Query { time_limit: search::LISTING_TIME_LIMIT, ..query };
+        let attributes = Arc::clone(&self.attributes_with_groups);
+        let query = search::Query { attributes, time_limit: search::LISTING_TIME_LIMIT, ..query };
         let mut connection = self.servers.connect_ignoring_backoff().await?;
         let found = search::search_with_limit(&mut connection.ldap, &query, config.size_limit).await?;
-        let mut problem = if found.entries.is_empty() {
+        let missing = if found.entries.is_empty() {
             String::new()
         } else {
             self.test_login_filter(&mut connection.ldap, &found.entries).await?;
             describe_missing_attributes(config, &found.entries)
         };
-        if found.truncated
-            && let Some(limit) = self.describe_listing_limit(&mut connection.ldap, query).await
-        {
-            let separator = if problem.is_empty() { "" } else { "; " };
-            problem = format!("{limit}{separator}{problem}");
-        }
+        let limit = if found.truncated {
+            self.describe_listing_limit(&mut connection.ldap, query).await
+        } else {
+            None
+        };
+        let hidden = self.describe_hidden_groups(&found.entries).await;
+        let problems = [limit, hidden, Some(missing)].into_iter().flatten().filter(|text| !text.is_empty());
+        let problem = problems.collect::<Vec<_>>().join("; ");
         let people = found.entries.into_iter().filter(|entry| !self.status_of(entry).is_system);
         let uids = people.map(|entry| entry.dn).collect();
         Ok(ResolverTest::Users { uids, size_limit_exceeded: found.truncated, problem })

@@ -7,7 +7,7 @@ use std::time::Instant;
 use data_encoding::HEXLOWER;
 use futures::future::try_join_all;
 use ldap3::Scope;
-use tessera_core::group::{Group, normalize_dn};
+use tessera_core::group::{Group, VisibleGroups, normalize_dn};
 use tessera_core::user::UserId;
 
 use super::config::{MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
@@ -20,7 +20,7 @@ use super::{CONCURRENT_READS, LOOKUP_TIMEOUT, LdapResolver, domain_of};
 const GROUPS_MAX: usize = 5000;
 pub(super) const GROUP_FILTER: &str = "(|(objectClass=group)(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))";
 /// Without permission to search an attribute, neither a test nor its negation is true (RFC 4511, 4.5.1.7).
-const SEARCHABLE_FILTER: &str = "(|(&(|(objectClass=group)(objectClass=groupOfNames))(|(member=*)(!(member=*))))\
+pub(super) const SEARCHABLE_FILTER: &str = "(|(&(|(objectClass=group)(objectClass=groupOfNames))(|(member=*)(!(member=*))))\
     (&(objectClass=groupOfUniqueNames)(|(uniqueMember=*)(!(uniqueMember=*))))\
     (&(objectClass=posixGroup)(|(memberUid=*)(!(memberUid=*)))))";
 /// A group's name, followed by its stable ID in Active Directory, 389 Directory Server and RFC 4530.
@@ -47,21 +47,20 @@ impl LdapResolver {
         self.config().is_active_directory() || primary_group_sid(user).is_some()
     }
 
-    pub(super) async fn all_groups(&self, uid: &UserId) -> Result<Vec<Arc<Group>>, DirectoryError> {
+    pub(super) async fn all_groups(&self, uid: &UserId) -> Result<VisibleGroups, DirectoryError> {
         let started_at = Instant::now();
         let deadline = started_at + LOOKUP_TIMEOUT;
         self.group_cache.enable();
         let user = self.find_entry_by_uid(uid.as_str(), deadline).await?;
         let user = user.ok_or(DirectoryError::InvalidResponse("no entry for the user's ID"))?;
-        let found = if self.resolves_nested_groups(&user) {
-            self.ad_groups(&user, deadline)
-                .await?
-                .found
-                .iter()
-                .map(|group| (normalize_dn(&group.dn), describe(group)))
-                .collect()
+        let (found, gap) = if self.resolves_nested_groups(&user) {
+            let groups = self.ad_groups(&user, deadline).await?;
+            (
+                groups.found.iter().map(|group| (normalize_dn(&group.dn), describe(group))).collect(),
+                groups.gap,
+            )
         } else {
-            self.walk_groups(&user, deadline).await?
+            (self.walk_groups(&user, deadline).await?, None)
         };
         let others: Vec<&str> =
             user.texts(MEMBER_OF).filter(|dn| !found.contains_key(&normalize_dn(dn))).collect();
@@ -71,7 +70,7 @@ impl LdapResolver {
             groups.extend(try_join_all(reads).await?.into_iter().map(Arc::new));
         }
         self.remember_groups(&user, &groups, started_at).await;
-        Ok(groups)
+        Ok(VisibleGroups { list: groups, gap })
     }
 
     /// Caches a user's groups, and finds out for which of them `memberOf` is enough.
@@ -132,27 +131,9 @@ impl LdapResolver {
             let group = self.read_group(id, SEARCHABLE_FILTER, deadline).await?;
             return Ok(!group.is_hidden && *group.id == *id);
         }
-        let [_, guid, text_ids @ ..] = GROUP_ATTRS;
-        let conditions = match HEXLOWER.decode(id.as_bytes()) {
-            Ok(bytes) => binary_equality_filter(guid, &bytes),
-            Err(_) => text_ids.map(|name| equality_filter(name, id)).concat(),
-        };
-        let filter = format!("(&(|{conditions}){SEARCHABLE_FILTER})");
+        let filter = format!("(&{}{SEARCHABLE_FILTER})", id_filter(id));
         let found = self.find_groups(self.group_base(), filter, &GROUP_ATTRS, deadline).await?;
         Ok(found.iter().any(|group| *describe(group).id == *id))
-    }
-
-    /// A group in another domain is not hidden, because only its direct members ever count.
-    pub(super) async fn is_group_hidden(&self, dn: &str) -> Result<bool, DirectoryError> {
-        if !is_under(dn, self.group_base()) {
-            return Ok(false);
-        }
-        let query = self.query(dn, Scope::Base, SEARCHABLE_FILTER.to_owned()).select(&GROUP_ATTRS);
-        match self.find(&query, Instant::now() + LOOKUP_TIMEOUT).await {
-            Ok(found) => Ok(found.entries.is_empty() && !found.is_referral),
-            Err(DirectoryError::ErrorResult { code: NO_SUCH_OBJECT | INVALID_DN, .. }) => Ok(true),
-            Err(error) => Err(error),
-        }
     }
 
     async fn read_group(&self, dn: &str, filter: &str, deadline: Instant) -> Result<Group, DirectoryError> {
@@ -194,6 +175,15 @@ impl LdapResolver {
         }
         found.into_all()
     }
+}
+
+pub(super) fn id_filter(id: &str) -> String {
+    let [_, guid, text_ids @ ..] = GROUP_ATTRS;
+    let conditions = match HEXLOWER.decode(id.as_bytes()) {
+        Ok(bytes) => binary_equality_filter(guid, &bytes),
+        Err(_) => text_ids.map(|name| equality_filter(name, id)).concat(),
+    };
+    format!("(|{conditions})")
 }
 
 pub(super) const fn check_count(groups: usize) -> Result<(), DirectoryError> {

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use super::roster_search::{check_length, prefetch_rosters, roster};
 use super::user::KnownUser;
 use super::{outage, resolver_ref};
-use crate::availability::{Availability, Outage};
+use crate::availability::{Availability, Outage, unknown_membership};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::facts::{Answer, Question, ResolverRef};
-use crate::group::Group;
+use crate::group::{Group, GroupGap, GroupKey, MatchEffect, VisibleGroups};
 use crate::record::{GroupV1, ResolverKind};
 use crate::resolver_name::{is_local_admin_resolver, name_of};
 use crate::roster::{Freshness, RosterUser};
@@ -110,7 +110,7 @@ fn has_member(
     if is_proven || groups.iter().all(|group| group.resolver.as_str() != name_of(spec)) {
         return Ok(Availability::Available(is_proven));
     }
-    let own = match read_groups(cx, owner, entry)? {
+    let own = match read_groups(cx, owner, entry)?.map(|own| own.list) {
         Availability::Available(own) if !includes(spec, &own, groups) => own,
         other @ (Availability::Available(_) | Availability::Unavailable(_)) => return Ok(other.map(|_| true)),
     };
@@ -125,15 +125,34 @@ pub(crate) fn matches_condition(
     resolver: ResolverSpec,
     entry: &UserEntry,
     group: &GroupV1,
-    excludes: bool,
+    effect: MatchEffect,
 ) -> Result<bool, Stop> {
     let owner = Owner { resolver, user_id: entry.user_id.clone() };
     let is_member = has_member(cx, &owner, Some(entry), std::slice::from_ref(group))?
         .needed_to("read the user's groups")?;
-    if !is_member && excludes && !is_readable(cx, group)? {
+    if is_member || !effect.needs_proof(false) {
+        return Ok(is_member);
+    }
+    if effect.excludes && !is_readable(cx, group)? {
         return Err(Refusal::Conflict(format!("failed to apply a policy: {}", unreadable(group))).into());
     }
-    Ok(is_member)
+    let resolver = group.resolver.as_str();
+    if let Some(gap) = read_groups(cx, &owner, Some(entry))?.needed_to("read the user's groups")?.gap
+        && is_hidden(cx, resolver, GroupKey::Id(group.id.clone()), gap)?
+    {
+        return Err(unknown_membership(resolver, &group.name).into());
+    }
+    Ok(false)
+}
+
+/// Returns true if the gap may hide a membership in the group.
+pub(crate) fn is_hidden(
+    cx: &mut Context<'_>,
+    resolver: &str,
+    group: GroupKey,
+    gap: GroupGap,
+) -> Result<bool, Stop> {
+    ask_about_group(cx, resolver, |resolver| Question::GroupIsHidden { resolver, group, gap })
 }
 
 fn is_readable(cx: &mut Context<'_>, group: &GroupV1) -> Result<bool, Stop> {
@@ -144,7 +163,7 @@ fn is_readable(cx: &mut Context<'_>, group: &GroupV1) -> Result<bool, Stop> {
 }
 
 /// Returns the resolver's verdict, or true if it has no group objects.
-pub(crate) fn ask_about_group(
+fn ask_about_group(
     cx: &mut Context<'_>,
     resolver: &str,
     question: impl FnOnce(ResolverRef) -> Question,
@@ -175,16 +194,20 @@ fn read_groups(
     cx: &mut Context<'_>,
     owner: &Owner,
     entry: Option<&UserEntry>,
-) -> Result<Availability<Vec<Arc<Group>>>, Stop> {
+) -> Result<Availability<VisibleGroups>, Stop> {
     if is_local_admin_resolver(&owner.resolver) {
-        return Ok(Availability::Available(Vec::new()));
+        return Ok(Availability::Available(VisibleGroups::default()));
     }
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else {
         return Ok(Availability::Unavailable(outage::record(cx, &owner.resolver, None)));
     };
     Ok(Availability::Available(match entry {
-        Some(entry) if entry.groups.is_complete => entry.groups.list.clone(),
-        Some(entry) if !has_group_objects(resolver.definition.kind) => entry.groups_from_field(),
+        Some(entry) if entry.groups.is_complete => {
+            VisibleGroups { list: entry.groups.list.clone(), gap: entry.groups.gaps.values().next().copied() }
+        }
+        Some(entry) if !has_group_objects(resolver.definition.kind) => {
+            VisibleGroups { list: entry.groups_from_field(), gap: None }
+        }
         Some(_) | None => {
             let answer = cx.ask(Question::UserGroups { resolver, user_id: owner.user_id.clone() })?;
             let Answer::Groups(groups) = answer else {
@@ -202,7 +225,8 @@ fn read_groups(
 /// Returns all groups of a user, sorted by name.
 pub fn groups_of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Availability<Vec<GroupV1>>, Stop> {
     Ok(read_groups(cx, &user.owner, Some(&user.entry))?.map(|own| {
-        let mut groups: Vec<GroupV1> = own.iter().map(|group| stored(&user.owner.resolver, group)).collect();
+        let mut groups: Vec<GroupV1> =
+            own.list.iter().map(|group| stored(&user.owner.resolver, group)).collect();
         groups.sort_by_cached_key(|group| group.name.to_lowercase());
         groups
     }))

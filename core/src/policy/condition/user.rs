@@ -9,7 +9,8 @@ mod references;
 use super::pattern::{InvalidPattern, Pattern, UnanchoredRegex};
 use super::user_list::{parse_group, split_conditions};
 use super::{Specificity, split_negation};
-use crate::decision::Stop;
+use crate::decision::{Refusal, Stop};
+use crate::group::MatchEffect;
 use crate::policy::identity::{Directory, Identity, LiteralName, WatchedDirectory};
 use crate::record::GroupV1;
 use crate::user::UserEntry;
@@ -269,10 +270,10 @@ impl Matcher {
         &self,
         identity: &Identity<'_>,
         directory: &mut dyn Directory,
-        excludes: bool,
+        effect: MatchEffect,
     ) -> Result<bool, Stop> {
         let (selector, attribute, test) = match self {
-            Self::Group(group) => return directory.is_in_group(identity, group, excludes),
+            Self::Group(group) => return directory.is_in_group(identity, group, effect),
             Self::Selector(selector) => return selector.matches(identity, directory),
             Self::Attribute { selector, attribute, test } => (selector, attribute, test),
         };
@@ -291,7 +292,7 @@ impl Matcher {
             test.matches(entry, attribute)
         })?;
         if let Some(gap) = gap
-            && is_match != excludes
+            && effect.needs_proof(is_match)
         {
             test.confirm(is_match, gap, elsewhere.or(identity.resolver).unwrap_or_default(), directory)?;
         }
@@ -424,24 +425,31 @@ impl UserCondition {
         directory: &mut dyn Directory,
         when_unknown: WhenUnknown,
     ) -> Result<Option<Specificity>, Stop> {
-        let mut best = None;
+        let (mut best, mut undecided) = (None, None);
         for entry in &self.entries {
             // Skip entries that can no longer change the result.
             if !entry.negated && best == Some(Specificity::Exact) {
                 continue;
             }
-            let is_match = match (when_unknown, entry.negated) {
-                (WhenUnknown::Include, false) | (WhenUnknown::Exclude, true) => {
-                    let mut watched = WatchedDirectory { inner: &mut *directory, was_inconclusive: false };
-                    entry.form.matches(identity, &mut watched, true)? || watched.was_inconclusive
-                }
-                _ => entry.form.matches(
-                    identity,
-                    directory,
-                    entry.negated && when_unknown != WhenUnknown::Include,
-                )?,
+            let effect = MatchEffect {
+                excludes: entry.negated != (when_unknown == WhenUnknown::Include),
+                decides_access: when_unknown != WhenUnknown::Ignore,
             };
-            if !is_match {
+            let result = if effect.excludes && effect.decides_access {
+                let mut watched = WatchedDirectory { inner: &mut *directory, was_inconclusive: false };
+                entry
+                    .form
+                    .matches(identity, &mut watched, effect)
+                    .map(|is_match| is_match || watched.was_inconclusive)
+            } else {
+                entry.form.matches(identity, directory, effect)
+            };
+            // A hidden group does not matter if another entry settles the result.
+            if !entry.negated && matches!(result, Err(Stop::Refuse(Refusal::Conflict(_)))) {
+                undecided = result.err();
+                continue;
+            }
+            if !result? {
                 continue;
             }
             if entry.negated {
@@ -449,7 +457,7 @@ impl UserCondition {
             }
             best = best.max(Some(entry.specificity(identity)));
         }
-        Ok(best)
+        undecided.filter(|_| best < Some(Specificity::Pattern)).map_or(Ok(best), Err)
     }
 }
 

@@ -17,6 +17,7 @@ use crate::decide::directory::roster_search::roster;
 use crate::decide::directory::search_users;
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Stop;
+use crate::group::MatchEffect;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::policy::query::{Lookup, Match, Precedence};
@@ -40,7 +41,7 @@ enum MfaGap {
 struct OwnResolverOnly;
 
 impl Directory for OwnResolverOnly {
-    fn is_in_group(&mut self, user: &Identity<'_>, group: &GroupV1, _: bool) -> Result<bool, Stop> {
+    fn is_in_group(&mut self, user: &Identity<'_>, group: &GroupV1, _: MatchEffect) -> Result<bool, Stop> {
         let entry = user.entry.filter(|_| user.resolver == Some(group.resolver.as_str()));
         Ok(entry.is_some_and(|entry| entry.groups.list.iter().any(|own| own.id == group.id)))
     }

@@ -1,7 +1,8 @@
-//! Keeps a group that is hidden from the bind account from lifting an exclusion by `#memberOf`.
+//! Keeps a group that is hidden from the bind account from lifting a restriction by `#memberOf`.
 
 use super::AttributeTest;
-use crate::decision::{Refusal, Stop};
+use crate::availability::unknown_membership;
+use crate::decision::Stop;
 use crate::group::GroupGap;
 use crate::policy::identity::Directory;
 
@@ -18,21 +19,13 @@ impl AttributeTest {
         if has_found_group {
             return Ok(());
         }
-        let hidden = match (gap, self) {
-            (GroupGap::PrimaryGroup, _) => Some("the user's primary group".to_owned()),
-            (_, Self::Equals(dn) | Self::NotEquals(dn)) => {
-                directory.hides_group(resolver, &dn.case_folded)?.then(|| format!("group {}", dn.exact))
+        let hidden = match self {
+            Self::Equals(dn) | Self::NotEquals(dn) => {
+                directory.hides_group(resolver, &dn.case_folded, gap)?.then_some(&*dn.exact)
             }
-            // A pattern names no group to check, and a single hidden group must not lock out its members.
-            (_, Self::Present | Self::Contains(..)) => {
-                (gap == GroupGap::Container).then(|| "some of the user's groups".to_owned())
-            }
+            // A hidden group can have any name.
+            Self::Present | Self::Contains(..) => Some("a group that matches the pattern"),
         };
-        hidden.map_or(Ok(()), |hidden| {
-            Err(Refusal::Conflict(format!(
-                "failed to apply a policy: resolver {resolver} cannot read {hidden}"
-            ))
-            .into())
-        })
+        hidden.map_or(Ok(()), |group| Err(unknown_membership(resolver, group).into()))
     }
 }
