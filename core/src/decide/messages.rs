@@ -4,5 +4,4 @@ pub mod compose;
 pub mod notice_queue;
 pub(crate) mod notifications;
 pub mod outbox;
-pub(crate) mod recipient_check;
 pub mod undelivered_login;

@@ -29,6 +29,7 @@ mod input;
 mod outcome;
 mod password;
 mod push;
+mod recipient_check;
 mod resent_otp;
 mod response;
 mod slow_pin;

@@ -108,7 +108,7 @@ pub fn providers(
 }
 
 /// Like [`providers`], but a provider that the token names replaces the default one.
-pub(super) fn token_providers(
+pub(crate) fn token_providers(
     cx: &mut Context<'_>,
     channel: Channel,
     recipient: &Recipient,

@@ -1,11 +1,11 @@
 //! Takes the place of a token's PIN and OTP check in a dry run.
 
 use super::TokenChecker;
+use super::recipient_check::find_recipient_problem;
 use super::state::{CandidateToken, CheckResult, Interruption};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::login::application::has_pin;
-use crate::decide::messages::recipient_check::find_recipient_problem;
 use crate::decide::stored::message_quota::Quota;
 use crate::message::RecipientProblem;
 use crate::record::{ApplicationKind, EntryPoint, FirstFactor, TokenType};

@@ -1,8 +1,8 @@
 //! Predicts whether a delivery would fail because of a token's phone number or email address.
 
-use super::compose::{Recipient, address, token_providers};
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::messages::compose::{Recipient, address, token_providers};
 use crate::decision::Stop;
 use crate::fields::number_format::format_number;
 use crate::message::RecipientProblem;
@@ -20,7 +20,7 @@ const SENDERS: [(TokenType, Channel, &str); 3] = [
 ];
 
 /// Walks through the providers as a delivery does. Whether they exist and work is not checked.
-pub(crate) fn find_recipient_problem(
+pub(super) fn find_recipient_problem(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
     token: &TokenV1,
