@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use tessera_core::facts::{Answer, ResolverRef};
+use tessera_core::facts::Answer;
 use tessera_core::record::ResolverV1;
+use tessera_core::resolver_name::ResolverRef;
 use tessera_core::roster::Freshness;
 use tessera_core::user::ResolverSpec;
 use tokio::sync::{mpsc, watch};

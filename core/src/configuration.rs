@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use crate::application::Application;
 use crate::facts::API_KEY_RESOLVER_SPEC;
-use crate::facts::ResolverRef;
 use crate::message::Providers;
 use crate::policy::condition::realm::RealmCondition;
 use crate::policy::condition::user::UserCondition;
@@ -20,7 +19,7 @@ use crate::record::{
     Channel, FirstFactor, IndexKey, Key, PolicyV1, ProviderV1, RadiusOptionsV1, RealmV1, Record, ResolverV1,
     SinkV1,
 };
-use crate::resolver_name::{ADMIN_REALM, name_from_spec};
+use crate::resolver_name::{ADMIN_REALM, ResolverRef, name_from_spec};
 use crate::settings::Settings;
 use crate::settings::protection::ProtectionSettings;
 use crate::state::StateRead;

@@ -5,12 +5,11 @@ use crate::audit::reason::FailureReason;
 use crate::audit::{AuditRowV1, HistoryRow};
 use crate::availability::{Availability, Outage};
 use crate::decision::{Defect, Effect, LoginSubject, Refusal, Stop};
-use crate::facts::{
-    Answer, Facts, LongList, ProviderTest, Question, Random, RemoteReply, ResolverTest, SerialPage,
-};
+use crate::facts::{Answer, Facts, LongList, ProviderTest, Question, RemoteReply, ResolverTest, SerialPage};
 use crate::login_origin::LoginObservations;
 use crate::nas_identifier::NasKey;
 use crate::policy::catalogue::access::SystemRight;
+use crate::random_text::Random;
 use crate::record::{Key, Record, TokenV1};
 use crate::resolver_failure::ResolverFailure;
 use crate::roster::Roster;

@@ -3,18 +3,15 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use hmac::{Hmac, Mac};
-use sha2::Sha256;
-use zeroize::Zeroizing;
-
 use crate::account::AccountRestriction;
 use crate::foreign_hash::ForeignHash;
 use crate::group::{GroupGap, GroupKey, VisibleGroups};
 use crate::hash_problem::{HashProblem, UnverifiablePasswords};
 use crate::message::ProviderRef;
 use crate::message::template::Content;
-use crate::record::{Channel, ResolverV1};
+use crate::record::Channel;
 use crate::resolver_failure::{Outage, ResolverFailure};
+use crate::resolver_name::ResolverRef;
 use crate::roster::{Freshness, Roster};
 use crate::secret::{Keyring, SecretText};
 use crate::time::UnixMillis;
@@ -86,23 +83,6 @@ impl Caller {
     /// Returns the client's address, or `None` for the node's own requests.
     pub(crate) fn address(&self) -> Option<IpAddr> {
         self.client.parse().ok().map(|address: IpAddr| address.to_canonical())
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ResolverRef {
-    pub spec: ResolverSpec,
-    /// The resolver definition. It might not be stored yet, because `setResolver` tests a definition before saving it.
-    pub definition: Arc<ResolverV1>,
-    /// Maximum age in seconds of a cached user. 0 forces a lookup and caches the result; `None` disables caching.
-    pub max_age: Option<u64>,
-    /// The attributes that policy conditions need, sorted by name. This avoids fetching all attributes.
-    pub attributes: Arc<[Box<str>]>,
-}
-
-impl ResolverRef {
-    pub(crate) fn new(spec: ResolverSpec, definition: Arc<ResolverV1>) -> Self {
-        Self { spec, definition, max_age: None, attributes: Arc::default() }
     }
 }
 
@@ -399,93 +379,8 @@ pub struct Facts<'a> {
     pub answers: &'a [(Question, Answer)],
 }
 
-/// A deterministic stream of random bytes, expanded from the entropy of an attempt with HMAC-SHA-256 in counter mode.
-pub struct Random {
-    entropy: Zeroizing<[u8; 32]>,
-    /// Initialized lazily, because most decisions need no random bytes.
-    mac: Option<Hmac<Sha256>>,
-    block: [u8; 32],
-    used: usize,
-    counter: u64,
-}
-
-impl std::fmt::Debug for Random {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Random")
-    }
-}
-
-impl Random {
-    #[must_use]
-    pub fn new(entropy: &[u8; 32]) -> Self {
-        Self { entropy: Zeroizing::new(*entropy), mac: None, block: [0; 32], used: 32, counter: 0 }
-    }
-
-    pub fn bytes<const N: usize>(&mut self) -> [u8; N] {
-        let mut out = [0; N];
-        self.fill(&mut out);
-        out
-    }
-
-    /// Fills a buffer with the next bytes of the stream.
-    pub fn fill(&mut self, out: &mut [u8]) {
-        for byte in out {
-            if self.used == self.block.len() {
-                let mut mac =
-                    self.mac.get_or_insert_with(|| crate::secret::keyed_mac(&*self.entropy)).clone();
-                mac.update(&self.counter.to_be_bytes());
-                self.block = mac.finalize().into_bytes().into();
-                self.counter = self.counter.wrapping_add(1);
-                self.used = 0;
-            }
-            *byte = self.block.get(self.used).copied().unwrap_or_default();
-            self.used += 1;
-        }
-    }
-
-    /// Returns a uniformly distributed number below `bound` (0 if `bound` is 0), without modulo bias.
-    pub fn next_below(&mut self, bound: u32) -> u32 {
-        let Some(limit) = (u32::MAX - u32::MAX.checked_rem(bound).unwrap_or(0)).checked_sub(1) else {
-            return 0;
-        };
-        loop {
-            let candidate = u32::from_be_bytes(self.bytes());
-            if bound == 0 || candidate <= limit {
-                return candidate.checked_rem(bound).unwrap_or(0);
-            }
-        }
-    }
-}
-
 pub(crate) const API_KEY_RESOLVER_SPEC: &str = "useridresolver.ApiKeyResolver.IdResolver.api-keys";
 
 pub(crate) fn is_api_key(administrator: &Administrator) -> bool {
     administrator.resolver.as_str() == API_KEY_RESOLVER_SPEC
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn stream_is_hmac_sha256_of_a_counter() {
-        // The expected value comes from: printf '\0\0\0\0\0\0\0\0' | openssl dgst -sha256 -mac HMAC -macopt
-        // hexkey:0707…07
-        let first: [u8; 4] = Random::new(&[7; 32]).bytes();
-        let all_bytes: [u8; 40] = Random::new(&[7; 32]).bytes();
-        assert_eq!(all_bytes.first_chunk::<4>(), Some(&first));
-        assert_ne!(all_bytes[0..8], all_bytes[32..40]);
-    }
-
-    #[test]
-    fn random_numbers_stay_below_the_upper_bound() {
-        let mut random = Random::new(&[1; 32]);
-        let mut seen = [false; 10];
-        for _ in 0..1000 {
-            seen[usize::try_from(random.next_below(10)).unwrap()] = true;
-        }
-        assert_eq!(seen, [true; 10]);
-        assert_eq!(random.next_below(1), 0);
-        assert_eq!(random.next_below(0), 0);
-    }
 }

@@ -1,6 +1,7 @@
 //! Resolver specifications, which consist of a class and a name.
 
-use crate::facts::ResolverRef;
+use std::sync::Arc;
+
 use crate::record::{Parameter, ResolverKind, ResolverV1};
 use crate::user::ResolverSpec;
 
@@ -8,6 +9,23 @@ use crate::user::ResolverSpec;
 pub const LOCAL_ADMIN_RESOLVER: &str = "LinOTP_local_admins";
 
 pub(crate) const PASSWD_PARAMETER: &str = "fileName";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ResolverRef {
+    pub spec: ResolverSpec,
+    /// The resolver definition. It might not be stored yet, because `setResolver` tests a definition before saving it.
+    pub definition: Arc<ResolverV1>,
+    /// Maximum age in seconds of a cached user. 0 forces a lookup and caches the result; `None` disables caching.
+    pub max_age: Option<u64>,
+    /// The attributes that policy conditions need, sorted by name. This avoids fetching all attributes.
+    pub attributes: Arc<[Box<str>]>,
+}
+
+impl ResolverRef {
+    pub(crate) fn new(spec: ResolverSpec, definition: Arc<ResolverV1>) -> Self {
+        Self { spec, definition, max_age: None, attributes: Arc::default() }
+    }
+}
 
 /// Each resolver kind with its API `type`, its class name and aliases for that class.
 pub(crate) const KINDS: [(ResolverKind, &str, &str, &[&str]); 5] = [

@@ -4,7 +4,7 @@ use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use zeroize::Zeroizing;
 
 use crate::algo::HashAlgorithm;
-use crate::facts::Random;
+use crate::random_text::Random;
 use crate::secret::SecretText;
 
 /// Maximum seed length, matching LinOTP's limit.

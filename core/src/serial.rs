@@ -2,7 +2,7 @@
 
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::facts::Random;
+use crate::random_text::Random;
 use crate::record::{IndexKey, Key, TokenType};
 use crate::user::Serial;
 use crate::view::View;

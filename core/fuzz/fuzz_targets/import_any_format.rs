@@ -3,9 +3,9 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use tessera_core::facts::Random;
 use tessera_core::import::detect::read_or_suggest_format;
 use tessera_core::import::format::{Format, Options};
+use tessera_core::random_text::Random;
 
 fuzz_target!(|text: &str| {
     for format in Format::ALL {

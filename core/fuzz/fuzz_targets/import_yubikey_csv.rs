@@ -3,8 +3,8 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use tessera_core::facts::Random;
 use tessera_core::import::yubikey_csv::parse;
+use tessera_core::random_text::Random;
 
 fuzz_target!(|text: &str| {
     let _ = parse(text, &mut Random::new(&[1; 32]));

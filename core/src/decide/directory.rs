@@ -16,9 +16,9 @@ use std::sync::Arc;
 use crate::availability::{Availability, Outage};
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::{Answer, LongList, Question, ResolverRef, SearchTerm, SerialPage};
+use crate::facts::{Answer, LongList, Question, SearchTerm, SerialPage};
 use crate::record::{IndexKey, Key};
-use crate::resolver_name::is_local_admin_resolver;
+use crate::resolver_name::{ResolverRef, is_local_admin_resolver};
 use crate::user::{AdminLogin, Owner, ResolverSpec, UserEntry, UserId};
 use crate::user_input::{has_single_unicode_form, to_nfc, to_nfd, unicode_forms};
 

@@ -7,7 +7,7 @@ use super::{
     ImportError, ImportProblem, ParsedTokens, Row, dpw, google_authenticator, numbered_lines, oath_csv,
     otpauth, pam_oath, privacyidea_csv, strip_banner, yubikey_csv,
 };
-use crate::facts::Random;
+use crate::random_text::Random;
 use crate::seed::key_bytes;
 
 const SAMPLE_BYTES: usize = 64 * 1024;

@@ -1,11 +1,11 @@
 //! Malformed token files must never cause a panic. The fuzz targets test this more extensively.
 
 use proptest::prelude::*;
-use tessera_core::facts::Random;
 use tessera_core::import::detect::read_or_suggest_format;
 use tessera_core::import::format::{Format, Options};
 use tessera_core::import::pskc::KeyProtection;
 use tessera_core::import::{dpw, etoken, oath_csv, pskc, safenet};
+use tessera_core::random_text::Random;
 use tessera_core::secret::SecretText;
 
 fn parse_all_formats(text: &str) {

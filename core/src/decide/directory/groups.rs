@@ -8,10 +8,10 @@ use super::{outage, resolver_ref};
 use crate::availability::{Availability, Outage, unknown_membership};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Answer, Question, ResolverRef};
+use crate::facts::{Answer, Question};
 use crate::group::{Group, GroupGap, GroupKey, MatchEffect, VisibleGroups};
 use crate::record::{GroupV1, ResolverKind};
-use crate::resolver_name::{is_local_admin_resolver, name_of};
+use crate::resolver_name::{ResolverRef, is_local_admin_resolver, name_of};
 use crate::roster::{Freshness, RosterUser};
 use crate::user::{Owner, RealmName, ResolverName, ResolverSpec, UserEntry};
 

@@ -15,8 +15,9 @@ use crate::decide::admins::session::{AdminLogin, AdminLoginResult, ExplainedAdmi
 use crate::decide::directory::user::KnownUser;
 use crate::decide::password;
 use crate::decision::Stop;
-use crate::facts::{Question, Random};
+use crate::facts::Question;
 use crate::login_origin::LoginObservations;
+use crate::random_text::Random;
 use crate::secret::SecretText;
 use crate::user::TransactionId;
 

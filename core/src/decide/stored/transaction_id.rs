@@ -2,7 +2,7 @@
 
 use crate::context::Context;
 use crate::decision::Refusal;
-use crate::facts::Random;
+use crate::random_text::Random;
 use crate::record::{IndexKey, Key};
 use crate::user::TransactionId;
 

@@ -9,11 +9,11 @@ use super::{SetResolver, TestResolverReply};
 use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::facts::{LongList, Question, ResolverRef, ResolverTest};
+use crate::facts::{LongList, Question, ResolverTest};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::ResolverV1;
 use crate::resolver_failure::{FailureCause, ResolverFailure};
-use crate::resolver_name::spec;
+use crate::resolver_name::{ResolverRef, spec};
 use crate::user::{ResolverName, UserEntry};
 
 /// The resolver name used for drafts. It is too short to be a valid name, so a draft can never collide with a stored

@@ -3,7 +3,8 @@
 use crate::availability::Availability;
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::{Answer, LongList, Question, ResolverRef};
+use crate::facts::{Answer, LongList, Question};
+use crate::resolver_name::ResolverRef;
 use crate::user::UserEntry;
 
 /// A login filter may admit only a small group of the listed users. Two samples must fit into a request's questions.

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use crate::decision::{Refusal, Stop};
-use crate::facts::Random;
 use crate::fields::FieldType::{self, Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text};
 use crate::fields::Presence::{MayBeEmpty, Optional, Required};
 use crate::fields::resolver::{PROXY_CREDENTIALS, fields, implied_value};
 use crate::fields::{Field, Role, by_key, by_role};
+use crate::random_text::Random;
 use crate::record::{Parameter, ResolverKind, ResolverV1};
 use crate::secret::{Keyring, Purpose, Sealed, SecretText, constant_time_eq};
 use crate::settings::parse_bool;

@@ -10,7 +10,7 @@ use crate::context::{Context, HTTP_RESOLVERS_LEVEL, Request, format_level};
 use crate::decide::admins::roles;
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Defect, Refusal, Stop};
-use crate::facts::{Answer, Question, ResolverRef};
+use crate::facts::{Answer, Question};
 use crate::fields::resolver::PROXY_CREDENTIALS;
 use crate::fields::secret_masking::resolver_syntax;
 use crate::masking::{secret_required, unmask};
@@ -18,7 +18,7 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::policy::condition::user::with_resolver_renamed;
 use crate::record::{Key, Parameter, PolicyV1, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver_failure::ResolverFailure;
-use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, name_of};
+use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, ResolverRef, name_of};
 use crate::settings::parse_bool;
 use crate::user::{ResolverName, ResolverSpec};
 

@@ -4,9 +4,9 @@ use super::*;
 use crate::decide::fixtures::{add_admins, add_token, owner_of, state_with_admins};
 use crate::decide::system::settings::{DelConfig, SetConfig};
 use crate::decide::users::realm::{GetRealms, SetRealm};
-use crate::facts::{Answer, LongList, Question, ResolverRef, ResolverTest};
+use crate::facts::{Answer, LongList, Question, ResolverTest};
 use crate::record::{IndexKey, Record, ResolverKind};
-use crate::resolver_name::{KINDS, parse_spec};
+use crate::resolver_name::{KINDS, ResolverRef, parse_spec};
 use std::sync::Arc;
 
 use crate::configuration::Configuration;
