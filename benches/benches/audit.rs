@@ -14,7 +14,7 @@ use tessera_benches::{full_or_brief, size};
 use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::HistoryRow;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
-use tessera_core::txn::Txn;
+use tessera_core::state::txn::Txn;
 use tessera_node::{Node, testing};
 
 /// Audit rows written per transaction. Each batch is signed after it commits.

@@ -29,7 +29,7 @@ use tessera_api::{Api, ApiSettings, Routes, router};
 use tessera_benches::{full_or_brief, size};
 use tessera_core::record::{Key, Record, TokenV1, UsageV1};
 use tessera_core::state::StateRead as _;
-use tessera_core::txn::{Outcome, Txn};
+use tessera_core::state::txn::{Outcome, Txn};
 use tessera_core::user::{Owner, RealmName, ResolverSpec, Serial, UserId};
 use tessera_node::Node;
 

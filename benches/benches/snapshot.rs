@@ -21,7 +21,7 @@ use tessera_benches::{full_or_brief, size};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 use tessera_node::Node;

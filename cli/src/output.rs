@@ -8,7 +8,7 @@ use std::sync::{Mutex, PoisonError};
 
 use serde::Serialize;
 use serde_json::Value;
-use tessera_core::ascii_json::escape_non_ascii;
+use tessera_core::text::ascii_json::escape_non_ascii;
 
 use self::table::Table;
 pub(crate) use self::table::wrap;

@@ -1,4 +1,4 @@
-//! Temporarily skips servers that have failed. Wraps [`tessera_core::backoff`], using this node's clock.
+//! Temporarily skips servers that have failed. Wraps [`tessera_core::time::backoff`], using this node's clock.
 //!
 //! A server may be reachable from one node but not from another, so this state is not replicated.
 //!
@@ -7,8 +7,8 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use tessera_core::backoff::Backoff as Rule;
 use tessera_core::time::UnixMillis;
+use tessera_core::time::backoff::Backoff as Rule;
 
 /// Tracks failures of external servers by address.
 #[derive(Debug)]

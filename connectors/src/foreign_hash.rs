@@ -3,8 +3,8 @@
 use std::num::NonZero;
 use std::sync::Arc;
 
-use tessera_core::facts::Answer;
-use tessera_core::foreign_hash::{CryptScheme, ForeignHash};
+use tessera_core::algo::foreign_hash::{CryptScheme, ForeignHash};
+use tessera_core::decision::facts::Answer;
 use tessera_core::secret::SecretText;
 use tokio::sync::Semaphore;
 

@@ -25,7 +25,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use tessera_core::decide::messages::outbox::DELIVERY_TIMEOUT_SECONDS;
-use tessera_core::facts::ProviderTest;
+use tessera_core::decision::facts::ProviderTest;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::message::template::{Content, MessageBody, MessageValues};
 use tessera_core::message::{OutgoingMessage, ProviderRef};

@@ -22,9 +22,9 @@ mod sha2_crypt;
 use std::num::NonZero;
 use std::sync::LazyLock;
 
-use tessera_core::account::AccountRestriction;
-pub use tessera_core::hash_problem::UnusableHash;
+pub use tessera_core::resolver::hash_problem::UnusableHash;
 use tessera_core::secret::SecretText;
+use tessera_core::user::account::AccountRestriction;
 use tokio::sync::Semaphore;
 
 pub(crate) use self::inspection::{HashSurvey, find_problem};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use tessera_core::facts::Answer;
+use tessera_core::decision::facts::Answer;
 use tessera_core::user::ResolverSpec;
 
 /// How long a failure is remembered if no check follows it.

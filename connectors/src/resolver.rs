@@ -26,15 +26,15 @@ pub(crate) use managed::ManagedResolver;
 pub use passwd::{FILE_BYTES_MAX, FILE_CHECK_INTERVAL, LoadError, PasswdConfig, PasswdResolver};
 pub(crate) use sql::SqlResolver;
 
-use tessera_core::account::AccountRestriction;
-use tessera_core::facts::{ResolverTest, SearchTerm};
-use tessera_core::group::{GroupGap, GroupKey, VisibleGroups};
-use tessera_core::hash_problem::HashProblem;
-use tessera_core::resolver_failure::FailureCause;
-use tessera_core::roster::Roster;
+use tessera_core::decision::facts::{ResolverTest, SearchTerm};
+use tessera_core::resolver::failure::FailureCause;
+use tessera_core::resolver::hash_problem::HashProblem;
+use tessera_core::resolver::roster::Roster;
 use tessera_core::secret::SecretText;
+use tessera_core::text::wildcard::matches_ignore_case;
+use tessera_core::user::account::AccountRestriction;
+use tessera_core::user::group::{GroupGap, GroupKey, VisibleGroups};
 use tessera_core::user::{AccountStatus, UserEntry, UserId};
-use tessera_core::wildcard::matches_ignore_case;
 
 use crate::password::PasswordVerdict;
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use tessera_core::record::ResolverV1;
-use tessera_core::resolver_name::ResolverRef;
+use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::user::ResolverSpec;
 use tokio::sync::OwnedMutexGuard;
 use tokio::task::{JoinError, JoinHandle, spawn_blocking};

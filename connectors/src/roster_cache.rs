@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use tessera_core::facts::Answer;
+use tessera_core::decision::facts::Answer;
 use tessera_core::record::ResolverV1;
-use tessera_core::resolver_name::ResolverRef;
-use tessera_core::roster::Freshness;
+use tessera_core::resolver::resolver_name::ResolverRef;
+use tessera_core::resolver::roster::Freshness;
 use tessera_core::user::ResolverSpec;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout};

@@ -7,9 +7,9 @@ mod webhook;
 use std::io;
 use std::time::Duration;
 
-use tessera_core::event::Event;
-use tessera_core::event::destination::Destination;
-use tessera_core::event::webhook::signing_key;
+use tessera_core::audit::event::Event;
+use tessera_core::audit::event::destination::Destination;
+use tessera_core::audit::event::webhook::signing_key;
 use tessera_core::record::{SinkFraming, SinkSecret, SinkV1};
 use tessera_core::secret::{Keyring, Purpose, SecretText};
 use tessera_core::time::UnixMillis;

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use tessera_core::record::ResolverV1;
-use tessera_core::resolver_name::ResolverRef;
+use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::user::{ResolverSpec, UserEntry};
 
 /// Limit on entries. When it is reached, the cache is cleared.

@@ -5,6 +5,7 @@ pub mod action;
 pub mod detail;
 pub mod distinct_logins;
 mod encoding;
+pub mod event;
 pub mod event_type;
 pub mod login_outcome;
 pub mod reason;

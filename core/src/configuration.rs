@@ -3,28 +3,33 @@
 //! It is loaded once per change, not per request: a node keeps the compiled form and reloads it when the revision of
 //! [`IndexKey::Configuration`] changes.
 
+pub mod application;
+pub mod fields;
+pub mod radius_client;
+pub mod subscription_file;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::application::Application;
-use crate::facts::API_KEY_RESOLVER_SPEC;
+use self::application::Application;
+use self::radius_client::RadiusClientEntry;
+use crate::decision::facts::API_KEY_RESOLVER_SPEC;
 use crate::message::Providers;
 use crate::policy::condition::realm::RealmCondition;
 use crate::policy::condition::user::UserCondition;
 use crate::policy::radius_reply::RadiusReply;
 use crate::policy::unknown_realms::KnownRealms;
 use crate::policy::{PolicyChanges, PolicySet, Scope};
-use crate::radius_client::RadiusClientEntry;
 use crate::record::{
     Channel, FirstFactor, IndexKey, Key, PolicyV1, ProviderV1, RadiusOptionsV1, RealmV1, Record, ResolverV1,
     SinkV1,
 };
-use crate::resolver_name::{ADMIN_REALM, ResolverRef, name_from_spec};
+use crate::resolver::resolver_name::{ADMIN_REALM, ResolverRef, name_from_spec};
 use crate::settings::Settings;
 use crate::settings::protection::ProtectionSettings;
 use crate::state::StateRead;
-use crate::time_zone::Zone;
-use crate::txn::Revision;
+use crate::state::txn::Revision;
+use crate::time::time_zone::Zone;
 use crate::user::{
     ApplicationName, PolicyName, ProviderName, RealmName, ResolverName, ResolverSpec, SinkName,
 };
@@ -218,7 +223,7 @@ impl Configuration {
                 self.realms.insert(name.clone(), realm);
             }
             (Key::Resolver(name), Record::Resolver(resolver)) => {
-                let spec = crate::resolver_name::spec(resolver.kind, name.as_str());
+                let spec = crate::resolver::resolver_name::spec(resolver.kind, name.as_str());
                 let (definition, attributes) = (resolver.clone(), Arc::default());
                 let source = ResolverRef { spec: spec.clone(), definition, max_age: None, attributes };
                 self.sources.insert(spec, source);

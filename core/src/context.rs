@@ -1,21 +1,28 @@
 //! The per-request context for making a decision.
 
-use crate::assumption::{Assumption, TokenlessRule};
+pub mod assumption;
+pub(crate) mod entry_rules;
+pub mod login_origin;
+pub mod view;
+
+use self::assumption::{Assumption, TokenlessRule};
+use self::login_origin::LoginObservations;
+use self::view::View;
+use crate::algo::radius::nas_identifier::NasKey;
 use crate::audit::reason::FailureReason;
 use crate::audit::{AuditRowV1, HistoryRow};
-use crate::availability::{Availability, Outage};
+use crate::decision::availability::{Availability, Outage};
+use crate::decision::facts::{
+    Answer, Facts, LongList, ProviderTest, Question, RemoteReply, ResolverTest, SerialPage,
+};
 use crate::decision::{Defect, Effect, LoginSubject, Refusal, Stop};
-use crate::facts::{Answer, Facts, LongList, ProviderTest, Question, RemoteReply, ResolverTest, SerialPage};
-use crate::login_origin::LoginObservations;
-use crate::nas_identifier::NasKey;
 use crate::policy::catalogue::access::SystemRight;
-use crate::random_text::Random;
 use crate::record::{Key, Record, TokenV1};
-use crate::resolver_failure::ResolverFailure;
-use crate::roster::Roster;
+use crate::resolver::failure::ResolverFailure;
+use crate::resolver::roster::Roster;
+use crate::secret::random::Random;
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
 use crate::user::{Serial, TransactionId, UserEntry};
-use crate::view::View;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -27,9 +27,13 @@ pub mod rejected_request;
 pub mod reports;
 pub mod rights;
 pub mod rollout;
+pub mod sealed_fields;
 pub mod selfservice;
+pub(crate) mod size_limits;
 pub mod stored;
 pub mod system;
+#[cfg(test)]
+pub(crate) mod test_state;
 pub mod tokens;
 pub mod undo;
 pub mod usage;
@@ -38,21 +42,20 @@ pub mod users;
 use crate::context::{AUDIT_ACCOUNTS_LEVEL, Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::cluster::key_rotation;
-use crate::masking::{Syntax, mask};
+use crate::settings::masking::{Syntax, mask};
 use std::sync::Arc;
 
 use crate::audit::account::account_of;
 use crate::audit::source::SourceNote;
 use crate::audit::{AuditRowV1, HistoryRow};
 use crate::configuration::Configuration;
+use crate::context::view::View;
+use crate::decision::facts::Facts;
 use crate::decision::{Decision, Defect, LoginSubject, Refusal, Step, Stop};
-use crate::facts::Facts;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record};
-use crate::size_limits;
 use crate::state::StateRead;
-use crate::txn::Txn;
-use crate::view::View;
+use crate::state::txn::Txn;
 
 /// The permission that a request type requires, and whether it is audited.
 #[derive(Clone, Copy, Debug)]

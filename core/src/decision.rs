@@ -1,16 +1,20 @@
 //! The outcome of evaluating a request: either further [`Question`]s that the node must answer first, or a reply with
 //! its transaction and side effects.
 
+pub mod availability;
 mod error_kind;
+pub mod facts;
+pub(crate) mod upstream_reply;
+pub mod upstream_request;
 
 use std::collections::BTreeSet;
 
 pub use self::error_kind::ErrorKind;
-use crate::facts::Question;
+use self::facts::Question;
+use crate::algo::seed::SeedError;
 use crate::message::OutgoingMessage;
-use crate::resolver_failure::ResolverFailure;
-use crate::seed::SeedError;
-use crate::txn::Txn;
+use crate::resolver::failure::ResolverFailure;
+use crate::state::txn::Txn;
 use crate::user::{Owner, Serial, TransactionId};
 
 /// The result of one call to `decide`.

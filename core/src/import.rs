@@ -15,6 +15,7 @@ pub mod etoken;
 pub mod format;
 pub mod google_authenticator;
 pub mod keycloak;
+pub mod managed_users;
 pub(crate) mod normalize;
 pub mod notes;
 pub mod oath_csv;

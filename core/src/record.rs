@@ -211,8 +211,8 @@ pub enum Key {
 /// A record. Cloning is cheap because the contents are shared.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Record {
-    Token(#[serde(deserialize_with = "crate::encoding::deserialize_arc")] Arc<TokenV1>),
-    Usage(#[serde(deserialize_with = "crate::encoding::deserialize_arc")] Arc<UsageV1>),
+    Token(#[serde(deserialize_with = "crate::text::deserializers::deserialize_arc")] Arc<TokenV1>),
+    Usage(#[serde(deserialize_with = "crate::text::deserializers::deserialize_arc")] Arc<UsageV1>),
     Challenge(Arc<ChallengeV1>),
     Realm(Arc<RealmV1>),
     Resolver(Arc<ResolverV1>),

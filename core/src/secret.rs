@@ -5,6 +5,9 @@
 //! key. A slow hash cannot protect a short PIN, whereas a keyed hash reveals nothing if only the data directory is
 //! stolen.
 
+pub mod random;
+pub mod url_password;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -18,7 +21,7 @@ use sha2::Sha256;
 use subtle::ConstantTimeEq;
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
-use crate::encoding;
+use crate::text::deserializers;
 
 /// A plaintext password, PIN or seed. It is zeroized on drop, never printed, and compared in constant time.
 #[derive(Clone, Default, Zeroize, ZeroizeOnDrop)]
@@ -147,10 +150,10 @@ impl Purpose {
 pub struct Sealed {
     pub key: KeyId,
     /// The GCM nonce, which is never reused with the same key.
-    #[serde(deserialize_with = "encoding::octets")]
+    #[serde(deserialize_with = "deserializers::octets")]
     pub nonce: [u8; 12],
     /// Ciphertext followed by the 16-byte tag.
-    #[serde(deserialize_with = "encoding::bytes")]
+    #[serde(deserialize_with = "deserializers::bytes")]
     pub ciphertext: Box<[u8]>,
 }
 
@@ -186,10 +189,10 @@ impl fmt::Debug for Sealed {
 pub struct PinHash {
     /// The cluster key from which the MAC key was derived.
     pub key: KeyId,
-    #[serde(deserialize_with = "encoding::octets")]
+    #[serde(deserialize_with = "deserializers::octets")]
     pub salt: [u8; 16],
     /// `HMAC-SHA-256(pin key, salt || PIN as UTF-8)`.
-    #[serde(deserialize_with = "encoding::octets")]
+    #[serde(deserialize_with = "deserializers::octets")]
     pub mac: [u8; 32],
 }
 

@@ -1,8 +1,10 @@
 //! System settings, with LinOTP's keys, types and defaults.
 
+pub mod branding;
 mod duration;
 mod formats;
 pub(crate) mod leavers;
+pub mod masking;
 mod notifications;
 pub mod protection;
 pub mod security;
@@ -25,8 +27,8 @@ use self::value_type::FromSetting;
 pub use self::value_type::{OnWords, ValueType, is_off};
 use crate::record::{SettingV1, SettingValue};
 use crate::secret::{Keyring, Purpose, SealError, SecretText};
-use crate::time_zone;
-use crate::time_zone::Zone;
+use crate::time::time_zone;
+use crate::time::time_zone::Zone;
 use crate::user::{RealmName, SettingKey};
 
 /// The key of the configuration's last-modified timestamp.

@@ -1,8 +1,10 @@
 //! Read access to the replicated state.
 
+pub mod txn;
+
+use self::txn::Revision;
 use crate::record::{IndexKey, Key, Record, TokenHead, UsageV1};
 use crate::time::UnixMillis;
-use crate::txn::Revision;
 use crate::user::Serial;
 use std::ops::ControlFlow;
 use std::sync::Arc;

@@ -1,5 +1,9 @@
 //! Timestamp and date types. Time is always passed in; this crate never reads a clock.
 
+pub mod backoff;
+pub mod time_zone;
+pub mod validity_date;
+
 use jiff::{SignedDuration, civil};
 use serde::{Deserialize, Serialize};
 

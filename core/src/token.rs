@@ -13,6 +13,7 @@ mod hmac;
 pub mod init;
 mod motp;
 pub mod ocra2;
+pub(crate) mod otp_key;
 pub(crate) mod phone;
 mod profile;
 pub(crate) mod push;
@@ -21,10 +22,12 @@ mod qr;
 mod radius;
 mod remote;
 mod rule_types;
+pub mod serial;
 pub(crate) mod skipped_otps;
 mod sms;
 mod spass;
 pub(crate) mod tan;
+pub mod token_info;
 mod totp;
 pub(crate) mod u2f;
 mod voice;
@@ -51,14 +54,14 @@ use crate::algo::phone::PairingResponse;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::pin::PinOtpSplit;
+use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};
-use crate::facts::Question;
 use crate::policy::value::OtpPinMode;
 use crate::record::{ChallengeV1, InfoValue, TokenInfo, TokenType, TokenV1, UsageV1};
 use crate::secret::{Keyring, Purpose, SealError, SecretText};
 use crate::settings::Settings;
 use crate::user::Serial;
-use crate::user_input::strip_whitespace;
+use crate::user::user_input::strip_whitespace;
 
 /// Type-specific token behavior. The default methods suit most types.
 pub trait TokenRules: Sync {
@@ -446,6 +449,9 @@ mod tests {
                     "phone.rs",
                     "profile.rs",
                     "skipped_otps.rs",
+                    "otp_key.rs",
+                    "serial.rs",
+                    "token_info.rs",
                 ]
                 .contains(&name.as_str())
             })

@@ -1,5 +1,9 @@
 //! Name types, resolver user entries and token owners.
 
+pub mod account;
+pub mod group;
+pub mod user_input;
+
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,8 +12,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
-use crate::account::AccountRestriction;
-use crate::group::{Group, KnownGroups};
+use self::account::AccountRestriction;
+use self::group::{Group, KnownGroups};
 use crate::time::UnixMillis;
 
 /// Defines string newtypes that are cheap to clone. Names of up to 23 bytes need no allocation, which matters because

@@ -16,7 +16,7 @@ use tessera_core::audit::HistoryRow;
 use tessera_core::audit::distinct_logins::DistinctLogins;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::audit::{AuditRowV1, ReportRowV1};
-use tessera_core::facts::LongList;
+use tessera_core::decision::facts::LongList;
 use tessera_core::time::UnixMillis;
 use tessera_raft::cluster::{HistoryError, HistoryHead};
 use tessera_raft::history::{ChainedRow, HistoryReader, HourlyLogins};

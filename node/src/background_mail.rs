@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use tessera_connectors::{Concern, FailureKind, ProviderFailure};
+use tessera_core::configuration::fields::provider::BACKGROUND_PER_DAY;
 use tessera_core::decide::mail_budget::{Budget, CountEmail};
 use tessera_core::decide::messages::outbox::DELIVERY_TIMEOUT_SECONDS;
 use tessera_core::decide::rollout::sending::Delivery;
-use tessera_core::facts::{Answer, ProviderTest, Question};
-use tessera_core::fields::provider::BACKGROUND_PER_DAY;
+use tessera_core::decision::facts::{Answer, ProviderTest, Question};
 use tessera_core::message::{OutgoingMessage, ProviderRef, Urgency};
 use tessera_core::record::Channel;
 

@@ -9,8 +9,8 @@ use tessera_core::decide::system::doctor::{
     CheckConfiguration, ClusterFacts, Finding, NodeFacts, check_cluster, check_leavers, check_tokens,
 };
 use tessera_core::decide::users::resolver_overview::GetResolverOverview;
+use tessera_core::decision::facts::Caller;
 use tessera_core::decision::{Refusal, Stop};
-use tessera_core::facts::Caller;
 use tokio::task::spawn_blocking;
 
 use crate::autopilot::Members;

@@ -6,8 +6,8 @@ use tessera_connectors::password::{
     check_database_password, has_scheme, hash_password, is_hash, is_placeholder,
 };
 use tessera_core::decide::users::resolver::stored_users;
-use tessera_core::managed_users::{ManagedUser, STORED_BYTES_MAX, TooManyUsers, serialize_users};
-use tessera_core::random_text::{Random, alphabet, generate};
+use tessera_core::import::managed_users::{ManagedUser, STORED_BYTES_MAX, TooManyUsers, serialize_users};
+use tessera_core::secret::random::{Random, alphabet, generate};
 use tessera_core::user::ResolverName;
 
 use crate::entropy;

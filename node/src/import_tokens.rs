@@ -10,12 +10,12 @@ use tessera_core::decide::tokens::import::{
     AddedTokens, BatchReport, ImportBatch, ImportOutcome, RowReport, Rows,
 };
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_core::import::detect::read_or_suggest_format;
 use tessera_core::import::format::{Format, Options};
 use tessera_core::import::{ImportError, ParsedTokens, Row};
-use tessera_core::random_text::Random;
 use tessera_core::secret::SecretText;
+use tessera_core::secret::random::Random;
 use tessera_core::user::RealmName;
 use tessera_raft::blocking::run_blocking;
 use tokio::task::yield_now;

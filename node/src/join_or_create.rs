@@ -11,7 +11,7 @@ use tessera_core::decide::cluster::bootstrap::Bootstrap;
 use tessera_core::decide::cluster::node_registry::{
     InitNodeRegistry, RegisterNode, RegistrationStatus, nodes,
 };
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_core::secret::SecretText;
 use tessera_raft::cluster::{JoinDecision, JoinRequest, JoinResponse};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tessera_core::decide::cluster::key_rotation::{ClusterKeyUsage, Reseal, current_key, stale_records};
 use tessera_core::record::Key;
 use tessera_core::secret::KeyId;
-use tessera_core::txn::Revision;
+use tessera_core::state::txn::Revision;
 use tessera_raft::cluster::State;
 use tokio::task::spawn_blocking;
 

@@ -12,7 +12,7 @@ use arc_swap::ArcSwap;
 use tessera_core::decide::cluster::key_rotation;
 use tessera_core::secret::{KeyId, Keyring};
 use tessera_core::state::StateRead;
-use tessera_core::txn::Revision;
+use tessera_core::state::txn::Revision;
 
 use crate::keys::{ClusterKeys, hex};
 

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use tessera_core::decide::cluster::node_registry::nodes;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_core::record::NodeEntry;
 use tokio::time::sleep;
 

@@ -7,7 +7,7 @@ use prometheus::{
     Gauge, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
 };
 use tessera_core::audit::LoginLabels;
-use tessera_core::facts::{Answer, Question};
+use tessera_core::decision::facts::{Answer, Question};
 use tessera_raft::cluster::DiskSpace;
 
 /// Latency histogram buckets, in seconds.

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_connectors::sink::{SinkClient, SinkError};
+use tessera_core::audit::event::Event;
 use tessera_core::decide::system::sinks::cursor;
-use tessera_core::event::Event;
 use tessera_core::record::SinkV1;
 use tessera_core::user::SinkName;
 use tokio::task::{AbortHandle, JoinSet, spawn_blocking};

@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use tessera_core::record::{Key, Record};
 use tessera_core::state::Slot;
+use tessera_core::state::txn::Revision;
 use tessera_core::time::UnixMillis;
-use tessera_core::txn::Revision;
 use thiserror::Error;
 
 use crate::codec::{self, CodecError, ENVELOPE_LEN, EnvelopeKind, check_record_count, first_record};

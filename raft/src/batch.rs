@@ -8,8 +8,8 @@ use std::fmt;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tessera_core::audit::GenericHistoryRow;
+use tessera_core::state::txn::{Outcome, Txn, TxnId};
 use tessera_core::time::UnixMillis;
-use tessera_core::txn::{Outcome, Txn, TxnId};
 
 use crate::codec::zero_copy::{MalformedInput, Reader};
 use crate::codec::{self, CodecError, EnvelopeKind};

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tessera_core::txn::{Outcome, Txn, TxnId};
+use tessera_core::state::txn::{Outcome, Txn, TxnId};
 use tokio::time::Instant;
 
 use crate::batch::{Command, CommandReply, encode_command};

@@ -18,8 +18,8 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use tessera_core::state::StateRead as _;
+use tessera_core::state::txn::{Outcome, Txn};
 use tessera_core::time::UnixMillis;
-use tessera_core::txn::{Outcome, Txn};
 
 use crate::codec;
 use crate::disk::{FileError, io_error};

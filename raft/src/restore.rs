@@ -12,7 +12,7 @@ use std::io::{self, Read};
 use std::path::PathBuf;
 use std::sync::mpsc::sync_channel;
 
-use tessera_core::txn::{Outcome, Txn};
+use tessera_core::state::txn::{Outcome, Txn};
 use thiserror::Error;
 
 use crate::backup_archive::{ArchiveError, ArchiveHeader, ArchiveReader};

@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use tessera_core::record::{IndexKey, Key, Record};
+use tessera_core::state::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor};
 use tessera_core::time::UnixMillis;
-use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 
 use crate::batch::{Command, CommandReply, ParsedCommand};
 use crate::history::{ChainedRow, Gaps, next_chain_hash};

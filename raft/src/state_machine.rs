@@ -14,7 +14,7 @@ use futures::{Stream, TryStreamExt as _};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, SnapshotMeta};
-use tessera_core::txn::Revision;
+use tessera_core::state::txn::Revision;
 use tokio::sync::{Notify, oneshot, watch};
 
 use crate::batch::{Batch, Command, CommandReply, ParsedCommand};
@@ -382,7 +382,7 @@ impl CheckpointSlot {
 #[cfg(test)]
 mod tests {
     use tessera_core::record::{Key, Record};
-    use tessera_core::txn::{Txn, TxnId};
+    use tessera_core::state::txn::{Txn, TxnId};
 
     use super::*;
     use crate::batch::encode_command;

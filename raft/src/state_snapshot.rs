@@ -4,7 +4,7 @@
 //! log compare against them.
 
 use tessera_core::record::IndexKey;
-use tessera_core::txn::Revision;
+use tessera_core::state::txn::Revision;
 
 use crate::codec;
 use crate::snapshot::{SnapshotDir, SnapshotError, SnapshotFile, SnapshotHeader, SnapshotReader};

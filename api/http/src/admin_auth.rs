@@ -7,8 +7,8 @@ use tessera_core::decide::admins::api_key::{BACKUP_SCOPE, VerifiedApiKey};
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decide::rights::{Permission, Right};
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Caller;
-use tessera_core::resolver_name::is_local_admin_resolver;
+use tessera_core::decision::facts::Caller;
+use tessera_core::resolver::resolver_name::is_local_admin_resolver;
 use tessera_core::state::StateRead;
 
 use crate::auth::session::{self, RequestCredentials, ScopedToken, Session};

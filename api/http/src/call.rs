@@ -11,7 +11,7 @@ use http::header::HeaderMap;
 use tessera_core::context;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::token_selection::{ChangesTokens, Selection, SplitSelection};
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_node::telemetry::request_span;
 use tessera_node::{PinnedList, RunError};
 use tracing::Instrument as _;

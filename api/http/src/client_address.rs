@@ -6,7 +6,7 @@ use std::str::FromStr;
 use http::HeaderMap;
 use http::header::{FORWARDED, HeaderName};
 use ipnet::IpNet;
-use tessera_core::facts::ClientKind;
+use tessera_core::decision::facts::ClientKind;
 use tessera_core::settings::{Settings, parse_address};
 
 static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");

@@ -189,7 +189,7 @@ impl HttpErrors<'_> {
 
 #[cfg(test)]
 mod tests {
-    use tessera_core::resolver_failure::ResolverFailure;
+    use tessera_core::resolver::failure::ResolverFailure;
 
     use super::*;
 

@@ -8,7 +8,7 @@ use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
-use tessera_core::time_zone::Zone;
+use tessera_core::time::time_zone::Zone;
 
 use crate::auth::cookie;
 use crate::language::Language;

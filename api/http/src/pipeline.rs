@@ -15,9 +15,9 @@ use axum::response::Response;
 use http::header::{ALLOW, HeaderMap, HeaderName};
 use http::request::Parts;
 use http::{Method, Request, StatusCode};
-use tessera_core::application::hash_key;
 use tessera_core::configuration::Configuration;
-use tessera_core::facts::{Caller, ClientKind};
+use tessera_core::configuration::application::hash_key;
+use tessera_core::decision::facts::{Caller, ClientKind};
 use tessera_node::telemetry::RequestLogContext;
 
 use self::body::read;

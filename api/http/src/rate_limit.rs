@@ -23,7 +23,7 @@ use tessera_core::configuration::Configuration;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::LoginSubject;
 use tessera_core::user::RealmName;
-use tessera_core::user_input::to_nfc;
+use tessera_core::user::user_input::to_nfc;
 
 use self::attacked_names::AttackedNames;
 use self::lookups::Lookups;

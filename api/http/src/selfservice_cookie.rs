@@ -51,7 +51,7 @@ impl UserCookie {
 }
 
 fn derive_csrf_token(cookie: &str) -> String {
-    tessera_core::base64url::encode(&hmac_sha256(cookie.as_bytes(), &[b"forms"]))
+    tessera_core::text::base64url::encode(&hmac_sha256(cookie.as_bytes(), &[b"forms"]))
 }
 
 /// Returns the name of the portal's session cookie. Browsers accept a `__Host-` cookie only from this host, and only if

@@ -10,13 +10,13 @@ use std::time::Duration;
 use http::Method;
 use http::request::Parts;
 use tessera_core::configuration::Configuration;
+use tessera_core::context::login_origin::LoginOrigin;
 use tessera_core::decide::auth_context::CallingStation;
 use tessera_core::decide::protection::familiar;
 use tessera_core::decision::LoginSubject;
-use tessera_core::facts::Caller;
-use tessera_core::login_origin::LoginOrigin;
+use tessera_core::decision::facts::Caller;
 use tessera_core::record::EntryPoint;
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::user::{Owner, RealmName, UserId};
 use tokio::time::Instant;
 

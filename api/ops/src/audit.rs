@@ -13,7 +13,7 @@ use tessera_api_http::error::Failure;
 use tessera_core::audit::search::{Column, Pattern, Query};
 use tessera_core::decide::admins::audit_access::ViewAudit;
 use tessera_core::decision::Refusal;
-use tessera_core::user_input::unicode_forms;
+use tessera_core::user::user_input::unicode_forms;
 use tessera_node::ListPermits;
 use tessera_node::audit::{AuditLogReader, SearchError, SearchResult};
 

@@ -3,9 +3,9 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
+use tessera_core::audit::event::destination::Destination;
 use tessera_core::decide::system::sinks::{SetSink, TestSink};
 use tessera_core::decision::Refusal;
-use tessera_core::event::destination::Destination;
 use tessera_core::record::{SinkFormat, SinkFraming, SinkSecret};
 use tessera_core::user::SinkName;
 

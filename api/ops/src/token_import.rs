@@ -16,7 +16,7 @@ use tessera_core::import::owner_mode::OwnerMode;
 use tessera_core::import::pskc::KeyProtection;
 use tessera_core::import::{ImportError, ParsedTokens, SkippedRow, etoken, push_or_count};
 use tessera_core::secret::SecretText;
-use tessera_core::text_encoding::decode_text;
+use tessera_core::text::charset::decode_text;
 use tessera_core::user::RealmName;
 use tessera_node::{ImportJob, ImportJobError, Node, RunError, TokenFile};
 use tokio::sync::OwnedSemaphorePermit;
@@ -130,7 +130,7 @@ pub struct Import {
     pub node: Node,
     pub job: ImportJob,
     pub dry_run: bool,
-    pub caller: tessera_core::facts::Caller,
+    pub caller: tessera_core::decision::facts::Caller,
     pub permit: OwnedSemaphorePermit,
 }
 

@@ -9,7 +9,7 @@ use tessera_core::algo::radius::accounting::AccountingEvent;
 use tessera_core::algo::radius::{ACCOUNTING_RESPONSE, Packet};
 use tessera_core::decide::login::radius_accounting::{ACTION, RecordAccounting};
 use tessera_core::decide::protection::dropped_rows::Sender;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_node::RunError;
 
 use crate::admission::{AdmittedRequest, Service};

@@ -16,7 +16,7 @@ use tessera_core::algo::radius::{
     ACCESS_ACCEPT, ACCESS_REQUEST, ACCOUNTING_REQUEST, ACCOUNTING_RESPONSE, Authenticator, COA_NAK,
     COA_REQUEST, DISCONNECT_NAK, DISCONNECT_REQUEST, Packet, PacketBuilder, STATUS_SERVER,
 };
-use tessera_core::radius_client::{RadiusClientEntry, clients_for_address};
+use tessera_core::configuration::radius_client::{RadiusClientEntry, clients_for_address};
 use tessera_core::user::{RadiusClientName, RealmName};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use zeroize::Zeroizing;

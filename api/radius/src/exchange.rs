@@ -20,10 +20,10 @@ use tessera_core::algo::radius::{
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin};
 use tessera_core::decide::login::validate::Verdict;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_core::record::EntryPoint;
 use tessera_core::secret::{SecretText, hmac_sha256};
-use tessera_core::text_encoding::decode_utf8_or_windows_1252;
+use tessera_core::text::charset::decode_utf8_or_windows_1252;
 use tessera_node::RunError;
 
 use crate::accounting::acknowledge;

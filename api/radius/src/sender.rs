@@ -2,9 +2,9 @@
 
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_core::algo::radius::dictionary::{EAP_MESSAGE, NAS_IDENTIFIER, PROXY_STATE};
+use tessera_core::algo::radius::nas_identifier::NasKey;
 use tessera_core::algo::radius::{ACCESS_REQUEST, Packet, Signature};
-use tessera_core::nas_identifier::NasKey;
-use tessera_core::radius_client::RadiusClientEntry;
+use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tessera_core::secret::Keyring;
 use zeroize::Zeroizing;
 

@@ -11,7 +11,7 @@ use socket2::{SockRef, TcpKeepalive};
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::server::{ACCEPT_BACKOFF, canonical_address};
 use tessera_core::algo::radius::{HEADER_LEN, PACKET_MAX};
-use tessera_core::radius_client::{RadiusClientEntry, clients_for_address};
+use tessera_core::configuration::radius_client::{RadiusClientEntry, clients_for_address};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc};

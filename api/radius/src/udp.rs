@@ -14,7 +14,7 @@ use nix::sys::socket::{
 };
 use tessera_api_http::server::{ACCEPT_BACKOFF, canonical_address};
 use tessera_core::algo::radius::PACKET_MAX;
-use tessera_core::radius_client::RadiusClientEntry;
+use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
 

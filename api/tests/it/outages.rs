@@ -12,9 +12,9 @@ use serde_json::Value;
 use tessera_api::{ApiSettings, Limits};
 use tessera_core::context::{Context, Request};
 use tessera_core::decision::Stop;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_core::record::{Key, Parameter, RealmV1, Record, ResolverKind, ResolverV1, TokenV1};
-use tessera_core::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use tessera_core::user::Owner;
 use tokio::net::{TcpListener, TcpSocket, UdpSocket};
 

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 use tessera_api::ApiSettings;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
-use tessera_core::txn::Txn;
+use tessera_core::state::txn::Txn;
 use tessera_node::NodeConfig;
 use tessera_test_ports::free_ports;
 

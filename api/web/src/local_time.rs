@@ -2,8 +2,8 @@
 
 use tessera_api_http::call::Call;
 use tessera_core::audit::search::timestamp;
+use tessera_core::time::time_zone::Zone;
 use tessera_core::time::{DateTime, UnixMillis};
-use tessera_core::time_zone::Zone;
 
 use crate::components::Timestamp;
 use crate::components::timestamp::RelativeDay;
@@ -14,7 +14,7 @@ const DAY: u64 = 86_400;
 pub(crate) fn localize(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestamp {
     let (today, datetime) = (zone.wall_time(now), zone.wall_time(at));
     let yesterday = zone.wall_time(UnixMillis::from_seconds(now.seconds().saturating_sub(DAY)));
-    let date = |of: &tessera_core::time_zone::WallTime| (of.year, of.month, of.day);
+    let date = |of: &tessera_core::time::time_zone::WallTime| (of.year, of.month, of.day);
     let to_u8 = |number: u64| u8::try_from(number).unwrap_or_default();
     let (month, day) = (to_u8(datetime.month), to_u8(datetime.day));
     let relative_day = match date(&datetime) {

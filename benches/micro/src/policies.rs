@@ -14,7 +14,7 @@ use tessera_core::policy::catalogue::authorization::{
 use tessera_core::policy::{Directory, Identity, PolicySet, Subject};
 use tessera_core::record::PolicyV1;
 use tessera_core::time::UnixMillis;
-use tessera_core::time_zone::WallTime;
+use tessera_core::time::time_zone::WallTime;
 use tessera_core::user::{PolicyName, UserEntry};
 
 use crate::timing::{measure, print_header, print_row};

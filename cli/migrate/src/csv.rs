@@ -1,6 +1,6 @@
 //! CSV output.
 
-use tessera_core::csv_injection::escape_formulas;
+use tessera_core::text::csv_injection::escape_formulas;
 
 /// Formats a line with every cell quoted.
 pub(crate) fn line(cells: impl IntoIterator<Item = impl AsRef<str>>) -> String {

@@ -15,7 +15,7 @@ use sqlx::{
     Row as _, SqliteConnection,
 };
 use tessera_client::Secret;
-use tessera_core::text_encoding::decode_utf8_or_windows_1252;
+use tessera_core::text::charset::decode_utf8_or_windows_1252;
 
 use crate::error::MigrationError;
 use crate::location::Address;

@@ -7,7 +7,7 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use tessera_client::Secret;
-use tessera_core::text_encoding::decode_utf8_or_windows_1252;
+use tessera_core::text::charset::decode_utf8_or_windows_1252;
 use zeroize::Zeroizing;
 
 use crate::error::MigrationError;

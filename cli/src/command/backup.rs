@@ -14,7 +14,7 @@ use serde_json::json;
 use tessera_client::Secret;
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
-use tessera_core::user_input::trim_secret_line;
+use tessera_core::user::user_input::trim_secret_line;
 use tessera_node::NodeConfig;
 use tessera_node::backup::{self, BackupContents, BackupKey, BackupSecret, BackupWriter, RestoreOptions};
 use tessera_node::file;

@@ -14,7 +14,7 @@ use tessera_client::{
 use tessera_core::import::FILE_BYTES_MAX;
 use tessera_core::policy::unknown_realms::KnownRealms;
 use tessera_core::policy::{Scope, import_export, nondefault_otp_parameters};
-use tessera_core::text_encoding::decode_text;
+use tessera_core::text::charset::decode_text;
 
 use super::realm;
 use super::side_request;

@@ -6,9 +6,9 @@ use std::path::Path;
 use anyhow::Context as _;
 use clap::Args;
 use tessera_client::Secret;
-use tessera_core::fields::{Field, FieldType};
-use tessera_core::text_encoding::decode_text;
-use tessera_core::user_input::trim_secret_line;
+use tessera_core::configuration::fields::{Field, FieldType};
+use tessera_core::text::charset::decode_text;
+use tessera_core::user::user_input::trim_secret_line;
 
 use crate::exit::UsageError;
 use crate::{input, output, terminal};

@@ -5,7 +5,7 @@ use serde_json::json;
 use tessera_client::{
     Client, ClientError, RadiusClientChange, RadiusClientOptions, RadiusClients, RadiusTrial, Secret,
 };
-use tessera_core::user_input::trim_secret_line;
+use tessera_core::user::user_input::trim_secret_line;
 
 use super::prompt::{self, Confirmation};
 use super::what_changed;

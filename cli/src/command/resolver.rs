@@ -5,7 +5,7 @@ mod add;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{Client, ResolverCheck};
-use tessera_core::resolver_failure::FailureCause;
+use tessera_core::resolver::failure::FailureCause;
 
 use super::not_found;
 use super::prompt::Confirmation;

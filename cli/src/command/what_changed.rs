@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_client::{Client, ClientError, ConfigItemDiff};
-use tessera_core::url_password::SECRET_MASK;
+use tessera_core::secret::url_password::SECRET_MASK;
 
 use super::side_request::or_warn;
 use crate::output;

@@ -5,8 +5,8 @@ use clap::Args;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tessera_client::{Client, DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin, Method};
-use tessera_core::assumption::TokenlessRule;
 use tessera_core::audit::reason::FailureReason;
+use tessera_core::context::assumption::TokenlessRule;
 use tessera_core::decide::login::diagnosis::DiagnosisReason as Reason;
 
 use super::timestamp::format_seconds;

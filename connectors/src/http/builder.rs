@@ -4,7 +4,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Proxy, Url};
 use rustls::ClientConfig;
-use tessera_core::fields::proxy::{ProxyError, Scheme};
+use tessera_core::configuration::fields::proxy::{ProxyError, Scheme};
 use tessera_core::secret::SecretText;
 
 /// Prepares a client that follows no redirects. `tls` also applies to an `https://` proxy.

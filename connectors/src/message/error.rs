@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tessera_core::message::template::Content;
-use tessera_core::url_password::SECRET_MASK;
+use tessera_core::secret::url_password::SECRET_MASK;
 use tessera_core::user::ProviderName;
 
 /// Whom an error concerns, ordered from the widest to the narrowest.

@@ -8,7 +8,7 @@ use reqwest::Url;
 use reqwest::redirect::Policy;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
-use tessera_core::fields::provider::{
+use tessera_core::configuration::fields::provider::{
     OAUTH_CLIENT_ID, OAUTH_CLIENT_SECRET, OAUTH_PROXY, OAUTH_SCOPE, OAUTH_URL,
 };
 use tessera_core::secret::SecretText;

@@ -16,7 +16,7 @@ use lettre::transport::smtp::authentication::{DEFAULT_MECHANISMS, Mechanism};
 use lettre::transport::smtp::client::AsyncSmtpConnection;
 use lettre::transport::smtp::commands::{Data, Mail, Noop, Rcpt};
 use lettre::transport::smtp::extension::{Extension, MailBodyParameter, MailParameter};
-use tessera_core::fields::provider::MAX_CONNECTIONS;
+use tessera_core::configuration::fields::provider::MAX_CONNECTIONS;
 use tessera_core::secret::SecretText;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{timeout, timeout_at};

@@ -4,7 +4,7 @@
 use data_encoding::BASE64;
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256, Sha384};
-use tessera_core::foreign_hash::CryptScheme;
+use tessera_core::algo::foreign_hash::CryptScheme;
 use zeroize::Zeroizing;
 
 use super::UnusableHash;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use tessera_core::facts::ResolverTest;
-use tessera_core::hash_problem::{HashProblem, UnverifiablePasswords};
+use tessera_core::decision::facts::ResolverTest;
+use tessera_core::resolver::hash_problem::{HashProblem, UnverifiablePasswords};
 
 use super::scheme::{HashSource, Scheme};
 use super::{is_hex, is_placeholder};

@@ -7,7 +7,7 @@ use argon2::password_hash::phc::PasswordHash;
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
-use tessera_core::foreign_hash::CryptScheme;
+use tessera_core::algo::foreign_hash::CryptScheme;
 
 use super::{
     UnusableHash, bcrypt_scheme, des_crypt, is_hex, ldap_style, md5_crypt, mysql, phpass, sha1_crypt,

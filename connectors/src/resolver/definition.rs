@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use tessera_core::fields::{self, Field};
+use tessera_core::configuration::fields::{self, Field};
 use tessera_core::record::{Parameter, ResolverV1};
-use tessera_core::resolver_failure::FailureCause;
-use tessera_core::resolver_name::{ResolverRef, is_active_directory};
+use tessera_core::resolver::failure::FailureCause;
+use tessera_core::resolver::resolver_name::{ResolverRef, is_active_directory};
 use tessera_core::secret::{Keyring, Purpose, SealError, SecretText};
 use tessera_core::settings::parse_bool;
 

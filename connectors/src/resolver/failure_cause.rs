@@ -3,7 +3,7 @@
 use std::io::{self, ErrorKind};
 
 use rustls::CertificateError;
-use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
+use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 
 use crate::tls;
 

@@ -14,14 +14,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use tessera_core::facts::{ResolverTest, SearchTerm};
-use tessera_core::fields::resolver::CHECK_PASSWORDS;
-use tessera_core::group::{Group, KnownGroups, VisibleGroups};
-use tessera_core::resolver_failure::ResolverFailure;
-use tessera_core::roster::{Roster, RosterUser};
+use tessera_core::configuration::fields::resolver::CHECK_PASSWORDS;
+use tessera_core::decision::facts::{ResolverTest, SearchTerm};
+use tessera_core::resolver::failure::ResolverFailure;
+use tessera_core::resolver::roster::{Roster, RosterUser};
 use tessera_core::secret::SecretText;
+use tessera_core::user::group::{Group, KnownGroups, VisibleGroups};
+use tessera_core::user::user_input::to_nfc;
 use tessera_core::user::{UserEntry, UserId};
-use tessera_core::user_input::to_nfc;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
 

@@ -32,10 +32,10 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use futures::TryFutureExt as _;
 use ldap3::Scope;
-use tessera_core::facts::{ResolverTest, SearchTerm};
-use tessera_core::group::{GroupGap, GroupKey, VisibleGroups};
+use tessera_core::decision::facts::{ResolverTest, SearchTerm};
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
+use tessera_core::user::group::{GroupGap, GroupKey, VisibleGroups};
 use tessera_core::user::{AccountStatus, UserEntry, UserId};
 
 use self::config::{LdapConfig, MEMBER_OF, UidType};

@@ -3,9 +3,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use tessera_core::facts::{ResolverTest, SearchTerm};
-use tessera_core::hash_problem::HashProblem;
-use tessera_core::managed_users::{ManagedUser, USERS};
+use tessera_core::decision::facts::{ResolverTest, SearchTerm};
+use tessera_core::import::managed_users::{ManagedUser, USERS};
+use tessera_core::resolver::hash_problem::HashProblem;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 

@@ -15,9 +15,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
-use tessera_core::facts::{ResolverTest, SearchTerm};
-use tessera_core::hash_problem::HashProblem;
-use tessera_core::resolver_failure::FailureCause;
+use tessera_core::decision::facts::{ResolverTest, SearchTerm};
+use tessera_core::resolver::failure::FailureCause;
+use tessera_core::resolver::hash_problem::HashProblem;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 

@@ -14,9 +14,9 @@ use std::sync::Arc;
 
 use futures::TryFutureExt as _;
 use futures::future::try_join_all;
-use tessera_core::facts::{ResolverTest, SearchTerm};
-use tessera_core::hash_problem::HashProblem;
-use tessera_core::resolver_failure::ResolverFailure;
+use tessera_core::decision::facts::{ResolverTest, SearchTerm};
+use tessera_core::resolver::failure::ResolverFailure;
+use tessera_core::resolver::hash_problem::HashProblem;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 

@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue};
 use reqwest::{Client, ClientBuilder, Response, Url};
-use tessera_core::event::Event;
-use tessera_core::event::webhook::Payload;
+use tessera_core::audit::event::Event;
+use tessera_core::audit::event::webhook::Payload;
 use tessera_core::record::{SinkFormat, SinkV1};
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;

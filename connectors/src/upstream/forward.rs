@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use reqwest::Url;
 use serde_json::Value;
-use tessera_core::facts::{ForwardedLogin, RemoteReply, RemoteServer};
-use tessera_core::upstream_request::Endpoint;
+use tessera_core::decision::facts::{ForwardedLogin, RemoteReply, RemoteServer};
+use tessera_core::decision::upstream_request::Endpoint;
 use tokio::time::Instant;
 
 pub(crate) use self::error::ForwardError;

@@ -13,7 +13,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use tessera_core::algo::radius::PACKET_MAX;
-use tessera_core::facts::RemoteReply;
+use tessera_core::decision::facts::RemoteReply;
 use tessera_core::secret::SecretText;
 use tokio::net::{UdpSocket, lookup_host};
 use tokio::time::{Instant, sleep_until, timeout_at};

@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use tempfile::TempDir;
 use tessera_connectors::Connectors;
-use tessera_core::facts::{Answer, Question, ResolverTest, SearchTerm};
-use tessera_core::managed_users::ManagedUser;
+use tessera_core::decision::facts::{Answer, Question, ResolverTest, SearchTerm};
+use tessera_core::import::managed_users::ManagedUser;
 use tessera_core::record::{Parameter, ResolverKind, ResolverV1};
-use tessera_core::resolver_name::ResolverRef;
+use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::user::ResolverSpec;
 
 use super::support::{TestResolver, keyring};

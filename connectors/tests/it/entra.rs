@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use serde_json::json;
-use tessera_core::facts::{Answer, Question, ResolverTest};
+use tessera_core::decision::facts::{Answer, Question, ResolverTest};
 use tessera_core::record::ResolverKind;
-use tessera_core::roster::Freshness;
+use tessera_core::resolver::roster::Freshness;
 use tokio::time::{Instant, advance};
 
 use super::clock::Clock;

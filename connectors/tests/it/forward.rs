@@ -1,6 +1,6 @@
 //! Login forwarding over HTTP, against small mock servers on loopback. The API tests use a real second server.
 
-use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tessera_core::decision::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_test_ports::free_ports;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;

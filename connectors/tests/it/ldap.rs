@@ -2,7 +2,7 @@
 
 use std::io::{Read as _, Write as _};
 
-use tessera_core::facts::{Answer, ResolverTest};
+use tessera_core::decision::facts::{Answer, ResolverTest};
 use tessera_core::record::ResolverKind;
 use tessera_test_ports::free_ports;
 

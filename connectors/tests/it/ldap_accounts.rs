@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use tessera_core::account::AccountRestriction;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::AccountStatus;
+use tessera_core::user::account::AccountRestriction;
 
 use super::clock::Clock;
 use super::ldap::{ldap_resolver, uri};

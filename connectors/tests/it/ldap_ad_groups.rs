@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use tessera_core::facts::{Answer, Question};
-use tessera_core::roster::Freshness;
+use tessera_core::decision::facts::{Answer, Question};
+use tessera_core::resolver::roster::Freshness;
 
 use super::clock::Clock;
 use super::ldap_groups::{values, with_policy_attributes};

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use tessera_core::facts::{Answer, Question};
-use tessera_core::group::{Group, VisibleGroups};
-use tessera_core::roster::Freshness;
+use tessera_core::decision::facts::{Answer, Question};
+use tessera_core::resolver::roster::Freshness;
+use tessera_core::user::group::{Group, VisibleGroups};
 
 use super::clock::Clock;
 use super::ldap::{ldap_resolver, uri};

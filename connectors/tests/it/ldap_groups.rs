@@ -1,7 +1,7 @@
 //! Directory attributes with several values per user: logins, addresses, groups.
 
 use ldap3::LdapConnAsync;
-use tessera_core::facts::{Answer, ResolverTest};
+use tessera_core::decision::facts::{Answer, ResolverTest};
 use tessera_core::user::UserEntry;
 
 use super::clock::Clock;

@@ -1,8 +1,8 @@
 //! Batched lookups, paging, and the limits that a directory imposes.
 
 use data_encoding::HEXLOWER;
-use tessera_core::facts::{Answer, Question};
-use tessera_core::resolver_failure::FailureCause;
+use tessera_core::decision::facts::{Answer, Question};
+use tessera_core::resolver::failure::FailureCause;
 
 use super::clock::Clock;
 use super::ldap::{ldap_resolver, uri};

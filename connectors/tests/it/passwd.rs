@@ -9,7 +9,7 @@ use tessera_connectors::password::{PasswordVerdict, UnusableHash};
 use tessera_connectors::resolver::{
     FILE_BYTES_MAX, PasswdConfig, PasswdResolver, ResolverError, UserIdResolver,
 };
-use tessera_core::facts::{ResolverTest, SearchTerm};
+use tessera_core::decision::facts::{ResolverTest, SearchTerm};
 use tessera_core::user::UserId;
 
 use super::support::TEST_TIMEOUT;

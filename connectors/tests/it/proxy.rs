@@ -8,8 +8,8 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::{Value, json};
 use tessera_connectors::sink::SinkClient;
-use tessera_core::event::Event;
-use tessera_core::facts::Answer;
+use tessera_core::audit::event::Event;
+use tessera_core::decision::facts::Answer;
 use tessera_core::record::{
     Channel, ResolverKind, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1,
 };

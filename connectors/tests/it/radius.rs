@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tessera_core::decision::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_test_ports::free_ports;
 use tokio::time::Instant;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::future::{join, join3};
 use tessera_connectors::Connectors;
-use tessera_core::facts::{Answer, Question, RemoteReply, RemoteServer};
+use tessera_core::decision::facts::{Answer, Question, RemoteReply, RemoteServer};
 use tokio::net::UdpSocket;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};

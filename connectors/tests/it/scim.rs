@@ -1,7 +1,7 @@
 //! Tests the SCIM resolver against scripted, faulty servers. `deploy/tests/extensions.py` uses a real one.
 
 use serde_json::{Value, json};
-use tessera_core::facts::Answer;
+use tessera_core::decision::facts::Answer;
 use tessera_core::record::ResolverKind;
 
 use super::clock::Clock;

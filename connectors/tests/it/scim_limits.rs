@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use serde_json::json;
-use tessera_core::facts::{Answer, Question, ResolverTest};
-use tessera_core::roster::Freshness;
+use tessera_core::decision::facts::{Answer, Question, ResolverTest};
+use tessera_core::resolver::roster::Freshness;
 
 use super::clock::Clock;
 use super::json_server::{JsonServer, OK, Quota};

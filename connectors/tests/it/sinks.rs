@@ -7,7 +7,7 @@ mod syslog;
 use std::collections::BTreeMap;
 
 use tessera_connectors::sink::SinkClient;
-use tessera_core::event::{Event, EventRow};
+use tessera_core::audit::event::{Event, EventRow};
 use tessera_core::record::{SinkFilterV1, SinkFormat, SinkFraming, SinkV1};
 use tessera_core::time::UnixMillis;
 

@@ -10,9 +10,9 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use sqlx::ConnectOptions as _;
-use tessera_core::facts::{Answer, Question, ResolverTest};
-use tessera_core::hash_problem::UnverifiablePasswords;
+use tessera_core::decision::facts::{Answer, Question, ResolverTest};
 use tessera_core::record::ResolverKind;
+use tessera_core::resolver::hash_problem::UnverifiablePasswords;
 use tessera_test_ports::free_ports;
 use tokio::time::Instant;
 

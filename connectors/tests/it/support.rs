@@ -9,9 +9,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tessera_connectors::Connectors;
-use tessera_core::facts::{Answer, Question, SearchTerm};
+use tessera_core::decision::facts::{Answer, Question, SearchTerm};
 use tessera_core::record::{Parameter, ResolverKind, ResolverV1};
-use tessera_core::resolver_name::ResolverRef;
+use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::secret::{KeyId, Keyring, Purpose, SecretText};
 use tessera_core::user::{ResolverSpec, UserEntry};
 

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use md5::{Digest as _, Md5};
 use tessera_connectors::Connectors;
-use tessera_core::facts::{Answer, Question, RemoteReply};
+use tessera_core::decision::facts::{Answer, Question, RemoteReply};
 use tokio::net::UdpSocket;
 
 use super::clock::Clock;

@@ -5,7 +5,7 @@
 use libfuzzer_sys::fuzz_target;
 use tessera_core::import::detect::read_or_suggest_format;
 use tessera_core::import::format::{Format, Options};
-use tessera_core::random_text::Random;
+use tessera_core::secret::random::Random;
 
 fuzz_target!(|text: &str| {
     for format in Format::ALL {

@@ -4,7 +4,7 @@
 
 use libfuzzer_sys::fuzz_target;
 use tessera_core::import::yubikey_csv::parse;
-use tessera_core::random_text::Random;
+use tessera_core::secret::random::Random;
 
 fuzz_target!(|text: &str| {
     let _ = parse(text, &mut Random::new(&[1; 32]));

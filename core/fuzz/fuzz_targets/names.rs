@@ -7,10 +7,10 @@ use libfuzzer_sys::fuzz_target;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::set_properties::TokenProperty;
-use tessera_core::resolver_name::{parse_spec, spec};
+use tessera_core::resolver::resolver_name::{parse_spec, spec};
 use tessera_core::settings::{check, parse_duration};
+use tessera_core::text::wildcard::matches_pattern;
 use tessera_core::user::RealmName;
-use tessera_core::wildcard::matches_pattern;
 
 fuzz_target!(|input: (String, String, String)| {
     let (user, realm, res_conf) = input;

@@ -13,7 +13,7 @@ use tessera_core::policy::condition::time::TimeCondition;
 use tessera_core::policy::condition::user::UserCondition;
 use tessera_core::policy::{Directory, Identity};
 use tessera_core::time::UnixMillis;
-use tessera_core::time_zone::Zone;
+use tessera_core::time::time_zone::Zone;
 use tessera_core::user::UserEntry;
 
 struct EmptyDirectory;

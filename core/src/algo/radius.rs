@@ -4,6 +4,7 @@ pub mod accounting;
 mod attribute_names;
 pub(crate) mod data_type;
 pub mod dictionary;
+pub mod nas_identifier;
 pub mod reply_attribute;
 pub(crate) mod user_address;
 mod value_names;
@@ -16,7 +17,7 @@ use zeroize::Zeroizing;
 
 use self::dictionary::{MESSAGE_AUTHENTICATOR, USER_PASSWORD, VENDOR_SPECIFIC};
 use crate::secret::constant_time_eq;
-use crate::text_encoding::decode_utf8_or_windows_1252;
+use crate::text::charset::decode_utf8_or_windows_1252;
 
 pub const PACKET_MAX: usize = 4096;
 /// Header length: code, identifier, length and authenticator.

@@ -6,7 +6,7 @@ use ring::rsa::KeyPair;
 use ring::signature::{KeyPair as _, RSA_PKCS1_2048_8192_SHA256, RSA_PKCS1_SHA256, UnparsedPublicKey};
 
 use super::der::PublicKey;
-use crate::base64url;
+use crate::text::base64url;
 
 const RSA_OID: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01];
 /// Maximum encoded key size in bytes; enough for 8192 bits.

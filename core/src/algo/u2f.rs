@@ -8,7 +8,7 @@ use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 
 use super::der::{PublicKey, encoded_len};
-use crate::base64url;
+use crate::text::base64url;
 
 /// Length of an uncompressed P-256 point.
 const POINT_LEN: usize = 65;

@@ -6,7 +6,7 @@ use smol_str::SmolStr;
 
 use super::AuditRowV1;
 use super::search::{Column, Filter, Pattern};
-use crate::resolver_name::name_of;
+use crate::resolver::resolver_name::name_of;
 use crate::user::{Owner, ResolverSpec};
 
 /// Returns the value for a row's `account`.

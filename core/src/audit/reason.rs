@@ -4,7 +4,7 @@
 //! and [`FailureReason::from_detail`] derives the code from it. This way, rows written by older versions also get a
 //! code, all nodes use the same stored format, and a code never reveals more than its message.
 
-use crate::account::AccountRestriction;
+use crate::user::account::AccountRestriction;
 
 /// The placeholder in a message template.
 pub(super) const PLACEHOLDER: &str = "{}";

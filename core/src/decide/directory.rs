@@ -13,14 +13,14 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::availability::{Availability, Outage};
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::{Answer, LongList, Question, SearchTerm, SerialPage};
+use crate::decision::availability::{Availability, Outage};
+use crate::decision::facts::{Answer, LongList, Question, SearchTerm, SerialPage};
 use crate::record::{IndexKey, Key};
-use crate::resolver_name::{ResolverRef, is_local_admin_resolver};
+use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver};
+use crate::user::user_input::{has_single_unicode_form, to_nfc, to_nfd, unicode_forms};
 use crate::user::{AdminLogin, Owner, ResolverSpec, UserEntry, UserId};
-use crate::user_input::{has_single_unicode_form, to_nfc, to_nfd, unicode_forms};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
@@ -292,7 +292,7 @@ fn search_local_admins(cx: &mut Context<'_>, terms: &[SearchTerm]) -> Vec<Arc<Us
 }
 
 fn admin_matches(entry: &UserEntry, term: &SearchTerm) -> bool {
-    let matches = |value: &String| crate::wildcard::matches_ignore_case(&term.pattern, value);
+    let matches = |value: &String| crate::text::wildcard::matches_ignore_case(&term.pattern, value);
     if term.field == "searchTerm" {
         return entry.attributes.values().any(matches);
     }

@@ -2,20 +2,20 @@
 
 use std::sync::Arc;
 
-use crate::facts::Administrator;
+use crate::decide::test_state::TestState;
+use crate::decision::facts::Administrator;
 use crate::record::{
     AdminV1, ChallengeV1, Key, Pin, PolicyV1, RealmV1, Record, ResolverKind, ResolverV1, TokenInfo,
     TokenType, TokenV1,
 };
 use crate::secret::Purpose;
-use crate::test_state::TestState;
 use crate::time::UnixMillis;
 use crate::user::{AdminLogin, Owner, PolicyName, RealmName, ResolverName, Serial, TransactionId, UserId};
 
 use crate::decide::directory::user::UserParams;
 use crate::decide::rights::token_selection::Selection;
 use crate::decide::system::policy::SetPolicy;
-use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
+use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 
 /// Stores a HOTP token; the owner is `(resolver, user id)`.
 pub(crate) fn add_token(state: &mut TestState, serial: &str, owner: Option<(&str, &str)>, realms: &[&str]) {

@@ -1,10 +1,10 @@
 //! Stores, verifies and replaces the PIN hashes that came from another server.
 
-use crate::availability::Availability;
+use crate::algo::foreign_hash::ForeignHash;
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::Question;
-use crate::foreign_hash::ForeignHash;
+use crate::decision::availability::Availability;
+use crate::decision::facts::Question;
 use crate::record::{ForeignPin, Pin, TokenV1};
 use crate::secret::{Purpose, SealError, SecretText};
 use crate::user::Serial;

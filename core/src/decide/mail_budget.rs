@@ -7,12 +7,12 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
+use crate::configuration::fields::provider::{BACKGROUND_PER_DAY, BACKGROUND_PER_MINUTE};
 use crate::context::{Context, GUARDS_LEVEL, Request, format_level};
+use crate::decide::sealed_fields::provider_encryption_context;
 use crate::decision::Stop;
-use crate::fields::provider::{BACKGROUND_PER_DAY, BACKGROUND_PER_MINUTE};
 use crate::message::{ProviderRef, Urgency};
 use crate::record::{Channel, Key, QuotaV1, Record};
-use crate::sealed_fields::provider_encryption_context;
 use crate::secret::{Keyring, Purpose};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -124,7 +124,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     #[test]
     fn only_exchange_online_has_a_budget_by_default() {

@@ -4,16 +4,16 @@ use super::auth_context::AuthContext;
 use super::foreign_pin::{self, VerifiedPins};
 use super::password::{self, PasswordResult};
 use super::policy_lookup::{PolicyTarget, value, value_for_entry_point};
-use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
+use crate::decision::availability::Availability;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::OTPPIN;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, FirstFactor, Pin, TokenV1};
 use crate::secret::{Purpose, SealError, Sealed, SecretText, constant_time_eq};
+use crate::user::user_input::unicode_forms;
 use crate::user::{RealmName, Serial};
-use crate::user_input::unicode_forms;
 
 /// Returns the PIN mode of the login's application, or else from the policies of the user's realm. Without a user, uses
 /// the tokens' realms or the default realm.

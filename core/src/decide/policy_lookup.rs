@@ -7,13 +7,11 @@ use std::sync::Arc;
 
 use super::directory::{LoginMatch, UserLookup, groups, match_login, user_by_id, user_by_login};
 use crate::context::Context;
+use crate::context::entry_rules::Authorization;
 use crate::decide::directory::is_deleted;
 use crate::decide::directory::user::{KnownUser, realms_of};
+use crate::decision::facts::Administrator;
 use crate::decision::{Refusal, Stop};
-use crate::entry_rules::Authorization;
-use crate::facts::Administrator;
-use crate::group::{GroupGap, GroupKey, MatchEffect};
-use crate::masking::{Syntax, mask};
 use crate::policy::catalogue::Action;
 use crate::policy::combination::is_in_wildcard;
 use crate::policy::condition::Specificity;
@@ -22,8 +20,12 @@ use crate::policy::query::{Lookup, PolicyValue};
 use crate::policy::value::{ActionValue, ValueType, words};
 use crate::policy::{Directory, Identity, NO_REALM, Policy, Scope, Subject};
 use crate::record::{EntryPoint, GroupV1, TokenV1};
-use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, spec};
-use crate::time_zone::WallTime;
+use crate::resolver::resolver_name::{
+    ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, spec,
+};
+use crate::settings::masking::{Syntax, mask};
+use crate::time::time_zone::WallTime;
+use crate::user::group::{GroupGap, GroupKey, MatchEffect};
 use crate::user::{Owner, RealmName, ResolverName, UserEntry};
 
 #[derive(Clone, Copy, Debug, Default)]

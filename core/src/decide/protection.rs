@@ -10,9 +10,9 @@ pub mod status;
 pub(crate) mod unfamiliar;
 
 use crate::audit::reason::FailureReason;
+use crate::context::login_origin::{Familiarity, LoginOrigin, Source};
 use crate::context::{Context, GUARDS_LEVEL};
 use crate::decide::auth_context::AuthContext;
-use crate::login_origin::{Familiarity, LoginOrigin, Source};
 use crate::record::{Key, Record};
 use crate::user::{Owner, Serial};
 

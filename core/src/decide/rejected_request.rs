@@ -40,7 +40,7 @@ impl Request for RejectedRequest {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     #[test]
     fn a_rejected_request_is_audited_and_changes_nothing() {

@@ -26,7 +26,7 @@ use crate::policy::catalogue::{Action, admin};
 use crate::policy::query::{Lookup, Precedence};
 use crate::policy::{NO_REALM, Scope};
 use crate::record::{TokenHead, TokenType, TokenV1};
-use crate::resolver_name::name_of;
+use crate::resolver::resolver_name::name_of;
 use crate::user::{RealmName, Serial};
 
 pub(crate) use event_sinks::require_sink_rights;

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use super::{ImportError, numbered_lines};
-use crate::csv;
+use crate::text::csv;
 
 /// Candidate delimiters, in order of preference.
 const DELIMITERS: [char; 3] = [',', ';', '\t'];

@@ -7,8 +7,8 @@ use super::{
     ImportError, ImportProblem, ParsedTokens, Row, dpw, google_authenticator, numbered_lines, oath_csv,
     otpauth, pam_oath, privacyidea_csv, strip_banner, yubikey_csv,
 };
-use crate::random_text::Random;
-use crate::seed::key_bytes;
+use crate::algo::seed::key_bytes;
+use crate::secret::random::Random;
 
 const SAMPLE_BYTES: usize = 64 * 1024;
 

@@ -5,9 +5,9 @@ use std::borrow::Cow;
 use data_encoding::HEXUPPER;
 use zeroize::Zeroizing;
 
+use crate::algo::seed::{SeedError, clean_hex, key_bytes};
 use crate::record::TokenType;
 use crate::secret::{SecretText, hmac_sha256};
-use crate::seed::{SeedError, clean_hex, key_bytes};
 use crate::token::init::{Init, OcraParams, SeedSource};
 
 /// Common strings that are shared instead of allocated for each row.

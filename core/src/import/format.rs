@@ -7,7 +7,7 @@ use super::{
     ImportError, ParsedTokens, dpw, duplicates, etoken, google_authenticator, keycloak, oath_csv, otpauth,
     pam_oath, privacyidea_csv, pskc, safenet, yubikey_csv,
 };
-use crate::random_text::Random;
+use crate::secret::random::Random;
 
 /// The format of a token file: the `type` of `admin/loadtokens`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

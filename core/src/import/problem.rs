@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 
 use super::columns::Field;
+use crate::algo::seed::SeedError;
 use crate::decision::Refusal;
-use crate::seed::SeedError;
 
 /// Why a row was skipped or failed. Common cases have their own variants, so that the admin UI can translate them.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

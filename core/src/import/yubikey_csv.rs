@@ -4,7 +4,7 @@ use super::csv_reader::{self, column_name};
 use super::duplicates::DuplicateRule;
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, SerialCollision, YubikeyIdentity};
 use crate::algo::yubikey::decode_modhex;
-use crate::random_text::Random;
+use crate::secret::random::Random;
 
 /// The ignored columns of the personalization tool's log, listed here because the log has no header row.
 const IGNORED_LOG_COLUMNS: &str = "date, private ID, access codes, initial counter, flags";

@@ -1,7 +1,7 @@
 //! Provider failover. Providers are tried in order, once each, until one accepts the message.
 
-use crate::backoff::Backoff;
 use crate::time::UnixMillis;
+use crate::time::backoff::Backoff;
 use crate::user::ProviderName;
 
 /// An error that does not say whom it concerns is attributed to the account once this many recipients in a row get one.

@@ -10,8 +10,8 @@ use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 use super::action_syntax::{ActionParseError, RawValue, parse_items, quoted, split};
 use super::catalogue::authentication::FORWARD_SERVER;
 use crate::secret::Sealed;
+use crate::secret::url_password::UrlParts;
 use crate::settings::parse_auto;
-use crate::url_password::UrlParts;
 
 /// The associated data that the encrypted secrets are bound to.
 pub const SEAL_CONTEXT: &str = "forward_server";

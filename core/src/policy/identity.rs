@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use crate::decision::Stop;
-use crate::group::{GroupGap, MatchEffect};
 use crate::record::GroupV1;
-use crate::resolver_name::LOCAL_ADMIN_RESOLVER;
+use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
 use crate::user::UserEntry;
+use crate::user::group::{GroupGap, MatchEffect};
 
 /// Looks up users during the evaluation of policy conditions.
 pub trait Directory {

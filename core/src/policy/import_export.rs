@@ -248,7 +248,7 @@ fn strip_comment(text: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::text_encoding::decode_text;
+    use crate::text::charset::decode_text;
     use crate::user::PolicyName;
     use std::sync::Arc;
 

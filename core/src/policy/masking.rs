@@ -1,4 +1,4 @@
-//! Applies [`crate::masking`] to policy actions, one at a time, so that a mask never hides another action.
+//! Applies [`crate::settings::masking`] to policy actions, one at a time, so that a mask never hides another action.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,9 +8,9 @@ use super::catalogue::authentication::FORWARD_SERVER;
 use super::catalogue::selfservice::{IMPRINT_URL, PRIVACY_NOTICE_URL};
 use super::set::{Policy, PolicySet};
 use crate::decision::Refusal;
-use crate::masking::{Syntax, has_mask, is_masked_form, mask, secret_required};
 use crate::record::PolicyV1;
-use crate::url_password::SECRET_MASK;
+use crate::secret::url_password::SECRET_MASK;
+use crate::settings::masking::{Syntax, has_mask, is_masked_form, mask, secret_required};
 use crate::user::PolicyName;
 
 /// The portal shows its links to everyone.

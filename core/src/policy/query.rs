@@ -18,10 +18,10 @@ pub use super::identity::{Directory, Identity};
 use super::scope::Scope;
 use super::set::{ColumnError, Policy, PolicySet};
 use super::value::ActionValue;
+use crate::algo::radius::nas_identifier::NasKey;
 use crate::decision::{Refusal, Stop};
-use crate::nas_identifier::NasKey;
 use crate::record::BoundAccount;
-use crate::time_zone::WallTime;
+use crate::time::time_zone::WallTime;
 use crate::user::PolicyName;
 
 /// The request attributes that policies are matched against. Fields that are `None` are ignored.

@@ -6,8 +6,8 @@ use super::action_syntax::RawValue;
 use super::value::{ActionValue, ValueType};
 use crate::algo::radius::data_type::DataType;
 use crate::algo::radius::reply_attribute::ReplyAttribute;
+use crate::text::wildcard::matches_pattern;
 use crate::user::UserEntry;
-use crate::wildcard::matches_pattern;
 
 /// Placeholder for the short names of a user's groups.
 const GROUPS: &str = "groups";

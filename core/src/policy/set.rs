@@ -14,7 +14,7 @@ use super::radius_reply::RadiusReply;
 use super::role::{Assignment, Holder, PERMISSION_SCOPES, Role};
 use super::scope::Scope;
 use super::value::ActionValue as _;
-use crate::nas_identifier::NasKey;
+use crate::algo::radius::nas_identifier::NasKey;
 use crate::record::{BoundAccount, PolicyV1, RoleBindingsV1};
 use crate::user::PolicyName;
 

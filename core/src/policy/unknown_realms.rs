@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::condition::realm::RealmCondition;
 use super::{NO_REALM, Scope};
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 
 /// The names that a policy's realm column can match.
 #[derive(Clone, Debug)]

@@ -70,7 +70,7 @@ pub struct ConnectionV1 {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApplicationKeyV1 {
-    /// See [`crate::application::hash_key`].
+    /// See [`crate::configuration::application::hash_key`].
     pub hash: [u8; 32],
     pub created_at: UnixMillis,
 }

@@ -60,12 +60,12 @@ pub enum Pin {
     Foreign(ForeignPin),
 }
 
-/// A [`crate::foreign_hash::ForeignHash`] of a PIN, which the first login replaces with a [`PinHash`].
+/// A [`crate::algo::foreign_hash::ForeignHash`] of a PIN, which the first login replaces with a [`PinHash`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ForeignPin {
     /// The salt for the native hash that will replace this one. The salt identifies the PIN, so replacing the hash does
     /// not count as a PIN change.
-    #[serde(deserialize_with = "crate::encoding::octets")]
+    #[serde(deserialize_with = "crate::text::deserializers::octets")]
     pub salt: [u8; 16],
     pub hash: Sealed,
 }

@@ -7,8 +7,8 @@ use serde::de::{MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use super::{InfoValue, TokenType, TokenV1, UNVERIFIED_KEY, UsageV1};
-use crate::encoding;
 use crate::secret::{KeyId, PinHash};
+use crate::text::deserializers;
 use crate::time::UnixMillis;
 use crate::user::Owner;
 
@@ -217,7 +217,7 @@ impl<'a> From<&'a TokenV1> for TokenHead<'a> {
 #[expect(dead_code, reason = "decoded only to be skipped")]
 struct SealedLayout<'a> {
     key: KeyId,
-    #[serde(deserialize_with = "encoding::octets")]
+    #[serde(deserialize_with = "deserializers::octets")]
     nonce: [u8; 12],
     ciphertext: &'a [u8],
 }

@@ -7,7 +7,7 @@ use super::notifications::is_event_list;
 use super::value_type::ValueType::{self, Format, List};
 use super::{parse_auto, parse_switch};
 use crate::algo::ocra::Suite;
-use crate::time_zone::Zone;
+use crate::time::time_zone::Zone;
 
 pub(super) const ADDRESSES: ValueType = List("a comma-separated list of IP addresses and networks", |item| {
     parse_address(item).is_some() || is_network(item)

@@ -7,7 +7,7 @@ use super::value_type::OnWords::{Any, ExactlyTrue, True};
 use super::value_type::ValueType::{self, Duration, Number, Secret, Switch, Text, Unused};
 use super::{Settings, formats, protection, security, user_lookup};
 use crate::algo::hotp::WINDOW_MAX;
-use crate::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
+use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 
 const SWITCH: ValueType = Switch(Any);
 const COUNT: ValueType = Number(0, u32::MAX as i64);

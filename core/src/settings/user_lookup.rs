@@ -1,7 +1,7 @@
 //! Settings that decide which user a login name means.
 
 use super::{Settings, parse_switch};
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 
 /// Splits and matches login names as privacyIDEA does.
 pub const PRIVACYIDEA_NAMES: &str = "privacyidea_login_names";

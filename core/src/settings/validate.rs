@@ -3,8 +3,8 @@
 use super::table::{FIRST_RESOLVER, LOG_LEVEL, TABLE, TYPE_PROMPT, TYPE_VALIDITY};
 use super::user_lookup::first_resolver_realm;
 use super::{DEFAULT_REALM, Spec, ValueType, stored_key};
-use crate::branding::{self, ACCENT_KEY, BANNER_KEY, LOGO_KEY, is_branding_key};
 use crate::record::TokenType;
+use crate::settings::branding::{self, ACCENT_KEY, BANNER_KEY, LOGO_KEY, is_branding_key};
 
 /// Returns the row of a key, with or without the `linotp.` prefix.
 #[must_use]

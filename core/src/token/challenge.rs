@@ -5,8 +5,7 @@ use crate::record::{ChallengeV1, Key, Record, TokenV1};
 use crate::secret::SecretText;
 use crate::settings::Settings;
 use crate::time::UnixMillis;
-use crate::token::NewChallenge;
-use crate::token_info;
+use crate::token::{NewChallenge, token_info};
 use crate::user::{Serial, TransactionId};
 use std::sync::Arc;
 

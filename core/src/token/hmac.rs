@@ -4,21 +4,20 @@ use super::{
     Attempt, LoginModes, OTP_PROMPT, OtpPair, Profile, Proof, ResyncUpdate, TokenDraft, TokenError,
     TokenRules, UriNames, Verification, seed_text,
 };
-use crate::algo::HashAlgorithm;
 use crate::algo::hotp::Hotp;
 use crate::algo::otpauth::{self, MovingFactor, Otpauth};
+use crate::algo::seed::parse_hash;
 use crate::algo::totp::window_around;
+use crate::algo::{HashAlgorithm, seed};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_HOTP;
 use crate::record::{AutoResync, InfoValue, TokenV1};
 use crate::secret::{Keyring, SecretText};
-use crate::seed::parse_hash;
 use crate::settings::Settings;
-use crate::token::UpcomingOtps;
 use crate::token::init::Init;
+use crate::token::{UpcomingOtps, token_info};
 use crate::user::Serial;
-use crate::{seed, token_info};
 
 pub(super) struct Hmac;
 

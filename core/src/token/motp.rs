@@ -20,7 +20,7 @@ use crate::decision::{Refusal, Stop};
 use crate::record::{InfoValue, TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::token::init::Init;
-use crate::token_info;
+use crate::token::token_info;
 
 pub(super) struct Motp;
 

@@ -20,16 +20,16 @@ use super::{
 };
 use crate::algo::hotp::WINDOW_MAX;
 use crate::algo::ocra::{Input, Suite, sign, verify_code};
+use crate::algo::seed;
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::QRTANURL;
 use crate::record::{AutoResync, InfoValue, TokenInfo, TokenV1, UsageV1};
-use crate::seed;
 use crate::settings::Settings;
 use crate::token::challenge::Attribute;
 use crate::token::init::Init;
-use crate::token_info::{self, InvalidTokenInfo};
+use crate::token::token_info::{self, InvalidTokenInfo};
 use crate::user::Serial;
 
 pub(super) struct Ocra2;

@@ -29,7 +29,7 @@ use crate::record::{ChallengeV1, TokenInfo, TokenV1};
 use crate::secret::Keyring;
 use crate::settings::Settings;
 use crate::token::init::Init;
-use crate::token_info;
+use crate::token::token_info;
 
 /// Appends the request's origin to the text displayed on the phone.
 fn append_origin(text: &str, trigger: &Trigger<'_>) -> String {

@@ -9,10 +9,10 @@ use super::{
     Attempt, LoginModes, OTP_PROMPT, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
     Verification, seed_text,
 };
+use crate::algo::foreign_hash::ForeignHash;
 use crate::context::Context;
+use crate::decision::facts::{Answer, Question};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Answer, Question};
-use crate::foreign_hash::ForeignHash;
 use crate::record::{InfoValue, TokenType, TokenV1};
 use crate::secret::{KeyId, Keyring, PinHash, Purpose, SealError, SecretText};
 use crate::token::init::Init;

@@ -26,9 +26,10 @@ use crate::policy::catalogue::authentication::{
 use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::secret::{Keyring, SealError, SecretText, constant_time_eq};
 use crate::settings::Settings;
+use crate::text::base64url;
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token_info::set_text;
-use crate::{base64url, token_info};
+use crate::token::token_info;
+use crate::token::token_info::set_text;
 
 pub(super) struct Qr;
 

@@ -6,11 +6,11 @@ use super::remote::{Upstream, remote_transaction_id, set};
 use super::{Attempt, TokenDraft, TokenError, seed_text};
 use crate::context::Context;
 use crate::decision::Refusal;
-use crate::facts::{ForwardedLogin, Question, RemoteServer};
+use crate::decision::facts::{ForwardedLogin, Question, RemoteServer};
 use crate::policy::forward_server::host_and_port;
 use crate::secret::SecretText;
 use crate::token::init::{Init, UpstreamParams};
-use crate::token_info;
+use crate::token::token_info;
 
 pub(super) struct Radius;
 

@@ -15,17 +15,17 @@ use super::{
 use crate::context::{Context, can_seal_urls};
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::PinOtpSplit;
+use crate::decision::facts::{Answer, Facts, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use crate::decision::upstream_reply::{is_success, reports_outage};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Answer, Facts, ForwardedLogin, Question, RemoteReply, RemoteServer};
-use crate::masking::{self, Syntax};
 use crate::policy::value::OtpPinMode;
 use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1};
+use crate::secret::url_password::{SECRET_MASK, UrlParts, mask_all};
 use crate::secret::{Keyring, Purpose, SealError, SecretText};
 use crate::settings::Settings;
+use crate::settings::masking::{self, Syntax};
 use crate::token::init::{Init, UpstreamParams};
-use crate::token_info;
-use crate::upstream_reply::{is_success, reports_outage};
-use crate::url_password::{SECRET_MASK, UrlParts, mask_all};
+use crate::token::token_info;
 use crate::user::Serial;
 
 pub(super) struct Remote;

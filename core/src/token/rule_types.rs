@@ -4,14 +4,14 @@ use crate::time::{DateTime, UnixMillis};
 
 use crate::algo::hotp::UnsupportedDigits;
 use crate::algo::motp::UnsupportedLength;
-use crate::facts::{Answer, Caller, Facts};
+use crate::algo::seed::SeedError;
+use crate::decision::facts::{Answer, Caller, Facts};
 use crate::record::{AutoResync, InfoValue, TokenV1, UsageV1};
 use crate::secret::{Keyring, SealError, SecretText};
-use crate::seed::SeedError;
 use crate::settings::Settings;
 use crate::token::challenge::Attribute;
 use crate::token::init::EnrollmentDetail;
-use crate::token_info::InvalidTokenInfo;
+use crate::token::token_info::InvalidTokenInfo;
 use crate::user::Serial;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@
 
 use super::{Attempt, RestoreWindow, TokenError, Verification};
 use crate::record::{InfoValue, TokenType, TokenV1, UsageV1};
-use crate::token_info;
+use crate::token::token_info;
 
 /// The usage info key for the first skipped counter. The next accepted OTP removes it.
 pub(crate) const INFO_KEY: &str = "skipped.from";

@@ -10,6 +10,7 @@ use super::{
     Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
     TokenError, TokenRules, Verification,
 };
+use crate::algo::seed;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::messages::compose::{may_trigger_sms, should_send_next_sms, sms_text};
@@ -22,8 +23,8 @@ use crate::secret::SecretText;
 use crate::settings::Settings;
 use crate::token::challenge::Attribute;
 use crate::token::init::Init;
+use crate::token::token_info;
 use crate::user::{Serial, TransactionId};
-use crate::{seed, token_info};
 
 pub(super) struct Sms;
 

@@ -2,12 +2,12 @@
 
 use super::pw::apply_one_time_option;
 use super::{Attempt, LoginModes, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification};
+use crate::algo::seed;
 use crate::context::Context;
 use crate::decide::pin::PinOtpSplit;
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
 use crate::record::TokenV1;
-use crate::seed;
 use crate::token::init::Init;
 
 pub(super) struct Spass;

@@ -14,10 +14,10 @@ use crate::algo::code_list;
 use crate::context::{Context, GUARDS_LEVEL, PHONE_TOKENS_LEVEL, format_level};
 use crate::decision::{Refusal, Stop};
 use crate::record::{InfoValue, TokenType, TokenV1, UsageV1};
-use crate::secret::{Keyring, SecretText};
+use crate::secret::{Keyring, SecretText, random};
 use crate::token::init::{EnrollmentDetail, Init};
+use crate::token::token_info;
 use crate::user::Serial;
-use crate::{random_text, token_info};
 
 pub(super) struct Tan;
 
@@ -49,7 +49,7 @@ impl TokenRules for Tan {
         }
         let mut codes: Vec<SecretText> = Vec::with_capacity(CODE_COUNT);
         while codes.len() < CODE_COUNT {
-            let code = random_text::generate(&mut cx.random, DIGITS, "0123456789");
+            let code = random::generate(&mut cx.random, DIGITS, "0123456789");
             if !codes.contains(&code) {
                 codes.push(code);
             }

@@ -7,18 +7,18 @@ use super::{
 };
 use crate::algo::hotp::Hotp;
 use crate::algo::otpauth::MovingFactor;
+use crate::algo::seed::{self, parse_hash};
 use crate::algo::totp::{clock_drift, step_at, window_around};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_TOTP;
 use crate::record::{AutoResync, InfoValue, TokenV1, UsageV1};
 use crate::secret::SecretText;
-use crate::seed::{self, parse_hash};
 use crate::settings::Settings;
 use crate::time::UnixMillis;
 use crate::token::UpcomingOtps;
 use crate::token::init::Init;
-use crate::token_info::{self, InvalidTokenInfo};
+use crate::token::token_info::{self, InvalidTokenInfo};
 
 pub(super) struct Totp;
 

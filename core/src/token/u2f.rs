@@ -22,11 +22,12 @@ use crate::policy::catalogue::enrollment::{U2F_APP_ID, U2F_VALID_FACETS};
 use crate::policy::value::OtpPinMode;
 use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::settings::Settings;
+use crate::text::base64url;
 use crate::token::challenge::{Attribute, validity_seconds};
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token_info::set_text;
+use crate::token::token_info;
+use crate::token::token_info::set_text;
 use crate::user::RealmName;
-use crate::{base64url, token_info};
 
 pub(super) struct U2f;
 

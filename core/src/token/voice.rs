@@ -9,6 +9,7 @@ use super::{
     Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
     TokenError, TokenRules, Verification,
 };
+use crate::algo::seed;
 use crate::context::Context;
 use crate::decide::messages::compose::voice_call_text;
 use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
@@ -16,7 +17,6 @@ use crate::decision::{Refusal, Stop};
 use crate::message::template::MessageBody;
 use crate::record::{Channel, InfoValue};
 use crate::secret::SecretText;
-use crate::seed;
 use crate::settings::Settings;
 use crate::token::init::Init;
 

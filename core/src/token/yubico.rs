@@ -11,13 +11,13 @@ use super::{
 };
 use crate::algo::yubikey::is_modhex;
 use crate::context::Context;
+use crate::decision::facts::{Answer, Question};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Answer, Question};
 use crate::record::InfoValue;
 use crate::secret::{SecretText, constant_time_eq, keyed_mac};
 use crate::settings::Settings;
 use crate::token::init::Init;
-use crate::token_info;
+use crate::token::token_info;
 
 pub(super) struct Yubico;
 

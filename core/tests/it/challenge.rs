@@ -266,8 +266,8 @@ fn concurrent_answers_conflict() {
     let decisions = [OTPS[0], OTPS[1]].map(|otp| state.decide(&answer_request("alice", otp, &transaction)));
     let [winner, loser] = decisions;
     assert!(winner.reply.unwrap().accepted() && loser.reply.unwrap().accepted());
-    assert!(matches!(state.apply(winner.txn), tessera_core::txn::Outcome::Committed(_)));
-    assert!(matches!(state.apply(loser.txn), tessera_core::txn::Outcome::Conflict(..)));
+    assert!(matches!(state.apply(winner.txn), tessera_core::state::txn::Outcome::Committed(_)));
+    assert!(matches!(state.apply(loser.txn), tessera_core::state::txn::Outcome::Conflict(..)));
     assert!(!run(&mut state, &answer_request("alice", OTPS[1], &transaction)).accepted());
 }
 

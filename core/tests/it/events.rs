@@ -1,11 +1,11 @@
 //! The event schema, its formats, and the rules for saving sinks.
 
+use tessera_core::audit::event::destination::{Destination, UrlError};
+use tessera_core::audit::event::webhook::{Payload, signing_key};
+use tessera_core::audit::event::{Event, EventRow, syslog};
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::sinks::cursor::{self, AdvanceCursor};
 use tessera_core::decide::system::sinks::{RemoveSink, SetSink};
-use tessera_core::event::destination::{Destination, UrlError};
-use tessera_core::event::webhook::{Payload, signing_key};
-use tessera_core::event::{Event, EventRow, syslog};
 use tessera_core::record::{Key, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret};
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;

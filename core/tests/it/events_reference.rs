@@ -5,10 +5,10 @@ use std::fmt::Write as _;
 use serde_json::Value;
 use tessera_core::audit::action::AuditAction;
 use tessera_core::audit::detail::Detail;
+use tessera_core::audit::event::webhook::Payload;
 use tessera_core::audit::event_type;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
-use tessera_core::event::webhook::Payload;
 use tessera_core::record::SinkFormat;
 
 use crate::events::{event, row, syslog_line};
@@ -16,7 +16,7 @@ use crate::events::{event, row, syslog_line};
 const PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/events.md");
 
 const INTRODUCTION: &str = "\
-<!-- Generated from core/src/event and core/src/audit. Do not edit; see CONTRIBUTING.md. -->
+<!-- Generated from core/src/audit/event and core/src/audit. Do not edit; see CONTRIBUTING.md. -->
 # Events
 
 [Event sinks](../guides/siem.md) receive this schema. Within a version, fields, types and reasons may be added, but are never
@@ -37,7 +37,7 @@ fn examples() -> String {
 /// Lists the fields of the serialized structs, each with its one-line doc comment.
 fn fields() -> String {
     let mut table = "\n## Fields\n\n| JSON | CEF | Description |\n|---|---|---|\n".to_owned();
-    for definition in include_str!("../../src/event/json.rs").split("\nstruct ").skip(1) {
+    for definition in include_str!("../../src/audit/event/json.rs").split("\nstruct ").skip(1) {
         let (mut comment, mut renamed) = (None, None);
         for line in definition.lines().take_while(|line| *line != "}").map(str::trim) {
             if let Some(text) = line.strip_prefix("/// ") {

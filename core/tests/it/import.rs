@@ -5,8 +5,8 @@ use tessera_core::import::detect::read_or_suggest_format;
 use tessera_core::import::format::{Format, Options};
 use tessera_core::import::pskc::KeyProtection;
 use tessera_core::import::{dpw, etoken, oath_csv, pskc, safenet};
-use tessera_core::random_text::Random;
 use tessera_core::secret::SecretText;
+use tessera_core::secret::random::Random;
 
 fn parse_all_formats(text: &str) {
     let _ = etoken::parse(text, text);

@@ -5,11 +5,11 @@ use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome};
 use tessera_core::import::detect::{detect_format, read_or_suggest_format};
 use tessera_core::import::duo_csv::TokenModel;
 use tessera_core::import::format::{Format, Options};
+use tessera_core::import::managed_users::{self, FileError, UserFileFormat};
 use tessera_core::import::notes::ImportWarning;
 use tessera_core::import::pskc::KeyProtection;
 use tessera_core::import::{ImportError, ImportProblem, ParsedTokens, Row, duo_csv};
-use tessera_core::managed_users::{self, FileError, UserFileFormat};
-use tessera_core::random_text::Random;
+use tessera_core::secret::random::Random;
 use tessera_core::time::UnixMillis;
 
 use crate::state::TestState;

@@ -3,9 +3,9 @@
 use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome, RowReport};
 use tessera_core::import::detect::{detect_format, read_or_suggest_format};
 use tessera_core::import::format::{Format, Options};
+use tessera_core::import::managed_users::{self, FileError, UserFileFormat};
 use tessera_core::import::{ImportError, ImportProblem, ParsedTokens, assignments};
-use tessera_core::managed_users::{self, FileError, UserFileFormat};
-use tessera_core::random_text::Random;
+use tessera_core::secret::random::Random;
 
 use crate::import_formats::{describe, import, read, read_as, state, with_seed};
 use crate::state::TestState;

@@ -34,7 +34,7 @@ mod radius_dictionary;
 mod resync;
 mod roles;
 mod self_enrollment;
-#[path = "../../src/test_state.rs"]
+#[path = "../../src/decide/test_state.rs"]
 mod state;
 mod time_based;
 mod tokens;

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
-use tessera_core::random_text::Random;
+use tessera_core::secret::random::Random;
 
 const SEED_COUNT: usize = 1000;
 /// The number of additional time steps for which `oathtool` prints an OTP.

@@ -6,8 +6,8 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
+use tessera_core::state::txn::Outcome;
 use tessera_core::token::init::Init;
-use tessera_core::txn::Outcome;
 
 use crate::state::TestState;
 use crate::tokens::{

@@ -9,7 +9,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use sha1::Sha1;
 use tessera_core::algo::dpw;
-use tessera_core::facts::{Answer, Question};
+use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::secret::SecretText;
 use tessera_core::time::DateTime;
 use tessera_core::token::init::{Init, SeedSource};

@@ -10,9 +10,9 @@ use tessera_core::decide::tokens::import::Rows;
 use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decision::Refusal;
 use tessera_core::import::format::{Format, Options, read};
-use tessera_core::random_text::Random;
 use tessera_core::record::{InfoValue, Key, PolicyV1, Record};
 use tessera_core::secret::SecretText;
+use tessera_core::secret::random::Random;
 use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
 use crate::state::TestState;

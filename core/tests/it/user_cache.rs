@@ -6,9 +6,9 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::transaction::CheckStatus;
 use tessera_core::decide::login::validate::{Check, CheckSaml, CheckSerial};
 use tessera_core::decide::rights::token_selection::Selection;
-use tessera_core::facts::{Administrator, Question};
+use tessera_core::decision::facts::{Administrator, Question};
 use tessera_core::record::{Key, RealmV1, Record};
-use tessera_core::resolver_name::ResolverRef;
+use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::user::RealmName;
 
 use crate::state::TestState;

@@ -3,7 +3,7 @@
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
-use tessera_core::facts::Question;
+use tessera_core::decision::facts::Question;
 
 use crate::state::TestState;
 use crate::tokens::{

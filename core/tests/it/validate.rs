@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use tessera_core::decide::login::validate::{Check, CheckSaml, CheckSerial, FixedResult};
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Question;
+use tessera_core::decision::facts::Question;
 use tessera_core::record::{IndexKey, InfoValue, Key};
+use tessera_core::state::txn::Dependency;
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::Init;
-use tessera_core::txn::Dependency;
 use tessera_core::user::{Owner, Serial, UserId};
 
 use crate::state::TestState;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tessera_core::decide::cluster::backup_audit::TakeBackup;
 use tessera_core::decide::cluster::key_rotation::ClusterKeyUsage;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_core::secret::{KeyId, Keyring};
 use tessera_raft::backup_archive::{self, ArchiveKey};
 use tessera_raft::cluster::State;

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use tessera_connectors::error_chain;
 use tessera_core::secret::SecretText;
-use tessera_core::user_input::trim_secret_line;
+use tessera_core::user::user_input::trim_secret_line;
 
 use super::NodeConfig;
 use crate::file;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use argon2::Argon2;
 use tessera_core::secret::SecretText;
-use tessera_core::user_input::trim_secret_line;
+use tessera_core::user::user_input::trim_secret_line;
 use zeroize::Zeroizing;
 
 use super::pkcs11_helper::{Failure, HELPER_FLAG, Operation, Request, parse_reply};

@@ -1,7 +1,7 @@
 //! Requests for this node to leave the cluster.
 
 use tessera_core::decide::cluster::node_registry::RetireNode;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tokio::time::sleep;
 
 use super::Node;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tessera_core::context::Request;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_raft::cluster::State;
 
 use super::Node;

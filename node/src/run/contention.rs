@@ -1,7 +1,7 @@
 //! Keeps a flood of failed logins from delaying other logins or running out of attempts.
 
 use tessera_core::record::{IndexKey, Key};
-use tessera_core::txn::{Dependency, Txn};
+use tessera_core::state::txn::{Dependency, Txn};
 use tokio::time::{Instant, timeout_at};
 
 use crate::user_queue::{QueueGuard, UserQueues};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_core::facts::{Answer, Question};
+use tessera_core::decision::facts::{Answer, Question};
 
 /// Each lookup in a batch has its own timeout, so only a resolver that keeps answering can use this time.
 const TIME_PER_USER: Duration = Duration::from_millis(50);

@@ -4,12 +4,12 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use futures::FutureExt as _;
 use tessera_core::decision::Stop;
-use tessera_core::facts::{Administrator, ForwardedLogin};
+use tessera_core::decision::facts::{Administrator, ForwardedLogin};
 use tessera_core::record::{Key, Record, ResolverKind, ResolverV1, RevocationV1};
-use tessera_core::resolver_name::ResolverRef;
+use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::secret::SecretText;
+use tessera_core::state::txn::Dependency;
 use tessera_core::state::{ScanVisitor, Slot, TokenScanVisitor};
-use tessera_core::txn::Dependency;
 use tokio::sync::Barrier;
 
 use super::*;

@@ -3,7 +3,7 @@
 use tessera_core::decide::cluster::node_registry::{NodeInvitation, RegisterNode, format_id_list};
 use tessera_core::decide::cluster::recover::{InvitationKind, Recover, open_invitations};
 use tessera_core::decide::cluster::unseen_otps::SkipSummary;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_core::time::UnixMillis;
 use tessera_raft::restore::RestoreError;
 use tessera_raft::stopped_store::LockedDir;

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use tessera_core::decide::login::validate::{Check, CheckSerial};
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_core::record::{Key, Record};
 use tessera_core::secret::KeyId;
 use tessera_core::state::StateRead as _;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use tessera_core::decide::admins::session::AdminLogin;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_node::keys::ClusterKeys;
 use tessera_node::testing::{ADMIN, PASSWORD, configuration, single_node_config};
 use tessera_node::{Fatal, Node, NodeConfig, NotReady, StartError};

@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::de::{self, DeserializeSeed, Deserializer, IntoDeserializer as _, Visitor};
 use serde::forward_to_deserialize_any;
-use tessera_core::encoding::FIXED_BYTES_MARKER;
+use tessera_core::text::deserializers::FIXED_BYTES_MARKER;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invalid encoding for the expected type")]

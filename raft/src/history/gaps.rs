@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use tessera_core::record::AuditGapV1;
-use tessera_core::txn::Revision;
+use tessera_core::state::txn::Revision;
 
 use super::{ChainHash, ChainedRow, History, HistoryReader, next_chain_hash};
 use crate::mutex::locked;

@@ -162,7 +162,7 @@ mod tests {
     use tessera_core::audit::reason::FailureReason;
     use tessera_core::audit::{AuditRowV1, HistoryRow};
     use tessera_core::record::AuditGapV1;
-    use tessera_core::txn::Revision;
+    use tessera_core::state::txn::Revision;
 
     use super::*;
     use crate::codec;

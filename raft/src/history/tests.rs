@@ -2,7 +2,7 @@ use std::fs;
 use std::time::Instant;
 
 use tessera_core::record::AuditGapV1;
-use tessera_core::txn::Revision;
+use tessera_core::state::txn::Revision;
 
 use super::*;
 

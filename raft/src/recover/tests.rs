@@ -3,7 +3,7 @@ use std::sync::mpsc::channel;
 
 use tessera_core::audit::{AuditRowV1, HistoryRow};
 use tessera_core::record::{Key, Record, RevocationV1};
-use tessera_core::txn::TxnId;
+use tessera_core::state::txn::TxnId;
 
 use super::*;
 use crate::batch::{Batch, Command, encode_command};

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use tessera_core::state::txn::Outcome;
 use tessera_core::time::UnixMillis;
-use tessera_core::txn::Outcome;
 
 pub(super) const MAX_OUTCOMES: usize = 4096;
 
@@ -70,7 +70,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use proptest::prelude::*;
-    use tessera_core::txn::Revision;
+    use tessera_core::state::txn::Revision;
 
     use super::*;
 

@@ -15,9 +15,9 @@ use imbl::OrdSet;
 use serde::Deserialize;
 use tessera_core::record::key_order::{token_serial, usage_serial};
 use tessera_core::record::{IndexKey, Key, RawStr, Record, TokenRecord, UsageRecord, UsageV1};
+use tessera_core::state::txn::Revision;
 use tessera_core::state::{ScanVisitor, Slot, TokenScanVisitor};
 use tessera_core::time::UnixMillis;
-use tessera_core::txn::Revision;
 
 pub(crate) use self::bulk_loader::RecordLoader;
 use crate::btree::PagedMap;

@@ -10,7 +10,7 @@ use std::{
 };
 
 use tessera_core::audit::HistoryRow;
-use tessera_core::txn::Outcome;
+use tessera_core::state::txn::Outcome;
 use tessera_raft::{
     cluster::{CommitError, Store},
     codec,

@@ -2,11 +2,9 @@
 
 use std::{path::Path, time::Duration};
 
-use tessera_core::{
-    record::{AuditGapV1, HistoryAnchorV1, Key, Record},
-    time::UnixMillis,
-    txn::Txn,
-};
+use tessera_core::record::{AuditGapV1, HistoryAnchorV1, Key, Record};
+use tessera_core::state::txn::Txn;
+use tessera_core::time::UnixMillis;
 use tessera_raft::{
     cluster::{ChainError, HistoryHead, Store},
     history::{History, next_chain_hash},

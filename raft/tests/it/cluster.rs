@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use tessera_core::state::StateRead;
-use tessera_core::txn::{Dependency, Outcome, Revision};
+use tessera_core::state::txn::{Dependency, Outcome, Revision};
 use tessera_raft::cluster::{ClusterError, CommitError, Role, Store};
 use tokio::time::Instant;
 

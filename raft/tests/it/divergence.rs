@@ -8,10 +8,8 @@ use std::{
 };
 
 use tempfile::TempDir;
-use tessera_core::{
-    record::{Key, Record, UsageV1},
-    txn::Revision,
-};
+use tessera_core::record::{Key, Record, UsageV1};
+use tessera_core::state::txn::Revision;
 use tessera_raft::{
     cluster::{CommitError, ComparedState, Store},
     codec,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead;
-use tessera_core::txn::{Dependency, Expectation, Txn};
+use tessera_core::state::txn::{Dependency, Expectation, Txn};
 use tessera_raft::{
     cluster::{CommitError, State, Store},
     config::StoreConfig,

@@ -1,6 +1,7 @@
 //! Restoring an archive into a new cluster.
 
-use tessera_core::{time::UnixMillis, txn::Txn};
+use tessera_core::state::txn::Txn;
+use tessera_core::time::UnixMillis;
 use tessera_raft::{
     backup_archive::{self, ArchiveReader},
     cluster::{JoinDecision, JoinResponse, Member, Store},

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 use tessera_core::audit::{AuditRowV1, HistoryRow};
 use tessera_core::record::{Key, Record, UsageV1};
 use tessera_core::state::StateRead;
-use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn};
+use tessera_core::state::txn::{Dependency, Expectation, Outcome, Revision, Txn};
 use tessera_raft::{
     cluster::{CommitError, Member, NodeStatus, OpenError, Role, State, Store},
     config::{NodeTls, SnapshotPolicy, StoreConfig, Timing},

@@ -3,8 +3,8 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tessera_core::state::StateRead;
+use tessera_core::state::txn::Txn;
 use tessera_core::time::UnixMillis;
-use tessera_core::txn::Txn;
 use tessera_raft::{
     backup_archive::{self, ArchiveReader},
     format_level::FORMAT_LEVEL,

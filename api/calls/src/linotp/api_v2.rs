@@ -11,8 +11,8 @@ use tessera_api_http::params::Params;
 use tessera_api_http::reply::LazyList;
 use tessera_core::decide::users::userlist::ListedUser;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::SearchTerm;
-use tessera_core::resolver_name::{parse_spec, type_name};
+use tessera_core::decision::facts::SearchTerm;
+use tessera_core::resolver::resolver_name::{parse_spec, type_name};
 
 /// A page of a list.
 #[derive(Serialize, JsonSchema)]

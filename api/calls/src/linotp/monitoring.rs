@@ -11,12 +11,12 @@ use tessera_api_http::endpoint_doc::{Doc, JsonObject, Param, Text, optional, val
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::audit::search::timestamp;
+use tessera_core::configuration::subscription_file::Volume;
 use tessera_core::decide::reports::token_counts::{Counts, TokenStatus};
 use tessera_core::decide::system::monitoring::{
     CheckEncryption, CheckLicense, CountActiveUsers, CountConfig, CountTokens, CountUsers, LicenseUsage,
     UserCounts,
 };
-use tessera_core::subscription_file::Volume;
 use tessera_node::key_wrap::WrapMethod;
 
 pub(crate) const REALMS: &[Param] = &[optional(

@@ -11,7 +11,6 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
-use tessera_core::base64url;
 use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decide::login::passkey::CheckPasskey;
 use tessera_core::decide::login::privacyidea::{
@@ -19,6 +18,7 @@ use tessera_core::decide::login::privacyidea::{
 };
 use tessera_core::decide::login::validate::Check;
 use tessera_core::secret::SecretText;
+use tessera_core::text::base64url;
 
 use super::plugin::Plugin;
 use super::{ENVELOPE, answer, check_reply, decode_params, normalize, relay, requested_type};

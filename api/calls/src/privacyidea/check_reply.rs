@@ -7,7 +7,7 @@ use tessera_api_http::reply::{Reply, ReplyOutcome};
 use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::privacyidea::{AcceptedToken, PrivacyideaVerdict};
 use tessera_core::decide::login::validate::Verdict;
-use tessera_core::resolver_name::name_of;
+use tessera_core::resolver::resolver_name::name_of;
 
 use super::plugin::Plugin;
 use super::relay::RelayedReply;

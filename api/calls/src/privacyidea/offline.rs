@@ -8,10 +8,10 @@ use tessera_api_http::endpoint_doc::{Doc, ONE_SERIAL, Secret, optional, required
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::algo::pbkdf2;
-use tessera_core::base64url;
 use tessera_core::decide::login::privacyidea::offline_refill::{OfflineCredentials, Refill};
 use tessera_core::decision::ErrorKind;
 use tessera_core::secret::SecretText;
+use tessera_core::text::base64url;
 use tessera_node::RunError;
 use uuid::Uuid;
 

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
+use tessera_core::decision::upstream_request::PluginRequest;
 use tessera_core::secret::SecretText;
-use tessera_core::upstream_request::PluginRequest;
 
 const HEADERS: [&str; 3] = ["origin", "user-agent", "accept-language"];
 

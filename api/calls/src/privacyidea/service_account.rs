@@ -11,7 +11,7 @@ use tessera_core::decide::login::passkey::BeginPasskey;
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decision::ErrorKind;
-use tessera_core::resolver_name::name_of;
+use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::token::init::{Init, SeedSource};
 
 use super::check::{TOKEN_FILTER_PARAMS, base_check_request};

@@ -7,7 +7,7 @@ use tessera_api_http::endpoint_doc::{Doc, Flag, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::rollout::group_list::ListGroups;
-use tessera_core::roster::Freshness;
+use tessera_core::resolver::roster::Freshness;
 use tessera_core::user::ResolverName;
 
 #[derive(Serialize, JsonSchema)]

@@ -10,7 +10,7 @@ use tessera_core::audit::search::timestamp;
 use tessera_core::decide::leavers::schedule::{AuthorizePlan, RequestRun, ShowStatus};
 use tessera_core::decision::Refusal;
 use tessera_core::record::{DirectoryProblem, PlanId};
-use tessera_core::resolver_name::name_of;
+use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::user::ResolverSpec;
 
 #[derive(Serialize, JsonSchema)]

@@ -8,8 +8,8 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use tessera_core::decide::admins::session::{AdminStatus, RevalidateAdmin};
-use tessera_core::facts::Caller;
-use tessera_core::resolver_name::is_local_admin_resolver;
+use tessera_core::decision::facts::Caller;
+use tessera_core::resolver::resolver_name::is_local_admin_resolver;
 use tessera_node::Node;
 
 use super::jwt::{Claims, Subject};

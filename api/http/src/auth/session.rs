@@ -8,8 +8,8 @@ use tessera_core::decide::admins::end_all_sessions::is_signed_out;
 use tessera_core::decide::admins::session::{
     AuthenticatedAdmin, is_revoked, session_fingerprint, signing_key,
 };
-use tessera_core::facts::{AdminSession, Administrator};
-use tessera_core::resolver_name::is_local_admin_resolver;
+use tessera_core::decision::facts::{AdminSession, Administrator};
+use tessera_core::resolver::resolver_name::is_local_admin_resolver;
 use tessera_core::secret::{Keyring, SecretText, constant_time_eq, hmac_sha256};
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;

@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 
 use percent_encoding::percent_decode;
-use tessera_core::text_encoding::decode_utf8_or_windows_1252;
-use tessera_core::user_input::is_garbled;
+use tessera_core::text::charset::decode_utf8_or_windows_1252;
+use tessera_core::user::user_input::is_garbled;
 use zeroize::Zeroizing;
 
 use super::{ControlParams, MAX_PARAMETERS, Params, Value};

@@ -7,8 +7,8 @@ use http::StatusCode;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Caller;
-use tessera_core::resolver_name::is_local_admin_resolver;
+use tessera_core::decision::facts::Caller;
+use tessera_core::resolver::resolver_name::is_local_admin_resolver;
 
 use crate::auth::session::Session;
 use crate::call::Call;

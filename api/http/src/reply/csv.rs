@@ -3,7 +3,7 @@
 use std::io;
 
 use http::header::{CONTENT_DISPOSITION, HeaderValue};
-use tessera_core::csv_injection::{escape_formulas, escape_formulas_unquoted};
+use tessera_core::text::csv_injection::{escape_formulas, escape_formulas_unquoted};
 
 use super::{Reply, to_single_line_json};
 

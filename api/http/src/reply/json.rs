@@ -5,7 +5,7 @@ use std::io;
 
 use serde::Serialize;
 use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
-use tessera_core::ascii_json::escape_non_ascii;
+use tessera_core::text::ascii_json::escape_non_ascii;
 
 pub(super) fn to_pretty_json<T: Serialize>(value: &T) -> Vec<u8> {
     write(value, AsciiFormatter(PrettyFormatter::with_indent(b"   ")), 512)

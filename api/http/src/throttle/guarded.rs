@@ -11,8 +11,8 @@ use std::sync::{Mutex, PoisonError};
 
 use tessera_core::context::{Context, Request};
 use tessera_core::decide::protection::dropped_rows::Sender;
+use tessera_core::decision::facts::{Caller, Question};
 use tessera_core::decision::{Refusal, Stop};
-use tessera_core::facts::{Caller, Question};
 use tessera_core::policy::catalogue::access::SystemRight;
 use tessera_core::user::{Owner, TransactionId};
 use tessera_node::RunError;

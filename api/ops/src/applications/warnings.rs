@@ -4,7 +4,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::applications::{ApplicationWarning, format_last_day};
 use tessera_core::record::GroupV1;
-use tessera_core::resolver_name::name_of;
+use tessera_core::resolver::resolver_name::name_of;
 
 #[must_use]
 pub fn warning_text(warning: &ApplicationWarning, language: Language) -> String {

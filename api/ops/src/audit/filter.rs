@@ -9,8 +9,8 @@ use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::audit::source::SourceNote;
 use tessera_core::decision::Refusal;
+use tessera_core::time::time_zone::{self, WallTime, Zone};
 use tessera_core::time::{DateTime, UnixMillis};
-use tessera_core::time_zone::{self, WallTime, Zone};
 use tessera_node::Node;
 
 use super::labels::{actions_matching, reasons_matching};

@@ -3,7 +3,7 @@
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::{Administrators, AffectedTokens, SafeDefault};
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::user::{PolicyName, RadiusClientName, ResolverName};
 
 use super::{AffectedObject, Description, names, shell_quote};

@@ -2,8 +2,8 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::fields::ignored_settings::IgnoredSetting;
-use tessera_core::fields::proxy::UnusedProxy;
+use tessera_core::configuration::fields::ignored_settings::IgnoredSetting;
+use tessera_core::configuration::fields::proxy::UnusedProxy;
 use tessera_core::record::Channel;
 use tessera_core::user::ProviderName;
 

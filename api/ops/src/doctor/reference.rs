@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use tessera_api_http::language::Language;
 use tessera_core::audit::AuditProblem;
+use tessera_core::configuration::fields::ignored_settings::{IgnoredSetting, Reason};
+use tessera_core::configuration::fields::proxy::UnusedProxy;
 use tessera_core::decide::system::doctor::{
     Administrators, AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk,
     SafeDefault,
 };
-use tessera_core::fields::ignored_settings::{IgnoredSetting, Reason};
-use tessera_core::fields::proxy::UnusedProxy;
 use tessera_core::policy::role::Holder;
 use tessera_core::record::Channel;
 use tessera_core::time::UnixMillis;

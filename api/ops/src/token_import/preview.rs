@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value, json};
 use tessera_core::import::Row;
-use tessera_core::serial;
+use tessera_core::token::serial;
 
 const PREVIEW_ROWS: usize = 5;
 

@@ -10,9 +10,9 @@ use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decision::Refusal;
-use tessera_core::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use tessera_core::time::UnixMillis;
-use tessera_core::time_zone::Zone;
+use tessera_core::time::time_zone::Zone;
 use tessera_core::user::RealmName;
 
 use super::flash::{self, Flash, session_csrf};

@@ -1,7 +1,7 @@
-//! German labels and help for the resolver and provider fields. The English texts are in [`tessera_core::fields`].
+//! German labels and help for the resolver and provider fields. The English texts are in [`tessera_core::configuration::fields`].
 
 use tessera_api_http::language::Language;
-use tessera_core::fields::Field;
+use tessera_core::configuration::fields::Field;
 use tessera_core::message::provider_class::ProviderClass;
 
 /// Field keys, German label and German help text.
@@ -207,7 +207,7 @@ fn translate(language: Language, field: &Field, german: Option<Translation>) -> 
 
 #[cfg(test)]
 mod tests {
-    use tessera_core::fields::{self, Role};
+    use tessera_core::configuration::fields::{self, Role};
     use tessera_core::record::ResolverKind::{Entra, Ldap, Passwd, Scim, Sql};
 
     use super::*;

@@ -5,9 +5,9 @@ use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
-use tessera_core::branding::LOGO_KEY;
-use tessera_core::branding::accent::Colour;
-use tessera_core::branding::logo::Logo;
+use tessera_core::settings::branding::LOGO_KEY;
+use tessera_core::settings::branding::accent::Colour;
+use tessera_core::settings::branding::logo::Logo;
 
 use super::palette;
 use crate::assets::STYLES;

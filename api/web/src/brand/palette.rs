@@ -5,7 +5,7 @@
     reason = "WCAG defines contrast in real numbers, and no result is replicated"
 )]
 
-use tessera_core::branding::accent::Colour;
+use tessera_core::settings::branding::accent::Colour;
 
 const WHITE: Colour = Colour([255; 3]);
 const BLACK: Colour = Colour([0; 3]);

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::time::UnixMillis;
-use tessera_core::time_zone::{WallTime, Zone};
+use tessera_core::time::time_zone::{WallTime, Zone};
 
 /// A date relative to today. Months and days start at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
-use tessera_core::account::AccountRestriction;
+use tessera_core::user::account::AccountRestriction;
 
 use crate::brand::Brand;
 use crate::components::timestamp::zone_note;

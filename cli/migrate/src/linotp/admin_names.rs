@@ -1,6 +1,6 @@
 //! The names of the administrators' realm and resolver are configurable in LinOTP, but fixed in Tessera.
 
-use tessera_core::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
 
 use crate::names::{resolver_name, split_list};
 use crate::server_config::ServerConfig;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_client::Secret;
 use tessera_core::record::{Channel, ResolverKind};
-use tessera_core::resolver_name::type_name;
+use tessera_core::resolver::resolver_name::type_name;
 use zeroize::Zeroizing;
 
 use super::admin_names::AdminNames;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 use tessera_client::migration::MigratedToken;
-use tessera_core::base64url;
+use tessera_core::text::base64url;
 use zeroize::Zeroizing;
 
 use super::passkey::{CREDENTIAL_KEY, Passkey};

@@ -6,8 +6,8 @@
 use serde_json::{Map, Value};
 use tessera_client::migration::MigratedToken;
 use tessera_core::algo::webauthn::Algorithm;
-use tessera_core::base64url;
 use tessera_core::record::CREDENTIAL_ID;
+use tessera_core::text::base64url;
 
 pub(super) const CREDENTIAL_KEY: &str = "fido2_credential";
 

@@ -6,7 +6,7 @@ use tessera_client::Secret;
 use tessera_client::migration::MigratedToken;
 use tessera_core::algo::code_list::{self, CODES_MAX};
 use tessera_core::algo::rsa::{PhoneKey, SigningKey};
-use tessera_core::base64url;
+use tessera_core::text::base64url;
 use uuid::Uuid;
 use zeroize::Zeroizing;
 

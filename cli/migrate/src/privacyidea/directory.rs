@@ -6,7 +6,7 @@ mod sql;
 
 use std::collections::BTreeMap;
 
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::settings::user_lookup::{PRIVACYIDEA_NAMES, first_resolver_key};
 
 use self::parameters::Parameters;

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tessera_core::policy::Scope;
 use tessera_core::policy::catalogue::authorization::PRIORITY;
 use tessera_core::record::PolicyV1;
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 pub(super) use self::forbidden_types::ForbiddenTypes;
 use self::rules::{OWNER_SCOPES, PushRank, Rule};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use tessera_client::migration::{MigratedOwner, MigratedToken};
-use tessera_core::validity_date::parse_validity;
+use tessera_core::time::validity_date::parse_validity;
 
 use super::directory::Directory;
 use super::passkey_logins::PasskeyLogins;

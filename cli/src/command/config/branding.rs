@@ -8,10 +8,10 @@ use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
 use tessera_client::{Client, Method};
-use tessera_core::branding::LOGO_KEY;
-use tessera_core::branding::logo::Logo;
-use tessera_core::branding::mail::{MailKind, MailPart, MailTemplate};
-use tessera_core::text_encoding::decode_text;
+use tessera_core::settings::branding::LOGO_KEY;
+use tessera_core::settings::branding::logo::Logo;
+use tessera_core::settings::branding::mail::{MailKind, MailPart, MailTemplate};
+use tessera_core::text::charset::decode_text;
 
 use crate::command::what_changed;
 use crate::output::{self, Format};

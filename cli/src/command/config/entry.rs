@@ -3,7 +3,7 @@
 use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::Client;
-use tessera_core::branding::LOGO_KEY;
+use tessera_core::settings::branding::LOGO_KEY;
 use tessera_core::settings::{find, nearest_key, stored_key};
 
 use crate::command::side_request::or_warn;

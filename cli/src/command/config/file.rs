@@ -9,8 +9,8 @@ use clap::Args;
 use serde_json::{Map, Value};
 use tessera_client::Client;
 use tessera_core::decide::system::policy::SIGN_IN_WARNING;
-use tessera_core::text_encoding::decode_text;
-use tessera_core::user_input::trim_secret_line;
+use tessera_core::text::charset::decode_text;
+use tessera_core::user::user_input::trim_secret_line;
 
 use super::changes::{ChangeFlags, print_report};
 use crate::command::prompt;

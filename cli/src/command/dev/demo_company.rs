@@ -13,7 +13,7 @@ use tessera_client::{
 };
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
-use tessera_core::branding::BANNER_KEY;
+use tessera_core::settings::branding::BANNER_KEY;
 use tokio::task::JoinSet;
 
 use super::data_dir::DevDir;

@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use tessera_client::{Client, ClientError, ErrorKind, ImportedUsers, Secret};
-use tessera_core::resolver_name::{ADMIN_REALM, type_name};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, type_name};
 use tessera_migrate::Plan;
 use tessera_migrate::plan::ResolverDefinition;
 use tessera_migrate::report::{Direction, Kind, Logins, Report};

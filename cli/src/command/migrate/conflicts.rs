@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 use tessera_client::{Client, NewProvider, Provider, ProviderType, ResolverDetail};
-use tessera_core::fields::secret_masking::{self, resolver_syntax};
-use tessera_core::fields::{by_key, resolver};
-use tessera_core::masking::{Syntax, mask};
-use tessera_core::resolver_name::{ADMIN_REALM, type_name};
+use tessera_core::configuration::fields::secret_masking::{self, resolver_syntax};
+use tessera_core::configuration::fields::{by_key, resolver};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, type_name};
 use tessera_core::settings;
+use tessera_core::settings::masking::{Syntax, mask};
 use tessera_migrate::Plan;
 use tessera_migrate::plan::{KEY_PAIR_FINGERPRINT, ResolverDefinition, Setting, is_key_pair_setting};
 use tessera_migrate::report::{Direction, Kind, Logins, Report};

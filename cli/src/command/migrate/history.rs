@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
 use tessera_client::{Client, PolicyFilter, ProviderType};
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_migrate::Plan;
 use tessera_migrate::plan::ResolverDefinition;
 use tessera_migrate::report::{Kind, Report};

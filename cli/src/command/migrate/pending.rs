@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_migrate::Plan;
 use tessera_migrate::report::{Kind, Outcome, Report};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use tessera_client::{Client, ClientError, ConfigChangeOptions, ResolverCheck, ResolverReport};
-use tessera_core::resolver_name::{ADMIN_REALM, type_name};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, type_name};
 use tessera_core::settings;
 use tessera_migrate::Plan;
 use tessera_migrate::plan::{ResolverDefinition, is_key_pair_setting};

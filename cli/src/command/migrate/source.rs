@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::ensure;
 use clap::Args;
 use tessera_client::Secret;
-use tessera_core::url_password::with_masked_password;
+use tessera_core::secret::url_password::with_masked_password;
 use tessera_migrate::{KeyFile, Location, MigrationError, Plan, ServerConfig};
 
 use crate::command::connection::Connection;

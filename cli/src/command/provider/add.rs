@@ -7,10 +7,10 @@ use anyhow::Context as _;
 use clap::{Args, ValueEnum};
 use serde_json::{Map, Value, json};
 use tessera_client::{Client, NewProvider, ProviderType, Secret};
-use tessera_core::fields::provider::{
+use tessera_core::configuration::fields::provider::{
     OAUTH_CLIENT_ID, OAUTH_CLIENT_SECRET, OAUTH_URL, fields, supported_fields,
 };
-use tessera_core::fields::{Field, FieldType, Presence, Role, by_key, by_role};
+use tessera_core::configuration::fields::{Field, FieldType, Presence, Role, by_key, by_role};
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 

@@ -7,9 +7,9 @@ use anyhow::Context as _;
 use clap::{Args, ValueEnum};
 use serde_json::json;
 use tessera_client::{Client, ClientError, ResolverDetail, Secret};
-use tessera_core::fields::{Field, Role, by_key, by_role, resolver};
+use tessera_core::configuration::fields::{Field, Role, by_key, by_role, resolver};
 use tessera_core::record::ResolverKind;
-use tessera_core::resolver_name::type_name;
+use tessera_core::resolver::resolver_name::type_name;
 
 use super::Draft;
 use crate::command::prompt::{self, value_or_prompt};

@@ -5,9 +5,9 @@ use tessera_core::decide::admins::common_passwords::is_common_password;
 use tessera_core::decide::admins::local_accounts::{
     PASSWORD_LENGTH_MIN, validate_admin_login, validate_password,
 };
-use tessera_core::facts::{Administrator, Caller};
+use tessera_core::decision::facts::{Administrator, Caller};
 use tessera_core::record::ResolverKind;
-use tessera_core::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use tessera_core::secret::SecretText;
 use tessera_core::settings::security::STRICT_ADMIN_ACCOUNTS;
 use tessera_node::Node;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::{Args, value_parser};
 use tessera_core::decide::cluster::node_registry::nodes;
 use tessera_core::decide::cluster::setup_token::IssueSetupTokenAsOperator;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_node::config::Renewal;
 use tessera_node::keys::StoredKeys;
 use tessera_node::setup_token::SetupToken;

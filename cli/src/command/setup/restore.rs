@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use tessera_core::facts::Caller;
+use tessera_core::decision::facts::Caller;
 use tessera_node::backup::{self, BackupSecret, RestoreOptions, RestoreReport};
 use tessera_node::certificate_renewal;
 use tessera_node::key_wrap::KeyWrap;

@@ -9,7 +9,7 @@ use tessera_client::{Client, TokenSelector, UserRef};
 use tessera_core::import::FILE_BYTES_MAX;
 use tessera_core::import::assignments::{Assignment, parse};
 use tessera_core::secret::SecretText;
-use tessera_core::text_encoding::decode_text;
+use tessera_core::text::charset::decode_text;
 use zeroize::Zeroizing;
 
 use super::{batch_runner, changes};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::extension::ClientId;
 use rustls::ClientConfig;
-use tessera_core::fields::provider::OAUTH_URL;
+use tessera_core::configuration::fields::provider::OAUTH_URL;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::secret::SecretText;
 

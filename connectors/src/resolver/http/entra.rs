@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use reqwest::{RequestBuilder, Url};
 use serde_json::Value;
-use tessera_core::account::AccountRestriction;
-use tessera_core::fields::resolver::INCLUDE_GUESTS;
-use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
+use tessera_core::configuration::fields::resolver::INCLUDE_GUESTS;
+use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 use tessera_core::secret::SecretText;
-use tessera_core::url_password::SECRET_MASK;
+use tessera_core::secret::url_password::SECRET_MASK;
 use tessera_core::user::UserEntry;
+use tessera_core::user::account::AccountRestriction;
 use tokio::time::Instant;
 
 use super::attributes::{AttributeMap, attribute, required, text};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use tessera_core::group::Group;
 use tessera_core::user::UserEntry;
+use tessera_core::user::group::Group;
 
 use super::client::{Result, invalid_reply};
 use super::directory::Groups;

@@ -11,7 +11,7 @@ mod server;
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use tessera_core::resolver_failure::ResolverFailure;
+use tessera_core::resolver::failure::ResolverFailure;
 use tessera_core::secret::SecretText;
 use tessera_core::user::UserEntry;
 use tokio::time::Instant;

@@ -3,9 +3,9 @@
 //! A resolver does not say which product it talks to, so every search asks for the attributes of all of them. Servers
 //! ignore unknown names (RFC 4511, 4.5.1.8). A missing attribute imposes no restriction; a malformed one fails closed.
 
-use tessera_core::account::AccountRestriction;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::AccountStatus;
+use tessera_core::user::account::AccountRestriction;
 
 use super::entry::Entry;
 use super::{ad_account, generalized_time};

@@ -1,8 +1,8 @@
 //! Reads the state and the kind of an Active Directory account.
 
-use tessera_core::account::AccountRestriction;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::AccountStatus;
+use tessera_core::user::account::AccountRestriction;
 
 use super::entry::Entry;
 

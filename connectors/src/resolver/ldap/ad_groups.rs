@@ -12,7 +12,7 @@ use std::time::Instant;
 
 use data_encoding::HEXLOWER;
 use futures::future::try_join_all;
-use tessera_core::group::GroupGap;
+use tessera_core::user::group::GroupGap;
 
 use super::ad_access::{DOMAIN_SID_PREFIX, SECURITY_DESCRIPTOR, shows_member_of};
 use super::config::{MEMBER_OF, SID_ATTR};

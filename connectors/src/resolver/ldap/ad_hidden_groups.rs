@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use tessera_core::group::{GroupGap, GroupKey};
+use tessera_core::user::group::{GroupGap, GroupKey};
 
 use super::config::{MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
 use super::entry::Entry;

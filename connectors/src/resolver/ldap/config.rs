@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use ldap3::parse_filter;
 use tessera_core::secret::SecretText;
-use tessera_core::url_password::with_masked_password;
+use tessera_core::secret::url_password::with_masked_password;
 
 use super::super::definition::{Definition, DefinitionError};
 use super::filter::{Filters, LOGIN_PLACEHOLDER, strip_whitespace};

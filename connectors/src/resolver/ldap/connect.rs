@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, LdapResult, StdStream};
 use reqwest::Url;
 use rustls::ClientConfig;
-use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
+use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 use tessera_core::secret::SecretText;
 use tokio::net::{TcpStream, lookup_host};
 use tokio::sync::Mutex;

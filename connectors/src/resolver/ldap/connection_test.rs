@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ldap3::Scope;
-use tessera_core::facts::ResolverTest;
+use tessera_core::decision::facts::ResolverTest;
 
 use super::config::{LdapConfig, UidType};
 use super::entry::Entry;

@@ -1,8 +1,8 @@
 //! LDAP errors, worded for administrators.
 
 use ldap3::{LdapError, LdapResult};
-use tessera_core::account::AccountRestriction;
-use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
+use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
+use tessera_core::user::account::AccountRestriction;
 
 use crate::resolver::failure_cause::{io_failure, tls_cause};
 

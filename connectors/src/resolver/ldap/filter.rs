@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use data_encoding::HEXLOWER;
 use ldap3::ldap_escape;
-use tessera_core::facts::SearchTerm;
+use tessera_core::decision::facts::SearchTerm;
 
 use super::super::ANY_FIELD;
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
-use tessera_core::group::{Group, KnownGroups, normalize_dn};
+use tessera_core::user::group::{Group, KnownGroups, normalize_dn};
 
 /// For this long, a new group can be mistaken for one that had its DN.
 const MAX_AGE: Duration = Duration::from_secs(5);

@@ -7,8 +7,8 @@ use std::time::Instant;
 use data_encoding::HEXLOWER;
 use futures::future::try_join_all;
 use ldap3::Scope;
-use tessera_core::group::{Group, VisibleGroups, normalize_dn};
 use tessera_core::user::UserId;
+use tessera_core::user::group::{Group, VisibleGroups, normalize_dn};
 
 use super::config::{MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
 use super::entry::Entry;

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use tessera_core::group::{Group, normalize_dn};
-use tessera_core::roster::{Roster, RosterUser};
+use tessera_core::resolver::roster::{Roster, RosterUser};
+use tessera_core::user::group::{Group, normalize_dn};
 
 use super::LdapResolver;
 use super::config::{MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};

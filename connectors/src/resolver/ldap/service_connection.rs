@@ -10,7 +10,7 @@ use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
 use ldap3::{Ldap, LdapResult};
-use tessera_core::resolver_failure::ResolverFailure;
+use tessera_core::resolver::failure::ResolverFailure;
 use tessera_core::secret::SecretText;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 use tokio::time::timeout;

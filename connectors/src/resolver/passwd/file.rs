@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use tessera_core::resolver_failure::FailureCause;
+use tessera_core::resolver::failure::FailureCause;
 
 use super::super::ResolverError;
 use super::table::Table;

@@ -6,10 +6,10 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use sha2::{Digest, Sha256};
-use tessera_core::facts::SearchTerm;
-use tessera_core::text_encoding::decode_text;
+use tessera_core::decision::facts::SearchTerm;
+use tessera_core::text::charset::decode_text;
+use tessera_core::user::user_input::to_nfc;
 use tessera_core::user::{UserEntry, UserId};
-use tessera_core::user_input::to_nfc;
 use zeroize::Zeroizing;
 
 use super::super::{ANY_FIELD, status_from_hash};

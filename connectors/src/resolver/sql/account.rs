@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use tessera_core::account::{SQL_DISABLED_FIELD, SQL_ENABLED_FIELD};
 use tessera_core::user::AccountStatus;
+use tessera_core::user::account::{SQL_DISABLED_FIELD, SQL_ENABLED_FIELD};
 
 /// Booleans as text. MySQL's `BIT(1)` becomes a control character, and NULL an empty string.
 const TRUE: [&str; 6] = ["1", "t", "true", "y", "yes", "\u{1}"];

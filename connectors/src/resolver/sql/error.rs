@@ -2,7 +2,7 @@
 
 use sqlx::mysql::MySqlDatabaseError;
 use sqlx::sqlite::SqliteError;
-use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
+use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 
 use crate::resolver::failure_cause::{io_failure, tls_cause};
 

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use sqlx::error::DatabaseError as DatabaseRefusal;
 use sqlx::mysql::MySqlDatabaseError;
-use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
+use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{sleep, timeout};
 

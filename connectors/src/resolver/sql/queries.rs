@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use tessera_core::facts::SearchTerm;
+use tessera_core::decision::facts::SearchTerm;
 use tessera_core::user::{UserEntry, UserId};
 
 use super::super::ANY_FIELD;

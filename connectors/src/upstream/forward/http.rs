@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use reqwest::{Client, RequestBuilder, Response, Url};
 use serde_json::{Value, json};
-use tessera_core::facts::ForwardedLogin;
-use tessera_core::upstream_request::{Endpoint, ServiceAccount};
+use tessera_core::decision::facts::ForwardedLogin;
+use tessera_core::decision::upstream_request::{Endpoint, ServiceAccount};
 use tokio::time::Instant;
 
 use super::error::ForwardError;

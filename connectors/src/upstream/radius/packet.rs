@@ -10,7 +10,7 @@ use tessera_core::algo::radius::{
     ACCESS_ACCEPT, ACCESS_CHALLENGE, ACCESS_REJECT, ACCESS_REQUEST, Packet, PacketBuilder, Signature,
     VALUE_MAX,
 };
-use tessera_core::facts::RemoteReply;
+use tessera_core::decision::facts::RemoteReply;
 use tessera_core::secret::SecretText;
 
 /// An error while building a request. An unresponsive server is not reported as an error.

@@ -9,7 +9,7 @@ use super::keys::{ServerKey, verify_signature};
 use super::{
     PhoneError, PhoneTokenType, SERIAL_MAX, SMS_NUMBER_BYTES_MAX, URL_MAX, check_length, put_c_string,
 };
-use crate::base64url;
+use crate::text::base64url;
 
 const VERSION: u8 = 2;
 const HAS_KEY: u32 = 0x01;

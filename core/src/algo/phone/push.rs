@@ -7,7 +7,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::keys::{ServerKey, derive_public_key, to_x25519, verify_signature, x25519};
 use super::{MESSAGE_MAX, PhoneError, SERIAL_MAX, URL_MAX, check_length, put_c_string};
-use crate::base64url;
+use crate::text::base64url;
 
 const VERSION: u8 = 2;
 const LOGIN_MAX: usize = 127;

@@ -7,8 +7,8 @@ use sha2::{Digest as _, Sha256};
 
 use super::keys::{ServerKey, derive_public_key, x25519};
 use super::{MESSAGE_MAX, PhoneError, SMS_NUMBER_BYTES_MAX, URL_MAX, check_length, put_c_string};
-use crate::base64url;
 use crate::secret::hmac_sha256;
+use crate::text::base64url;
 
 const VERSION: u8 = 1;
 const HAS_URL: u8 = 0x02;

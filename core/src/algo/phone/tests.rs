@@ -5,7 +5,7 @@
 
 use super::qr::{PairedPhone, QrContent};
 use super::*;
-use crate::base64url;
+use crate::text::base64url;
 
 const QR_PAIRING: &str = "lseqr://pair/AgIXAAAAAAAAAAOhB7_zzhC-HXDdGOdLwJln5NYwm6UNXx3chmQSVTG4TFNRUjAwMDFBQkNEAGh0dHBzOi8vb3RwLmV4YW1wbGUuY29tL3ZhbGlkYXRlL3BhaXIACA";
 const QR_PAIRING_RESPONSE: &str = "AQAAAAB5pjHu3hv5yY8SAyzerdDnoHk5j8eGuIzIRuyJr4WlGiYmcz29z1yWUm8btG1Hv_xmETitnXyvlxuQ6i8jay4Rs-q7iMOo05KM_zPpKelQB31--5RUl16ljpCOTmiJRHrQBew";

@@ -5,7 +5,7 @@
 //! requires an administrator session, so an API key cannot be used to create more keys.
 
 use super::roles;
-use crate::facts::{API_KEY_RESOLVER_SPEC, Administrator};
+use crate::decision::facts::{API_KEY_RESOLVER_SPEC, Administrator};
 use crate::policy::role::Holder;
 use std::sync::Arc;
 

@@ -11,13 +11,13 @@ use crate::decide::directory::user::{KnownUser, UserParams, UserResolution};
 use crate::decide::rights::{
     GrantedRealms, granted_realms, require, require_permission_for_tokens, require_user,
 };
+use crate::decision::facts::is_api_key;
 use crate::decision::{Refusal, Stop};
-use crate::facts::is_api_key;
 use crate::policy::catalogue::access::VIEW;
 use crate::policy::catalogue::admin::CHECK_STATUS;
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::user::user_input::unicode_forms;
 use crate::user::{RealmName, Serial};
-use crate::user_input::unicode_forms;
 
 /// Authorizes and audits a read of the audit log. The node reads the rows itself, since they are not part of the state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

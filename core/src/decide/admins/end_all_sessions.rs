@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use crate::context::{Context, GUARDS_LEVEL, format_level};
-use crate::facts::AdminSession;
+use crate::decision::facts::AdminSession;
 use crate::record::{Key, Record, SignedOutV1};
 use crate::state::StateRead;
 use crate::time::UnixMillis;

@@ -4,12 +4,12 @@ use super::common_passwords::is_common_password;
 use super::roles;
 use crate::context::{Context, Request, SESSIONS_FORMAT_LEVEL, TokenIntent, format_level};
 use crate::decide::stored::tokens::change_token;
+use crate::decision::facts::{Administrator, Question};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Administrator, Question};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
 use crate::record::{AdminV1, IndexKey, Key, Record, ResolverKind};
-use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
+use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
 use crate::secret::{Purpose, SecretText};
 use crate::user::{AdminLogin, Owner};
 use std::sync::Arc;
@@ -226,7 +226,7 @@ mod tests {
     use super::super::session::AdminLogin as Login;
     use super::*;
     use crate::decide::fixtures::{add_policy_for, root_admin, state_with_admins};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn add(login: &str, password: &str) -> AddAdmin {
         AddAdmin { login: Some(login.to_owned()), password: Some(password.into()) }
@@ -294,8 +294,8 @@ mod tests {
         state.run(&add("eve", "first password")).unwrap();
         // Two concurrent removals see the same state. The second conflicts, and its retry is rejected.
         let (one, other) = (state.decide(&remove("root")), state.decide(&remove("eve")));
-        assert!(matches!(state.apply(one.txn), crate::txn::Outcome::Committed(_)));
-        assert!(matches!(state.apply(other.txn), crate::txn::Outcome::Conflict(..)));
+        assert!(matches!(state.apply(one.txn), crate::state::txn::Outcome::Committed(_)));
+        assert!(matches!(state.apply(other.txn), crate::state::txn::Outcome::Conflict(..)));
         assert!(state.run(&remove("eve")).is_err());
     }
 

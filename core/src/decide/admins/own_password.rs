@@ -4,7 +4,7 @@ use super::local_accounts::{new_password, put_admin};
 use super::session::AdminLogin;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::resolver_name::is_local_admin_resolver;
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::secret::SecretText;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

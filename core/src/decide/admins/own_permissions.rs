@@ -11,7 +11,7 @@ use crate::decision::Stop;
 use crate::policy::catalogue::definitions;
 use crate::policy::query::{Lookup, Precedence};
 use crate::policy::{Scope, Subject};
-use crate::resolver_name::name_of;
+use crate::resolver::resolver_name::name_of;
 use crate::user::RealmName;
 
 const REALM_SCOPES: [Scope; 2] = [Scope::Admin, Scope::ReportingAccess];

@@ -15,7 +15,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::record::{Key, PolicyV1, RealmV1, Record, ResolverKind};
-use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
+use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};

@@ -18,7 +18,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::{Assignment, Holder};
 use crate::record::{BoundAccount, Key, Record};
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
 pub use bindings::{BindRole, unbound_roles};

@@ -9,8 +9,8 @@ use super::end_all_sessions::next_timestamp;
 use super::local_accounts::{audit_name, put_admin};
 use super::recovery::is_in_grace_period;
 use super::roles::bindings::bind_at_sign_in;
+use crate::algo::foreign_hash::ForeignHash;
 use crate::audit::reason::FailureReason;
-use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status::{BlockReason, reported_restriction};
@@ -21,11 +21,11 @@ use crate::decide::password::{self, has_encoding_errors};
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
 use crate::decide::rights::grants::lacks_role;
+use crate::decision::availability::Availability;
+use crate::decision::facts::{Administrator, Question};
 use crate::decision::{Defect, LoginSubject, Refusal, Stop};
-use crate::facts::{Administrator, Question};
-use crate::foreign_hash::ForeignHash;
 use crate::record::{EntryPoint, Key, Record, ResolverKind, RevocationV1};
-use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, spec};
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, spec};
 use crate::secret::{Keyring, Purpose, SealError, SecretText, hmac_sha256};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -117,7 +117,7 @@ fn is_admitted(cx: &mut Context<'_>, owner: &Owner) -> bool {
 
 impl AdminLogin {
     fn authenticate(&self, cx: &mut Context<'_>) -> Result<Option<AuthenticatedAdmin>, Stop> {
-        let realm = RealmName::from(crate::resolver_name::ADMIN_REALM);
+        let realm = RealmName::from(crate::resolver::resolver_name::ADMIN_REALM);
         cx.audit.user = self.login.as_str().into();
         cx.audit.realm = realm.as_str().into();
         let configuration = cx.view.configuration();
@@ -204,7 +204,7 @@ impl AdminLogin {
             let administrator = Administrator {
                 login: self.login.clone(),
                 lowercase_login: None,
-                realm: crate::resolver_name::ADMIN_REALM.to_owned(),
+                realm: crate::resolver::resolver_name::ADMIN_REALM.to_owned(),
                 resolver: spec.clone(),
             };
             return Ok(self.local_password_matches(cx)?.then_some(AuthenticatedAdmin {
@@ -297,7 +297,7 @@ pub(crate) fn administrator_from_entry(
     Administrator {
         lowercase_login: entry.ignores_case.then(|| login.to_lowercase()),
         login,
-        realm: crate::resolver_name::ADMIN_REALM.to_owned(),
+        realm: crate::resolver::resolver_name::ADMIN_REALM.to_owned(),
         resolver: resolver.clone(),
     }
 }
@@ -329,7 +329,7 @@ pub fn session_fingerprint(
     key: &[u8],
     administrator: &Administrator,
 ) -> Option<String> {
-    let realm = state.record(&Key::Realm(RealmName::from(crate::resolver_name::ADMIN_REALM)))?;
+    let realm = state.record(&Key::Realm(RealmName::from(crate::resolver::resolver_name::ADMIN_REALM)))?;
     let Record::Realm(realm) = realm.record else { return None };
     if !realm.resolvers.contains(&administrator.resolver) {
         return None;
@@ -423,9 +423,9 @@ mod tests {
     use super::*;
     use crate::decide::cluster::bootstrap::Bootstrap;
     use crate::decide::fixtures::{root_admin, state_with_admins};
-    use crate::facts::Answer;
+    use crate::decide::test_state::TestState;
+    use crate::decision::facts::Answer;
     use crate::record::RealmV1;
-    use crate::test_state::TestState;
     use crate::user::RealmName;
 
     fn login(login: &str, password: &str) -> AdminLogin {
@@ -436,7 +436,7 @@ mod tests {
     fn state() -> TestState {
         let mut state = state_with_admins();
         let resolvers = vec![root_admin().resolver, TestState::spec("staff")];
-        let realm = RealmName::from(crate::resolver_name::ADMIN_REALM);
+        let realm = RealmName::from(crate::resolver::resolver_name::ADMIN_REALM);
         state.put(Key::Realm(realm), Record::Realm(Arc::new(RealmV1 { resolvers })));
         state
     }
@@ -482,7 +482,7 @@ mod tests {
     #[test]
     fn admin_resolvers_are_queried_concurrently() {
         let mut state = state();
-        let realm = Key::Realm(RealmName::from(crate::resolver_name::ADMIN_REALM));
+        let realm = Key::Realm(RealmName::from(crate::resolver::resolver_name::ADMIN_REALM));
         let resolvers = vec![TestState::spec("staff"), root_admin().resolver, TestState::spec("guests")];
         state.put(realm, Record::Realm(Arc::new(RealmV1 { resolvers })));
         state.run(&login("alice", "alice-password")).unwrap().unwrap();

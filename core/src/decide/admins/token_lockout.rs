@@ -3,6 +3,7 @@
 
 use super::roles::store::resulting_policies;
 use super::token_requirement::{is_self_enrolled, pending_mode};
+use crate::context::view::View;
 use crate::context::{Context, TRUST_LEVEL, format_level};
 use crate::decide::rights::grants::{Grants, local_admins, local_identity};
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
@@ -12,11 +13,10 @@ use crate::policy::{PolicySet, Subject};
 use crate::record::{
     EntryPoint, IndexKey, Key, Record, ResolverKind, TokenType, TokenV1, UNVERIFIED_KEY, UsageV1,
 };
-use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
+use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::settings::security::ADMIN_TOKEN_REQUIRED;
 use crate::time::UnixMillis;
 use crate::user::Owner;
-use crate::view::View;
 
 /// Reads a record as it is before or after the current request.
 type Reader = fn(&mut View<'_>, &Key) -> Option<Record>;

@@ -9,7 +9,7 @@ use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::policy::condition::Specificity;
 use crate::policy::query::{Lookup, Match};
 use crate::record::{Key, Record, TokenIssuer};
-use crate::resolver_name::is_local_admin_resolver;
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::settings::Settings;
 use crate::settings::security::ADMIN_TOKEN_REQUIRED;
 use crate::user::Serial;

@@ -9,7 +9,7 @@
 use std::sync::Arc;
 
 use super::{ChallengeReply, StoredChallenge, unexpired_for_token};
-use crate::application::Application;
+use crate::configuration::application::Application;
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decide::auth_context::AuthContext;
 use crate::record::{

@@ -51,7 +51,7 @@ impl Request for AppendSignature {
 mod tests {
     use super::super::bootstrap::Bootstrap;
     use super::*;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     #[test]
     fn signature_is_appended_without_changing_records() {

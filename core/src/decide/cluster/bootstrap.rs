@@ -11,7 +11,7 @@ use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decision::Stop;
 use crate::record::{Key, RealmV1, Record, ResolverKind, ResolverV1};
-use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
+use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Keyring, SealError, SecretText};
 use crate::settings::TABLE;
 use crate::state::StateRead;
@@ -94,8 +94,8 @@ mod tests {
     use crate::decide::admins::session::{AdminLogin as Login, signing_key};
     use crate::decide::fixtures::root_admin;
     use crate::decide::system::settings::{ConfigView, GetConfig};
+    use crate::decide::test_state::TestState;
     use crate::decision::Refusal;
-    use crate::test_state::TestState;
 
     fn bootstrap() -> Bootstrap {
         Bootstrap { admin: Some(("root".to_owned(), SecretText::from("toor"))), ..Bootstrap::default() }

@@ -150,8 +150,8 @@ mod tests {
     use super::*;
     use crate::context::UPGRADES_LEVEL;
     use crate::decide::fixtures::{add_policy, add_token};
+    use crate::decide::test_state::TestState;
     use crate::record::InfoValue;
-    use crate::test_state::TestState;
 
     #[test]
     fn newly_required_permissions_are_reported_once() {

@@ -32,7 +32,7 @@ impl Request for RemoveExpired {
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_challenge, add_token, exists, token_exists};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
     use crate::user::{Serial, TransactionId};
 
     #[test]

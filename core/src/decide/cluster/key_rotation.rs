@@ -19,7 +19,7 @@ use crate::decision::{Refusal, Stop};
 use crate::record::{ClusterSecretV1, Key, Record};
 use crate::secret::{KeyId, Keyring, Purpose, SealError};
 use crate::state::StateRead;
-use crate::txn::Revision;
+use crate::state::txn::Revision;
 
 /// Stored PIN keys are named with this prefix followed by the cluster key ID.
 const PIN_KEY_PREFIX: &str = "pin-key-";

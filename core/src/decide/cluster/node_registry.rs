@@ -368,7 +368,7 @@ impl Request for AuditClusterCommand {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn node(id: u64, incarnation: u8) -> RegisterNode {
         RegisterNode {

@@ -156,10 +156,10 @@ mod tests {
     use crate::decide::admins::session::signing_key;
     use crate::decide::fixtures::{add_challenge, root_admin};
     use crate::decide::login::validate::{Check, CheckSerial};
+    use crate::decide::test_state::TestState;
     use crate::record::{AutoResync, RevocationV1};
     use crate::secret::SecretText;
     use crate::state::StateRead as _;
-    use crate::test_state::TestState;
     use crate::time::UnixMillis;
     use crate::token::init::Init;
     use crate::user::AdminLogin;

@@ -37,8 +37,8 @@ impl Request for SetupSecurityModule {
 mod tests {
     use super::super::bootstrap::Bootstrap;
     use super::*;
+    use crate::decide::test_state::TestState;
     use crate::secret::{KeyId, Keyring};
-    use crate::test_state::TestState;
 
     #[test]
     fn the_module_is_connected_if_the_node_has_the_key() {

@@ -12,8 +12,8 @@ use super::node_registry::{
 use super::setup_issuers::{ISSUER_RIGHTS, IssuerStatus, issuer_status, record_issuer, record_redemption};
 use crate::context::{Context, Request};
 use crate::decide::rights::{require, require_all_rights};
+use crate::decision::facts::is_api_key;
 use crate::decision::{Refusal, Stop};
-use crate::facts::is_api_key;
 use crate::record::NodeEntry;
 use crate::secret::{SecretText, constant_time_eq};
 
@@ -136,7 +136,7 @@ impl Request for RedeemSetupToken {
 mod tests {
     use super::super::node_registry::{InitNodeRegistry, RegisterNode, RegistrationStatus, RetireNode};
     use super::*;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn register(node: u64, token: &str) -> RegisterNode {
         let (token, raft_addr) = (Some(token.into()), format!("otp{node}:7580"));

@@ -8,16 +8,16 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::item::{Item, ItemChange, ItemId, Kind};
-use crate::application::Application;
 use crate::configuration::Configuration;
+use crate::configuration::application::Application;
+use crate::configuration::radius_client::format_network;
 use crate::context::Context;
 use crate::decide::system::applications::{
     ApplicationWarning, SetApplication, format_last_day, key_id, parse_last_day, parse_methods, status,
 };
 use crate::decision::{Refusal, Stop, required};
-use crate::radius_client::format_network;
 use crate::record::{ApplicationKind, FirstFactor, GroupReplyV1, Key};
-use crate::resolver_name::name_of;
+use crate::resolver::resolver_name::name_of;
 
 const KEYS: &str = "keys";
 const FIELDS: [&str; 10] = [

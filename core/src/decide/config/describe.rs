@@ -9,20 +9,20 @@ use sha2::{Digest as _, Sha256};
 
 use super::application;
 use super::item::{Item, ItemChange, ItemId, Kind};
-use crate::application::Application;
+use crate::configuration::application::Application;
+use crate::configuration::radius_client::RadiusClientEntry;
 use crate::context::{APPLICATIONS_LEVEL, Context, format_level};
-use crate::managed_users::USERS;
+use crate::decide::sealed_fields::{provider_encryption_context, provider_password_context};
+use crate::import::managed_users::USERS;
 use crate::policy::PolicyFields;
 use crate::policy::forward_server::{SEAL_CONTEXT, unseal_secrets};
-use crate::radius_client::RadiusClientEntry;
 use crate::record::{
     Channel, Parameter, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record,
     ResolverKind, ResolverV1, SettingV1, SettingValue, SinkV1,
 };
-use crate::resolver_name::{name_of, type_name};
-use crate::sealed_fields::{provider_encryption_context, provider_password_context};
+use crate::resolver::resolver_name::{name_of, type_name};
+use crate::secret::url_password::SECRET_MASK;
 use crate::secret::{Keyring, Purpose, Sealed};
-use crate::url_password::SECRET_MASK;
 
 /// The type of a resolver whose users were imported from a file.
 pub(super) const IMPORTED: &str = "imported";

@@ -7,8 +7,8 @@ use serde_json::Value;
 use super::describe::current;
 use super::item::{Item, ItemChange, ItemId, Kind};
 use super::masking::{is_confidential, masked_as};
-use crate::branding::LOGO_KEY;
 use crate::context::Context;
+use crate::settings::branding::LOGO_KEY;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Operation {

@@ -8,7 +8,6 @@ use super::document;
 use super::item::{Item, ItemId, Kind};
 use super::masking::masked;
 use super::transaction::{ChangeOptions, ChangeReport, Plan, QUESTIONS_MAX};
-use crate::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 use crate::context::{Context, Request};
 use crate::decide::system::provider::LegacyProviderKey;
 use crate::decision::{Refusal, Stop};
@@ -16,9 +15,10 @@ use crate::policy::Scope;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Assignment;
 use crate::record::IndexKey;
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::secret::SecretText;
 use crate::settings;
+use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 
 /// Returns the whole configuration, with secrets masked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

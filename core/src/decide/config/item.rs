@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::configuration::ALIAS_PREFIX;
+use crate::configuration::fields::resolver::implied_values;
 use crate::decision::Refusal;
-use crate::fields::resolver::implied_values;
 use crate::record::{Channel, Key, ResolverKind};
-use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER};
+use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER};
 use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, parse_bool};
 
 /// The history stores the names of the variants, so never rename one.

@@ -1,16 +1,16 @@
-//! Applies [`crate::masking`] to items. The single calls restore the secrets when a file contains the mask.
+//! Applies [`crate::settings::masking`] to items. The single calls restore the secrets when a file contains the mask.
 
 use serde_json::Value;
 
 use super::describe::USER_DIGEST;
 use super::item::{Item, ItemId, Kind, resolver_kind};
+use crate::configuration::fields::{FieldType, by_key, resolver, secret_masking};
 use crate::decide::system::settings::setting_syntax;
-use crate::fields::{FieldType, by_key, resolver, secret_masking};
-use crate::masking::{Syntax, mask};
 use crate::policy::masking::{as_exported, mask_actions};
 use crate::record::SinkSecret;
+use crate::secret::url_password::SECRET_MASK;
 use crate::settings::is_always_secret;
-use crate::url_password::SECRET_MASK;
+use crate::settings::masking::{Syntax, mask};
 
 /// Returns true for an encrypted setting or a managed provider, whose whole content is hidden.
 pub(super) fn is_confidential(id: &ItemId, item: &Item) -> bool {

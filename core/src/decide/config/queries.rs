@@ -5,7 +5,7 @@ use super::history;
 use crate::context::{Context, Request};
 use crate::decide::rights::require;
 use crate::decision::Stop;
-use crate::facts::is_api_key;
+use crate::decision::facts::is_api_key;
 use crate::policy::catalogue::access::{SystemRight, VIEW};
 use crate::record::{ConfigChangeV1, Key, Record};
 use crate::time::UnixMillis;

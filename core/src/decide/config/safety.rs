@@ -15,7 +15,7 @@ use crate::policy::Scope;
 use crate::policy::admin_lockout::lockout_risk;
 use crate::policy::role::{Holder, Role};
 use crate::record::IndexKey;
-use crate::resolver_name::{name_from_spec, name_of};
+use crate::resolver::resolver_name::{name_from_spec, name_of};
 use crate::user::ResolverSpec;
 
 /// Fails if the new policies could lock administrators out, or would lift all restrictions from a scope.

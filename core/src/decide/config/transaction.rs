@@ -16,15 +16,15 @@ use crate::context::Context;
 use crate::decide::admins::roles::holder_status::ended_role_warnings;
 use crate::decide::admins::token_lockout;
 use crate::decide::rights::{escalation, has_all_rights};
+use crate::decide::size_limits;
 use crate::decide::system::applications::consistency;
 use crate::decide::system::policy::{SIGN_IN_WARNING, loses_sign_in};
 use crate::decide::system::provider::config_warnings;
 use crate::decide::system::settings::{Origin, write_warnings};
+use crate::decision::facts::{LongList, Question};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{LongList, Question};
-use crate::masking::{Syntax, mask};
 use crate::policy::catalogue::access::SystemRight;
-use crate::size_limits;
+use crate::settings::masking::{Syntax, mask};
 use crate::user::ResolverName;
 
 /// A larger plan takes a list permit, which makes the node decide it outside the threads that serve logins.

@@ -6,6 +6,7 @@ use super::application;
 use super::describe::{IMPORTED, USER_COUNT, USER_DIGEST, current, is_imported};
 use super::item::{Item, ItemId, Kind, resolver_kind};
 use super::masking::is_confidential;
+use crate::configuration::fields::{Field, FieldType, by_key, resolver};
 use crate::context::{Context, Request};
 use crate::decide::system::policy::{DelPolicy, SetPolicy};
 use crate::decide::system::provider::{
@@ -18,13 +19,12 @@ use crate::decide::users::realm::{DelRealm, SetDefaultRealm, SetRealm};
 use crate::decide::users::realm_aliases::ChangeRealmAliases;
 use crate::decide::users::resolver::{DelResolver, ImportUsers, ResolverField, SetResolver};
 use crate::decision::{Refusal, Stop, required};
-use crate::fields::{Field, FieldType, by_key, resolver};
-use crate::masking::secret_required;
 use crate::record::{Channel, Record, ResolverKind, SinkFormat, SinkFraming, SinkSecret};
-use crate::resolver_name::{KINDS, name_of, type_name};
+use crate::resolver::resolver_name::{KINDS, name_of, type_name};
 use crate::secret::SecretText;
+use crate::secret::url_password::SECRET_MASK;
 use crate::settings::DEFAULT_REALM;
-use crate::url_password::SECRET_MASK;
+use crate::settings::masking::secret_required;
 use crate::user::RealmName;
 
 const DEFAULT_PROVIDER_TIMEOUT: &str = "10";

@@ -10,13 +10,13 @@ use std::borrow::Cow;
 
 use super::user::KnownUser;
 use super::{UserLookup, lookup_from_answer, outage, resolver_ref, user_by_login};
-use crate::account::{AccountRestriction, SQL_DISABLED_FIELD, SQL_ENABLED_FIELD};
 use crate::audit::account::account_of;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::{Answer, Question};
+use crate::decision::facts::{Answer, Question};
 use crate::record::{Parameter, ResolverKind};
+use crate::user::account::{AccountRestriction, SQL_DISABLED_FIELD, SQL_ENABLED_FIELD};
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

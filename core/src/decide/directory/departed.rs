@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{outage, query_users, resolver_ref};
-use crate::availability::Availability;
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::Question;
+use crate::decision::availability::Availability;
+use crate::decision::facts::Question;
 use crate::record::DirectoryProblem;
-use crate::roster::{Freshness, Roster};
+use crate::resolver::roster::{Freshness, Roster};
 use crate::user::{ResolverSpec, UserId};
 
 impl DirectoryProblem {

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use super::roster_search::{check_length, prefetch_rosters, roster};
 use super::user::KnownUser;
 use super::{outage, resolver_ref};
-use crate::availability::{Availability, Outage, unknown_membership};
 use crate::context::Context;
+use crate::decision::availability::{Availability, Outage, unknown_membership};
+use crate::decision::facts::{Answer, Question};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Answer, Question};
-use crate::group::{Group, GroupGap, GroupKey, MatchEffect, VisibleGroups};
 use crate::record::{GroupV1, ResolverKind};
-use crate::resolver_name::{ResolverRef, is_local_admin_resolver, name_of};
-use crate::roster::{Freshness, RosterUser};
+use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver, name_of};
+use crate::resolver::roster::{Freshness, RosterUser};
+use crate::user::group::{Group, GroupGap, GroupKey, MatchEffect, VisibleGroups};
 use crate::user::{Owner, RealmName, ResolverName, ResolverSpec, UserEntry};
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::context::Context;
-use crate::facts::{Answer, Question};
+use crate::decision::facts::{Answer, Question};
 use crate::record::{IndexKey, Key, Record};
 use crate::user::{Owner, RealmName, Serial, UserEntry};
 

@@ -2,12 +2,12 @@
 
 use crate::audit::detail::resolver_note;
 use crate::audit::reason::FailureReason;
-use crate::availability::Outage;
 use crate::context::Context;
+use crate::decision::availability::Outage;
+use crate::decision::facts::{Answer, Question};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Answer, Question};
-use crate::resolver_failure::{FailureCause, ResolverFailure};
-use crate::resolver_name::name_of;
+use crate::resolver::failure::{FailureCause, ResolverFailure};
+use crate::resolver::resolver_name::name_of;
 use crate::user::ResolverSpec;
 
 /// Names only the kind of failure. The connector's message may name servers and accounts, and users see audit rows.

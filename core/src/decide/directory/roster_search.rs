@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use super::{outage, resolver_ref};
-use crate::availability::Availability;
 use crate::configuration::Configuration;
 use crate::context::Context;
+use crate::decision::availability::Availability;
+use crate::decision::facts::{Question, SearchTerm};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Question, SearchTerm};
-use crate::resolver_name::is_local_admin_resolver;
-use crate::roster::{Freshness, Roster};
-use crate::text_search::fold;
+use crate::resolver::resolver_name::is_local_admin_resolver;
+use crate::resolver::roster::{Freshness, Roster};
+use crate::text::text_search::fold;
 use crate::user::{RealmName, ResolverSpec};
 
 /// The pseudo-field that matches any searchable field.

@@ -12,15 +12,15 @@ use self::realm_search::find_spelling;
 use super::known_logins::accounts_named;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
-use crate::availability::Outage;
 use crate::configuration::Configuration;
 use crate::context::Context;
+use crate::decision::availability::Outage;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Identity;
 use crate::record::{IndexKey, Key, TokenV1};
-use crate::resolver_name::{ADMIN_REALM, is_active_directory, name_of};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_active_directory, name_of};
+use crate::user::user_input::to_nfc;
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
-use crate::user_input::to_nfc;
 
 pub use self::params::{ParsedUser, UserParams, split_login};
 pub(crate) use super::resolver_ref;

@@ -6,10 +6,10 @@
 use std::sync::Arc;
 
 use super::{is_narrow_search, outage, search_users};
-use crate::availability::Availability;
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::SearchTerm;
+use crate::decision::availability::Availability;
+use crate::decision::facts::SearchTerm;
 use crate::user::{ResolverSpec, UserEntry};
 
 /// Like [`search_users`], but returns such an account only if the search names it exactly.

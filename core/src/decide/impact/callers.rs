@@ -7,12 +7,12 @@ use ipnet::IpNet;
 
 use super::draft::Draft;
 use super::report::{Effect, Uncertainty};
+use crate::algo::radius::nas_identifier::NasKey;
 use crate::audit::distinct_logins::DistinctLogin;
 use crate::configuration::Configuration;
+use crate::configuration::radius_client::{RadiusClientEntry, clients_for_address};
 use crate::decide::login::dry_run::Client;
-use crate::nas_identifier::NasKey;
 use crate::policy::condition::client::ClientCondition;
-use crate::radius_client::{RadiusClientEntry, clients_for_address};
 use crate::user::ApplicationName;
 
 /// Merges the addresses that no rule tells apart, such as those of a fleet of SSH hosts.

@@ -18,12 +18,12 @@ use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decide::login::dry_run::{Acceptance, Client, DryRun, Outcome, Rejection, Report};
 use crate::decide::rights::granted_realms;
 use crate::decision::Stop;
-use crate::facts::{Answer, Question, is_api_key};
+use crate::decision::facts::{Answer, Question, is_api_key};
 use crate::policy::Scope;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::CHECK_STATUS;
 use crate::record::{FirstFactor, TokenType};
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
 /// The number of pairs of person and client that take a few seconds.
@@ -283,7 +283,7 @@ fn lost_aliases(draft: &Draft) -> Option<Omission> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::assumption::TokenlessRule;
+    use crate::context::assumption::TokenlessRule;
 
     #[test]
     fn delegating_the_only_factor_leaves_a_login_unchecked() {

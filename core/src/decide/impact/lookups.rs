@@ -8,11 +8,11 @@ use super::report::Uncertainty;
 use crate::audit::distinct_logins::DistinctLogin;
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::{Answer, LongList, Question};
-use crate::resolver_name::{ResolverRef, is_local_admin_resolver, name_of};
-use crate::roster::{Freshness, Roster, RosterUser};
+use crate::decision::facts::{Answer, LongList, Question};
+use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver, name_of};
+use crate::resolver::roster::{Freshness, Roster, RosterUser};
 use crate::user::ResolverSpec;
-use crate::user_input::to_nfc;
+use crate::user::user_input::to_nfc;
 
 /// Limits the load on the directories where the lists are not enough.
 const USERS_MAX: usize = 200;

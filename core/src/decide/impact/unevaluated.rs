@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::draft::Draft;
 use super::report::Omission;
-use crate::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 use crate::configuration::{ALIAS_PREFIX, Configuration};
 use crate::policy::Scope;
 use crate::policy::action_syntax::RawValue;
+use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 use crate::settings::security::REJECT_OTHER_CLIENTS;
 use crate::settings::{DEFAULT_REALM, MODIFIED_KEY};
 

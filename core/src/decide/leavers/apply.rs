@@ -10,7 +10,7 @@ use crate::decide::tokens::revocation::revoke_inactive;
 use crate::decide::tokens::undo_journal;
 use crate::decision::Stop;
 use crate::record::{Key, LeaverMarkV1, OperationV1, Record, UndoAction};
-use crate::resolver_name::name_of;
+use crate::resolver::resolver_name::name_of;
 use crate::time::UnixMillis;
 use crate::user::RealmName;
 

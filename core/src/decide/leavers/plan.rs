@@ -12,10 +12,10 @@ use crate::decide::directory::departed::complete_roster;
 use crate::decide::directory::roster_search::prefetch_rosters;
 use crate::decide::usage::idle::stored_mark;
 use crate::decision::Stop;
-use crate::facts::LongList;
+use crate::decision::facts::LongList;
 use crate::record::{DirectoryProblem, LeaverReason, LeaversRunV1, OwnerHead, PlanId};
-use crate::resolver_name::is_local_admin_resolver;
-use crate::roster::Freshness;
+use crate::resolver::resolver_name::is_local_admin_resolver;
+use crate::resolver::roster::Freshness;
 use crate::time::UnixMillis;
 use crate::user::{ResolverSpec, UNIQUE_ID_LENGTH};
 

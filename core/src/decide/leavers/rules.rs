@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::departed::Logins;
 use crate::decide::directory::known_logins::last_known_login;
@@ -10,8 +9,9 @@ use crate::decide::rights::protected_owners;
 use crate::decide::tokens::revocation::is_enrolled;
 use crate::decide::usage::idle::{IdlePeriod, stored_mark};
 use crate::decision::Stop;
+use crate::decision::availability::Availability;
 use crate::record::{IndexKey, Key, LeaverMarkV1, LeaverReason, TokenHead, TokenType, TokenV1, UsageV1};
-use crate::resolver_name::is_local_admin_resolver;
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::time::UnixMillis;
 use crate::user::{Owner, ResolverSpec, Serial, UserId};
 

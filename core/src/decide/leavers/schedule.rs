@@ -10,7 +10,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin;
 use crate::record::{Key, LeaversRunV1, LeaversV1, PlanId, Record};
-use crate::resolver_name::name_of;
+use crate::resolver::resolver_name::name_of;
 use crate::settings::Settings;
 use crate::settings::leavers::DAY_SECONDS;
 use crate::time::UnixMillis;

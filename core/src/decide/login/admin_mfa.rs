@@ -21,7 +21,7 @@ use crate::decide::directory::user::{
 use crate::decide::policy_lookup::{PolicyTarget, is_on};
 use crate::decide::tokens::trust::is_factor;
 use crate::decision::Stop;
-use crate::facts::Administrator;
+use crate::decision::facts::Administrator;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::record::{EntryPoint, Key};
 use crate::secret::SecretText;
@@ -177,8 +177,8 @@ fn grant_by_password(cx: &mut Context<'_>, admission: &Admission<'_>) -> Result<
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, root_admin, state_with_admins};
+    use crate::decide::test_state::TestState;
     use crate::decide::tokens::verify_enrollment::VerifyEnrollment;
-    use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
 
     /// The RFC 4226 test key in hex, and its first codes.

@@ -10,15 +10,15 @@ use crate::audit::AuditRowV1;
 use crate::audit::reason::FailureReason::{
     self, UnreadableInput, UserHasNoToken, WrongOtp, WrongPassword, WrongPin,
 };
+use crate::context::login_origin::LoginObservations;
 use crate::context::{Context, Request};
 use crate::decide::admins::session::{AdminLogin, AdminLoginResult, ExplainedAdminLogin};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::password;
 use crate::decision::Stop;
-use crate::facts::Question;
-use crate::login_origin::LoginObservations;
-use crate::random_text::Random;
+use crate::decision::facts::Question;
 use crate::secret::SecretText;
+use crate::secret::random::Random;
 use crate::user::TransactionId;
 
 const OTP_DIGITS_MIN: usize = 4;

@@ -5,10 +5,9 @@
 use std::borrow::Cow;
 
 use super::token_ownership::Enrollment;
-use crate::application::{Application, LoginClient, is_second_factor};
 use crate::audit::reason::FailureReason;
-use crate::availability::Availability;
 use crate::configuration::Configuration;
+use crate::configuration::application::{Application, LoginClient, is_second_factor};
 use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decide::directory::user::{KnownUser, UserResolution};
@@ -16,7 +15,8 @@ use crate::decide::tokens::lost_device::is_lost;
 use crate::decide::tokens::losttoken::replaced_methods;
 use crate::decide::tokens::trust::required;
 use crate::decision::Stop;
-use crate::facts::Caller;
+use crate::decision::availability::Availability;
+use crate::decision::facts::Caller;
 use crate::record::{FirstFactor, Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, constant_time_eq};
 use crate::token::forward;

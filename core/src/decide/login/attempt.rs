@@ -58,8 +58,8 @@ use crate::decide::pin::{PinCheck, PinOtpSplit};
 use crate::decide::protection;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
+use crate::decision::facts::Answer;
 use crate::decision::{Refusal, Stop};
-use crate::facts::Answer;
 use crate::policy::value::OtpPinMode;
 use crate::record::{Key, Record, TokenV1, UsageV1};
 use crate::time::UnixMillis;
@@ -68,7 +68,7 @@ use crate::token::{
     forward,
 };
 use crate::user::Serial;
-use crate::user_input::is_garbled;
+use crate::user::user_input::is_garbled;
 
 use challenge_types::ChallengeTypes;
 pub(crate) use input::LoginInput;

@@ -22,7 +22,7 @@ use crate::policy::query::Authorization;
 use crate::policy::value::{ActionValue, words};
 use crate::policy::{Identity, Scope};
 use crate::record::{EntryPoint, TokenType};
-use crate::resolver_name::{ADMIN_REALM, name_of};
+use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
 use crate::user::{Owner, RealmName, Serial};
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,9 +4,9 @@
 //! that the user still has no tokens, and that the realm's token index and the chosen token are unchanged. This is
 //! enough to prevent two users from getting the same token.
 
-use crate::assumption::TokenlessRule;
-use crate::availability::Availability;
+use crate::context::assumption::TokenlessRule;
 use crate::decide::login::verdict::UsedToken;
+use crate::decision::availability::Availability;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -24,8 +24,8 @@ use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_owner_li
 use crate::decide::tokens::key_counters::was_used_by_owner;
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
+use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};
-use crate::facts::Question;
 use crate::policy::catalogue::authentication::PASSTHRU;
 use crate::policy::catalogue::enrollment::{
     AUTOASSIGNMENT, AUTOASSIGNMENT_FORWARD, AUTOASSIGNMENT_FROM_REALM, AUTOASSIGNMENT_WITHOUT_PASSWORD,

@@ -9,9 +9,9 @@ use super::autoassign::verified_password;
 use super::check_request::Check;
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::{UsedToken, Verdict};
-use crate::assumption::TokenlessRule;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
+use crate::context::assumption::TokenlessRule;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::TokenToChallenge;
@@ -31,8 +31,8 @@ use crate::policy::catalogue::enrollment::AUTOENROLLMENT;
 use crate::policy::value::words;
 use crate::record::TokenType;
 use crate::secret::SecretText;
-use crate::serial;
 use crate::token::init::{Init, SeedSource};
+use crate::token::serial;
 use crate::user::Serial;
 
 /// Enrolls and challenges a new token if the password is correct, or accepts the first valid response from a new app or

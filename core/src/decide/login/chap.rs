@@ -25,7 +25,7 @@ use crate::record::Pin;
 use crate::secret::{Purpose, SealError, SecretText};
 use crate::token::{Attempt, TokenError, forward};
 use crate::user::Serial;
-use crate::user_input::unicode_forms;
+use crate::user::user_input::unicode_forms;
 
 /// Maximum number of OTPs to try on each side of a token's current position.
 const WINDOW_MAX: u32 = 100;

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use crate::algo::chap::{ChapResponse, MsChapSession};
 use crate::decide::auth_context::LoginSource;
 use crate::decide::directory::user::{UserParams, non_empty};
+use crate::decision::upstream_request::PluginRequest;
 use crate::record::TokenType;
 use crate::secret::{SecretText, constant_time_eq};
-use crate::upstream_request::PluginRequest;
 use crate::user::Serial;
 
 /// `validate/check` and related endpoints: authenticates a user.

@@ -28,11 +28,11 @@ use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decide::usage::lockout::Lock;
 use crate::decision::{Refusal, Stop};
-use crate::hash_problem::HashProblem;
 use crate::message::RecipientProblem;
 use crate::policy::catalogue::admin;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenType};
+use crate::resolver::hash_problem::HashProblem;
 use crate::time::UnixMillis;
 use crate::token::forward;
 use crate::user::{ApplicationName, RealmName, Serial};
@@ -310,8 +310,8 @@ mod tests {
 
     use super::*;
     use crate::decide::fixtures::{add_admins, add_policy, add_policy_for, add_token, root_admin};
+    use crate::decide::test_state::TestState;
     use crate::record::{InfoValue, Key, PolicyV1, Record, TokenV1, UNVERIFIED_KEY};
-    use crate::test_state::TestState;
     use crate::user::PolicyName;
 
     fn state() -> TestState {

@@ -13,19 +13,19 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
 use self::attempt::SimulatedLogin;
-use crate::application::LoginClient;
-use crate::assumption::TokenlessRule;
+use crate::algo::radius::nas_identifier::NasKey;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
+use crate::configuration::application::LoginClient;
+use crate::configuration::radius_client::clients_for_address;
 use crate::context::Context;
+use crate::context::assumption::TokenlessRule;
 use crate::decide::directory::user::{UserParams, UserResolution};
+use crate::decision::facts::{Answer, ClientKind, Facts, Question};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Answer, ClientKind, Facts, Question};
 use crate::message::RecipientProblem;
-use crate::nas_identifier::NasKey;
 use crate::policy::condition::client::RequestClient;
 use crate::policy::{Policy, Scope};
-use crate::radius_client::clients_for_address;
 use crate::record::{FirstFactor, TokenType};
 use crate::user::{ApplicationName, RadiusClientName, RealmName, Serial};
 

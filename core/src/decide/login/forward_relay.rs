@@ -12,20 +12,20 @@ use super::grant::{Claim, Evidence, admit};
 use super::verdict::{LoginDetail, Verdict, log_in};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
-use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge::{forwarded, origin};
 use crate::decide::directory::user::{KnownUser, UserResolution, tokens_of};
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::tokens::trust::required::record_upstream_factor;
+use crate::decision::availability::Availability;
+use crate::decision::facts::{ForwardedLogin, Question, RemoteReply, RemoteServer};
+use crate::decision::upstream_reply::{is_success, reports_outage};
+use crate::decision::upstream_request::Endpoint;
 use crate::decision::{Refusal, Stop};
-use crate::facts::{ForwardedLogin, Question, RemoteReply, RemoteServer};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::record::EntryPoint;
 use crate::secret::SecretText;
-use crate::upstream_reply::{is_success, reports_outage};
-use crate::upstream_request::Endpoint;
 use crate::user::Serial;
 
 /// privacyIDEA's error code for a token that may no longer be used offline.

@@ -12,22 +12,22 @@ use self::servers::usable_servers;
 use super::check_request::Check;
 use super::grant::Evidence;
 use super::verdict::{LoginStatus, Verdict};
-use crate::assumption::TokenlessRule;
 use crate::audit::reason::FailureReason;
-use crate::availability::Availability;
 use crate::context::Context;
+use crate::context::assumption::TokenlessRule;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::password::has_encoding_errors;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
 use crate::decide::tokens::trust::required::record_upstream_factor;
 use crate::decision::Stop;
-use crate::facts::Question;
+use crate::decision::availability::Availability;
+use crate::decision::facts::Question;
+use crate::decision::upstream_request::Endpoint;
 use crate::policy::catalogue::authentication::{
     AUTH_CACHE, FORWARD_LEARN, FORWARD_ON_NO_TOKEN, FORWARD_SERVER,
 };
 use crate::secret::SecretText;
-use crate::token_info::LOST;
-use crate::upstream_request::Endpoint;
+use crate::token::token_info::LOST;
 
 /// Returns true if the policy forwards this user's logins regardless of local tokens.
 pub(crate) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {

@@ -10,6 +10,7 @@ use super::authorize::{LoginUser, may_log_in, policy_violation};
 use super::token_ownership::Enrollment;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
+use crate::context::entry_rules::Authorization;
 use crate::decide::admins::recovery::is_in_grace_period;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status;
@@ -17,7 +18,6 @@ use crate::decide::directory::user::{KnownUser, UserResolution};
 use crate::decide::protection;
 use crate::decide::tokens::trust::{self, required::is_blocked};
 use crate::decision::Stop;
-use crate::entry_rules::Authorization;
 use crate::record::{EntryPoint, ReplyV1};
 use crate::user::{RealmName, Serial};
 

@@ -3,11 +3,11 @@
 use super::authorize::LoginUser;
 use crate::algo::radius::PACKET_MAX;
 use crate::algo::radius::reply_attribute::ReplyAttribute;
-use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decide::policy_lookup::all_values;
 use crate::decision::Stop;
+use crate::decision::availability::Availability;
 use crate::policy::catalogue::authorization::RADIUS_REPLY;
 use crate::policy::radius_reply::RadiusReply;
 

@@ -7,7 +7,7 @@ use crate::decision::Stop;
 use crate::policy::Identity;
 use crate::policy::catalogue::authorization::SETREALM;
 use crate::user::RealmName;
-use crate::user_input::to_nfc;
+use crate::user::user_input::to_nfc;
 
 /// Applies the `setrealm` policy when the domain part of a login name is not a known realm. LinOTP installations use
 /// such policies instead of realm aliases.

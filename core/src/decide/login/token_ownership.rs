@@ -19,7 +19,7 @@ use crate::decision::Stop;
 use crate::policy::catalogue::Action;
 use crate::policy::value::ActionValue;
 use crate::record::{IndexKey, Key, TokenV1};
-use crate::resolver_name::is_local_admin_resolver;
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::UNIQUE_ID_LENGTH;
 use crate::user::{Owner, RealmName, Serial};
 

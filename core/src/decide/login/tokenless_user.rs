@@ -6,9 +6,10 @@ use super::forward_server::try_forward_without_token;
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::Verdict;
 use super::{application, autoassign, autoenroll};
-use crate::assumption::{Assumption, TokenlessRule};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
+use crate::context::assumption::{Assumption, TokenlessRule};
+use crate::context::view::View;
 use crate::decide::directory::account_status::record_password_failure;
 use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::directory::user::KnownUser;
@@ -18,7 +19,6 @@ use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
 use crate::policy::catalogue::enrollment::AUTOASSIGNMENT;
 use crate::record::FirstFactor;
-use crate::view::View;
 
 /// Handles a login by a user who has no token in this realm. The first matching rule wins.
 pub(crate) fn decide_login(

@@ -3,9 +3,9 @@
 //! `validate/check_t` answers a challenge, and `validate/check_status` polls one.
 
 use super::application;
-use crate::application::LoginClient;
 use crate::audit::detail::PUSH_CONFIRMED;
 use crate::audit::reason::FailureReason;
+use crate::configuration::application::LoginClient;
 use crate::decide::directory::account_status;
 use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::login::verdict::UsedToken;

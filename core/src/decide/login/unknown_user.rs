@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::decide::directory::user::{RequestUser, UserLookup, UserParams, split_login};
 use crate::decide::directory::{LoginMatch, match_login, prefetch_login};
 use crate::decision::Stop;
-use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::user::ResolverSpec;
 
 const SEPARATORS: [char; 2] = ['@', '\\'];

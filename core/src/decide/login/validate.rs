@@ -4,10 +4,10 @@
 
 mod by_serial;
 
-use crate::assumption::TokenlessRule;
 use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::audit::source::SourceNote;
+use crate::context::assumption::TokenlessRule;
 use crate::decide::challenge::find_by_transaction;
 use crate::decide::directory::user::{
     KnownUser, RequestUser, UserParams, UserResolution, non_empty, queue_key, tokens_of,
@@ -28,7 +28,7 @@ use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::log_in;
 pub use super::verdict::{UsedToken, Verdict};
 use super::{application, autoassign, credential, forward_relay, push_only, tokenless_user, unknown_user};
-use crate::application::LoginClient;
+use crate::configuration::application::LoginClient;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, CallingStation};
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};

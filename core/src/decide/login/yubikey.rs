@@ -18,7 +18,7 @@ use crate::decision::{Refusal, Stop};
 use crate::record::EntryPoint;
 use crate::secret::SecretText;
 use crate::user::Serial;
-use crate::user_input::strip_whitespace;
+use crate::user::user_input::strip_whitespace;
 
 /// `validate/check_yubikey`: verifies a Yubikey OTP, whose prefix identifies the token.
 #[derive(Clone, Debug, Default)]

@@ -16,7 +16,7 @@ use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
 use crate::message::{OutgoingMessage, Urgency};
 use crate::record::{IndexKey, Key, NoticeV1, Record};
-use crate::resolver_name::name_of;
+use crate::resolver::resolver_name::name_of;
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{ResolverSpec, Serial, TransactionId};

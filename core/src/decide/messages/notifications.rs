@@ -2,7 +2,6 @@
 
 use super::compose::{Recipient, notification_provider, providers};
 use super::outbox::PreparedMessage;
-use crate::branding::mail::{MailKind, MailTemplate};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
@@ -11,6 +10,7 @@ use crate::message::template::{Content, MailText, MessageBody};
 use crate::policy::catalogue::{Action, access};
 use crate::record::{Channel, NoticeV1, TokenEvent};
 use crate::secret::SecretText;
+use crate::settings::branding::mail::{MailKind, MailTemplate};
 use crate::user::{ProviderName, Serial, TransactionId};
 
 impl TokenEvent {

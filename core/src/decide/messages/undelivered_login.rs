@@ -7,7 +7,7 @@ use crate::audit::{AuditRowV1, HistoryRow};
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::record::Key;
-use crate::txn::Txn;
+use crate::state::txn::Txn;
 use crate::user::TransactionId;
 
 #[derive(Clone, Debug)]

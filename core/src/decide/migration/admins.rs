@@ -7,13 +7,13 @@ use serde::Deserialize;
 use super::access::require_owner;
 use super::fields::fingerprint;
 use super::outcome::{Outcome, finish_batch};
+use crate::algo::foreign_hash::ForeignHash;
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::validate_admin_login;
 use crate::decision::{Refusal, Stop};
-use crate::foreign_hash::ForeignHash;
 use crate::record::{AdminV1, Key, MigratedItemV1, Record};
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::secret::Purpose;
 
 #[derive(Clone, Debug, Deserialize)]

@@ -4,7 +4,7 @@ use serde::Serialize;
 use zeroize::Zeroizing;
 
 use super::source::{SourcePin, SourceToken};
-use crate::foreign_hash::ForeignHash;
+use crate::algo::foreign_hash::ForeignHash;
 use crate::record::{CREDENTIAL_ID, Fingerprint, InfoValue, MigratedTokenV1, Pin, TokenV1};
 use crate::secret::{KeyId, Keyring, Purpose, SealError, Sealed, constant_time_eq, hmac_sha256};
 use crate::token::{SHARED_SECRET, pw};

@@ -5,14 +5,13 @@ use std::ops::ControlFlow;
 
 use super::access::require_owner;
 use super::fields::{Field, FieldReader};
+use crate::algo::foreign_hash::ForeignHash;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::facts::LongList;
-use crate::foreign_hash::ForeignHash;
+use crate::decision::facts::LongList;
 use crate::record::{Key, LearnedLoginsV1, Pin, Record, TokenType};
 use crate::secret::Purpose;
-use crate::token::{pw, tan};
-use crate::token_info;
+use crate::token::{pw, tan, token_info};
 use crate::user::Serial;
 
 const EXAMPLES_MAX: usize = 100;

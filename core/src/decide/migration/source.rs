@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
-use crate::foreign_hash::ForeignHash;
+use crate::algo::foreign_hash::ForeignHash;
 use crate::secret::{SecretText, as_plaintext};
 
 #[derive(Clone, Default, Deserialize)]

@@ -11,7 +11,7 @@ use sha2::{Digest as _, Sha256};
 use crate::audit::reason::FailureReason;
 use crate::audit::{AuditRowV1, HistoryRow};
 use crate::context::Context;
-use crate::login_origin::Source;
+use crate::context::login_origin::Source;
 use crate::record::{IndexKey, Key, Record, SourceBlockV1, SourceFailuresV1, WatchedSourceV1};
 use crate::time::UnixMillis;
 

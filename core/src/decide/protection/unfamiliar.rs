@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::familiar;
 use crate::context::Context;
-use crate::login_origin::Familiarity;
+use crate::context::login_origin::Familiarity;
 use crate::record::{Key, LoginNetwork, Record, TokenV1, UnfamiliarFailuresV1};
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};

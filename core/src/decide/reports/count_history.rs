@@ -9,6 +9,7 @@ use super::enrollment::{awaits_setup, stored_awaits_setup};
 use super::token_counts::{Counts, TokenCounter, TokenStatus, for_each_token_in_realm, is_in_realm};
 use crate::audit::detail::format_token_count;
 use crate::audit::{HistoryRow, ReportRowV1};
+use crate::context::view::TokenChange;
 use crate::context::{Context, Request};
 use crate::decide::policy_lookup::local_time;
 use crate::decide::rights::visible_realms;
@@ -20,7 +21,6 @@ use crate::policy::query::{Lookup, Precedence};
 use crate::policy::{NO_REALM, Scope, Subject};
 use crate::record::{IndexKey, Key, Record, ReportFloorsV1, TokenHead, TokenType, TokenV1};
 use crate::user::RealmName;
-use crate::view::TokenChange;
 
 /// Records the token counts if a request changed them. Sets `tokennum` in the audit row of an administrative call, and
 /// writes the report rows that policies require.
@@ -263,8 +263,8 @@ mod tests {
     use super::*;
     use crate::decide::directory::user::UserParams;
     use crate::decide::fixtures::add_policy;
+    use crate::decide::test_state::TestState;
     use crate::policy::catalogue::access::{DELETE_ALL, SHOW};
-    use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
 
     fn reports(state: &TestState) -> Vec<(String, String, u64)> {

@@ -11,17 +11,17 @@ use super::protected_accounts::{
     limiting_grants, protected_account_error, require_all_rights, require_unprotected_tokens,
     require_unprotected_users,
 };
-use crate::branding::{HIDE_CHECKLIST_KEY, NAME_KEY, is_branding_key};
 use crate::configuration::Configuration;
 use crate::context::Context;
+use crate::decision::facts::Administrator;
 use crate::decision::{Refusal, Stop};
-use crate::facts::Administrator;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
 use crate::policy::{Identity, Policy, PolicyChanges, Scope};
 use crate::record::{Key, RealmV1, Record};
-use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::settings::MODIFIED_KEY;
+use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY, is_branding_key};
 use crate::user::UserEntry;
 
 /// `right` is the access to the configuration that the request needs.

@@ -3,8 +3,8 @@
 use super::protected_accounts::require_all_rights;
 use super::system_wide::require;
 use crate::context::Context;
+use crate::decision::facts::is_api_key;
 use crate::decision::{Refusal, Stop};
-use crate::facts::is_api_key;
 use crate::policy::catalogue::access::VIEW;
 use crate::record::{Key, Record};
 

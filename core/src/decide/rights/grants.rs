@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::context::Context;
 use crate::decide::policy_lookup::{PolicyTarget, subject};
 use crate::decision::Stop;
-use crate::facts::{Administrator, is_api_key};
+use crate::decision::facts::{Administrator, is_api_key};
 use crate::policy::catalogue::{Action, access, admin, cluster, definitions};
 use crate::policy::query::{Lookup, Match, Precedence};
 use crate::policy::role::PERMISSION_SCOPES;
 use crate::policy::{Identity, Policy, PolicySet, Scope, Subject};
 use crate::record::{IndexKey, Key};
-use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
+use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
 use crate::user::AdminLogin;
 
 const ALL_REALMS: &str = "*";

@@ -4,18 +4,18 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::grants::{Grants, local_admins, local_identity};
-use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::directory::{UserLookup, resolver_ref, user_by_id, user_by_login, users_by_id};
+use crate::decision::availability::Availability;
+use crate::decision::facts::{Administrator, Question};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Administrator, Question};
 use crate::policy::Subject;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Holder, Role};
 use crate::record::{IndexKey, Key, Record, TokenType};
-use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use crate::token_info::{self, FORWARD_SERIAL};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::token::token_info::{self, FORWARD_SERIAL};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UNIQUE_ID_LENGTH, UserEntry, UserId};
 
 /// Maximum number of individual user lookups per request. It must stay below the limit on the number of `Question`s.

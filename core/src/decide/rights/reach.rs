@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use super::{GrantedRealms, permission_denied};
 use crate::context::Context;
+use crate::context::view::TokenChange;
 use crate::decision::{Refusal, Stop};
 use crate::record::TokenV1;
 use crate::user::{RealmName, Serial};
-use crate::view::TokenChange;
 
 /// No realm name contains a colon, so creating the realm again does not revive its former tokens.
 const DELETED_PREFIX: &str = "deleted:";

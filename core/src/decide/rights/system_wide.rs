@@ -2,8 +2,8 @@
 
 use super::super::policy_lookup::{PolicyTarget, subject};
 use crate::context::{Context, Request};
+use crate::decision::facts::is_api_key;
 use crate::decision::{Refusal, Stop};
-use crate::facts::is_api_key;
 use crate::policy::Scope;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::{Action, access, cluster, definitions};
@@ -129,8 +129,8 @@ mod tests {
     use super::super::super::fixtures::{add_policy, add_policy_for, as_root, root_admin};
     use super::*;
     use crate::decide::admins::api_key;
-    use crate::facts::Administrator;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
+    use crate::decision::facts::Administrator;
 
     /// Returns the cluster actions that the caller may perform.
     fn allowed_actions(state: &mut TestState) -> Vec<&'static str> {
@@ -192,7 +192,7 @@ mod tests {
             login: "nightly".to_owned(),
             lowercase_login: None,
             realm: api_key::REALM.to_owned(),
-            resolver: crate::facts::API_KEY_RESOLVER_SPEC.into(),
+            resolver: crate::decision::facts::API_KEY_RESOLVER_SPEC.into(),
         };
         state.caller.administrator = Some(Administrator { resolver: root_admin().resolver, ..key.clone() });
         assert!(

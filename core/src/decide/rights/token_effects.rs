@@ -9,13 +9,13 @@ use super::device_routes::{ForwardTokens, duplicates_of};
 use super::reach::Reach;
 use super::{GrantedRealms, granted_realms, require_system_right};
 use crate::context::Context;
+use crate::context::view::TokenChange;
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record, TokenV1, UNVERIFIED_KEY};
-use crate::token_info::LOST;
+use crate::token::token_info::LOST;
 use crate::user::Serial;
-use crate::view::TokenChange;
 
 /// Checks the token writes of an administrator's request against the permissions that admitted the request.
 pub(super) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {

@@ -1,7 +1,7 @@
 //! Selects tokens by serial, wildcard or owner.
 
 use crate::audit::account::account_of;
-use crate::wildcard::matches_pattern;
+use crate::text::wildcard::matches_pattern;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -303,7 +303,7 @@ mod tests {
     use crate::decide::fixtures::{add_token, selection, state_with_four_tokens};
     use crate::decision::Refusal;
     use crate::policy::catalogue::admin;
-    use crate::wildcard::matches_ignore_case;
+    use crate::text::wildcard::matches_ignore_case;
     use proptest::prelude::*;
 
     struct Probe(Selection);

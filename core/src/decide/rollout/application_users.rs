@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use super::realm_users::{self, RealmUsers, realms_with_visible_status};
 use super::status::UserStatus;
-use crate::application::Application;
+use crate::configuration::application::Application;
 use crate::context::Context;
 use crate::decide::directory::groups::is_listed_member;
 use crate::decide::login::application::has_pin;
 use crate::decision::Stop;
 use crate::record::{FirstFactor, GroupV1, IndexKey, Key, Record, TokenHead, UsageV1};
-use crate::roster::Freshness;
+use crate::resolver::roster::Freshness;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Enrollment {

@@ -6,7 +6,7 @@ use super::user_list::UserFilter;
 use crate::context::{Context, Request};
 use crate::decide::directory::groups::{self, GroupList};
 use crate::decision::Stop;
-use crate::roster::Freshness;
+use crate::resolver::roster::Freshness;
 
 /// `admin/grouplist`.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -19,7 +19,7 @@ use crate::record::{
     Channel, InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
     RecipientsV1, Record, TokenType,
 };
-use crate::roster::Freshness;
+use crate::resolver::roster::Freshness;
 use crate::secret::Purpose;
 use crate::user::RealmName;
 

@@ -4,17 +4,17 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::status::UserStatus;
-use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::roster_search::{SearchWords, prefetch_rosters, roster};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::rights::granted_realms;
 use crate::decision::Stop;
-use crate::facts::LongList;
+use crate::decision::availability::Availability;
+use crate::decision::facts::LongList;
 use crate::policy::catalogue::admin;
 use crate::record::{Key, OwnerHead, Record, SessionStage, TokenHead};
-use crate::resolver_name::name_of;
-use crate::roster::{Freshness, Roster, RosterUser};
+use crate::resolver::resolver_name::name_of;
+use crate::resolver::roster::{Freshness, Roster, RosterUser};
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName, ResolverSpec};
 

@@ -5,7 +5,7 @@ use crate::decide::usage::lockout::effective_fail_count;
 use crate::record::TokenHead;
 use crate::state::{ReadUsage, StateRead};
 use crate::time::UnixMillis;
-use crate::validity_date::parse_validity;
+use crate::time::validity_date::parse_validity;
 
 /// A user's enrollment status. If the user's tokens and links imply several statuses, the one declared last applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

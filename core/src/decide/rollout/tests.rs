@@ -13,14 +13,14 @@ use crate::decide::fixtures::{add_policy, add_token, as_root, token_exists};
 use crate::decide::selfservice::enroll::FollowLink;
 use crate::decide::selfservice::session::{InSession, SessionCredential};
 use crate::decide::stored::sessions::SessionKind;
+use crate::decide::test_state::TestState;
 use crate::decide::tokens::enrollment_link::Invite;
 use crate::decision::Refusal;
 use crate::message::template::Content;
 use crate::record::{Channel, InvitationFailure, InvitationOptionsV1, JobPhase, Key, ProviderV1, Record};
 use crate::secret::Purpose;
-use crate::test_state::TestState;
+use crate::state::txn::Outcome;
 use crate::token::init::Init;
-use crate::txn::Outcome;
 use crate::user::UserEntry;
 
 const DAY: u64 = 86_400;

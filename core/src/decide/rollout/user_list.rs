@@ -11,8 +11,8 @@ use crate::decide::rights::{granted_realms, permission_denied, require_realm};
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{IndexKey, Key, Record, TokenHead, TokenType, UsageV1};
-use crate::resolver_name::ADMIN_REALM;
-use crate::roster::{Freshness, RosterUser};
+use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::resolver::roster::{Freshness, RosterUser};
 use crate::time::UnixMillis;
 use crate::user::{RealmName, Serial};
 

@@ -161,7 +161,7 @@ fn enroll(cx: &mut Context<'_>, session: &mut Session, params: &Init) -> Result<
         // Reject an existing serial, because re-enrolling could take over another user's token or bypass the delete
         // permission.
         // A removed token's serial stays in use while forward tokens point to it.
-        let parsed = crate::serial::parse(serial)?;
+        let parsed = crate::token::serial::parse(serial)?;
         if cx.view.token(&parsed).is_some() || !ForwardTokens::default().to(cx, &parsed).is_empty() {
             return Err(Refusal::Conflict(format!("serial {serial} is already in use"))
                 .about("serial")

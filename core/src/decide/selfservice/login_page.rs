@@ -11,7 +11,7 @@ use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOENROLLMENT};
 use crate::policy::catalogue::selfservice::{
     FOOTER_TEXT, HELPDESK_TEXT, IMPRINT_URL, MFA_3_FIELDS, MFA_LOGIN, PRIVACY_NOTICE_URL,
 };
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
 /// `userservice/pre_context`: returns the settings for the login page.

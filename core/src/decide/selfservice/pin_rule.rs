@@ -21,7 +21,7 @@ use crate::record::{FirstFactor, Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, SecretText};
 use crate::settings::Settings;
 use crate::user::Serial;
-use crate::user_input::to_nfc;
+use crate::user::user_input::to_nfc;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PinRule {

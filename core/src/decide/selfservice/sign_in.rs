@@ -1,6 +1,5 @@
 //! The first step of signing in: a password, or a passkey alone.
 
-use crate::account::AccountRestriction;
 pub use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
@@ -25,6 +24,7 @@ use crate::decision::Stop;
 use crate::policy::catalogue::selfservice::{MFA_LOGIN, MFA_PASS_ON_NO_TOKEN};
 use crate::record::{EntryPoint, SessionStage, SessionV1};
 use crate::secret::SecretText;
+use crate::user::account::AccountRestriction;
 use crate::user::{RealmName, Serial};
 
 #[derive(Clone, Debug)]

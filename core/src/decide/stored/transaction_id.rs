@@ -2,8 +2,8 @@
 
 use crate::context::Context;
 use crate::decision::Refusal;
-use crate::random_text::Random;
 use crate::record::{IndexKey, Key};
+use crate::secret::random::Random;
 use crate::user::TransactionId;
 
 /// Maximum number of attempts to generate an unused ID.

@@ -18,14 +18,14 @@ pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications, with_
 pub use test_login::TestApplication;
 
 use super::radius_clients::{NAME_MAX, is_valid_name};
-use crate::application::Application;
 use crate::configuration::Configuration;
+use crate::configuration::application::Application;
+use crate::configuration::radius_client::{RadiusClientEntry, format_network};
 use crate::context::{APPLICATIONS_LEVEL, Context, Request, format_level};
 use crate::decide::login::dry_run::overview::{Narrowing, narrowing_policies};
 use crate::decide::rights::escalation;
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::radius_client::{RadiusClientEntry, format_network};
 use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, Key, Record, TokenType};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;

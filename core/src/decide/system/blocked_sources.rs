@@ -4,10 +4,10 @@ use std::cmp::Reverse;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use crate::context::login_origin::Source;
 use crate::context::{Context, Request};
 use crate::decide::protection::{self, spraying};
 use crate::decision::{Refusal, Stop, required};
-use crate::login_origin::Source;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record, SourceBlockV1};
 

@@ -30,8 +30,8 @@ pub use self::tokens::check_tokens;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::masking::{Syntax, mask};
 use crate::policy::catalogue::access::SystemRight;
+use crate::settings::masking::{Syntax, mask};
 use crate::settings::{find, has_path, needs_plaintext, stored_key};
 
 /// `system/doctor`: records that the findings were viewed. The checks themselves run on every page load and are not

@@ -103,8 +103,8 @@ impl Request for SetLogLevel {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::decide::test_state::TestState;
     use crate::state::StateRead as _;
-    use crate::test_state::TestState;
 
     fn record(state: &TestState, key: &Key) -> Option<Record> {
         state.record(key).map(|slot| slot.record)

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::settings::flat_config;
 use super::subscription::{installed_license, license_problem};
+use crate::configuration::subscription_file::{Volume, count_usage};
 use crate::context::{Context, Request};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::reports::enrollment::stored_awaits_setup;
@@ -14,9 +15,8 @@ use crate::decide::rights::{require, visible_realms};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::{ACTIVE_USERS, CONFIG, LICENSE, STORAGE_ENCRYPTION, TOKENS, USERINFO};
 use crate::record::{OwnerHead, ResolverKind};
-use crate::resolver_name::name_of;
+use crate::resolver::resolver_name::name_of;
 use crate::secret::Purpose;
-use crate::subscription_file::{Volume, count_usage};
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName};
 
@@ -259,7 +259,7 @@ impl Request for CountActiveUsers {
 mod tests {
     use super::*;
     use crate::decide::fixtures::add_token;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn state() -> TestState {
         let mut state = TestState::with_users();

@@ -29,8 +29,8 @@ use crate::policy::masking::{mask_actions, unmask_actions, with_actions};
 use crate::policy::validate::{InvalidAction, check_actions, normalize_policy};
 use crate::policy::{Policy, PolicyChanges, Scope, import_export};
 use crate::record::{Key, PolicyV1, Record};
+use crate::secret::url_password::SECRET_MASK;
 use crate::secret::{Purpose, SealError};
-use crate::url_password::SECRET_MASK;
 use crate::user::PolicyName;
 
 pub use conditional_update::{PolicyUpdateOutcome, UpdatePolicy};

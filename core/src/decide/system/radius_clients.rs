@@ -5,16 +5,15 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 
+use crate::algo::radius::nas_identifier::{NasKey, is_valid_nas_identifier};
+use crate::configuration::radius_client::RadiusClientEntry;
 use crate::context::{Context, RADIUS_CLIENTS_LEVEL, RADIUS_OPTIONS_LEVEL, Request, format_level};
 use crate::decide::login::radius::{RadiusLogin, find_radius_client};
 use crate::decide::login::validate::Verdict;
 use crate::decision::{ErrorKind, Refusal, Stop};
-use crate::nas_identifier::{NasKey, is_valid_nas_identifier};
 use crate::policy::catalogue::access::SystemRight;
-use crate::radius_client::RadiusClientEntry;
-use crate::random_text;
 use crate::record::{Key, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record};
-use crate::secret::{Purpose, SecretText};
+use crate::secret::{Purpose, SecretText, random};
 use crate::user::{RadiusClientName, TransactionId};
 
 /// Maximum number of RADIUS clients. This bounds the cost of matching each packet against every client's networks.
@@ -187,7 +186,7 @@ impl SetRadiusClient {
                 return Ok((kept.clone(), None));
             }
             (None, None | Some(""), _) => {
-                random_text::generate(&mut cx.random, GENERATED_SECRET_LENGTH, &random_text::alphabet(""))
+                random::generate(&mut cx.random, GENERATED_SECRET_LENGTH, &random::alphabet(""))
             }
             (Some(given), None | Some(""), _) => given.clone(),
             (Some(_), Some(_), _) => {

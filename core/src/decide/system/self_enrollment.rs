@@ -234,7 +234,7 @@ fn write_policy(cx: &mut Context<'_>, name: &str, scope: Scope, action: &str) ->
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, add_token, as_root};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn switch(state: &mut TestState, enabled: bool, url: &str) -> Result<SelfEnrollment, Refusal> {
         state.run(&SetSelfEnrollment { enabled, url: Some(url.to_owned()) })?;

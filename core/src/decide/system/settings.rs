@@ -4,10 +4,12 @@ mod conditional_update;
 mod flat_table;
 mod warnings;
 
-use crate::branding;
 use crate::decide::stored::settings::{mark_modified, remove_setting};
-use crate::masking::{mask, unmask};
+use crate::settings::masking::{mask, unmask};
 use crate::settings::security::REJECT_OTHER_CLIENTS;
+use crate::settings::{
+    branding, check, is_always_secret, needs_plaintext, parse_switch, stored_key, stored_value,
+};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -23,8 +25,7 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Channel, Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
 use crate::settings::user_lookup::is_lookup_switch;
-use crate::settings::{check, is_always_secret, needs_plaintext, parse_switch, stored_key, stored_value};
-use crate::time_zone::{WallTime, Zone};
+use crate::time::time_zone::{WallTime, Zone};
 use crate::user::SettingKey;
 
 const KEY_LEN_MAX: usize = 255;
@@ -404,7 +405,7 @@ mod tests {
 
     use super::*;
     use crate::configuration::Configuration;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn set_entry_request(key: &str, value: &str, kind: &str) -> SetConfig {
         let (value, kind) = (Some(value.to_owned()), Some(kind.to_owned()));

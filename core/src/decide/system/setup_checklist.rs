@@ -7,7 +7,7 @@ use crate::configuration::Configuration;
 use crate::decide::system::policy::SetPolicy;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::record::{Channel, IndexKey, Key, Record};
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::state::StateRead;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,13 +6,13 @@ mod save;
 use std::sync::Arc;
 
 pub use self::save::{DEFAULT_BATCH_SIZE, SetSink};
+use crate::audit::event::destination::Destination;
 use crate::context::{Context, Request};
 use crate::decide::rights::require_sink_rights;
 use crate::decision::{Refusal, Stop};
-use crate::event::destination::Destination;
-use crate::masking::{Syntax, mask};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, SinkCursorV1, SinkFraming, SinkV1};
+use crate::settings::masking::{Syntax, mask};
 use crate::user::SinkName;
 
 #[derive(Clone, Debug)]

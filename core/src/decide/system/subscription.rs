@@ -5,14 +5,14 @@
 
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
 
-use crate::availability::Availability;
+use crate::configuration::subscription_file::{License, Volume, count_usage};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting, set_secret};
+use crate::decision::availability::Availability;
+use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};
-use crate::facts::Question;
 use crate::policy::catalogue::access::SystemRight;
 use crate::settings::Settings;
-use crate::subscription_file::{License, Volume, count_usage};
 use crate::time::{DateTime, UnixMillis};
 
 /// Setting that holds the hex-encoded file.
@@ -184,10 +184,10 @@ fn parse_date(text: &str) -> Option<UnixMillis> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::configuration::subscription_file::tests::file;
     use crate::decide::fixtures::add_token;
-    use crate::facts::Answer;
-    use crate::subscription_file::tests::file;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
+    use crate::decision::facts::Answer;
 
     fn set(state: &mut TestState, entries: &str) -> Result<(), Refusal> {
         state.run(&SetSupport { license: Some(file(entries)) })

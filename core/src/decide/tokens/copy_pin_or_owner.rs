@@ -72,9 +72,9 @@ impl Request for CopyUser {
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, add_token, root_admin};
+    use crate::decide::test_state::TestState;
     use crate::decision::Refusal;
     use crate::secret::SecretText;
-    use crate::test_state::TestState;
 
     fn state() -> TestState {
         let mut state = TestState::with_users();

@@ -19,10 +19,9 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::VERIFY_ENROLLMENT;
 use crate::record::{InfoValue, Key, Pin, Record, TokenInfo, TokenType, TokenV1, UsageV1};
 use crate::secret::{Purpose, SecretText};
-use crate::serial;
 use crate::settings::Settings;
 use crate::time::UnixMillis;
-use crate::token::{TokenDraft, UriNames};
+use crate::token::{TokenDraft, UriNames, serial};
 use crate::user::{RealmName, Serial};
 
 /// The reply to `admin/init`.

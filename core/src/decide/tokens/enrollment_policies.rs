@@ -15,10 +15,9 @@ use crate::policy::catalogue::enrollment::{
     max_token_action_for_type,
 };
 use crate::policy::value::ActionValue;
-use crate::random_text;
 use crate::record::{IndexKey, Key, Pin, Record, TokenType, TokenV1};
-use crate::resolver_name::name_of;
-use crate::secret::SecretText;
+use crate::resolver::resolver_name::name_of;
+use crate::secret::{SecretText, random};
 use crate::state::StateRead;
 use crate::user::{RealmName, Serial};
 
@@ -242,8 +241,8 @@ fn generate_pin(
     let length = u32::try_from(length.min(PIN_LENGTH_MAX)).unwrap_or(0);
     let content =
         policy_scope.values(cx, &OTP_PIN_RANDOM_CONTENT)?.into_iter().find(|content| !content.is_empty());
-    let alphabet = random_text::alphabet(content.as_deref().unwrap_or_default());
-    Ok(random_text::generate(&mut cx.random, length, &alphabet))
+    let alphabet = random::alphabet(content.as_deref().unwrap_or_default());
+    Ok(random::generate(&mut cx.random, length, &alphabet))
 }
 
 /// Hashes a PIN, or encrypts it if the request or a policy asks for that. Uses the policies of the token's realms,

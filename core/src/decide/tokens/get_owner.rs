@@ -53,7 +53,7 @@ impl Request for TokenOwner {
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, add_token, root_admin};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn owner_name(state: &mut TestState, serial: &str) -> Result<Option<String>, Refusal> {
         let found = state.run(&TokenOwner { serial: Some(serial.to_owned()) })?;

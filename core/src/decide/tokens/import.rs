@@ -16,6 +16,7 @@ use std::sync::Arc;
 use super::enroll::store;
 use super::enrollment_policies::{EnrollmentScope, PinStorage, random_pin, stored_pin};
 use crate::algo::hotp::DIGITS;
+use crate::algo::seed::key_bytes;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::audit::detail::format_token_count;
@@ -28,14 +29,12 @@ use crate::decide::rights::token_effects::affected_realms;
 use crate::decide::rights::{GrantedRealms, granted_realms, permission_denied, use_permission};
 use crate::decision::{Refusal, Stop};
 use crate::import::{ImportProblem, Row};
-use crate::otp_key::is_same_seed;
 use crate::policy::catalogue::admin;
 use crate::record::{Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, SecretText};
-use crate::seed::key_bytes;
-use crate::serial;
 use crate::token::init::Init;
-use crate::token::{TokenDraft, UriNames, tan};
+use crate::token::otp_key::is_same_seed;
+use crate::token::{TokenDraft, UriNames, serial, tan};
 use crate::user::{Owner, RealmName, Serial};
 
 use known_seeds::KnownSeeds;
@@ -240,7 +239,7 @@ impl ImportBatch {
         if !row.token.may_be_nonstandard {
             check_standard_parameters(&draft)?;
         }
-        crate::size_limits::check_token(&draft.token, stored.as_deref())?;
+        crate::decide::size_limits::check_token(&draft.token, stored.as_deref())?;
         if let (Some(stored), Some(seed)) = (&stored, &draft.seed)
             && has_seed(cx, &serial, stored, seed)?
         {

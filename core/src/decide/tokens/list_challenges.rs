@@ -138,9 +138,9 @@ fn group_by_token(
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_challenge, add_policy, add_token, root_admin};
+    use crate::decide::test_state::TestState;
     use crate::record::{Key, Record};
     use crate::state::StateRead;
-    use crate::test_state::TestState;
 
     const FIRST_ID: &str = "10000000000000001";
     const SECOND_ID: &str = "10000000000000002";

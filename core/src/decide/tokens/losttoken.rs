@@ -21,13 +21,13 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::enrollment::{LOST_TOKEN_PW_CONTENTS, LOST_TOKEN_PW_LEN, LOST_TOKEN_VALID};
 use crate::policy::value::IntOrDuration;
-use crate::secret::{Purpose, SecretText};
+use crate::secret::{Purpose, SecretText, random};
+use crate::time::validity_date::format_validity;
 use crate::time::{DateTime, UnixMillis};
 use crate::token::init::{Init, SeedSource};
-use crate::token_info::{self, FORWARD_SERIAL, REPLACED_METHODS};
+use crate::token::serial;
+use crate::token::token_info::{self, FORWARD_SERIAL, REPLACED_METHODS};
 use crate::user::{Serial, UserEntry};
-use crate::validity_date::format_validity;
-use crate::{random_text, serial};
 
 /// Replaces a lost token with a temporary password, or with OTPs sent by email or SMS.
 #[derive(Clone, Debug, Default)]
@@ -109,7 +109,7 @@ impl Request for LostToken {
             // A replacement token may already exist, and may since have been assigned to another user.
             require_permission_for_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&serial))?;
         }
-        let password = random_text::generate(&mut cx.random, length, &random_text::alphabet(&contents));
+        let password = random::generate(&mut cx.random, length, &random::alphabet(&contents));
         let (token_type, init, display_text) = self.choose_replacement(&owner, password);
         let channels = [(TokenType::Sms, Channel::Sms), (TokenType::Email, Channel::Email)];
         if let Some((_, channel)) = channels.into_iter().find(|(sent, _)| *sent == token_type) {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::revocation::{has_new_credential, is_enrolled};
 use crate::context::Context;
+use crate::context::view::TokenChange;
 use crate::decide::messages::notice_queue::{self, Priority};
 use crate::decide::messages::notifications::may_notify;
 use crate::decide::policy_lookup::realm_of_owner;
@@ -13,10 +14,9 @@ use crate::decide::stored::message_quota::{Quota, QuotaKind};
 use crate::decide::usage::lockout::Lock;
 use crate::decision::Stop;
 use crate::record::{Key, NoticeV1, Pin, Record, TokenEvent, TokenV1};
-use crate::resolver_name::is_local_admin_resolver;
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::secret::{Purpose, Sealed, constant_time_eq};
 use crate::user::Serial;
-use crate::view::TokenChange;
 
 /// The maximum number of serials that one notice lists.
 const SERIALS_MAX: usize = 10;

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::verify_enrollment;
+use crate::algo::seed;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, tokens_of};
 use crate::decide::stored::sessions;
@@ -16,9 +17,8 @@ use crate::decide::tokens::enrollment_policies::{EnrollmentScope, app_labels, ch
 use crate::decision::{Refusal, Stop};
 use crate::record::{IndexKey, InfoValue, Key, Record, SessionStage, TokenType, TokenV1};
 use crate::token::init::Init;
-use crate::token::seed_text;
+use crate::token::{seed_text, token_info};
 use crate::user::{Owner, Serial};
-use crate::{seed, token_info};
 
 /// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.
 const ORIGIN_KEY: &str = "begun_by";

@@ -13,7 +13,7 @@ use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{IndexKey, Key, Pin, TokenType};
-use crate::resolver_name::name_of;
+use crate::resolver::resolver_name::name_of;
 use crate::token::init::Init;
 use crate::user::{Serial, TransactionId};
 

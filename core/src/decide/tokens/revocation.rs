@@ -18,12 +18,12 @@ use self::triggers::{RevocationKind, revocation_kind};
 use super::pending::is_pending;
 use super::verify_enrollment;
 use crate::context::Context;
+use crate::context::view::TokenChange;
 use crate::decision::Stop;
 use crate::record::{IndexKey, InfoValue, Key, PAIRING_STATE_KEY, Record, TokenType, TokenV1};
-use crate::token_info;
-use crate::token_info::FORWARD_SERIAL;
+use crate::token::token_info;
+use crate::token::token_info::FORWARD_SERIAL;
 use crate::user::{Owner, Serial};
-use crate::view::TokenChange;
 
 /// Pairing state in which a token cannot be paired until it is enabled or unpaired.
 const PAIRING_WITHDRAWN: &str = "pairing_withdrawn";

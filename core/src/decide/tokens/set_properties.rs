@@ -10,8 +10,8 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, admin};
 use crate::record::{InfoValue, TokenV1, UsageV1};
 use crate::secret::SecretText;
+use crate::time::validity_date::parse_validity;
 use crate::user::Serial;
-use crate::validity_date::parse_validity;
 
 /// Maximum look-ahead and resync window. LinOTP has no limit, but each step costs one HMAC per wrong OTP.
 pub(crate) const WINDOW_MAX: u32 = 100_000;
@@ -348,8 +348,8 @@ fn update_usage(cx: &mut Context<'_>, serial: &Serial, change: impl FnOnce(&mut 
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, add_token, root_admin};
+    use crate::decide::test_state::TestState;
     use crate::record::{Pin, TokenType};
-    use crate::test_state::TestState;
 
     fn state() -> TestState {
         let mut state = TestState::with_users();

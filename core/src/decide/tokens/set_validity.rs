@@ -9,9 +9,9 @@ use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{InfoValue, TokenV1};
+use crate::time::validity_date::format_validity;
 use crate::time::{DateTime, UnixMillis};
 use crate::user::Serial;
-use crate::validity_date::format_validity;
 
 /// The parameter value that removes a limit.
 const UNLIMITED: &str = "unlimited";
@@ -116,7 +116,7 @@ impl Request for SetValidity {
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, add_token, root_admin};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn params(parameters: &[(&str, &str)]) -> BTreeMap<String, String> {
         parameters.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()

@@ -23,13 +23,13 @@ use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
 use crate::decide::reports::enrollment::stored_awaits_setup;
 use crate::decide::rights::{GrantedRealms, granted_realms};
+use crate::decision::facts::{LongList, Question, SerialPage};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{LongList, Question, SerialPage};
 use crate::record::{Key, OwnerHead, RawStr, TokenHead, TokenType, UsageV1};
-use crate::resolver_name::name_from_spec;
+use crate::resolver::resolver_name::name_from_spec;
 use crate::state::ReadUsage;
+use crate::text::wildcard::matches_pattern;
 use crate::user::{Owner, RealmName, Serial};
-use crate::wildcard::matches_pattern;
 
 pub use row::{InfoView, OWNER_UNAVAILABLE, RowUser, TokenRow};
 pub use status::{GroupCounts, TokenGroup};

@@ -97,7 +97,7 @@ impl TestOtp {
 mod tests {
     use super::*;
     use crate::decide::fixtures::add_policy;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
     use crate::time::UnixMillis;
     use crate::token::init::{Init, SeedSource};
 

@@ -65,7 +65,7 @@ impl Request for SetTokenRealms {
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, add_token, root_admin};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn set_realms_request(serial: &str, realms: &str) -> SetTokenRealms {
         SetTokenRealms { serial: Some(serial.to_owned()), realms: Some(realms.to_owned()) }

@@ -18,7 +18,7 @@ use crate::decide::directory::user::{KnownUser, realms_of};
 pub(crate) use crate::decide::reports::enrollment::has_completed_enrollment;
 use crate::policy::NO_REALM;
 use crate::record::{IndexKey, Key, Record, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel};
-use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::user::{Owner, RealmName, Serial, UNIQUE_ID_LENGTH};
 
 pub(crate) fn is_factor(token: &TokenV1) -> bool {

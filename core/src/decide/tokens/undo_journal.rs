@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::pending::{is_pending, open_invitation};
+use crate::context::view::TokenChange;
 use crate::context::{Context, UNDO_LEVEL, format_level};
 use crate::decide::usage::lockout::is_lock_state_key;
 use crate::record::{
@@ -13,7 +14,6 @@ use crate::record::{
 };
 use crate::state::StateRead;
 use crate::user::{Owner, Serial};
-use crate::view::TokenChange;
 
 /// Entries per token. A further change drops the oldest.
 const ENTRIES_PER_TOKEN_MAX: usize = 8;

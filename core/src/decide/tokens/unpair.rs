@@ -43,7 +43,7 @@ impl Request for Unpair {
 mod tests {
     use super::*;
     use crate::decide::fixtures::add_token;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     #[test]
     fn requires_exactly_one_pairable_token() {

@@ -98,8 +98,8 @@ mod tests {
     use crate::decide::fixtures::add_policy;
     use crate::decide::login::validate::Check;
     use crate::decide::rights::token_selection::Selection;
+    use crate::decide::test_state::TestState;
     use crate::decide::tokens::lifecycle::SetActive;
-    use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
 
     /// The hex-encoded RFC 4226 test key and its first three codes.

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use crate::context::Context;
 use crate::decide::tokens::undo_journal;
 use crate::decision::Stop;
-use crate::facts::LongList;
+use crate::decision::facts::LongList;
 use crate::record::{UndoAction, UndoEntryV1};
 use crate::time::UnixMillis;
 use crate::user::Serial;

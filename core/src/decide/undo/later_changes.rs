@@ -5,12 +5,12 @@
 use std::collections::BTreeSet;
 
 use crate::context::Context;
+use crate::context::view::TokenChange;
 use crate::decide::tokens::owner_notices::has_new_pin;
 use crate::decide::tokens::revocation::has_new_credential;
 use crate::decide::tokens::undo_journal::{entries_of, supersede};
 use crate::record::{Key, Record};
 use crate::user::Serial;
-use crate::view::TokenChange;
 
 pub(crate) fn supersede_entries(cx: &mut Context<'_>) {
     let changes = cx.view.token_changes();

@@ -9,12 +9,12 @@ use crate::decide::policy_lookup::value;
 use crate::decide::tokens::enrollment_policies::{
     EnrollmentScope, check_owner_token_limits, count_active_tokens,
 };
+use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};
-use crate::facts::Question;
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::TOKENCOUNT;
 use crate::record::{IndexKey, Key, TokenV1};
-use crate::resolver_name::is_local_admin_resolver;
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::{Owner, RealmName, Serial};
 
 const CONCURRENT_LOOKUPS: usize = 16;

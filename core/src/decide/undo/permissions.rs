@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::decide::rights::reach::Reach;
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::Stop;
-use crate::facts::Administrator;
+use crate::decision::facts::Administrator;
 use crate::policy::catalogue::admin;
 use crate::record::{TokenV1, UndoAction, UndoEntryV1};
 

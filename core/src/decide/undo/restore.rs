@@ -10,7 +10,6 @@ use super::outcome::{SkipReason, TokenOutcome};
 use super::permissions::Permissions;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
-use crate::availability::Availability;
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::directory::users_by_id;
 use crate::decide::rights::token_selection::audit_realms;
@@ -20,6 +19,7 @@ use crate::decide::tokens::undo_journal::{
     BYTES_PER_TRANSACTION_MAX, entries_of, estimated_bytes, key_of, put_with_current_key,
 };
 use crate::decide::usage::lockout::clear_lockout;
+use crate::decision::availability::Availability;
 use crate::decision::{Refusal, Stop};
 use crate::record::{Key, Record, TokenV1, UndoAction, UndoEntryV1, UndoStatus, UsageV1};
 use crate::user::{Owner, ResolverSpec, Serial, UserId};

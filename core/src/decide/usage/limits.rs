@@ -4,9 +4,9 @@ use super::lockout::Lock;
 use crate::audit::reason::FailureReason;
 use crate::record::{EntryPoint, InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::time::UnixMillis;
-use crate::token_info::{self, InvalidTokenInfo};
+use crate::time::validity_date::parse_validity;
+use crate::token::token_info::{self, InvalidTokenInfo};
 use crate::user::RealmName;
-use crate::validity_date::parse_validity;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnusableReason {

@@ -1,7 +1,7 @@
 //! Realms and the default realm.
 
 use crate::decide::rights::reach::placeholder_for;
-use crate::resolver_name::{
+use crate::resolver::resolver_name::{
     ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, parse_spec, spec,
 };
 use std::sync::Arc;
@@ -12,8 +12,8 @@ use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::rights::granted_realms;
 use crate::decide::stored::settings::{mark_modified, remove_setting, set_plaintext_setting};
+use crate::decision::facts::LongList;
 use crate::decision::{Refusal, Stop, required};
-use crate::facts::LongList;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::MANAGE_TOKEN;
 use crate::record::{IndexKey, Key, RealmV1, Record};
@@ -267,8 +267,8 @@ impl Request for SetDefaultRealm {
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_token, as_root, root_admin, state_with_admins};
-    use crate::facts::Administrator;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
+    use crate::decision::facts::Administrator;
 
     const STAFF: &str = "useridresolver.PasswdIdResolver.IdResolver.staff";
     const GUESTS: &str = "useridresolver.PasswdIdResolver.IdResolver.guests";

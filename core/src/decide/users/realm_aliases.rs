@@ -7,7 +7,7 @@ use crate::context::{ALIASES_LEVEL, Context, Request, format_level};
 use crate::decide::stored::settings::{mark_modified, remove_setting, set_plaintext_setting};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
 /// Maximum number of aliases per realm.

@@ -10,10 +10,10 @@ mod migrate_tokens;
 mod parameters;
 mod save;
 
-use crate::fields::resolver::implied_values;
-use crate::fields::secret_masking::resolver_syntax;
-use crate::masking::mask;
-use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, spec, type_name};
+use crate::configuration::fields::resolver::implied_values;
+use crate::configuration::fields::secret_masking::resolver_syntax;
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec, type_name};
+use crate::settings::masking::mask;
 use std::collections::BTreeMap;
 
 use crate::context::{Context, Request};

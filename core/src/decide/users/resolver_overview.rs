@@ -7,10 +7,10 @@ use super::resolver::ResolverView;
 use super::resolver_users::ListResolvers;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::facts::Question;
+use crate::decision::facts::Question;
 use crate::policy::catalogue::access::SystemRight;
-use crate::resolver_failure::ResolverFailure;
-use crate::resolver_name::is_local_admin_resolver;
+use crate::resolver::failure::ResolverFailure;
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::{RealmName, ResolverSpec};
 
 /// The login that health checks look up. It need not exist, since any answer shows that the resolver works.
@@ -65,7 +65,7 @@ impl Request for GetResolverOverview {
 mod tests {
     use super::*;
     use crate::decide::fixtures::state_with_admins;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     #[test]
     fn reports_unavailable_resolvers_with_the_reason() {

@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use super::resolver::{GetResolvers, ResolverView};
 use super::userlist::ListedUser;
-use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, UserParams, UserResolution, user_by_id};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::rights::require_user;
+use crate::decision::availability::Availability;
+use crate::decision::facts::SearchTerm;
 use crate::decision::{Refusal, Stop};
-use crate::facts::SearchTerm;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin;
-use crate::resolver_name::spec;
+use crate::resolver::resolver_name::spec;
 use crate::user::{Owner, RealmName, ResolverName, ResolverSpec, UserId};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -105,7 +105,7 @@ impl Request for ListResolvers {
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, root_admin};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn users(state: &mut TestState, resolver: &str) -> Result<Vec<String>, Refusal> {
         let found = state.run(&ResolverUsers { resolver: resolver.to_owned(), terms: Vec::new() })?;

@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::directory::roster_search::{SearchWords, check_length, prefetch_rosters, roster};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::rights::{granted_realms, permission_denied};
 use crate::decision::Stop;
+use crate::decision::availability::Availability;
 use crate::policy::catalogue::admin;
-use crate::resolver_name::{ADMIN_REALM, name_of};
-use crate::roster::{Freshness, RosterUser};
+use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
+use crate::resolver::roster::{Freshness, RosterUser};
 use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -112,7 +112,7 @@ fn find_in_resolver(
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, as_root};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn search(state: &mut TestState, text: &str, realm: Option<&str>) -> (Vec<String>, Vec<String>) {
         let request = FindUsers { text: text.to_owned(), realm: realm.map(str::to_owned) };

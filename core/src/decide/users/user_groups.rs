@@ -1,10 +1,10 @@
 //! The groups of one user.
 
-use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::directory::groups::groups_of;
 use crate::decide::directory::user::{UserParams, identify_user};
 use crate::decide::rights::require_user;
+use crate::decision::availability::Availability;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::GroupV1;

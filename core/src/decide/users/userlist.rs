@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use crate::availability::Availability;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::rights::require_user;
 use crate::decision::Stop;
-use crate::facts::SearchTerm;
+use crate::decision::availability::Availability;
+use crate::decision::facts::SearchTerm;
 use crate::policy::catalogue::admin;
-use crate::resolver_name::{name_of, spec};
+use crate::resolver::resolver_name::{name_of, spec};
+use crate::text::wildcard::matches_pattern;
 use crate::user::{RealmName, ResolverSpec, UserEntry};
-use crate::wildcard::matches_pattern;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserList {
@@ -111,9 +111,9 @@ impl UserList {
 mod tests {
     use super::*;
     use crate::decide::fixtures::state_with_admins;
-    use crate::facts::{Answer, Question};
+    use crate::decide::test_state::TestState;
+    use crate::decision::facts::{Answer, Question};
     use crate::record::Key;
-    use crate::test_state::TestState;
 
     fn list(user: &str, realm: &str, res_conf: &str) -> UserList {
         let some = |text: &str| Some(text.to_owned());

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use ipnet::IpNet;
 
 use super::{Specificity, entries, split_negation};
-use crate::nas_identifier::{NasKey, is_valid_nas_identifier};
+use crate::algo::radius::nas_identifier::{NasKey, is_valid_nas_identifier};
 
 const NAS_PREFIX: &str = "nas:";
 

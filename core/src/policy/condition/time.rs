@@ -6,7 +6,7 @@
 mod normalize;
 
 use super::entries;
-use crate::time_zone::WallTime;
+use crate::time::time_zone::WallTime;
 
 pub use normalize::{never_matches_warning, normalize};
 

@@ -10,11 +10,11 @@ use super::pattern::{InvalidPattern, Pattern, UnanchoredRegex};
 use super::user_list::{parse_group, split_conditions};
 use super::{Specificity, split_negation};
 use crate::decision::{Refusal, Stop};
-use crate::group::MatchEffect;
 use crate::policy::identity::{Directory, Identity, LiteralName, WatchedDirectory};
 use crate::record::GroupV1;
 use crate::user::UserEntry;
-use crate::user_input::to_nfc;
+use crate::user::group::MatchEffect;
+use crate::user::user_input::to_nfc;
 
 #[derive(Clone, Debug)]
 pub struct UserCondition {

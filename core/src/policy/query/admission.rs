@@ -7,7 +7,7 @@ use crate::policy::combination::is_in_wildcard;
 use crate::policy::condition::Specificity;
 use crate::policy::condition::user::UserCoverage;
 use crate::policy::set::{Policy, PolicySet};
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::ResolverSpec;
 
 /// The result of the `authorize` policies for one login.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::resolver_name::LOCAL_ADMIN_RESOLVER;
+use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
 use crate::user::{UNIQUE_ID_LENGTH, UserEntry, UserId};
 
 pub const GROUP_ATTRIBUTE: &str = "memberOf";

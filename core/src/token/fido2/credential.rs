@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::record::{TokenV1, UsageV1};
+use crate::text::base64url;
 use crate::time::UnixMillis;
-use crate::token::TokenError;
-use crate::{base64url, token_info};
+use crate::token::{TokenError, token_info};
 
 /// LinOTP's token info keys.
 pub(super) const CREDENTIAL_INFO_KEY: &str = "fido2_credential";

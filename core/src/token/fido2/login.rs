@@ -20,9 +20,11 @@ use crate::policy::catalogue::authorization::FIDO2_ALLOWED_AUTHENTICATORS;
 use crate::policy::value::WordList;
 use crate::record::{InfoValue, TokenV1, transaction_root};
 use crate::secret::hmac_sha256;
+use crate::text::base64url;
 use crate::token::challenge::{Attribute, validity_seconds};
-use crate::token::{AnsweredChallenge, Attempt, InfoUpdate, NewChallenge, Proof, TokenError, Verification};
-use crate::{base64url, token_info};
+use crate::token::{
+    AnsweredChallenge, Attempt, InfoUpdate, NewChallenge, Proof, TokenError, Verification, token_info,
+};
 
 /// The user verification requirement when a passkey is the only factor.
 pub(crate) const PASSWORDLESS_VERIFICATION: &str = "required";

@@ -26,11 +26,11 @@ use crate::policy::catalogue::enrollment::{
 };
 use crate::policy::value::WordList;
 use crate::record::{CREDENTIAL_ID, IndexKey, InfoValue, Key};
-use crate::token::TokenDraft;
+use crate::text::base64url;
 use crate::token::challenge::validity_seconds;
 use crate::token::init::EnrollmentDetail;
-use crate::token_info::set_text;
-use crate::{base64url, token_info};
+use crate::token::token_info::set_text;
+use crate::token::{TokenDraft, token_info};
 
 /// LinOTP's token info key for the pending challenge.
 const CHALLENGE_KEY: &str = "registration_challenge";

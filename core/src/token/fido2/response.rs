@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use crate::base64url;
+use crate::text::base64url;
 
 /// Maximum response size in bytes. A certificate takes a few kilobytes.
 const LENGTH_MAX: usize = 128 * 1024;

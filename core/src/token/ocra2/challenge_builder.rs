@@ -2,7 +2,7 @@
 
 use crate::algo::ocra::{ChallengeFormat, Suite, digest_hex, hex_to_decimal};
 use crate::decision::Refusal;
-use crate::random_text::Random;
+use crate::secret::random::Random;
 
 /// How many zeros separate the client's part from the random part.
 const SEPARATOR_ZEROS: usize = 4;

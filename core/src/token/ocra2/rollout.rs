@@ -6,7 +6,7 @@ use zeroize::Zeroizing;
 
 use super::{SEED_BYTES, build_url, callback, challenge_builder, challenge_data, signature};
 use crate::algo::ocra::Suite;
-use crate::algo::pbkdf2;
+use crate::algo::{pbkdf2, seed};
 use crate::context::Context;
 use crate::decide::directory::user::{identify_user, tokens_of};
 use crate::decide::stored::transaction_id::fresh_id;
@@ -17,10 +17,9 @@ use crate::secret::{Purpose, Sealed, SecretText};
 use crate::settings::Settings;
 use crate::token::hmac::parse_seed;
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token::{NewChallenge, TokenDraft, challenge};
-use crate::token_info::set_text;
+use crate::token::token_info::set_text;
+use crate::token::{NewChallenge, TokenDraft, challenge, token_info};
 use crate::user::Serial;
-use crate::{seed, token_info};
 
 /// LinOTP's token info key for the rollout phase.
 const ROLLOUT: &str = "rollout";

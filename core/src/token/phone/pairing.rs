@@ -18,7 +18,7 @@ use crate::policy::catalogue::enrollment::PARTITION;
 use crate::record::{InfoValue, TokenV1};
 use crate::secret::hmac_sha256;
 use crate::time::UnixMillis;
-use crate::token_info;
+use crate::token::token_info;
 
 const PARTITION_KEY: &str = "partition";
 

@@ -13,8 +13,8 @@ use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
+use crate::decision::facts::Question as Outside;
 use crate::decision::{Refusal, Stop};
-use crate::facts::Question as Outside;
 use crate::policy::catalogue::authentication::{PUSH_CONFIRMATION, PUSHTOKEN_PAIRING_URL};
 use crate::policy::value::WordList;
 use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1};
@@ -23,9 +23,8 @@ use crate::time::UnixMillis;
 use crate::token::init::EnrollmentDetail;
 use crate::token::phone::endpoint::{self, PRIVACYIDEA_PAIRING};
 use crate::token::phone::{Callback, KEY_RECEIVED, set_state, state};
-use crate::token::{Attempt, PhoneStatus, TokenDraft, TokenError, seed_text};
-use crate::token_info;
-use crate::token_info::set_text;
+use crate::token::token_info::set_text;
+use crate::token::{Attempt, PhoneStatus, TokenDraft, TokenError, seed_text, token_info};
 use crate::user::Serial;
 
 /// Tessera's token info keys.

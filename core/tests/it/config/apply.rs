@@ -1,6 +1,6 @@
 //! `config/export` and `config/apply`.
 
-use tessera_core::txn::Outcome;
+use tessera_core::state::txn::Outcome;
 
 use super::*;
 

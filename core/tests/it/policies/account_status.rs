@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use tessera_core::account::AccountRestriction;
 use tessera_core::decide::admins::session::{AdminLogin, AdminStatus, RevalidateAdmin};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosisReason};
@@ -15,10 +14,11 @@ use tessera_core::decide::selfservice::sign_in::{
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
 use tessera_core::decide::tokens::lifecycle::Remove;
-use tessera_core::facts::{Answer, Question};
+use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::record::{Key, Parameter, RealmV1, Record, ResolverKind, ResolverV1};
-use tessera_core::resolver_name::{is_active_directory, spec};
+use tessera_core::resolver::resolver_name::{is_active_directory, spec};
 use tessera_core::time::UnixMillis;
+use tessera_core::user::account::AccountRestriction;
 use tessera_core::user::{AccountStatus, ResolverSpec};
 
 use super::site::{HOTP_CODES, Site, pin_and_otp, policy_with_action, request};

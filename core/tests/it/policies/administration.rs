@@ -13,7 +13,7 @@ use tessera_core::policy::query::{Applicability, Column};
 use tessera_core::policy::{Policy, Scope};
 use tessera_core::record::{Key, PolicyV1, Record};
 use tessera_core::state::StateRead as _;
-use tessera_core::txn::Outcome;
+use tessera_core::state::txn::Outcome;
 use tessera_core::user::PolicyName;
 
 use super::cases;

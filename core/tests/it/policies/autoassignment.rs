@@ -1,10 +1,10 @@
 //! Auto-assignment of tokens, and purging of rollout tokens, at login.
 
 use tessera_core::decide::login::validate::Check;
-use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tessera_core::decision::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_core::record::Pin;
+use tessera_core::state::txn::Outcome;
 use tessera_core::token::init::{Init, SeedSource, UpstreamParams};
-use tessera_core::txn::Outcome;
 
 use super::cases;
 use super::site::{Site, enrollment_policy, init_request, pin_and_otp, request};

@@ -204,8 +204,8 @@ cases! {
         let one = site.state.decide(&init_request("A1", "", "hans", ""));
         let other = site.state.decide(&init_request("A2", "", "hans", ""));
         assert!(one.reply.is_ok() && other.reply.is_ok());
-        assert!(matches!(site.state.apply(one.txn), tessera_core::txn::Outcome::Committed(_)));
-        assert!(matches!(site.state.apply(other.txn), tessera_core::txn::Outcome::Conflict(..)));
+        assert!(matches!(site.state.apply(one.txn), tessera_core::state::txn::Outcome::Committed(_)));
+        assert!(matches!(site.state.apply(other.txn), tessera_core::state::txn::Outcome::Conflict(..)));
     }
 
     random_pin_overrides_the_enrollment_pin(site) {

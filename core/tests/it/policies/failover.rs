@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use tessera_core::backoff::Backoff;
 use tessera_core::message::failover::{Failover, NextStep, SendOutcome};
 use tessera_core::time::UnixMillis;
+use tessera_core::time::backoff::Backoff;
 use tessera_core::user::ProviderName;
 
 const AT_SECOND: fn(u64) -> UnixMillis = UnixMillis::from_seconds;

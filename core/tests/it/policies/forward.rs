@@ -4,7 +4,7 @@ use tessera_core::context::UPGRADES_LEVEL;
 use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::system::policy::{GetPolicy, ImportPolicy};
-use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tessera_core::decision::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_core::policy::import_export::export;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;

@@ -6,7 +6,7 @@ use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::doctor::{CheckConditions, Finding, LoginProblem};
 use tessera_core::policy::PolicyFields;
 use tessera_core::record::{Key, RadiusClientV1, RadiusCredential, Record, ResolverKind, ResolverV1};
-use tessera_core::resolver_name::spec;
+use tessera_core::resolver::resolver_name::spec;
 
 use super::site::{Site, TestPolicy, policy_with_action, request};
 use crate::state::TestState;

@@ -37,7 +37,7 @@ use tessera_core::decide::selfservice::verify_factor::{
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::system::radius_clients::SetRadiusClient;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Administrator;
+use tessera_core::decision::facts::Administrator;
 use tessera_core::record::{EntryPoint, Key, Record, SessionStage};
 use tessera_core::settings::security;
 use tessera_core::state::StateRead as _;

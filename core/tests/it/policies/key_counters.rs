@@ -11,9 +11,9 @@ use tessera_core::decide::tokens::set_properties::TokenProperty;
 use tessera_core::decide::undo::purge::Purge;
 use tessera_core::import::google_authenticator;
 use tessera_core::record::Key;
+use tessera_core::state::txn::Outcome;
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::{Init, SeedSource};
-use tessera_core::txn::Outcome;
 
 use super::reach::{import, remove, set, undo};
 use super::site::{Site, init_request, pin_and_otp, policy_with_action, request, with_option};

@@ -12,7 +12,7 @@ use tessera_core::decide::migration::outcome::Outcome;
 use tessera_core::decide::migration::progress::{GetStatus, Status};
 use tessera_core::decide::migration::source::SourceToken;
 use tessera_core::decide::migration::tokens::MigrateTokens;
-use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tessera_core::decision::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_core::record::Key;
 use tessera_core::secret::{KeyId, Keyring};
 

@@ -5,7 +5,7 @@ use tessera_core::decide::tokens::lifecycle::Assign;
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 use tessera_core::decide::users::realm::DelRealm;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Administrator;
+use tessera_core::decision::facts::Administrator;
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;

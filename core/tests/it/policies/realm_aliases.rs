@@ -12,9 +12,9 @@ use tessera_core::decide::system::radius_clients::SetRadiusClient;
 use tessera_core::decide::users::realm::{DelRealm, SetRealm};
 use tessera_core::decide::users::realm_aliases::ChangeRealmAliases;
 use tessera_core::decide::users::userlist::UserList;
-use tessera_core::facts::Question;
+use tessera_core::decision::facts::Question;
 use tessera_core::record::{Key, Parameter, RealmV1, Record, ResolverKind, ResolverV1};
-use tessera_core::resolver_name::spec;
+use tessera_core::resolver::resolver_name::spec;
 
 use super::cases;
 use super::site::{

@@ -15,8 +15,8 @@ use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 use tessera_core::decide::tokens::unpair::Unpair;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{IndexKey, InfoValue, Key, Record, TokenType};
+use tessera_core::state::txn::{Dependency, Outcome};
 use tessera_core::token::init::Init;
-use tessera_core::txn::{Dependency, Outcome};
 
 use super::cases;
 use super::site::{HOTP_CODES, Site, init_request, pin_and_otp, policy_with_action, request};

@@ -5,7 +5,7 @@ use tessera_core::decide::admins::end_all_sessions::is_signed_out;
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::revocation::user::EndSessions;
-use tessera_core::facts::AdminSession;
+use tessera_core::decision::facts::AdminSession;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;

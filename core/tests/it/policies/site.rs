@@ -9,7 +9,7 @@ use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::system::policy::SetPolicy;
 use tessera_core::decide::users::resolver::SetResolver;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::{Administrator, Question};
+use tessera_core::decision::facts::{Administrator, Question};
 use tessera_core::record::{AdminV1, Key, Record, ResolverKind, ResolverV1};
 use tessera_core::secret::Purpose;
 use tessera_core::token::init::Init;

@@ -18,8 +18,8 @@ use tessera_core::decide::undo::restore::RestoreTokens;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{IndexKey, Key};
 use tessera_core::state::StateRead as _;
+use tessera_core::state::txn::Outcome;
 use tessera_core::token::init::Init;
-use tessera_core::txn::Outcome;
 
 use super::cases;
 use super::site::{Site, pin_and_otp};

@@ -5,7 +5,7 @@ use tessera_core::decide::config::{
     ApplyConfig, ChangeOptions, ExportConfig, RollbackConfig, RollbackTarget,
 };
 use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
-use tessera_core::facts::AdminSession;
+use tessera_core::decision::facts::AdminSession;
 use tessera_core::user::Owner;
 
 use super::*;

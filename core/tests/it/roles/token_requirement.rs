@@ -2,7 +2,7 @@
 
 use tessera_core::decide::admins::end_all_sessions::is_signed_out;
 use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
-use tessera_core::facts::AdminSession;
+use tessera_core::decision::facts::AdminSession;
 use tessera_core::user::Owner;
 
 use super::*;

@@ -2,7 +2,7 @@
 //! `printf 'nonce=…&otp=…&status=…&t=…' | openssl dgst -sha1 -hmac secret -binary | base64`.
 
 use tessera_core::decision::Refusal;
-use tessera_core::facts::{Answer, Question};
+use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 

@@ -5,7 +5,7 @@ use std::mem::take;
 use std::ops::Range;
 
 use tessera_core::record::{IndexKey, Key, Record};
-use tessera_core::txn::Revision;
+use tessera_core::state::txn::Revision;
 
 use super::{Records, encode_index_key, encode_key};
 use crate::btree::MapBuilder;

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::audit::{AuditRowV1, HistoryRow, ReportRowV1};
 use tessera_core::record::{IndexKey, Key, Record};
-use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
+use tessera_core::state::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 use tessera_raft::batch::{Batch, Command, CommandReply, decode_command, encode_command};
 use tessera_raft::{codec, type_config::Payload};
 

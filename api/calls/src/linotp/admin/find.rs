@@ -10,8 +10,8 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::find_by_otp::{OtpOwner, OtpTimeStep, SerialByOtp, TotpLookup};
 use tessera_core::decision::Refusal;
-use tessera_core::serial::{CheckSerialFree, SerialProposal};
 use tessera_core::time::UnixMillis;
+use tessera_core::token::serial::{CheckSerialFree, SerialProposal};
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "OtpOwner")]

@@ -7,9 +7,9 @@ use tessera_api_http::endpoint_doc::{AnyJson, Doc, Text, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::users::resolver::{TestDraftConnection, TestResolver, TestResolverReply};
-use tessera_core::facts::ResolverTest;
+use tessera_core::decision::facts::ResolverTest;
 use tessera_core::record::ResolverKind;
-use tessera_core::resolver_failure::ResolverFailure;
+use tessera_core::resolver::failure::ResolverFailure;
 
 use crate::linotp::system::resolver::{SET_RESOLVER, definition};
 
@@ -150,7 +150,7 @@ mod tests {
                 Ok(ResolverTest::RowsWithWarning {
                     rows: 3,
                     problem: "no mail".to_owned(),
-                    unverifiable: tessera_core::hash_problem::UnverifiablePasswords::default(),
+                    unverifiable: tessera_core::resolver::hash_problem::UnverifiablePasswords::default(),
                 }),
                 json!({"result": true, "desc": {"rows": 3, "err_string": "no mail"}}),
             ),

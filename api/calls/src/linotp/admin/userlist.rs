@@ -5,7 +5,7 @@ use tessera_api_http::endpoint_doc::{Doc, PAGE, USER, streamed};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Page, Reply};
 use tessera_core::decide::users::userlist::{ListedUser, UserList};
-use tessera_core::facts::SearchTerm;
+use tessera_core::decision::facts::SearchTerm;
 
 /// Parameters that are not search fields.
 const RESERVED_PARAMS: [&str; 5] = ["user", "realm", "resConf", "page", "rp"];

@@ -13,7 +13,7 @@ use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decision::Refusal;
 use tessera_core::record::InfoValue;
 use tessera_core::time::UnixMillis;
-use tessera_core::validity_date::parse_validity;
+use tessera_core::time::validity_date::parse_validity;
 
 use super::{PAGING, Paged, paging};
 use crate::linotp::token_rows::list_tokens;

@@ -8,7 +8,7 @@ use tessera_api_http::reply::{self, LazyList, Reply};
 use tessera_api_ops::user_paging::{paginate, sort};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::users::userlist::{ListedUser, UserList, UserListing};
-use tessera_core::facts::SearchTerm;
+use tessera_core::decision::facts::SearchTerm;
 
 use super::{GRID_PARAMS, GridQuery, Row, Table};
 

@@ -12,7 +12,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig, SetConfig, SetDefault};
-use tessera_core::time_zone::WallTime;
+use tessera_core::time::time_zone::WallTime;
 
 /// Replies with an object that maps each name to `true`.
 fn success_map_reply(names: impl IntoIterator<Item = String>) -> Reply {

@@ -29,7 +29,7 @@ use tessera_core::policy::import_export::export;
 use tessera_core::policy::query::{Applicability, Column};
 use tessera_core::policy::value::ValueType as ValueKind;
 use tessera_core::policy::{Policy, Scope, nondefault_otp_parameters};
-use tessera_core::text_encoding::decode_text;
+use tessera_core::text::charset::decode_text;
 use tessera_core::user::PolicyName;
 
 /// The columns of a policy, named like LinOTP's configuration entries.

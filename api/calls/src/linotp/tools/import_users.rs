@@ -14,10 +14,10 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_api_http::settings::BODY_BYTES_MAX;
 use tessera_core::decide::users::resolver::ImportUsers;
 use tessera_core::decision::Refusal;
-use tessera_core::managed_users::{
+use tessera_core::import::managed_users::{
     ManagedUser, ParsedUsers, UserDiff, UserFileFormat, parse, serialize_users,
 };
-use tessera_core::text_encoding::decode_text;
+use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password, run_blocking};
 

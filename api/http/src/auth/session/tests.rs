@@ -4,8 +4,8 @@ use std::ops::ControlFlow;
 
 use http::header::{COOKIE, HeaderValue};
 use tessera_core::record::{IndexKey, Key, Record, RevocationV1};
+use tessera_core::state::txn::Revision;
 use tessera_core::state::{Slot, TokenScanVisitor};
-use tessera_core::txn::Revision;
 
 use super::*;
 

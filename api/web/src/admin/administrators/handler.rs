@@ -14,10 +14,10 @@ use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
 use tessera_core::decision::Refusal;
-use tessera_core::facts::{Administrator, Caller};
+use tessera_core::decision::facts::{Administrator, Caller};
 use tessera_core::policy::Scope;
 use tessera_core::policy::catalogue::definitions;
-use tessera_core::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use tessera_core::user::{RealmName, ResolverSpec};
 
 use super::role_form::RoleForm;

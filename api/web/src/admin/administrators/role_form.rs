@@ -8,7 +8,7 @@ use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::roles::{HolderParams, RoleEntry, RoleParams};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::role::Role;
-use tessera_core::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
 
 use crate::components::field;
 use crate::components::form::{checkbox, dropdown, text};

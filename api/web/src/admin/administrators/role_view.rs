@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::admins::roles::{HolderParams, HolderStatus, RoleEntry};
 use tessera_core::policy::role::Holder;
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 use super::view::{AdministratorsPage, PAGE};
 use crate::components::form::url_encode;

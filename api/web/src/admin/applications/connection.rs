@@ -5,8 +5,8 @@ use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_api_http::reply::Reply;
 use tessera_api_http::say;
+use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tessera_core::decide::system::applications::{ApplicationEntry, key_id};
-use tessera_core::radius_client::RadiusClientEntry;
 use tessera_core::record::ApplicationKind;
 use tessera_core::secret::SecretText;
 

@@ -9,8 +9,8 @@ use tessera_api_http::say;
 use tessera_api_ops::applications::run_test;
 use tessera_api_ops::audit::labels::reason_label;
 use tessera_api_ops::radius_clients::RadiusTestResult;
-use tessera_core::application::Application;
 use tessera_core::audit::detail::Detail;
+use tessera_core::configuration::application::Application;
 use tessera_core::record::FirstFactor;
 
 use super::{task_page, url};

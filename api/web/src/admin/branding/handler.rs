@@ -3,11 +3,11 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::branding::accent::Colour;
-use tessera_core::branding::logo::{Logo, LogoError};
-use tessera_core::branding::mail::{MailKind, MailTemplate};
-use tessera_core::branding::{ACCENT_KEY, BANNER_KEY, LOGO_KEY, NAME_KEY};
 use tessera_core::decide::system::settings::SettingChange;
+use tessera_core::settings::branding::accent::Colour;
+use tessera_core::settings::branding::logo::{Logo, LogoError};
+use tessera_core::settings::branding::mail::{MailKind, MailTemplate};
+use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, LOGO_KEY, NAME_KEY};
 
 use super::setting_field::{SettingField, save, stored_value};
 use super::view::{BrandingPage, invalid_colour};

@@ -3,9 +3,9 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::branding::logo::{LOGO_KIB_MAX, LogoError};
-use tessera_core::branding::mail::MailKind;
 use tessera_core::message::template::Mail;
+use tessera_core::settings::branding::logo::{LOGO_KIB_MAX, LogoError};
+use tessera_core::settings::branding::mail::MailKind;
 
 use super::mail::view::{mail_name, mail_url};
 use super::setting_field::SettingField;

@@ -9,7 +9,7 @@ use tessera_core::decide::config::{
 };
 use tessera_core::decide::impact::Impact;
 use tessera_core::time::UnixMillis;
-use tessera_core::time_zone::Zone;
+use tessera_core::time::time_zone::Zone;
 
 use crate::admin::settings::view::Tab;
 use crate::components::breadcrumbs::breadcrumbs;

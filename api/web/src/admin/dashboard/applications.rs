@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
-use tessera_core::application::Application;
+use tessera_core::configuration::application::Application;
 
 use super::card::{card, share_bar};
 use crate::admin::applications::labels::{badge, enrollment_text};

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::setup_checklist::SetupProgress;
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 use super::card::share_bar;
 use crate::components::form::url_encode;

@@ -10,7 +10,6 @@ use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_api_ops::login_stats::LoginStats;
 use tessera_api_ops::user_status;
-use tessera_core::branding::HIDE_CHECKLIST_KEY;
 use tessera_core::decide::reports::login_stats;
 use tessera_core::decide::reports::token_types::CountTokenTypes;
 use tessera_core::decide::system::applications::CheckApplications;
@@ -18,6 +17,7 @@ use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::system::setup_checklist::{SetupProgress, admin_mfa_policy};
 use tessera_core::decision::Refusal;
+use tessera_core::settings::branding::HIDE_CHECKLIST_KEY;
 
 use super::applications::Applications;
 use super::checklist::Checklist;

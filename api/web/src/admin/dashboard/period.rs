@@ -5,7 +5,7 @@ use std::ops::Range;
 use tessera_api_http::language::Language;
 use tessera_api_ops::login_stats::recent_hours;
 use tessera_core::time::UnixMillis;
-use tessera_core::time_zone::Zone;
+use tessera_core::time::time_zone::Zone;
 
 use crate::components::timestamp::format_month_day;
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use tessera_api_http::call::Call;
 use tessera_core::record::ResolverV1;
-use tessera_core::resolver_name::{is_local_admin_resolver, name_of};
+use tessera_core::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use tessera_core::user::ResolverSpec;
 use tessera_node::telemetry::request_span;
 use tokio::sync::watch;

@@ -16,11 +16,11 @@ use tessera_core::decide::tokens::show::{ShowTokens, TokenGroup};
 use tessera_core::decide::tokens::verify_enrollment::VerifyEnrollment;
 use tessera_core::decide::users::userlist::UserList;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::SearchTerm;
+use tessera_core::decision::facts::SearchTerm;
 use tessera_core::record::TokenType;
 use tessera_core::secret::SecretText;
-use tessera_core::serial::NextSerial;
 use tessera_core::token::init::{EnrollmentDetail, Init};
+use tessera_core::token::serial::NextSerial;
 
 use super::devices::{Pairing, Passkey, recovery_codes_page};
 use super::view::{EnrollForm, EnrollMethod, FirstCodeForm, ScanPage, one_time_secrets_page};

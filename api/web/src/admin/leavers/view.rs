@@ -6,7 +6,7 @@ use tessera_api_http::say;
 use tessera_core::decide::leavers::plan::Plan;
 use tessera_core::decide::leavers::rules::{Change, Step};
 use tessera_core::record::{LeaverReason, LeaversRunV1};
-use tessera_core::resolver_name::name_of;
+use tessera_core::resolver::resolver_name::name_of;
 
 use crate::admin::tokens::row::former_user;
 use crate::components::breadcrumbs::breadcrumbs;

@@ -3,12 +3,12 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::policy::LostRights;
 use tessera_core::decide::system::policy::PolicyField;
 use tessera_core::policy::nondefault_otp_parameters::nondefault_otp_actions;
-use tessera_core::radius_client::RadiusClientEntry;
 
 use super::action_labels::{Sentence, action_sentence};
 use super::condition_labels::{self, condition_labels, is_wildcard, time_window_presets};

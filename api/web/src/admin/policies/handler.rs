@@ -18,7 +18,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::definitions;
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::{Policy, PolicyFields, Scope};
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 use super::draft::Draft;
 use super::dry_run::DryRun;

@@ -3,7 +3,7 @@
 //! Settings keep their LinOTP names, which scripts and manuals rely on.
 
 use tessera_api_http::language::Language;
-use tessera_core::fields::{Field, FieldType, Role, by_role, provider};
+use tessera_core::configuration::fields::{Field, FieldType, Role, by_role, provider};
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 

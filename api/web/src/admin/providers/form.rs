@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::configuration::fields::{Field, FieldType};
 use tessera_core::decide::system::provider::ProviderUsage;
-use tessera_core::fields::{Field, FieldType};
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 

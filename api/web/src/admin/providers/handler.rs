@@ -10,7 +10,7 @@ use tessera_core::decide::system::provider::{
     SetProvider, TestProvider, TestProviderDraft, config_warnings,
 };
 use tessera_core::decision::Refusal;
-use tessera_core::facts::ProviderTest;
+use tessera_core::decision::facts::ProviderTest;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 use tessera_core::secret::SecretText;

@@ -7,7 +7,7 @@ use tessera_api_http::reply::Reply;
 use tessera_api_ops::radius_clients::{RadiusTestResult, read, run_test};
 use tessera_core::decide::system::radius_clients::{ListRadiusClients, RemoveRadiusClient, SetRadiusClient};
 use tessera_core::decision::Refusal;
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 use super::view::{Dialog, RadiusClientRow, RadiusClientsPage, TestResult, new_secret_page};
 use crate::admin::context::AdminContext;

@@ -9,7 +9,7 @@ use tessera_core::decide::users::realm::{DelRealm, RealmView, SetDefaultRealm, S
 use tessera_core::decide::users::realm_aliases::ChangeRealmAliases;
 use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decision::Refusal;
-use tessera_core::resolver_name::name_of;
+use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::user::{RealmName, ResolverSpec};
 
 use super::view::{Member, PendingChange, RealmPage};

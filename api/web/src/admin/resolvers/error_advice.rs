@@ -2,7 +2,7 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::resolver_failure::FailureCause;
+use tessera_core::resolver::failure::FailureCause;
 
 pub(super) const fn title(language: Language, cause: &FailureCause) -> &'static str {
     let (english, german) = match cause {

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use tessera_api_http::params::{Params, invalid_param};
+use tessera_core::configuration::fields::{Field, FieldType, resolver};
 use tessera_core::decide::users::resolver::ResolverView;
 use tessera_core::decision::Refusal;
-use tessera_core::fields::{Field, FieldType, resolver};
 use tessera_core::record::ResolverKind;
 
 use super::view::ResolverType;

@@ -8,7 +8,7 @@ use tessera_core::decide::users::realm::{GetRealms, RealmView, SetRealm};
 use tessera_core::decide::users::resolver::ResolverView;
 use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decision::Refusal;
-use tessera_core::resolver_name::name_of;
+use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::user::{RealmName, ResolverSpec};
 
 use super::fields;

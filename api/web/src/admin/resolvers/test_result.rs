@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decision::Refusal;
-use tessera_core::resolver_failure::ResolverFailure;
+use tessera_core::resolver::failure::ResolverFailure;
 
 use super::view::{ResolverType, user_count};
 use super::{error_advice, fields};

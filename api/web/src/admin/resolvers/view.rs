@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
 
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{checkbox, text, url_encode};

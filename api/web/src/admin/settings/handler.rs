@@ -7,7 +7,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::system::settings::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
 use tessera_core::decision::Refusal;
-use tessera_core::masking::{Syntax, secrets};
+use tessera_core::settings::masking::{Syntax, secrets};
 use tessera_core::settings::{check, stored_value};
 
 use super::catalogue::{self, Group, Input, SettingSpec, table};

@@ -7,7 +7,7 @@ use tessera_api_ops::doctor::describe;
 use tessera_api_ops::doctor::setting::describe_unreadable;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::settings::{ValueType, find, has_path, nearest_key, needs_plaintext};
-use tessera_core::time_zone::Zone;
+use tessera_core::time::time_zone::Zone;
 
 use super::catalogue::{self, Group, Input, SettingSpec};
 use crate::admin::tokens::view::search;

@@ -6,7 +6,7 @@ use tessera_api_http::reply::Reply;
 use tessera_api_ops::license_upload::read_license;
 use tessera_core::decide::system::settings::DelConfig;
 use tessera_core::decide::system::subscription::{SetSupport, ShowSubscription};
-use tessera_core::time_zone::Zone;
+use tessera_core::time::time_zone::Zone;
 
 use super::view::{Subscription, SubscriptionPage};
 use crate::admin::context::AdminContext;

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::subscription_file::Volume;
+use tessera_core::configuration::subscription_file::Volume;
 
 use crate::admin::settings::view::Tab;
 use crate::components::{Form, Note, Timestamp, Tone, button, hidden_input};

@@ -5,9 +5,9 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
 use tessera_core::record::{InfoValue, TokenType};
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::time::UnixMillis;
-use tessera_core::validity_date::parse_validity;
+use tessera_core::time::validity_date::parse_validity;
 
 use super::detail::Settings;
 use super::view::{Owner, Row};

@@ -6,12 +6,12 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::login_outcome::describe;
-use tessera_core::availability::Availability;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::dry_run::Outcome;
 use tessera_core::decide::login::dry_run::overview::{ApplicationAccess, UserApplications};
 use tessera_core::decide::users::user_groups::ShowUserGroups;
 use tessera_core::decision::Refusal;
+use tessera_core::decision::availability::Availability;
 use tessera_core::record::GroupV1;
 
 use crate::admin::context::AdminContext;

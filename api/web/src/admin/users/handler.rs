@@ -15,7 +15,7 @@ use tessera_core::decide::tokens::revocation::user::EndSessions;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decide::users::userlist::UserList;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::SearchTerm;
+use tessera_core::decision::facts::SearchTerm;
 use tessera_core::user::{RealmName, UserEntry};
 
 use super::access::Access;

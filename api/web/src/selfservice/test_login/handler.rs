@@ -116,7 +116,7 @@ async fn check(call: &mut Call) -> Result<Verdict, Failure> {
 /// Returns a ticket that authenticates polling requests, so that the PIN need not be embedded in the page.
 fn ticket(call: &Call, transaction: &str) -> Option<String> {
     let digest = call.shared.node.keyring().fingerprint(format!("test login {transaction}").as_bytes());
-    Some(tessera_core::base64url::encode(&digest.ok()?))
+    Some(tessera_core::text::base64url::encode(&digest.ok()?))
 }
 
 /// Returns the requested challenge if the request has a valid ticket for it.

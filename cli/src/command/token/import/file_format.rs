@@ -5,7 +5,7 @@ use clap::ValueEnum;
 use tessera_core::import::detect::{detect_format, unsupported_export};
 use tessera_core::import::duo_csv;
 use tessera_core::secret::SecretText;
-use tessera_core::text_encoding::decode_text;
+use tessera_core::text::charset::decode_text;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum FileFormat {

@@ -2,7 +2,7 @@
 
 use data_encoding::HEXLOWER;
 use serde_json::Value;
-use tessera_core::resolver_failure::ResolverFailure;
+use tessera_core::resolver::failure::ResolverFailure;
 
 use crate::resolver::http::client::Result;
 

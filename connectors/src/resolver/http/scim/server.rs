@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use reqwest::header::{ACCEPT, CONTENT_TYPE};
 use reqwest::{RequestBuilder, Url};
 use serde_json::Value;
-use tessera_core::resolver_failure::ResolverFailure;
+use tessera_core::resolver::failure::ResolverFailure;
 use tessera_core::secret::SecretText;
 use tokio::time::Instant;
 

@@ -7,14 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::params::find_resolver;
-use crate::availability::Availability;
 use crate::context::{Context, Request, TRUST_LEVEL, format_level};
 use crate::decide::directory::{LoginMatch, UserLookup, match_login, search_users};
 use crate::decision::Stop;
+use crate::decision::availability::Availability;
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::record::{BoundAccount, Key, NamedRoleV1, Record, RoleBindingV1, RoleBindingsV1};
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::{ResolverSpec, UserEntry, UserId};
 
 /// Beyond this number, the oldest bindings of roles that no longer exist are dropped.

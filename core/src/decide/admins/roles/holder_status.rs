@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::params::find_resolver;
-use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::users_by_id;
 use crate::decision::Stop;
+use crate::decision::availability::Availability;
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder};
 use crate::record::{BoundAccount, Key};

@@ -10,7 +10,7 @@ use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::{Assignment, GROUP_ATTRIBUTE, Holder, Role};
 use crate::policy::{Identity, PolicyFields, PolicySet, Scope, Subject};
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::{PolicyName, RealmName, UserEntry};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

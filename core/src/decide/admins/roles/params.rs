@@ -12,8 +12,8 @@ use crate::decision::{Refusal, Stop, required};
 use crate::policy::condition::user::UserCondition;
 use crate::policy::role::{Holder, Role};
 use crate::record::{Key, ResolverKind};
-use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
-use crate::roster::Freshness;
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
+use crate::resolver::roster::Freshness;
 use crate::user::{RealmName, ResolverName, ResolverSpec, UserEntry};
 
 const NAME_BYTES_MAX: usize = 1024;

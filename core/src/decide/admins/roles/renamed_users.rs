@@ -7,10 +7,10 @@ use super::{bindings, store};
 use crate::context::Context;
 use crate::decide::directory::{UserLookup, user_by_id, user_by_login};
 use crate::decision::{Refusal, Stop};
-use crate::group::Group;
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder};
 use crate::record::BoundAccount;
+use crate::user::group::Group;
 use crate::user::{Owner, UserEntry, UserId};
 
 fn bound_roles<'p>(policies: &'p PolicySet, resolver: &str) -> Vec<(&'p Assignment, &'p UserId)> {

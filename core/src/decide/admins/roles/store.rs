@@ -12,7 +12,7 @@ use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::policy::{Policy, PolicySet, Scope, Subject};
 use crate::record::{BoundAccount, IndexKey, Key, PolicyV1, Record};
-use crate::resolver_name::{is_local_admin_resolver, name_of};
+use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::user::{PolicyName, RealmName};
 
 pub(crate) fn assign(

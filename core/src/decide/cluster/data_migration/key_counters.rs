@@ -7,9 +7,9 @@ use crate::context::{Context, Request};
 use crate::decide::tokens::key_counters::archive::{Archive, Holder};
 use crate::decide::tokens::key_counters::{advance_duplicates, counters_of};
 use crate::decision::Stop;
-use crate::otp_key::OtpKeys;
 use crate::record::{IndexKey, Key, Record};
 use crate::state::StateRead;
+use crate::token::otp_key::OtpKeys;
 
 pub const KEY_COUNTERS_MIGRATION: &str = "key-counters";
 

@@ -223,7 +223,7 @@ fn row(serial: &Serial, token: &TokenV1, text: &str, success: bool) -> AuditRowV
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, add_token};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     /// Puts the resolver `staff` in the realms `corp` (default), `second` and `third`, and `guests` only in `lab`.
     fn state() -> TestState {

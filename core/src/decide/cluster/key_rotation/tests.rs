@@ -3,10 +3,10 @@ use crate::decide::admins::session::{AdminLogin, signing_key};
 use crate::decide::cluster::bootstrap::Bootstrap;
 use crate::decide::fixtures::add_admins;
 use crate::decide::login::validate::{Check, CheckSerial};
+use crate::decide::test_state::TestState;
 use crate::secret::SecretText;
-use crate::test_state::TestState;
+use crate::state::txn::{Dependency, Outcome};
 use crate::token::init::Init;
-use crate::txn::{Dependency, Outcome};
 
 /// RFC 4226 appendix D: the seed and its first OTPs.
 const SEED: &str = "3132333435363738393031323334353637383930";

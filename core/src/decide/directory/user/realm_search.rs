@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use super::{KnownUser, RequestUser, UserResolution};
-use crate::availability::Outage;
 use crate::context::Context;
 use crate::decide::directory::{LoginMatch, UserLookup, match_login, prefetch_login};
 use crate::decision::Stop;
+use crate::decision::availability::Outage;
+use crate::user::user_input::{has_single_unicode_form, to_nfc};
 use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
-use crate::user_input::{has_single_unicode_form, to_nfc};
 
 /// Looks up one variant of the login name, which must resolve to exactly one user ID. Returns `None` if no resolver
 /// recognizes it.

@@ -1,8 +1,8 @@
 use super::*;
 use crate::context::Request;
 use crate::decide::fixtures::{add_token, owner_of, state_with_admins};
-use crate::facts::{Answer, Question};
-use crate::test_state::TestState;
+use crate::decide::test_state::TestState;
+use crate::decision::facts::{Answer, Question};
 
 /// Identifies a user and lists their tokens and realms.
 struct Probe(UserParams);

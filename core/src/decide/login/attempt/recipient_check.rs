@@ -1,15 +1,15 @@
 //! Predicts whether a delivery would fail because of a token's phone number or email address.
 
+use crate::configuration::fields::number_format::format_number;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::messages::compose::{Recipient, address, token_providers};
+use crate::decide::sealed_fields::provider_encryption_context;
 use crate::decision::Stop;
-use crate::fields::number_format::format_number;
 use crate::message::RecipientProblem;
 use crate::message::phone_number::NumberError;
 use crate::message::provider_class::ProviderClass;
 use crate::record::{Channel, TokenType, TokenV1};
-use crate::sealed_fields::provider_encryption_context;
 use crate::secret::Purpose;
 use crate::user::ProviderName;
 

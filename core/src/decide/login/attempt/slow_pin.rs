@@ -7,7 +7,7 @@
 use super::{CandidateToken, CheckResult, Context, Interruption, TokenChecker};
 use crate::decide::login::verdict::Verdict;
 use crate::decision::Stop;
-use crate::facts::Question;
+use crate::decision::facts::Question;
 use crate::record::TokenType;
 use crate::token::{Attempt, Verification, pw};
 

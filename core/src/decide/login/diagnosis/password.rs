@@ -1,15 +1,15 @@
 //! Finds out why even the correct password of a user would be rejected.
 
 use super::reason::DiagnosisReason;
-use crate::account::AccountRestriction;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decide::login::dry_run::{Outcome, Rejection, Report};
 use crate::decision::Stop;
-use crate::facts::{Answer, Question};
-use crate::hash_problem::HashProblem;
+use crate::decision::facts::{Answer, Question};
 use crate::record::{FirstFactor, ResolverKind};
+use crate::resolver::hash_problem::HashProblem;
+use crate::user::account::AccountRestriction;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct PasswordFindings {
@@ -27,7 +27,7 @@ pub(super) fn inspect(
     let mut found = PasswordFindings { problem: find_restriction(user), ..PasswordFindings::default() };
     let resolver = resolver_ref(cx, &user.owner.resolver).filter(|resolver| {
         matches!(resolver.definition.kind, ResolverKind::Passwd | ResolverKind::Sql)
-            && resolver.spec.resolver().as_str() != crate::resolver_name::LOCAL_ADMIN_RESOLVER
+            && resolver.spec.resolver().as_str() != crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER
     });
     let Some(resolver) = resolver else { return Ok(found) };
     let answer = cx.ask(Question::InspectPasswordHash { resolver, user_id: user.owner.user_id.clone() })?;

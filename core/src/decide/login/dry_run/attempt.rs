@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{Acceptance, DryRun, Outcome, Rejection, Report};
-use crate::application::{LoginClient, is_second_factor};
-use crate::assumption::{Assumption, TokenlessRule};
+use crate::algo::radius::nas_identifier::NasKey;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
+use crate::configuration::application::{LoginClient, is_second_factor};
+use crate::context::assumption::{Assumption, TokenlessRule};
+use crate::context::view::View;
 use crate::context::{Context, Request as _};
 use crate::decide::directory::user::UserResolution;
 use crate::decide::login::application;
@@ -15,14 +17,12 @@ use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::radius::{RadiusLogin, find_radius_client};
 use crate::decide::login::validate::{Check, filter_by_type};
 use crate::decide::tokens::losttoken::replaced_methods;
+use crate::decision::facts::{Caller, ClientKind, Facts, Question};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Caller, ClientKind, Facts, Question};
-use crate::nas_identifier::NasKey;
 use crate::record::{FirstFactor, TokenType};
 use crate::state::StateRead;
 use crate::token::forward;
 use crate::user::Serial;
-use crate::view::View;
 
 /// Stands in for the user's input, and is compared with nothing.
 const INPUT: &str = "assumed";

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{Client, DryRun, Outcome};
-use crate::application::Application;
 use crate::configuration::Configuration;
+use crate::configuration::application::Application;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, realms_of};
 use crate::decide::rights::{granted_realms, user_access_denied};

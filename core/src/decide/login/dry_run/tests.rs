@@ -5,9 +5,9 @@ use proptest::sample::select;
 
 use super::overview::{Narrowing, UserApplications, narrowing_policies};
 use super::*;
-use crate::application::hash_key;
 use crate::audit::search::Filter;
 use crate::audit::source::SourceNote;
+use crate::configuration::application::hash_key;
 use crate::context::{APPLICATIONS_LEVEL, Request};
 use crate::decide::fixtures::{add_policy, as_root, draft_policy};
 use crate::decide::login::diagnosis::{Diagnose, DiagnoseApplications, DiagnosisReason};
@@ -15,10 +15,10 @@ use crate::decide::login::radius::RadiusLogin;
 use crate::decide::login::validate::Check;
 use crate::decide::system::applications::SetApplication;
 use crate::decide::system::policy::{PreviewPolicy, SetPolicy};
+use crate::decide::test_state::TestState;
 use crate::decide::tokens::losttoken::LostToken;
-use crate::facts::{Caller, RemoteReply};
+use crate::decision::facts::{Caller, RemoteReply};
 use crate::record::{ApplicationKind, ApplicationV1, GroupV1, Key, Record};
-use crate::test_state::TestState;
 use crate::time::UnixMillis;
 use crate::token::init::Init;
 

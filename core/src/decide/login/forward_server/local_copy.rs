@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use crate::base64url;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::policy::value::OtpPinMode;
 use crate::record::{IndexKey, Key, TokenType, TokenV1, UsageV1};
+use crate::text::base64url;
 use crate::token::fido2::Assertion;
 use crate::token::{Attempt, Verification, forward};
 use crate::user::Serial;

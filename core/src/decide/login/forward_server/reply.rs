@@ -9,9 +9,9 @@ use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::check_request::Check;
 use crate::decide::login::grant::Evidence;
 use crate::decide::login::verdict::{LoginDetail, LoginStatus, Verdict};
-use crate::facts::RemoteReply;
+use crate::decision::facts::RemoteReply;
+use crate::decision::upstream_reply::{is_success, reports_outage};
 use crate::secret::SecretText;
-use crate::upstream_reply::{is_success, reports_outage};
 
 pub(super) fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply, check: &Check) -> Verdict {
     let (answered, mut relayed) = (check.transaction_id.as_deref(), None);

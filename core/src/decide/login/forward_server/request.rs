@@ -5,9 +5,9 @@ use crate::decide::directory::user::KnownUser;
 use crate::decide::login::check_request::Check;
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decision::Stop;
-use crate::facts::ForwardedLogin;
+use crate::decision::facts::ForwardedLogin;
+use crate::decision::upstream_request::{Endpoint, HttpOptions};
 use crate::policy::catalogue::authentication::FORWARD_TIMEOUT;
-use crate::upstream_request::{Endpoint, HttpOptions};
 
 /// The options that are never forwarded.
 const WITHHELD: [&str; 6] = [

@@ -1,12 +1,12 @@
 //! Decrypts the secrets of the servers in a policy.
 
 use crate::context::Context;
+use crate::decision::facts::RemoteServer;
+use crate::decision::upstream_request::ServiceAccount;
 use crate::decision::{Refusal, Stop};
-use crate::facts::RemoteServer;
 use crate::policy::forward_server::{SEAL_CONTEXT, Server, servers, service_account};
+use crate::secret::url_password::UrlParts;
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
-use crate::upstream_request::ServiceAccount;
-use crate::url_password::UrlParts;
 
 /// Returns the servers with decrypted secrets, skipping any whose secret is missing or was encrypted by another
 /// cluster.

@@ -20,16 +20,15 @@ use crate::decide::login::{application, forward_relay};
 use crate::decide::pin::PinOtpSplit;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner};
 use crate::decide::usage::last_access::record_indirect_use;
+use crate::decision::upstream_request::PluginRequest;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::value::OtpPinMode;
 use crate::record::{InfoValue, Pin, TokenType, TokenV1, UsageV1};
 use crate::secret::{SecretText, constant_time_eq};
-use crate::token::{Attempt, UpcomingOtps};
-use crate::token_info;
-use crate::upstream_request::PluginRequest;
+use crate::token::{Attempt, UpcomingOtps, token_info};
 use crate::user::Serial;
-use crate::user_input::strip_whitespace;
+use crate::user::user_input::strip_whitespace;
 
 /// Number of codes that an offline client holds.
 const OFFLINE_CODE_COUNT: u32 = 100;

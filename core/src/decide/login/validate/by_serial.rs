@@ -4,8 +4,8 @@ use std::ops::ControlFlow::{Break, Continue};
 
 use crate::context::Context;
 use crate::record::{IndexKey, OwnerHead};
+use crate::text::wildcard::matches_pattern;
 use crate::user::{Owner, Serial};
-use crate::wildcard::matches_pattern;
 
 /// Maximum number of tokens to scan for a wildcard serial before rejecting the request. Without a limit, an
 /// unauthenticated request could tie up the node.

@@ -6,12 +6,12 @@
 use ipnet::IpNet;
 
 use super::{APPLICATIONS_MAX, conflict, owner_of};
-use crate::application::Application;
 use crate::configuration::Configuration;
+use crate::configuration::application::Application;
+use crate::configuration::radius_client::{RadiusClientEntry, format_network};
 use crate::context::Context;
 use crate::decide::login::radius::find_radius_client;
 use crate::decision::{Refusal, Stop};
-use crate::radius_client::{RadiusClientEntry, format_network};
 use crate::record::{FirstFactor, Key};
 use crate::secret::Keyring;
 

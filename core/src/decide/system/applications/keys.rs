@@ -3,7 +3,7 @@
 use data_encoding::HEXLOWER;
 
 use super::{conflict, find_application, put};
-use crate::application::{generate_key, hash_key};
+use crate::configuration::application::{generate_key, hash_key};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;

@@ -12,7 +12,7 @@ use crate::policy::radius_reply::RadiusReply;
 use crate::record::{
     ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1, TokenType,
 };
-use crate::resolver_name::{ADMIN_REALM, name_of};
+use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
 use crate::time::{DateTime, UnixMillis};
 use crate::user::RealmName;
 

@@ -3,19 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::select;
-use crate::application::{Application, is_second_factor};
+use crate::configuration::application::{Application, is_second_factor};
+use crate::configuration::fields::resolver::CHECK_PASSWORDS;
 use crate::context::{Context, Request};
 use crate::decide::directory::groups::{self, GroupList};
 use crate::decide::rights::granted_realms;
 use crate::decide::rollout::application_users::{Enrollment, count_enrolled};
 use crate::decision::Stop;
-use crate::fields::resolver::CHECK_PASSWORDS;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::USERLIST;
 use crate::record::{
     ApplicationV1, Channel, FirstFactor, GroupV1, Parameter, ResolverKind, ResolverV1, TokenType,
 };
-use crate::roster::Freshness;
+use crate::resolver::roster::Freshness;
 use crate::settings::parse_bool;
 use crate::time::UnixMillis;
 use crate::user::{ApplicationName, ResolverSpec};

@@ -1,7 +1,7 @@
 //! An administrator's test login at an application.
 
 use super::find_application;
-use crate::application::LoginClient;
+use crate::configuration::application::LoginClient;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
 use crate::decide::login::radius::RadiusLogin;

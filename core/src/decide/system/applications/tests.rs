@@ -6,9 +6,9 @@ use crate::decide::config::{
 };
 use crate::decide::fixtures::{add_policy, add_token, as_root};
 use crate::decide::system::radius_clients::{RemoveRadiusClient, SetRadiusClient};
+use crate::decide::test_state::TestState;
 use crate::decide::users::realm::DelRealm;
 use crate::decide::users::resolver::{MigrateResolver, SetResolver};
-use crate::test_state::TestState;
 
 const SECRET: &str = "0123456789abcdef0123456789abcdef";
 

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use super::finding::{Administrators, Finding};
 use super::policies::{is_unconditional, unused_name, value};
 use super::tokens::is_second_factor;
-use crate::availability::Availability;
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::admins::roles::holder_status::{HolderStatus, holder_statuses};
@@ -17,7 +16,7 @@ use crate::decide::directory::roster_search::roster;
 use crate::decide::directory::search_users;
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Stop;
-use crate::group::MatchEffect;
+use crate::decision::availability::Availability;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::policy::query::{Lookup, Match, Precedence};
@@ -25,8 +24,9 @@ use crate::policy::radius_reply::short_name;
 use crate::policy::role::{Holder, PERMISSION_SCOPES};
 use crate::policy::{Directory, Identity, Subject};
 use crate::record::{GroupV1, IndexKey, Key};
-use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use crate::roster::Freshness;
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::resolver::roster::Freshness;
+use crate::user::group::MatchEffect;
 use crate::user::{Owner, PolicyName, RealmName, ResolverSpec, UserEntry};
 
 /// The reason an administrator can sign in with only a password.

@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use super::finding::{Finding, LoginProblem};
 use super::policies::{active_policies, unused_name, value};
-use crate::application::Application;
-use crate::availability::Availability;
 use crate::configuration::Configuration;
+use crate::configuration::application::Application;
 use crate::context::{Context, Request};
 use crate::decide::directory::groups;
 use crate::decide::directory::roster_search::{prefetch_rosters, roster};
 use crate::decide::login::autoenroll::parse_types;
 use crate::decision::Stop;
+use crate::decision::availability::Availability;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::authentication::PUSH_CONFIRMATION;
 use crate::policy::catalogue::authorization::AUTHORIZE;
@@ -19,8 +19,8 @@ use crate::policy::catalogue::enrollment::{AUTOENROLLMENT, PUSH_APP};
 use crate::policy::condition::user_list::with_group_names;
 use crate::policy::{Policy, Scope};
 use crate::record::{Channel, ResolverKind};
-use crate::resolver_name::{name_of, spec};
-use crate::roster::{Freshness, MEMBER_OF};
+use crate::resolver::resolver_name::{name_of, spec};
+use crate::resolver::roster::{Freshness, MEMBER_OF};
 use crate::user::{PolicyName, ResolverSpec};
 
 /// Returns the findings to show as warnings when policies are edited.

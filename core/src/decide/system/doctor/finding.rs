@@ -1,8 +1,8 @@
 //! Findings, with their codes and severities.
 
 use crate::audit::AuditProblem;
-use crate::fields::ignored_settings::IgnoredSetting;
-use crate::fields::proxy::UnusedProxy;
+use crate::configuration::fields::ignored_settings::IgnoredSetting;
+use crate::configuration::fields::proxy::UnusedProxy;
 use crate::policy::role::Holder;
 use crate::record::Channel;
 use crate::settings::security;

@@ -2,7 +2,7 @@
 
 use super::finding::Finding;
 use crate::decide::usage::idle::job_state;
-use crate::resolver_name::name_of;
+use crate::resolver::resolver_name::name_of;
 use crate::settings::Settings;
 use crate::state::StateRead;
 

@@ -8,19 +8,19 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use super::finding::LoginProblem;
-use crate::availability::Availability;
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::roster_search::{prefetch_rosters, roster};
 use crate::decide::directory::user::UserParams;
 use crate::decide::login::dry_run::{Client, DryRun, Outcome, Report, login_policies, policy_addresses};
 use crate::decision::Stop;
-use crate::facts::{Answer, Question};
+use crate::decision::availability::Availability;
+use crate::decision::facts::{Answer, Question};
 use crate::policy::Policy;
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::record::IndexKey;
-use crate::resolver_name::ADMIN_REALM;
-use crate::roster::{Freshness, Roster};
+use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::resolver::roster::{Freshness, Roster};
 use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
 /// Dry runs in all, which the clients share.

@@ -11,7 +11,7 @@ use crate::policy::condition::user::UserCoverage;
 use crate::policy::nondefault_otp_parameters::nondefault_otp_actions;
 use crate::policy::value::{ActionValue, IntOrDuration, words};
 use crate::policy::{Policy, PolicySet, Scope};
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::PolicyName;
 
 /// The `autoenrollment` values that select a token type.

@@ -2,11 +2,11 @@
 
 use super::finding::Finding;
 use crate::configuration::Configuration;
-use crate::fields::ignored_settings::{ignored_settings, is_set};
-use crate::fields::provider::DEFAULT_COUNTRY_CODE;
-use crate::fields::proxy::unused_proxy;
+use crate::configuration::fields::ignored_settings::{ignored_settings, is_set};
+use crate::configuration::fields::provider::DEFAULT_COUNTRY_CODE;
+use crate::configuration::fields::proxy::unused_proxy;
+use crate::decide::sealed_fields::provider_encryption_context;
 use crate::message::provider_class::ProviderClass;
-use crate::sealed_fields::provider_encryption_context;
 use crate::secret::{Keyring, Purpose};
 
 /// Maximum number of settings named in one finding.

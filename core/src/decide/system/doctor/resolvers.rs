@@ -6,7 +6,7 @@ use crate::context::{Context, Request as _};
 use crate::decide::users::resolver_overview::GetResolverOverview;
 use crate::decision::Stop;
 use crate::record::{Parameter, ResolverKind};
-use crate::resolver_name::name_of;
+use crate::resolver::resolver_name::name_of;
 
 /// The values of `UIDTYPE` that select the DN.
 const DN_NAMES: [&str; 4] = ["", "DN", "entryDN", "distinguishedName"];

@@ -2,14 +2,14 @@ use std::sync::Arc;
 
 use super::*;
 use crate::decide::fixtures::{add_policy, add_token, state_with_admins};
+use crate::decide::test_state::TestState;
 use crate::record::{
     ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupV1, InfoValue, Key, PolicyV1,
     RadiusClientV1, RadiusCredential, RealmV1, Record, ResolverKind, TokenType, TokenV1,
 };
-use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
+use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::Purpose;
 use crate::settings::security;
-use crate::test_state::TestState;
 use crate::time::UnixMillis;
 use crate::user::Owner;
 

@@ -7,8 +7,7 @@ use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::record::{Key, PAIRING_STATE_KEY, Record, TokenInfo, TokenType, TokenV1};
 use crate::state::StateRead;
 use crate::token::phone::pairing::PAIRING_EXPIRY_KEY;
-use crate::token::push;
-use crate::token_info;
+use crate::token::{push, token_info};
 
 /// Maximum number of serials listed in a finding.
 const SERIALS_MAX: usize = 20;

@@ -92,9 +92,9 @@ fn check_lockout(cx: &mut Context<'_>, writer: &PolicyWriter) -> Result<(), Stop
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, add_policy_for, as_root, draft_policy, exists};
+    use crate::decide::test_state::TestState;
     use crate::record::Key;
     use crate::state::StateRead as _;
-    use crate::test_state::TestState;
 
     fn policy(scope: &str, action: &str, user: &str) -> SetPolicy {
         draft_policy(scope, action, user, "*")

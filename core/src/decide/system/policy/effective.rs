@@ -6,13 +6,13 @@ use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, identify_user};
 use crate::decide::policy_lookup::{PolicyTarget, subject};
 use crate::decision::Stop;
-use crate::masking::mask;
 use crate::policy::Scope;
 use crate::policy::action_syntax::RawValue;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::authorization::PRIORITY;
 use crate::policy::masking::action_syntax;
 use crate::policy::query::{Lookup, Precedence};
+use crate::settings::masking::mask;
 use crate::user::PolicyName;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -84,7 +84,7 @@ impl Request for GetEffectiveRules {
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, add_policy_for};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     #[test]
     fn most_specific_policy_wins() {

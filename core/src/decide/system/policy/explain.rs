@@ -20,7 +20,7 @@ use crate::policy::query::{Applicability, Lookup};
 use crate::policy::validate::normalize_policy;
 use crate::policy::{Policy, PolicyChanges, Scope, Subject, import_export};
 use crate::user::PolicyName;
-use crate::user_input::to_nfc;
+use crate::user::user_input::to_nfc;
 
 /// Evaluates the policies for a hypothetical request at the current time. Empty parameters are ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -174,9 +174,9 @@ impl Request for ExplainLogins {
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, add_policy_for, as_root, exists};
+    use crate::decide::test_state::TestState;
     use crate::policy::query::Column;
     use crate::record::Key;
-    use crate::test_state::TestState;
 
     fn explain(state: &mut TestState, draft: &str) -> Result<Vec<(String, Applicability)>, Refusal> {
         let some = |text: &str| Some(text.to_owned());

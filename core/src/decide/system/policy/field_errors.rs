@@ -136,7 +136,7 @@ fn validate_realms(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn invalid_fields(name: &str, record: PolicyV1) -> Vec<PolicyField> {
         let mut state = TestState::with_users();

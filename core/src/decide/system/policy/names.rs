@@ -6,14 +6,14 @@ use crate::configuration::Configuration;
 use crate::context::{APPLICATIONS_LEVEL, Context, format_level};
 use crate::decide::directory::groups::{find_existing, find_in};
 use crate::decision::{Refusal, Stop};
-use crate::group::Group;
 use crate::policy::condition::client::ClientCondition;
 use crate::policy::condition::split_negation;
 use crate::policy::condition::user::UserCondition;
 use crate::policy::condition::user_list::{format_group, group_label, split_conditions, typed_group};
 use crate::record::{GroupV1, PolicyV1};
-use crate::roster::{Freshness, MEMBER_OF};
+use crate::resolver::roster::{Freshness, MEMBER_OF};
 use crate::user::PolicyName;
+use crate::user::group::Group;
 
 /// A live preview runs on every keystroke, so it must not list a directory again for each unknown name.
 pub(super) fn resolve_names(

@@ -17,7 +17,6 @@ use crate::decide::login::dry_run::Outcome;
 use crate::decide::login::dry_run::overview::logins_to_test;
 use crate::decide::policy_lookup::local_time;
 use crate::decision::Stop;
-use crate::masking::mask;
 use crate::policy::action_syntax::{RawValue, parse_items};
 use crate::policy::catalogue::access::{READ, SystemRight, WRITE};
 use crate::policy::catalogue::authentication as login;
@@ -29,7 +28,8 @@ use crate::policy::masking::action_syntax;
 use crate::policy::query::Authorization;
 use crate::policy::{Identity, Policy, Scope, Subject};
 use crate::record::PolicyV1;
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::settings::masking::mask;
 use crate::user::{ApplicationName, PolicyName};
 
 /// Evaluates a policy as if it were stored, without saving it.
@@ -374,10 +374,10 @@ fn affects_tokenless_users(policy: &Policy) -> bool {
 mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, add_policy_for, add_token, as_root, draft_policy, exists};
+    use crate::decide::test_state::TestState;
     use crate::decision::Refusal;
     use crate::policy::query::Applicability;
     use crate::record::Key;
-    use crate::test_state::TestState;
 
     /// H1 and H2 belong to alice, H3 to bob, and G1 to carol in realm `lab`.
     fn state() -> TestState {

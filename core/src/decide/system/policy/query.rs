@@ -14,7 +14,7 @@ use crate::policy::masking::masked;
 use crate::policy::query::{Lookup, Precedence};
 use crate::policy::{Identity, Policy, Scope, Subject};
 use crate::record::Key;
-use crate::user_input::to_nfc;
+use crate::user::user_input::to_nfc;
 
 /// `system/getPolicy`: returns the policies that match all filters. Empty filters are ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

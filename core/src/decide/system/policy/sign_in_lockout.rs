@@ -7,13 +7,13 @@ use crate::decide::admins::roles::store::resulting_policies;
 use crate::decide::policy_lookup::{PolicyTarget, subject};
 use crate::decide::rights::escalation::pending_policies;
 use crate::decide::rights::grants::{Grants, local_admins, local_identity};
+use crate::decision::facts::is_api_key;
 use crate::decision::{Refusal, Stop};
-use crate::facts::is_api_key;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::catalogue::authorization::AUTHORIZE;
 use crate::policy::query::Authorization;
 use crate::policy::{PolicySet, Subject};
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::PolicyName;
 
 pub const SIGN_IN_WARNING: &str = "this change bars you or every local Owner from signing in from your address; \

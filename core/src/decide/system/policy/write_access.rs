@@ -2,11 +2,11 @@
 
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::Administrator;
+use crate::decision::facts::Administrator;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::{Identity, Scope, Subject};
 use crate::record::{IndexKey, Key};
-use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of};
+use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of};
 use crate::user::AdminLogin;
 
 /// The administrators who can edit policies, ignoring time and client conditions.
@@ -96,9 +96,9 @@ mod tests {
     use super::*;
     use crate::context::Request;
     use crate::decide::fixtures::{add_policy_for, as_root, state_with_admins};
+    use crate::decide::test_state::TestState;
     use crate::record::{RealmV1, Record, ResolverKind};
-    use crate::resolver_name::spec;
-    use crate::test_state::TestState;
+    use crate::resolver::resolver_name::spec;
     use crate::user::RealmName;
 
     struct GetPolicyWriters;

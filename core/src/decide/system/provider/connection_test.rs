@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use super::{ProviderParams, SetProvider};
-use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::rights::require_system_right;
+use crate::decide::sealed_fields::provider_encryption_context;
+use crate::decision::availability::Availability;
+use crate::decision::facts::{ProviderTest, Question};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{ProviderTest, Question};
 use crate::message::ProviderRef;
 use crate::message::template::{Content, MailText, MessageBody, SmsText, VoiceCallText};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::Channel;
-use crate::sealed_fields::provider_encryption_context;
 use crate::secret::SecretText;
 
 const TEST_OTP: &str = "123456";
@@ -113,8 +113,8 @@ fn test_message(channel: Channel, to: &str) -> Content {
 mod tests {
     use super::*;
     use crate::decide::system::provider::GetProvider;
+    use crate::decide::test_state::TestState;
     use crate::secret::Purpose;
-    use crate::test_state::TestState;
 
     fn http_sms_provider(url: &str, password: &str) -> SetProvider {
         SetProvider {

@@ -129,7 +129,7 @@ mod tests {
     use super::super::{GetProvider, ProviderView};
     use super::*;
     use crate::decide::system::settings::{ConfigView, DelConfig, GetConfig, SetConfig};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     const HTTP_CLASS: &str = "smsprovider.HttpSMSProvider.HttpSMSProvider";
     const SMTP_CLASS: &str = "linotp.provider.emailprovider.SMTPEmailProvider";

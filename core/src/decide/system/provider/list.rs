@@ -64,7 +64,7 @@ mod tests {
     use super::*;
     use crate::decide::fixtures::add_policy;
     use crate::decide::system::provider::{ProviderParams, SetProvider};
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     #[test]
     fn providers_are_listed_in_failover_order() {

@@ -2,11 +2,11 @@
 
 use serde_json::Value;
 
+use crate::configuration::fields::ignored_settings::{IgnoredSetting, Reason, ignored_settings, is_set};
+use crate::configuration::fields::provider::OAUTH_URL;
+use crate::configuration::fields::proxy::unused_proxy;
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decision::Refusal;
-use crate::fields::ignored_settings::{IgnoredSetting, Reason, ignored_settings, is_set};
-use crate::fields::provider::OAUTH_URL;
-use crate::fields::proxy::unused_proxy;
 use crate::message::provider_class::ProviderClass;
 use crate::record::Channel;
 
@@ -75,12 +75,12 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::decide::sealed_fields::provider_encryption_context;
     use crate::decide::system::doctor::{CheckConfiguration, Finding};
     use crate::decide::system::provider::{ProviderParams, SetProvider};
+    use crate::decide::test_state::TestState;
     use crate::record::{Key, ProviderV1, Record};
-    use crate::sealed_fields::provider_encryption_context;
     use crate::secret::{Purpose, SecretText};
-    use crate::test_state::TestState;
 
     const MAIL: &str = "SMTPEmailProvider";
     const HTTP_PROVIDER_CLASS: &str = "HttpSMSProvider";

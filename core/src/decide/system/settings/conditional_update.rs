@@ -1,13 +1,13 @@
 //! Settings for the admin UI. Changes are atomic and fail if a value has changed since the form was loaded.
 
 use super::{Entry, LegacyProviderKey, remove, setting_syntax, writable_key};
-use crate::branding::is_branding_key;
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
-use crate::masking::mask;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::SettingValue;
+use crate::settings::branding::is_branding_key;
+use crate::settings::masking::mask;
 use crate::settings::{MODIFIED_KEY, Settings};
 
 /// Entries managed by other calls, in addition to those that [`writable_key`] rejects.
@@ -121,7 +121,7 @@ mod tests {
     use crate::configuration::Configuration;
     use crate::decide::cluster::bootstrap::Bootstrap;
     use crate::decide::system::settings::SetConfig;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn change(key: &str, seen: &str, value: Option<&str>) -> SettingChange {
         SettingChange { key: key.to_owned(), expected: seen.to_owned(), value: value.map(str::to_owned) }

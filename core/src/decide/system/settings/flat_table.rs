@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 
 use data_encoding::HEXLOWER;
 
-use crate::branding::is_branding_key;
 use crate::configuration::Configuration;
 use crate::decide::system::provider::is_legacy_provider;
 use crate::decide::users::resolver::{ResolverField, display_parameter};
-use crate::masking::{Syntax, mask};
 use crate::policy::masking::mask_actions;
 use crate::record::SettingValue;
-use crate::resolver_name::type_name;
+use crate::resolver::resolver_name::type_name;
 use crate::secret::Sealed;
+use crate::settings::branding::is_branding_key;
+use crate::settings::masking::{Syntax, mask};
 use crate::settings::stored_key;
 use crate::user::ResolverSpec;
 
@@ -100,8 +100,8 @@ pub(crate) fn flat_config(configuration: &Configuration) -> BTreeMap<String, Str
 mod tests {
     use super::*;
     use crate::decide::system::provider::{ProviderParams, SetProvider};
+    use crate::decide::test_state::TestState;
     use crate::decide::users::resolver::SetResolver;
-    use crate::test_state::TestState;
 
     #[test]
     fn listing_matches_linotp_format() {

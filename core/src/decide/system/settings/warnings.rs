@@ -2,9 +2,9 @@
 
 use super::conditional_update::MANAGED_KEYS;
 use super::{LegacyProviderKey, writable_key};
-use crate::branding::is_branding_key;
 use crate::context::Context;
 use crate::record::{Channel, Key, Record, SettingValue};
+use crate::settings::branding::is_branding_key;
 use crate::settings::{DEFAULT_REALM, PATH_WARNING, check, find, has_path, nearest_key, needs_plaintext};
 use crate::user::RealmName;
 

@@ -4,16 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::not_found;
+use crate::audit::event::destination::Destination;
+use crate::audit::event::filter::is_known_pattern;
+use crate::audit::event::webhook::{encode_secret, signing_key};
 use crate::context::{Context, Request, SINK_OPTIONS_LEVEL, SINKS_LEVEL, format_level};
 use crate::decide::rights::require_sink_rights;
 use crate::decision::{ErrorKind, Refusal, Stop};
-use crate::event::destination::Destination;
-use crate::event::filter::is_known_pattern;
-use crate::event::webhook::{encode_secret, signing_key};
-use crate::masking::{Syntax, mask, unmask};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
 use crate::secret::{Purpose, SecretText, constant_time_eq};
+use crate::settings::masking::{Syntax, mask, unmask};
 use crate::user::SinkName;
 
 /// Each sink reads and formats the audit log separately, on the leader.

@@ -10,9 +10,9 @@ use crate::decide::directory::user::KnownUser;
 use crate::decide::rights::device_routes::{OWNED_TOKENS_MAX, owned_serials};
 use crate::decide::rights::reach::Reach;
 use crate::import::Row;
-use crate::otp_key::OtpKeys;
 use crate::record::TokenV1;
-use crate::token_info;
+use crate::token::otp_key::OtpKeys;
+use crate::token::token_info;
 use crate::user::{Owner, Serial};
 
 /// Each owner's serials, including those from earlier rows of the batch.

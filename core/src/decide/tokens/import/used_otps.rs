@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use crate::algo::HashAlgorithm;
 use crate::algo::hotp::Hotp;
+use crate::algo::seed::key_bytes;
 use crate::algo::totp::{step_at, window_around};
 use crate::context::Context;
 use crate::import::Row;
 use crate::import::device::LastUse;
 use crate::record::{TokenType, TokenV1};
-use crate::seed::key_bytes;
-use crate::token_info;
+use crate::token::token_info;
 use crate::user::Serial;
 
 /// Raises the token's counter to the one in the file. LinOTP parses this counter but ignores it.

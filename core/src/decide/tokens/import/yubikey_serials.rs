@@ -5,12 +5,12 @@
 //! full ID.
 
 use super::has_seed;
+use crate::algo::seed::clean_hex;
 use crate::algo::yubikey::decode_modhex;
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::import::{Row, SerialCollision};
 use crate::record::TokenV1;
-use crate::seed::clean_hex;
 use crate::user::Serial;
 
 pub(super) fn choose_serial<'r>(cx: &mut Context<'_>, row: &'r Row) -> Result<&'r str, Stop> {

@@ -3,8 +3,8 @@ use crate::decide::fixtures::{
     add_challenge, exists, owner_of, selection, state_with_four_tokens, token_exists,
 };
 use crate::decide::rights::token_selection::UnmatchedSelector;
+use crate::decide::test_state::TestState;
 use crate::record::Key;
-use crate::test_state::TestState;
 use crate::user::{RealmName, TransactionId};
 
 /// H1 and H2 belong to alice, H3 belongs to bob and X1 is unassigned. All have three failures.

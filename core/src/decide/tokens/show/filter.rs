@@ -10,9 +10,9 @@ use crate::decide::directory::user::{UserParams, UserResolution, identify_user, 
 use crate::decide::rights::GrantedRealms;
 use crate::decision::Stop;
 use crate::record::{OwnerHead, RawStr, TokenHead, TokenType};
+use crate::text::wildcard::matches_ignore_case;
+use crate::user::user_input::to_nfc;
 use crate::user::{RealmName, ResolverSpec, Serial};
-use crate::user_input::to_nfc;
-use crate::wildcard::matches_ignore_case;
 
 /// Placeholder login for an owner who no longer exists. Also accepted as an owner filter.
 pub(crate) const NO_USER_INFO: &str = "/:no user info:/";

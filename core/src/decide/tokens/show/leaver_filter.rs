@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 
 use super::Candidate;
 use super::owner_names::OwnerIds;
-use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::departed::{Logins, complete_roster};
 use crate::decide::usage::idle::{IdlePeriod, stored_mark};
+use crate::decision::availability::Availability;
 use crate::decision::{Refusal, Stop};
 use crate::record::{DirectoryProblem, Key, TokenHead};
-use crate::resolver_name::{is_local_admin_resolver, name_of};
+use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::settings::leavers::parse_period;
 use crate::state::StateRead;
 use crate::user::{ResolverSpec, UserId};

@@ -6,14 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::availability::{Availability, Outage};
 use crate::context::Context;
 use crate::decide::directory::user::{search_users, users_by_id};
 use crate::decide::directory::{is_deleted, resolver_ref};
 use crate::decision::Stop;
-use crate::facts::{LongList, Question, SerialPage};
+use crate::decision::availability::{Availability, Outage};
+use crate::decision::facts::{LongList, Question, SerialPage};
 use crate::record::ResolverKind;
-use crate::resolver_name::{is_local_admin_resolver, name_of};
+use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::user::{ResolverSpec, UserEntry, UserId};
 
 /// Maximum number of users per resolver to look up by ID. Above this, all users are listed in one query, which the

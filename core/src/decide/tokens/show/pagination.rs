@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::{Candidate, GroupCounts, ROWS_MAX, ShowTokens};
 use crate::context::Context;
 use crate::decision::Refusal;
-use crate::facts::SerialPage;
+use crate::decision::facts::SerialPage;
 
 /// Rows per page if `pagesize` was sent but is not a positive number.
 const PAGE_SIZE_FALLBACK: u64 = 20;

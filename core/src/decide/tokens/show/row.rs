@@ -5,22 +5,22 @@ use std::sync::Arc;
 use super::filter::NO_USER_INFO;
 use super::owner_names::{OwnerIds, OwnerName, OwnerNames};
 use super::status::TokenGroup;
-use crate::ascii_json::quoted;
 use crate::context::Context;
 use crate::decide::directory::known_logins::last_known_login;
 use crate::decide::reports::enrollment::awaits_setup;
 use crate::decide::usage::lockout;
 use crate::decide::usage::lockout::Lock;
 use crate::decision::Stop;
-use crate::facts::SerialPage;
+use crate::decision::facts::SerialPage;
 use crate::record::{InfoValue, Key, Record, TokenHead, TokenInfo, TokenType, TokenV1, UsageV1};
-use crate::resolver_name::resolver_id;
+use crate::resolver::resolver_name::resolver_id;
 use crate::state::Slot;
+use crate::text::ascii_json::quoted;
 use crate::time::UnixMillis;
+use crate::time::validity_date::parse_validity;
 use crate::token::skipped_otps;
-use crate::token_info::LOST;
+use crate::token::token_info::LOST;
 use crate::user::{Owner, RealmName, Serial};
-use crate::validity_date::parse_validity;
 
 /// Placeholder login for an owner who could not be looked up, and who may well exist.
 pub const OWNER_UNAVAILABLE: &str = "/:resolver unavailable:/";

@@ -12,7 +12,7 @@ use crate::configuration::Configuration;
 use crate::decide::usage::lockout::effective_fail_count;
 use crate::decision::Refusal;
 use crate::record::{RawStr, TokenHead};
-use crate::resolver_name::resolver_id;
+use crate::resolver::resolver_name::resolver_id;
 use crate::time::UnixMillis;
 use crate::user::ResolverSpec;
 

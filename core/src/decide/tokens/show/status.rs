@@ -3,7 +3,7 @@
 use crate::decide::usage::lockout::effective_fail_count;
 use crate::record::{TokenHead, TokenType, UsageV1};
 use crate::time::UnixMillis;
-use crate::validity_date::parse_validity;
+use crate::time::validity_date::parse_validity;
 
 /// Tokens count as expiring during their last two weeks, which leaves time to get a replacement.
 const EXPIRY_WARNING_SECONDS: u64 = 14 * 86_400;
@@ -121,8 +121,8 @@ mod tests {
     use super::super::ShowTokens;
     use super::*;
     use crate::decide::fixtures::add_token;
+    use crate::decide::test_state::TestState;
     use crate::record::InfoValue;
-    use crate::test_state::TestState;
 
     fn state() -> TestState {
         let mut state = TestState::with_users();

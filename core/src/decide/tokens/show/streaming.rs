@@ -11,7 +11,7 @@ use super::row::{TokenRow, rows};
 use super::{ShowTokens, TokenPage};
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::facts::SerialPage;
+use crate::decision::facts::SerialPage;
 use crate::record::ResolverKind;
 
 /// Pages with more rows than this are streamed.
@@ -128,8 +128,8 @@ impl Request for NextRows {
 mod tests {
     use super::*;
     use crate::decide::fixtures::add_token;
-    use crate::facts::Question;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
+    use crate::decision::facts::Question;
 
     /// Creates a state with a few token owners in `guests`, and with more owners in `staff` than can be looked up by
     /// ID.
@@ -189,7 +189,7 @@ mod tests {
         ] {
             state.permits.clear();
             let page = state.run(&StreamTokens(show.clone())).unwrap();
-            assert_eq!(state.permits.contains(&crate::facts::LongList::Tokens), waits, "{show:?}");
+            assert_eq!(state.permits.contains(&crate::decision::facts::LongList::Tokens), waits, "{show:?}");
             assert_eq!(matches!(page.rows, Rows::Deferred(_)), waits, "{show:?}");
         }
     }

@@ -1,9 +1,9 @@
 use super::*;
 
 use crate::decide::fixtures::{add_policy, add_token, root_admin};
-use crate::facts::Answer;
+use crate::decide::test_state::TestState;
+use crate::decision::facts::Answer;
 use crate::record::{AutoResync, InfoValue, Record, ResolverKind, ResolverV1, TokenV1};
-use crate::test_state::TestState;
 use crate::time::UnixMillis;
 use crate::user::UserId;
 
@@ -388,7 +388,7 @@ fn an_outage_orphans_no_token_but_deleting_the_resolver_does() {
 
 #[test]
 fn owners_missing_from_a_truncated_listing_are_not_orphans() {
-    let (mut state, spec) = (state(), crate::resolver_name::spec(ResolverKind::Ldap, "big"));
+    let (mut state, spec) = (state(), crate::resolver::resolver_name::spec(ResolverKind::Ldap, "big"));
     let definition = ResolverV1 { kind: ResolverKind::Ldap, parameters: [].into(), readonly: false };
     state.put(Key::Resolver("big".into()), Record::Resolver(Arc::new(definition)));
     for id in (0..1200).map(|number| format!("big{number}")) {

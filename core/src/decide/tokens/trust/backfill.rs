@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use super::{Factors, store};
-use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::directory::users_by_id;
 use crate::decision::Stop;
+use crate::decision::availability::Availability;
 use crate::record::{IndexKey, Key, Record, TokenTrustV1};
 use crate::state::StateRead;
 use crate::user::{Owner, ResolverSpec, Serial, UserId};

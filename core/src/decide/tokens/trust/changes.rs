@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{Factors, is_factor, is_supported, realms_of_token, required, store, stored, upstream};
+use crate::context::view::TokenChange;
 use crate::context::{Context, TokenIntent};
 use crate::decide::directory::known_logins::looked_up_users;
 use crate::decide::reports::enrollment::awaits_first_use;
@@ -15,9 +16,8 @@ use crate::policy::catalogue::admin;
 use crate::policy::catalogue::selfservice::MFA_LOGIN;
 use crate::record::{IndexKey, Key, Record, SessionStage, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel};
 use crate::time::UnixMillis;
+use crate::user::user_input::to_nfc;
 use crate::user::{Owner, RealmName, Serial};
-use crate::user_input::to_nfc;
-use crate::view::TokenChange;
 
 /// The changes to one user's tokens.
 #[derive(Default)]

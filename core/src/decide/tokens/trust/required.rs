@@ -11,7 +11,7 @@ use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
 use crate::record::{Key, Record, RequiredFactorV1, TokenV1};
-use crate::resolver_name::is_local_admin_resolver;
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH};
 
 pub(super) fn stored(cx: &Context<'_>, owner: &Owner) -> Option<Arc<RequiredFactorV1>> {
@@ -277,7 +277,7 @@ fn local_factors(cx: &mut Context<'_>, user: &KnownUser) -> Vec<Arc<TokenV1>> {
 mod tests {
     use super::*;
     use crate::context::Request;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     fn account(resolver: &str, id: &str) -> Owner {
         Owner { resolver: TestState::spec(resolver), user_id: id.into() }

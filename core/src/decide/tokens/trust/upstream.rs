@@ -7,7 +7,7 @@ use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::{Identity, Subject};
-use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::user::{Owner, RealmName, UNIQUE_ID_LENGTH, UserEntry};
 
 /// Returns the realms in which a policy could forward one of the person's logins, from any client and at any time.

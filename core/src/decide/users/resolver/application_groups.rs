@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decision::{Refusal, Stop};
 use crate::record::{ApplicationV1, GroupReplyV1, GroupV1, Key, Record};
-use crate::roster::Freshness;
+use crate::resolver::roster::Freshness;
 use crate::user::{ResolverName, ResolverSpec};
 
 pub(super) fn rename(cx: &mut Context<'_>, old: &ResolverName, new: &ResolverName) -> Result<(), Stop> {

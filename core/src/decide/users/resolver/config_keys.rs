@@ -11,14 +11,14 @@ use super::parameters::{
     changes_tls, changes_user_ids, destination_parameters, field_type, parse_plain, plain_text,
     secret_identity,
 };
+use crate::configuration::fields::FieldType;
+use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
-use crate::fields::FieldType;
-use crate::fields::secret_masking::resolver_syntax;
-use crate::masking::{Syntax, unmask};
 use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
-use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, spec};
+use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Purpose, constant_time_eq};
+use crate::settings::masking::{Syntax, unmask};
 use crate::settings::stored_key;
 use crate::user::ResolverName;
 

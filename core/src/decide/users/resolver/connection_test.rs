@@ -2,12 +2,12 @@
 
 use super::required;
 use crate::context::{Context, Request};
+use crate::decision::facts::{Question, ResolverTest};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Question, ResolverTest};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{IndexKey, ResolverKind};
-use crate::resolver_failure::ResolverFailure;
-use crate::resolver_name::is_local_admin_resolver;
+use crate::resolver::failure::ResolverFailure;
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::ResolverName;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,7 +34,7 @@ impl Request for TestResolver {
         let Some(definition) = configuration.resolvers.get(&ResolverName::from(name)) else {
             return Err(Refusal::NotFound(format!("resolver {name} not found")).about("name").into());
         };
-        let spec = crate::resolver_name::spec(definition.kind, name);
+        let spec = crate::resolver::resolver_name::spec(definition.kind, name);
         let kind = definition.kind;
         if is_local_admin_resolver(&spec) {
             let admins = cx.view.index(&IndexKey::Admins).len();

@@ -6,14 +6,14 @@ use std::sync::Arc;
 use super::lost_users::loses_all_users;
 use super::parameters::plain_text;
 use super::{SetResolver, TestResolverReply};
-use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::facts::{LongList, Question, ResolverTest};
+use crate::decision::availability::Availability;
+use crate::decision::facts::{LongList, Question, ResolverTest};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::ResolverV1;
-use crate::resolver_failure::{FailureCause, ResolverFailure};
-use crate::resolver_name::{ResolverRef, spec};
+use crate::resolver::failure::{FailureCause, ResolverFailure};
+use crate::resolver::resolver_name::{ResolverRef, spec};
 use crate::user::{ResolverName, UserEntry};
 
 /// The resolver name used for drafts. It is too short to be a valid name, so a draft can never collide with a stored
@@ -154,10 +154,10 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
+    use crate::decide::test_state::TestState;
     use crate::decide::users::resolver::GetResolvers;
     use crate::decide::users::resolver::tests::ldap_resolver_request;
     use crate::decision::Refusal;
-    use crate::test_state::TestState;
 
     fn passwd_draft(name: &str) -> SetResolver {
         SetResolver {

@@ -9,12 +9,12 @@ use crate::context::{Context, Request};
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
+use crate::import::managed_users::{ManagedUser, USERS, UserDiff, serialize_users};
 use crate::import::normalize::is_formatted_number;
-use crate::managed_users::{ManagedUser, USERS, UserDiff, serialize_users};
 use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
-use crate::resolver_name::LOCAL_ADMIN_RESOLVER;
+use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
 use crate::secret::{Keyring, Purpose, SealError};
 use crate::user::ResolverName;
 

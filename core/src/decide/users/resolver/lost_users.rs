@@ -1,10 +1,10 @@
 //! Finds a change after which a resolver still connects, but nobody can log in.
 
-use crate::availability::Availability;
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::facts::{Answer, LongList, Question};
-use crate::resolver_name::ResolverRef;
+use crate::decision::availability::Availability;
+use crate::decision::facts::{Answer, LongList, Question};
+use crate::resolver::resolver_name::ResolverRef;
 use crate::user::UserEntry;
 
 /// A login filter may admit only a small group of the listed users. Two samples must fit into a request's questions.

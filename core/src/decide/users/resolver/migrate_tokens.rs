@@ -12,12 +12,12 @@ use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::pending;
 use crate::decide::tokens::trust::required;
 use crate::decide::tokens::undo_journal;
+use crate::decision::facts::LongList;
 use crate::decision::{Refusal, Stop};
-use crate::facts::LongList;
 use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::IndexKey;
-use crate::resolver_name::{ResolverRef, is_local_admin_resolver};
+use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver};
 use crate::user::{Owner, ResolverName, ResolverSpec, Serial, UserId};
 
 /// Maximum number of tokens rewritten per transaction. Each takes about 330 bytes of the 4 MB transaction limit.

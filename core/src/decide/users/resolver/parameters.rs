@@ -1,14 +1,16 @@
-//! Validates a resolver's parameters against [`crate::fields::resolver`] and seals the secret ones.
+//! Validates a resolver's parameters against [`crate::configuration::fields::resolver`] and seals the secret ones.
 
 use std::collections::BTreeMap;
 
+use crate::configuration::fields::FieldType::{
+    self, Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text,
+};
+use crate::configuration::fields::Presence::{MayBeEmpty, Optional, Required};
+use crate::configuration::fields::resolver::{PROXY_CREDENTIALS, fields, implied_value};
+use crate::configuration::fields::{Field, Role, by_key, by_role};
 use crate::decision::{Refusal, Stop};
-use crate::fields::FieldType::{self, Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text};
-use crate::fields::Presence::{MayBeEmpty, Optional, Required};
-use crate::fields::resolver::{PROXY_CREDENTIALS, fields, implied_value};
-use crate::fields::{Field, Role, by_key, by_role};
-use crate::random_text::Random;
 use crate::record::{Parameter, ResolverKind, ResolverV1};
+use crate::secret::random::Random;
 use crate::secret::{Keyring, Purpose, Sealed, SecretText, constant_time_eq};
 use crate::settings::parse_bool;
 use crate::user::ResolverName;
@@ -277,7 +279,7 @@ fn id_column(map: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     #[test]
     fn proxy_credentials_are_kept_only_for_the_same_proxy() {

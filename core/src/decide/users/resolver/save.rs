@@ -6,19 +6,19 @@ use std::sync::Arc;
 use super::migrate_tokens::{map_user_ids, move_tokens};
 use super::parameters::{ParameterReader, PreviousResolver, changes_user_ids, plain_text, reseal_for_rename};
 use super::{application_groups, is_valid_name, required};
+use crate::configuration::fields::resolver::PROXY_CREDENTIALS;
+use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::context::{Context, HTTP_RESOLVERS_LEVEL, Request, format_level};
 use crate::decide::admins::roles;
 use crate::decide::stored::settings::mark_modified;
+use crate::decision::facts::{Answer, Question};
 use crate::decision::{Defect, Refusal, Stop};
-use crate::facts::{Answer, Question};
-use crate::fields::resolver::PROXY_CREDENTIALS;
-use crate::fields::secret_masking::resolver_syntax;
-use crate::masking::{secret_required, unmask};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::condition::user::with_resolver_renamed;
 use crate::record::{Key, Parameter, PolicyV1, RealmV1, Record, ResolverKind, ResolverV1};
-use crate::resolver_failure::ResolverFailure;
-use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, ResolverRef, name_of};
+use crate::resolver::failure::ResolverFailure;
+use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, ResolverRef, name_of};
+use crate::settings::masking::{secret_required, unmask};
 use crate::settings::parse_bool;
 use crate::user::{ResolverName, ResolverSpec};
 
@@ -71,11 +71,11 @@ impl Request for SetResolver {
             // resolver's caches and connections.
             return Ok(());
         }
-        let spec = crate::resolver_name::spec(kind, name.as_str());
+        let spec = crate::resolver::resolver_name::spec(kind, name.as_str());
         let resolver = ResolverRef::new(spec.clone(), definition.clone());
         check_loadable(cx, resolver.clone())?;
         if let Some((old_name, old)) = previous {
-            let old_spec = crate::resolver_name::spec(kind, old_name.as_str());
+            let old_spec = crate::resolver::resolver_name::spec(kind, old_name.as_str());
             let before = ResolverRef::new(old_spec.clone(), old.clone());
             let ids = match changes_user_ids(kind, &old, &definition) {
                 true => Some(map_user_ids(cx, &before, &resolver)?),

@@ -4,16 +4,16 @@ use super::*;
 use crate::decide::fixtures::{add_admins, add_token, owner_of, state_with_admins};
 use crate::decide::system::settings::{DelConfig, SetConfig};
 use crate::decide::users::realm::{GetRealms, SetRealm};
-use crate::facts::{Answer, LongList, Question, ResolverTest};
+use crate::decision::facts::{Answer, LongList, Question, ResolverTest};
 use crate::record::{IndexKey, Record, ResolverKind};
-use crate::resolver_name::{KINDS, ResolverRef, parse_spec};
+use crate::resolver::resolver_name::{KINDS, ResolverRef, parse_spec};
 use std::sync::Arc;
 
 use crate::configuration::Configuration;
-use crate::managed_users::{ManagedUser, UserDiff};
+use crate::decide::test_state::TestState;
+use crate::import::managed_users::{ManagedUser, UserDiff};
 use crate::secret::Purpose;
 use crate::state::{Slot, StateRead};
-use crate::test_state::TestState;
 use crate::user::{Owner, UserEntry};
 
 fn set(name: &str, previous: &str, file: &str) -> SetResolver {

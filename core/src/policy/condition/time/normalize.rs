@@ -6,8 +6,8 @@
 
 use super::super::entries;
 use super::{Entry, Field, InvalidTime, number};
+use crate::time::time_zone::WallTime;
 use crate::time::{DateTime, YEAR_MAX};
-use crate::time_zone::WallTime;
 
 /// A field's name and valid range.
 struct FieldSpec {

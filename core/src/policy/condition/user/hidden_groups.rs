@@ -1,10 +1,10 @@
 //! Keeps a group that is hidden from the bind account from lifting a restriction by `#memberOf`.
 
 use super::AttributeTest;
-use crate::availability::unknown_membership;
 use crate::decision::Stop;
-use crate::group::GroupGap;
+use crate::decision::availability::unknown_membership;
 use crate::policy::identity::Directory;
+use crate::user::group::GroupGap;
 
 impl AttributeTest {
     /// Fails if a group in the gap could reverse the result of this test.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use super::{AttributeTest, Entry, LoginPart, Matcher, Selector, UserCondition};
 use crate::record::GroupV1;
-use crate::resolver_name::name_of;
-use crate::roster::{MEMBER_OF, Roster};
+use crate::resolver::resolver_name::name_of;
+use crate::resolver::roster::{MEMBER_OF, Roster};
 use crate::user::{ResolverSpec, UserEntry};
 
 impl Entry {

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use tessera_core::application::hash_key;
 use tessera_core::audit::reason::FailureReason as Reason;
+use tessera_core::configuration::application::hash_key;
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey};
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
 use tessera_core::decide::login::privacyidea::offline_refill::Refill;
@@ -12,7 +12,7 @@ use tessera_core::decide::login::yubikey::CheckYubikey;
 use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::tokens::lost_device::ReportLost;
 use tessera_core::decide::tokens::losttoken::LostToken;
-use tessera_core::facts::{Answer, Question, RemoteReply};
+use tessera_core::decision::facts::{Answer, Question, RemoteReply};
 use tessera_core::record::{
     ApplicationKeyV1, ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1,
     TokenType,

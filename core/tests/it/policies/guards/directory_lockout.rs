@@ -5,7 +5,7 @@ use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::decide;
 use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decision::Step;
-use tessera_core::facts::{Answer, Facts, Question};
+use tessera_core::decision::facts::{Answer, Facts, Question};
 use tessera_core::record::{RealmV1, ResolverKind, ResolverV1};
 
 use super::*;
@@ -19,7 +19,7 @@ const LONG_OTP: &str = "84755224";
 fn directory(password: &str, tokens: &[&str]) -> Site {
     let mut site = site();
     site.state.delete(Key::Token("H1".into()));
-    let spec = tessera_core::resolver_name::spec(ResolverKind::Ldap, "ad");
+    let spec = tessera_core::resolver::resolver_name::spec(ResolverKind::Ldap, "ad");
     let resolver = ResolverV1 { kind: ResolverKind::Ldap, parameters: Default::default(), readonly: true };
     site.state.put(Key::Resolver("ad".into()), Record::Resolver(resolver.into()));
     site.state.put(Key::Realm("r1".into()), Record::Realm(RealmV1 { resolvers: vec![spec.clone()] }.into()));

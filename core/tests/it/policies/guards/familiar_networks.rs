@@ -6,7 +6,7 @@ use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::tokens::lifecycle::{Remove, Reset};
 use tessera_core::settings::protection;
-use tessera_core::txn::Outcome;
+use tessera_core::state::txn::Outcome;
 
 use super::*;
 use crate::policies::site::{HOTP_CODES, init_request_with_type, pin_and_otp, request};

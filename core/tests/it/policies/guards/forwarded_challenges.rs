@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 use tessera_core::decide::login::privacyidea::{PollTransaction, TriggerChallenge};
 use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
-use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply};
-use tessera_core::upstream_request::{Endpoint, PluginRequest};
+use tessera_core::decision::facts::{Answer, ForwardedLogin, Question, RemoteReply};
+use tessera_core::decision::upstream_request::{Endpoint, PluginRequest};
 
 use super::forwarding::FORWARD;
 use super::*;

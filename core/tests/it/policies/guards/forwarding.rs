@@ -1,7 +1,7 @@
 //! Forwarding a login must not weaken it.
 
 use tessera_core::decide::tokens::losttoken::LostToken;
-use tessera_core::facts::{ForwardedLogin, Question, RemoteReply};
+use tessera_core::decision::facts::{ForwardedLogin, Question, RemoteReply};
 
 use super::*;
 use crate::policies::site::{HOTP_CODES, pin_and_otp, request, with_option};

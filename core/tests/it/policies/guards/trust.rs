@@ -8,7 +8,7 @@ use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, SetActive};
 use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decide::tokens::trust::backfill::{Backfill, tokens_without_login, unrecorded_tokens};
-use tessera_core::facts::RemoteReply;
+use tessera_core::decision::facts::RemoteReply;
 use tessera_core::record::InfoValue;
 
 use super::familiar_networks::{ATTACKER, HOME};

@@ -4,7 +4,7 @@ use tessera_core::decide::selfservice::account::{ListTokens, ShowAccount};
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decision::Refusal;
-use tessera_core::facts::Question;
+use tessera_core::decision::facts::Question;
 
 use super::*;
 use crate::policies::site::{HOTP_CODES, answer, request};

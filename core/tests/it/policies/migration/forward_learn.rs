@@ -3,7 +3,7 @@
 use serde_json::json;
 use tessera_core::decide::selfservice::verify_factor::{VerifyFactor, VerifyPurpose, VerifyStep};
 use tessera_core::decide::stored::sessions::SessionKind;
-use tessera_core::facts::RemoteReply;
+use tessera_core::decision::facts::RemoteReply;
 use tessera_core::record::Key;
 
 use super::{FORWARD_AND_LEARN, slow_pin};

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tessera_core::decide::messages::notice_queue::queue_len;
 use tessera_core::decide::migration::outcome::Outcome;
-use tessera_core::facts::{Answer, Question};
+use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::record::{Key, Pin};
 
 use super::slow_pin;

@@ -6,7 +6,7 @@ use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::applications::ApplicationEntry;
 use tessera_core::decide::system::applications::format_last_day;
 use tessera_core::record::{ApplicationKind, FirstFactor, TokenType};
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 pub(super) struct Draft {
     pub(super) name: String,

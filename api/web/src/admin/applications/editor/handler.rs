@@ -11,7 +11,7 @@ use tessera_core::decide::system::applications::{
     ApplicationEntry, ApplicationWarning, CheckApplications, SetApplication,
 };
 use tessera_core::record::ApplicationKind;
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 use super::draft::Draft;
 use super::view::{Editor, Feedback};

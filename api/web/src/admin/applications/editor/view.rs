@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::application::is_second_factor;
+use tessera_core::configuration::application::is_second_factor;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::applications::ApplicationWarning;
 use tessera_core::decision::Refusal;

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_ops::applications::OtherCallers;
 use tessera_api_ops::audit::recent::Unread;
-use tessera_core::application::Application;
+use tessera_core::configuration::application::Application;
 use tessera_core::decide::system::applications::ApplicationList;
 use tessera_core::record::ApplicationKind;
 use tessera_core::time::UnixMillis;

@@ -3,8 +3,8 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::branding::mail::{MailKind, MailPart, MailTemplate};
 use tessera_core::decision::Refusal;
+use tessera_core::settings::branding::mail::{MailKind, MailPart, MailTemplate};
 
 use super::view::{MailPage, mail_name, mail_url, template_problem};
 use crate::admin::branding::setting_field::{SettingField, save};

@@ -3,8 +3,8 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::branding::mail::{MailKind, TemplateError};
 use tessera_core::message::template::Mail;
+use tessera_core::settings::branding::mail::{MailKind, TemplateError};
 
 use crate::admin::branding::setting_field::SettingField;
 use crate::admin::settings::view::Tab;

@@ -10,7 +10,7 @@ use tessera_api_ops::impact;
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies, PreviewLostRights};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::{Policy, import_export};
-use tessera_core::text_encoding::decode_text;
+use tessera_core::text::charset::decode_text;
 use tessera_core::user::PolicyName;
 
 use super::view::{Change, Import, Preview};

@@ -8,14 +8,14 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
 use tessera_api_http::say;
+use tessera_core::configuration::fields::{Role, by_role};
 use tessera_core::decide::users::resolver::{
     DelResolver, GetResolver, MigrateResolver, MigrationSummary, ResolverView, SetResolver, TestResolver,
     TestResolverDraft,
 };
 use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decision::Refusal;
-use tessera_core::facts::ResolverTest;
-use tessera_core::fields::{Role, by_role};
+use tessera_core::decision::facts::ResolverTest;
 use tessera_core::user::UserEntry;
 
 use super::view::ResolverForm;

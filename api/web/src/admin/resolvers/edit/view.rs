@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
-use tessera_core::fields::{Field, FieldType, Presence, Role};
+use tessera_core::configuration::fields::{Field, FieldType, Presence, Role};
 
 use crate::admin::field_translations;
 use crate::admin::resolvers::fields::{FieldValues, fields_of};
@@ -188,7 +188,7 @@ fn choice_dropdown(language: Language, name: &str, choices: &[&str], stored: &st
 
 #[cfg(test)]
 mod tests {
-    use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
+    use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 
     use super::*;
     use crate::admin::resolvers::test_result::SampleUser;

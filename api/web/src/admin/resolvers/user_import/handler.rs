@@ -5,8 +5,8 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::users::resolver::{ImportUsers, ResolverView};
 use tessera_core::decision::Refusal;
-use tessera_core::managed_users::{ManagedUser, ParsedUsers, UserDiff, UserFileFormat, parse};
-use tessera_core::text_encoding::decode_text;
+use tessera_core::import::managed_users::{ManagedUser, ParsedUsers, UserDiff, UserFileFormat, parse};
+use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password};
 

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::resolver_failure::ResolverFailure;
+use tessera_core::resolver::failure::ResolverFailure;
 
 use crate::admin::resolvers::test_result::{NameAndRealm, SampleUser, render_failure, table};
 use crate::admin::resolvers::view::user_count;

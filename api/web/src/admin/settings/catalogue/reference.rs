@@ -1,7 +1,7 @@
 //! Generates the manual's reference page for settings.
 
 use tessera_api_http::language::Language;
-use tessera_core::branding::{ACCENT_KEY, BANNER_KEY, HIDE_CHECKLIST_KEY, LOGO_KEY};
+use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, HIDE_CHECKLIST_KEY, LOGO_KEY};
 use tessera_core::settings::{OnWords, Spec, TABLE, ValueType, find, stored_value};
 
 use super::table::GROUPS;

@@ -10,7 +10,7 @@ use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decide::tokens::replace_by_link::ReplaceByLink;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenGroup, TokenRow};
 use tessera_core::decision::Refusal;
-use tessera_core::resolver_name::name_of;
+use tessera_core::resolver::resolver_name::name_of;
 
 use super::view::{LostForm, Method, replacement_page, title};
 use crate::admin::context::AdminContext;

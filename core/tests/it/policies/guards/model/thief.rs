@@ -1,7 +1,7 @@
 //! Simulates an attacker who collects transaction IDs, sessions and seeds, and tries them at every entry point.
 
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
-use tessera_core::facts::RemoteReply;
+use tessera_core::decision::facts::RemoteReply;
 
 use super::world::{REALMS, SAME_NAME_USER_PIN, World};
 use crate::policies::guards::*;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::json;
-use tessera_core::random_text::Random;
+use tessera_core::secret::random::Random;
 use tessera_core::settings::protection::SPRAYING_USERS;
 
 use crate::policies::guards::*;

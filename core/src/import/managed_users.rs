@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::csv;
 use crate::import::csv_reader;
 use crate::import::normalize::is_scientific_notation;
+use crate::text::csv;
 use layout::Layout;
 
 /// The resolver parameter that holds the users.

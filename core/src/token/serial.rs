@@ -1,11 +1,11 @@
 //! Validation and generation of token serial numbers.
 
+use crate::context::view::View;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::random_text::Random;
 use crate::record::{IndexKey, Key, TokenType};
+use crate::secret::random::Random;
 use crate::user::Serial;
-use crate::view::View;
 
 /// Maximum length of a serial number, in characters.
 pub const LENGTH_MAX: usize = 40;
@@ -127,7 +127,7 @@ pub fn propose(view: &mut View<'_>, requested: &str) -> SerialProposal {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
 
     fn init(serial: Option<&str>, prefix: Option<&str>, token_type: &str) -> Init {

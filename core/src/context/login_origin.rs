@@ -6,11 +6,11 @@ use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
 
 use crate::algo::radius::user_address::parse_station;
-use crate::application::{Application, LoginClient};
 use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
-use crate::facts::{Caller, ClientKind};
+use crate::configuration::application::{Application, LoginClient};
+use crate::decision::facts::{Caller, ClientKind};
 use crate::record::{EntryPoint, LoginNetwork};
 use crate::user::{Owner, Serial};
 

@@ -4,8 +4,8 @@ use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use zeroize::Zeroizing;
 
 use crate::algo::HashAlgorithm;
-use crate::random_text::Random;
 use crate::secret::SecretText;
+use crate::secret::random::Random;
 
 /// Maximum seed length, matching LinOTP's limit.
 pub const HEX_DIGITS_MAX: usize = 1024;

@@ -191,7 +191,7 @@ pub fn count_usage(state: &dyn StateRead, volume: Volume) -> u64 {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::test_state::TestState;
+    use crate::decide::test_state::TestState;
 
     /// Builds a license file that contains `entries` in addition to some standard entries.
     pub(crate) fn file(entries: &str) -> String {

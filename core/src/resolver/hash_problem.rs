@@ -1,6 +1,6 @@
 //! Password hashes in a resolver that cannot be verified, so that even the correct password is rejected.
 
-use crate::foreign_hash::InvalidHash;
+use crate::algo::foreign_hash::InvalidHash;
 
 /// The reason a stored hash cannot be checked. The `Display` text is logged and never contains the hash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]

@@ -63,7 +63,7 @@ pub const fn is_second_factor(method: TokenType) -> bool {
 }
 
 pub(crate) fn generate_key(random: &[u8; 32]) -> SecretText {
-    SecretText::new(format!("{KEY_PREFIX}{}", crate::base64url::encode(random)))
+    SecretText::new(format!("{KEY_PREFIX}{}", crate::text::base64url::encode(random)))
 }
 
 /// Hashes a whole key. Keys are long and random, so they need neither a salt nor a slow hash.

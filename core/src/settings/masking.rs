@@ -5,7 +5,7 @@
 use std::ops::Range;
 
 use crate::decision::Refusal;
-use crate::url_password::{SECRET_MASK, UrlParts};
+use crate::secret::url_password::{SECRET_MASK, UrlParts};
 
 /// Query parameters, HTTP headers and JSON members whose values are public. `encsecret` is ciphertext.
 const PUBLIC_NAMES: &str = "accept account api_version application_name channel charset client_encoding coding \

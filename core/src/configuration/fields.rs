@@ -148,9 +148,9 @@ pub fn by_role(fields: &'static [Field], role: Role) -> Option<&'static Field> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fields::secret_masking::mask;
+    use crate::configuration::fields::secret_masking::mask;
     use crate::message::provider_class::ProviderClass;
-    use crate::resolver_name::KINDS;
+    use crate::resolver::resolver_name::KINDS;
 
     #[test]
     fn keys_and_roles_are_unique_and_credential_fields_are_paired() {

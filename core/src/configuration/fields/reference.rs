@@ -3,10 +3,10 @@
 use super::{Field, FieldType, Presence, by_key, provider, resolver};
 use crate::message::provider_class::{CLASSES, ProviderClass};
 use crate::record::ResolverKind;
-use crate::resolver_name::KINDS;
+use crate::resolver::resolver_name::KINDS;
 
 const RESOLVERS_HEADER: &str = "\
-<!-- Generated from core/src/fields/resolver.rs. Do not edit; see CONTRIBUTING.md. -->
+<!-- Generated from core/src/configuration/fields/resolver.rs. Do not edit; see CONTRIBUTING.md. -->
 # Resolver parameters
 
 Set these parameters in the admin UI, with `tessera resolver add --set NAME=VALUE` or through `/system/setResolver`.
@@ -14,7 +14,7 @@ The defaults are those of the API. To set up a resolver, see [Users and realms](
 ";
 
 const PROVIDERS_HEADER: &str = "\
-<!-- Generated from core/src/fields/provider.rs. Do not edit; see CONTRIBUTING.md. -->
+<!-- Generated from core/src/configuration/fields/provider.rs. Do not edit; see CONTRIBUTING.md. -->
 # Provider settings
 
 Change these settings in the admin UI, with `tessera provider add --class CLASS --set NAME=VALUE`, or in the JSON

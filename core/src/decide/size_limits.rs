@@ -3,14 +3,14 @@
 //! Individual requests may impose lower limits. An oversized value stored by an earlier version is accepted as long as
 //! it does not grow, so that its record remains editable.
 
-use crate::branding::LOGO_KEY;
+use crate::context::view::View;
 use crate::decision::Refusal;
 use crate::record::{
     InfoValue, Key, Parameter, Pin, PolicyV1, RadiusCredential, Record, ResolverV1, SettingValue, TokenInfo,
     TokenV1,
 };
 use crate::secret::Sealed;
-use crate::view::View;
+use crate::settings::branding::LOGO_KEY;
 
 /// Limit for a phone number, including punctuation. All limits in this module are in bytes.
 const PHONE_LEN_MAX: usize = 64;
@@ -227,8 +227,8 @@ fn sealed_length(sealed: &Sealed) -> usize {
 mod tests {
     use super::*;
     use crate::context::{Context, Request};
+    use crate::decide::test_state::TestState;
     use crate::decision::Stop;
-    use crate::test_state::TestState;
     use crate::token::init::Init;
     use crate::user::Serial;
 

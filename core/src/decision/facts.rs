@@ -3,19 +3,19 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use crate::account::AccountRestriction;
-use crate::foreign_hash::ForeignHash;
-use crate::group::{GroupGap, GroupKey, VisibleGroups};
-use crate::hash_problem::{HashProblem, UnverifiablePasswords};
+use crate::algo::foreign_hash::ForeignHash;
+use crate::decision::upstream_request::HttpOptions;
 use crate::message::ProviderRef;
 use crate::message::template::Content;
 use crate::record::Channel;
-use crate::resolver_failure::{Outage, ResolverFailure};
-use crate::resolver_name::ResolverRef;
-use crate::roster::{Freshness, Roster};
+use crate::resolver::failure::{Outage, ResolverFailure};
+use crate::resolver::hash_problem::{HashProblem, UnverifiablePasswords};
+use crate::resolver::resolver_name::ResolverRef;
+use crate::resolver::roster::{Freshness, Roster};
 use crate::secret::{Keyring, SecretText};
 use crate::time::UnixMillis;
-use crate::upstream_request::HttpOptions;
+use crate::user::account::AccountRestriction;
+use crate::user::group::{GroupGap, GroupKey, VisibleGroups};
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry, UserId};
 
 #[derive(Clone, Debug, PartialEq, Eq)]

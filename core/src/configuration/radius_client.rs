@@ -7,7 +7,7 @@ use std::sync::Arc;
 use ipnet::IpNet;
 use zeroize::Zeroizing;
 
-use crate::nas_identifier::NasKey;
+use crate::algo::radius::nas_identifier::NasKey;
 use crate::record::{RadiusClientV1, RadiusClientV2, RadiusCredential, RadiusOptionsV1, Record};
 use crate::secret::{Keyring, Purpose, SealError};
 use crate::user::RadiusClientName;

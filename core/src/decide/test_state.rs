@@ -5,27 +5,27 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use tessera_core::algo::foreign_hash::ForeignHash;
 use tessera_core::audit::HistoryRow;
 use tessera_core::audit::{AuditRowV1, ReportRowV1};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::{GUARDS_LEVEL, Request, TRUST_LEVEL};
 use tessera_core::decide::decide;
 use tessera_core::decide::messages::outbox::{ClaimMessage, FinishDelivery, unclaimed_messages};
+use tessera_core::decision::facts::{Answer, Caller, Facts, LongList, ProviderTest, Question, ResolverTest};
 use tessera_core::decision::{Decision, Effect, Refusal, Step};
-use tessera_core::facts::{Answer, Caller, Facts, LongList, ProviderTest, Question, ResolverTest};
-use tessera_core::foreign_hash::ForeignHash;
-use tessera_core::group::VisibleGroups;
 use tessera_core::message::OutgoingMessage;
 use tessera_core::record::{
     IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, SettingV1, SettingValue, TokenHead, TokenV1,
     UsageV1,
 };
-use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
-use tessera_core::roster::Roster;
+use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
+use tessera_core::resolver::roster::Roster;
 use tessera_core::secret::{KeyId, Keyring, SecretText};
+use tessera_core::state::txn::{Dependency, Outcome, Revision, Txn};
 use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor};
 use tessera_core::time::UnixMillis;
-use tessera_core::txn::{Dependency, Outcome, Revision, Txn};
+use tessera_core::user::group::VisibleGroups;
 use tessera_core::user::{RealmName, ResolverName, ResolverSpec, Serial, SettingKey, UserEntry, UserId};
 
 #[derive(Clone, Debug)]

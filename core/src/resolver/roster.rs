@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
 use std::sync::Arc;
 
-use crate::group::{Group, KnownGroups};
-use crate::text_search::searchable_text;
+use crate::text::text_search::searchable_text;
+use crate::user::group::{Group, KnownGroups};
 use crate::user::{AccountStatus, UserEntry, UserId};
 
 pub(crate) const MEMBER_OF: &str = "memberOf";
@@ -48,7 +48,7 @@ impl RosterUser {
         let searched = [given_name, surname, &entry.login, email, field("mobile"), field("phone")];
         Self {
             user_id: entry.user_id.clone(),
-            login: crate::user_input::to_nfc(&entry.login).into(),
+            login: crate::user::user_input::to_nfc(&entry.login).into(),
             given_name: given_name.into(),
             surname: surname.into(),
             email: email.into(),

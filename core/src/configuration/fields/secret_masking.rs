@@ -1,12 +1,12 @@
-//! Applies [`crate::masking`] to the settings of providers and resolvers.
+//! Applies [`crate::settings::masking`] to the settings of providers and resolvers.
 
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
 use super::{FieldType, Role, provider};
-use crate::masking::{self, Syntax};
 use crate::message::provider_class::ProviderClass;
-use crate::url_password::SECRET_MASK;
+use crate::secret::url_password::SECRET_MASK;
+use crate::settings::masking::{self, Syntax};
 
 /// Shorter values, such as the `1` of a flag, occur in any response.
 const REDACTED_BYTES_MIN: usize = 3;

@@ -12,8 +12,8 @@ use self::small_map::SmallMap;
 use crate::configuration::Configuration;
 use crate::policy::PolicySet;
 use crate::record::{IndexKey, Key, Record, TokenTrustV1, TokenV1, UsageV1};
+use crate::state::txn::{Dependency, Expectation, Revision};
 use crate::state::{Slot, StateRead};
-use crate::txn::{Dependency, Expectation, Revision};
 use crate::user::Serial;
 
 /// A token's definition before and after a decision.

@@ -1,7 +1,7 @@
 //! Keeps "unknown" apart from "no" in the answers of external systems.
 
 use crate::decision::Refusal;
-pub use crate::resolver_failure::Outage;
+pub use crate::resolver::failure::Outage;
 
 impl Outage {
     /// Fails a request that cannot do without the answer. `operation` completes "failed to".

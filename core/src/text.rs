@@ -1,0 +1,10 @@
+//! Text formats and matching: character sets, CSV, base64, wildcards and free-text search.
+
+pub mod ascii_json;
+pub mod base64url;
+pub mod charset;
+pub(crate) mod csv;
+pub mod csv_injection;
+pub mod deserializers;
+pub mod text_search;
+pub mod wildcard;
