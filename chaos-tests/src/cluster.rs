@@ -55,7 +55,7 @@ enum Disk {
 
 #[derive(Debug, Clone, Default)]
 pub struct Options {
-    /// Initial lines of every node's fault file (`raft/src/fault_injection.rs`).
+    /// Initial lines of every node's fault file (`raft/src/diagnostics/fault_injection.rs`).
     pub faults: Vec<String>,
     pub disks: Disks,
     /// Adds a webhook sink and a syslog sink, whose events [`crate::invariant::audited`] checks.

@@ -29,7 +29,7 @@ pub struct NodeLayout {
     pub config: PathBuf,
     /// The directory that holds the Raft log, snapshots and history.
     pub data_dir: PathBuf,
-    /// The fault switch file (`raft/src/fault_injection.rs`).
+    /// The fault switch file (`raft/src/diagnostics/fault_injection.rs`).
     pub faults_path: PathBuf,
     /// Captured stdout and stderr.
     pub log: PathBuf,

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant, SystemTime};
 use serde::{Deserialize, Serialize};
 use tessera_core::decide::admins::recovery::{RecoverAdmin, RecoveredAdmin};
 use tessera_core::secret::{Keyring, Purpose, SealError, Sealed};
-use tessera_raft::blocking::run_blocking;
+use tessera_raft::concurrency::blocking::run_blocking;
 use tokio::task::spawn_blocking;
 use zeroize::Zeroizing;
 

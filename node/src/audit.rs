@@ -18,8 +18,8 @@ use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::audit::{AuditRowV1, ReportRowV1};
 use tessera_core::decision::facts::LongList;
 use tessera_core::time::UnixMillis;
+use tessera_raft::audit_log::{ChainedRow, HistoryReader, HourlyLogins};
 use tessera_raft::cluster::{HistoryError, HistoryHead};
-use tessera_raft::history::{ChainedRow, HistoryReader, HourlyLogins};
 use tokio::task::spawn_blocking;
 
 pub use self::extent::AuditExtent;
@@ -30,7 +30,7 @@ pub use self::verify_rows::{AuditCheck, AuditSignatureError};
 use crate::list_permits::ListPermits;
 use crate::node::Node;
 use crate::run::RunError;
-pub use tessera_raft::history::SearchResult;
+pub use tessera_raft::audit_log::SearchResult;
 
 /// Long-lived search results with more rows than this (about 1 MB of row numbers) require a permit.
 const LARGE_RESULT_ROWS: u64 = 100_000;

@@ -16,8 +16,8 @@ use tessera_core::record::{Key, Record};
 use tessera_core::settings::AuditRetention;
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
+use tessera_raft::audit_log::HistoryReader;
 use tessera_raft::cluster::{ChainError, DiskSpace, HistoryError, HistoryHead};
-use tessera_raft::history::HistoryReader;
 
 use crate::node::Node;
 use crate::run::RunError;

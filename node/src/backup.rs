@@ -19,8 +19,8 @@ use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
-use tessera_raft::backup_archive::{self, ArchiveError, ArchiveHeader, ArchiveReader};
 use tessera_raft::cluster::State;
+use tessera_raft::recovery::backup_archive::{self, ArchiveError, ArchiveHeader, ArchiveReader};
 use zeroize::Zeroizing;
 
 pub use container::{BackupKey, BackupSecret, ContainerError};
@@ -74,7 +74,7 @@ pub enum BackupError {
     WrongKeys(String),
     /// Failed to create a new cluster from the backup.
     #[error(transparent)]
-    Restore(#[from] tessera_raft::restore::RestoreError),
+    Restore(#[from] tessera_raft::recovery::restore::RestoreError),
     #[error(transparent)]
     NoEntropy(#[from] crate::entropy::NoEntropy),
 }

@@ -17,7 +17,7 @@ use tessera_core::import::{ImportError, ParsedTokens, Row};
 use tessera_core::secret::SecretText;
 use tessera_core::secret::random::Random;
 use tessera_core::user::RealmName;
-use tessera_raft::blocking::run_blocking;
+use tessera_raft::concurrency::blocking::run_blocking;
 use tokio::task::yield_now;
 use tokio::time::Instant;
 

@@ -81,5 +81,5 @@ pub use list_permits::ListPermits;
 pub use metrics::NodeMetrics;
 pub use node::{Fatal, Node, NotReady, PinnedList, StartError};
 pub use run::{RunDefect, RunError};
-pub use tessera_raft::blocking::run_blocking;
-pub use tessera_raft::supervisor::supervise;
+pub use tessera_raft::concurrency::blocking::run_blocking;
+pub use tessera_raft::replica::supervisor::supervise;

@@ -1,7 +1,7 @@
 //! Starts and stops a node and its background jobs.
 
 use futures::future::BoxFuture;
-use tessera_raft::supervisor::supervise;
+use tessera_raft::replica::supervisor::supervise;
 
 use crate::config::NodeConfig;
 use crate::node::{Node, StartError};

@@ -23,7 +23,7 @@ use tessera_core::state::txn::{Outcome, Revision, Txn};
 use tessera_core::time::UnixMillis;
 use tessera_raft::cluster::{CommitError, Role, State, Store};
 use tessera_raft::config::{NodeTls as StoreTls, SnapshotPolicy, StoreConfig, Timing};
-use tessera_raft::format_level::FORMAT_LEVEL;
+use tessera_raft::format::format_level::FORMAT_LEVEL;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;

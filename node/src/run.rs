@@ -34,7 +34,7 @@ use tessera_core::state::StateRead;
 use tessera_core::state::txn::{Outcome, Revision, Txn};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::TransactionId;
-use tessera_raft::blocking::run_blocking;
+use tessera_raft::concurrency::blocking::run_blocking;
 use tokio::time::{Instant, error::Elapsed, sleep, timeout_at};
 use tracing::Span;
 

@@ -96,7 +96,7 @@ impl StartRequest {
 pub fn is_admitted(data_dir: &Path) -> bool {
     let identity = std::fs::read_to_string(data_dir.join("identity")).unwrap_or_default();
     identity.lines().any(|line| line.starts_with("genesis "))
-        || tessera_raft::recover::is_unfinished(data_dir)
+        || tessera_raft::recovery::recover::is_unfinished(data_dir)
 }
 
 /// Returns the saved rejection reason, if any. Used by the CLI on the same machine.

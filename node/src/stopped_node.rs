@@ -9,10 +9,10 @@ use tessera_core::decide::cluster::key_rotation;
 use tessera_core::secret::Keyring;
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
-use tessera_raft::backup_archive;
-use tessera_raft::history::HistoryError;
-use tessera_raft::restore::RestoreError;
-use tessera_raft::stopped_store::{LockedDir, ReadError, StoppedStore};
+use tessera_raft::audit_log::HistoryError;
+use tessera_raft::recovery::backup_archive;
+use tessera_raft::recovery::restore::RestoreError;
+use tessera_raft::recovery::stopped_store::{LockedDir, ReadError, StoppedStore};
 
 pub use self::audit_log::ExportLine;
 use self::file_owner::as_owner;
@@ -21,7 +21,7 @@ use crate::backup::{BackupError, BackupWriter, required_keys};
 use crate::config::NodeConfig;
 use crate::keys::{self, KeyCheck, KeyFileError, StoredKeys};
 use crate::tls::TlsError;
-pub use tessera_raft::recover::{KeptData, is_unfinished as has_unfinished_recovery};
+pub use tessera_raft::recovery::recover::{KeptData, is_unfinished as has_unfinished_recovery};
 
 #[derive(Debug, thiserror::Error)]
 pub enum StoppedNodeError {

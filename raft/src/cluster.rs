@@ -8,6 +8,7 @@ mod background_tasks;
 mod integrity_checks;
 mod metrics;
 mod open;
+pub(crate) mod status;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -26,36 +27,35 @@ use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout, timeout_at};
 use tonic::Status;
 
+use crate::audit_log::HistoryReader;
+use crate::concurrency::mutex::locked;
 use crate::config::StoreConfig;
-use crate::context::NodeContext;
-use crate::error_chain::root_cause;
-use crate::format_level::FIRST_LEVEL;
-use crate::history::HistoryReader;
-use crate::member_assessment::Assessment;
-use crate::membership::MembershipManager;
-use crate::mutex::locked;
+use crate::consensus::context::NodeContext;
+use crate::consensus::divergence_check;
+use crate::consensus::membership::MembershipManager;
+use crate::diagnostics::error_chain::root_cause;
+use crate::format::format_level::FIRST_LEVEL;
+use crate::format::type_config::NodeId;
+use crate::integrity::member_assessment::Assessment;
+use crate::proto;
 use crate::proto::NodeStatusReply;
-use crate::raft_handle::{is_running, server_metrics, wait_until};
-use crate::state_machine::AppliedPosition;
+use crate::replica::raft_handle::{is_running, server_metrics, wait_until};
+use crate::replica::state_machine::AppliedPosition;
 use crate::transport::tls::PeerTls;
-use crate::type_config::NodeId;
-use crate::{divergence_check, proto};
 
-pub use crate::{
-    config::{InvalidConfig, NodeTls, SnapshotPolicy},
-    disk::DiskSpace,
-    divergence_check::{ComparedState, StateCheckpoint},
-    histogram::Distribution,
-    history::{ChainError, ChainHash, HistoryError, HistoryHead},
-    history_repair::LostRows,
-    identity_file::{IdentityError, RandomId},
-    membership::{ClusterError, MAX_PROMOTION_LAG},
-    proposer::CommitError,
-    state::State,
-    status::{LocalStatus, NodeStatus, Role, StoreDistributions, StoreMetrics},
-    transport::join_queue::{JoinDecision, JoinRequest},
-    type_config::Member,
-};
+pub use self::status::{LocalStatus, NodeStatus, Role, StoreDistributions, StoreMetrics};
+pub use crate::audit_log::{ChainError, ChainHash, HistoryError, HistoryHead};
+pub use crate::config::{InvalidConfig, NodeTls, SnapshotPolicy};
+pub use crate::consensus::divergence_check::{ComparedState, StateCheckpoint};
+pub use crate::consensus::membership::{ClusterError, MAX_PROMOTION_LAG};
+pub use crate::consensus::proposer::CommitError;
+pub use crate::diagnostics::histogram::Distribution;
+pub use crate::format::type_config::Member;
+pub use crate::integrity::audit_log_repair::LostRows;
+pub use crate::state::State;
+pub use crate::storage::disk::DiskSpace;
+pub use crate::storage::identity_file::{IdentityError, RandomId};
+pub use crate::transport::join_queue::{JoinDecision, JoinRequest};
 pub use admission::JoinResponse;
 pub use integrity_checks::HistoryCheck;
 pub use open::OpenError;
@@ -254,7 +254,7 @@ impl Store {
         is_running(&self.inner.raft)
     }
 
-    /// Returns true if this node is in [quarantine](crate::quarantine), where commits and barriers fail.
+    /// Returns true if this node is in [quarantine](crate::integrity::quarantine), where commits and barriers fail.
     #[must_use]
     pub fn is_quarantined(&self) -> bool {
         self.inner.health.is_quarantined()

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use thiserror::Error;
 
-use crate::fault_injection;
-use crate::format_level::FORMAT_LEVEL;
-use crate::ids::parse_cluster_id;
-use crate::type_config::ClusterId;
+use crate::diagnostics::fault_injection;
+use crate::format::format_level::FORMAT_LEVEL;
+use crate::format::ids::parse_cluster_id;
+use crate::format::type_config::ClusterId;
 
 /// openraft's leader rejects proposals when its fixed lease expires, which a long link would cause all the time. The lease
 /// is therefore out of reach, and `Health::may_propose` and `election::handle_vote` take its place. Reads never use it.

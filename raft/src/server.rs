@@ -20,23 +20,25 @@ use tonic::{Code, Request, Response, Status, Streaming};
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::FromDer;
 
-use crate::cluster_time::wall_clock;
-use crate::context::NodeContext;
-use crate::disk::is_fd_exhaustion;
-use crate::history_repair;
-use crate::mutex::locked;
+use crate::concurrency::mutex::locked;
+use crate::consensus::context::NodeContext;
+use crate::consensus::election;
+use crate::format::format_level;
+use crate::format::type_config::{LogId, NodeId, Vote};
+use crate::integrity::audit_log_repair;
+use crate::proto;
 use crate::proto::order_request::Order;
 use crate::proto::raft_server::RaftServer;
 use crate::proto::snapshot_frame::Frame;
 use crate::proto::store_server::StoreServer;
-use crate::raft_handle::server_metrics;
+use crate::replica::cluster_time::wall_clock;
+use crate::replica::raft_handle::server_metrics;
+use crate::replica::state_machine::to_raft_snapshot;
 use crate::snapshot::{SnapshotFile, SnapshotReceiver};
-use crate::state_machine::to_raft_snapshot;
+use crate::storage::disk::is_fd_exhaustion;
 use crate::transport::{
     CONNECTION_WINDOW, KEEP_ALIVE, MAX_MESSAGE_BYTES, STREAM_WINDOW, parse_node_name, protobuf, required,
 };
-use crate::type_config::{LogId, NodeId, Vote};
-use crate::{election, format_level, proto};
 
 /// Limit on streams that a peer may reset before this node accepts them.
 ///
@@ -345,7 +347,7 @@ impl proto::store_server::Store for Service {
         self.check_header(sender, request.header)?;
         let (sender, rows) = mpsc::channel(4);
         let context = self.context.clone();
-        drop(spawn_blocking(move || history_repair::serve(&context, request.first, request.last, &sender)));
+        drop(spawn_blocking(move || audit_log_repair::serve(&context, request.first, request.last, &sender)));
         Ok(Response::new(Box::pin(ReceiverStream::new(rows))))
     }
 

@@ -16,13 +16,14 @@ use std::sync::{Arc, Weak};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::codec::{CodecError, MembershipV1};
-use crate::disk::{FileError, io_error, is_fd_exhaustion};
-use crate::history::{History, HistoryError};
-use crate::ids::{ClusterId, LogPosition};
-use crate::wal::sync_dir;
+use crate::audit_log::{History, HistoryError};
+use crate::format::codec::{CodecError, MembershipV1};
+use crate::format::ids::{ClusterId, LogPosition};
+use crate::storage::disk::{FileError, io_error, is_fd_exhaustion};
+use crate::storage::wal::sync_dir;
 
 mod reader;
+pub(crate) mod state_snapshot;
 #[cfg(test)]
 mod tests;
 mod writer;

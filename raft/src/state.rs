@@ -12,12 +12,13 @@ use tessera_core::state::txn::{Dependency, Expectation, Outcome, Revision, Txn, 
 use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor};
 use tessera_core::time::UnixMillis;
 
-use crate::batch::{Command, CommandReply, ParsedCommand};
-use crate::history::{ChainedRow, Gaps, next_chain_hash};
-use crate::{codec, fault_injection};
+use crate::audit_log::{ChainedRow, Gaps, next_chain_hash};
+use crate::diagnostics::fault_injection;
+use crate::format::batch::{Command, CommandReply, ParsedCommand};
+use crate::format::codec;
 use records::Records;
 
-pub use crate::history::HistoryHead;
+pub use crate::audit_log::HistoryHead;
 
 pub(crate) use digest::DIGEST_VERSION;
 pub use digest::StateDigest;
@@ -355,6 +356,7 @@ impl StateRead for State {
     }
 }
 
+pub(crate) mod btree;
 mod digest;
 mod outcome_cache;
 mod records;

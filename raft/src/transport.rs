@@ -18,9 +18,9 @@ use std::time::Duration;
 
 use tonic::Status;
 
-use crate::ids::log_id;
+use crate::format::ids::log_id;
+use crate::format::type_config::{LogId, NodeId, Vote};
 use crate::proto;
-use crate::type_config::{LogId, NodeId, Vote};
 
 pub(crate) use raft_network::Network;
 #[cfg(test)]
@@ -90,7 +90,7 @@ pub(crate) fn required<T>(part: Option<T>, name: &'static str) -> Result<T, Stat
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ids::{ClusterId, parse_cluster_id};
+    use crate::format::ids::{ClusterId, parse_cluster_id};
 
     const CLUSTER: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
 

@@ -20,7 +20,7 @@ use tessera_core::state::txn::{Outcome, Txn, TxnId};
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::{Init, SeedSource};
 use tessera_core::user::{ResolverSpec, UserEntry};
-use tessera_raft::batch::{Command, CommandReply};
+use tessera_raft::format::batch::{Command, CommandReply};
 use tessera_raft::state::State;
 
 use crate::reference::Hash;

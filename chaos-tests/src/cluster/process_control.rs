@@ -134,7 +134,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Enables a fault switch on a node (`raft/src/fault_injection.rs`).
+    /// Enables a fault switch on a node (`raft/src/diagnostics/fault_injection.rs`).
     pub fn set_fault(&mut self, id: u64, line: &str) -> Result<()> {
         let node = self.node_mut(id)?;
         node.faults.insert(first_word(line), line.to_owned());

@@ -1,4 +1,4 @@
-//! Tests the harness on known defects (`raft/src/fault_injection.rs`).
+//! Tests the harness on known defects (`raft/src/diagnostics/fault_injection.rs`).
 //!
 //! Each defect is injected into all nodes and must be detected by the corresponding invariant. Without the defect, the
 //! same scenario must report no violations.

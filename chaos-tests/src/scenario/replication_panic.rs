@@ -11,7 +11,7 @@ use crate::invariant;
 use crate::load::{self, Load};
 use crate::scenario::{self, ScenarioReport};
 
-/// The fault switches that cause a panic (`raft/src/fault_injection.rs`).
+/// The fault switches that cause a panic (`raft/src/diagnostics/fault_injection.rs`).
 const PANIC_POINTS: [&str; 4] = ["panic-in-batch", "panic-in-append", "panic-in-write", "panic-in-apply"];
 
 /// Runs one round under load for each panic location.

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use tessera_core::decide::cluster::audit_gaps::{AUDIT_GAPS_LEVEL, RecordGap};
 use tessera_core::record::AuditGapV1;
+use tessera_raft::audit_log::HistoryReader;
 use tessera_raft::cluster::{HistoryError, LostRows};
-use tessera_raft::history::HistoryReader;
 use tokio::task::spawn_blocking;
 
 use super::signing::{PublicKey, SignAuditError};

@@ -16,8 +16,8 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::AuditGapV1;
 use tessera_core::secret::Keyring;
 use tessera_core::time::UnixMillis;
+use tessera_raft::audit_log::HistoryReader;
 use tessera_raft::cluster::{HistoryError, HistoryHead, State};
-use tessera_raft::history::HistoryReader;
 use tokio::task::spawn_blocking;
 
 use crate::node::Node;
@@ -175,8 +175,8 @@ fn last_signature(history: &HistoryReader, head: u64) -> Option<(u64, UnixMillis
 #[cfg(test)]
 mod tests {
     use tessera_core::audit::AuditRowV1;
-    use tessera_raft::codec::encode_plain;
-    use tessera_raft::history::{ChainedRow, History, chain_row};
+    use tessera_raft::audit_log::{ChainedRow, History, chain_row};
+    use tessera_raft::format::codec::encode_plain;
 
     use super::*;
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use tessera_core::audit::HistoryRow;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::record::AuditGapV1;
+use tessera_raft::audit_log::chain_row;
 use tessera_raft::cluster::{ChainHash, HistoryHead};
-use tessera_raft::history::chain_row;
 
 use super::signing::PublicKey;
 

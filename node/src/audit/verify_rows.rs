@@ -3,8 +3,8 @@
 use tessera_core::audit::HistoryRow;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::record::AuditGapV1;
+use tessera_raft::audit_log::{ChainedRow, HistoryReader, next_chain_hash};
 use tessera_raft::cluster::{HistoryCheck, HistoryError, HistoryHead};
-use tessera_raft::history::{ChainedRow, HistoryReader, next_chain_hash};
 
 use super::signing::PublicKey;
 use crate::node::Node;

@@ -2,7 +2,7 @@
 
 use std::io::{self, Read, Write};
 
-use tessera_raft::backup_archive::ArchiveReader;
+use tessera_raft::recovery::backup_archive::ArchiveReader;
 
 use super::container::Encryptor;
 use super::{BackupSecret, BackupStream};

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use tessera_core::record::{Key, Record};
 use tessera_core::secret::{KeyId, Keyring};
-use tessera_raft::backup_archive::{ArchiveHeader, ArchiveKey};
+use tessera_raft::recovery::backup_archive::{ArchiveHeader, ArchiveKey};
 
 use super::{BackupError, BackupSecret, archive_error, open};
 use crate::key_wrap::WrapMethod;

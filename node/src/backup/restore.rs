@@ -13,9 +13,9 @@ use tessera_core::decision::facts::{Caller, Facts};
 use tessera_core::secret::Keyring;
 use tessera_core::state::txn::Txn;
 use tessera_core::time::UnixMillis;
-use tessera_raft::backup_archive::ArchiveHeader;
 use tessera_raft::cluster::{Member, State};
-use tessera_raft::restore::RestoreTarget;
+use tessera_raft::recovery::backup_archive::ArchiveHeader;
+use tessera_raft::recovery::restore::RestoreTarget;
 
 use super::{BackupError, BackupSecret, inspect, open};
 use crate::config::NodeConfig;

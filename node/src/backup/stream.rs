@@ -8,8 +8,8 @@ use tessera_core::decide::cluster::key_rotation::ClusterKeyUsage;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::Caller;
 use tessera_core::secret::{KeyId, Keyring};
-use tessera_raft::backup_archive::{self, ArchiveKey};
 use tessera_raft::cluster::State;
+use tessera_raft::recovery::backup_archive::{self, ArchiveKey};
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 

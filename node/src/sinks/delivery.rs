@@ -13,7 +13,7 @@ use tessera_core::audit::event::Event;
 use tessera_core::decide::system::sinks::cursor::{self, AdvanceCursor};
 use tessera_core::record::{SinkFraming, SinkV1};
 use tessera_core::user::SinkName;
-use tessera_raft::history::{ChainedRow, HistoryError, consecutive};
+use tessera_raft::audit_log::{ChainedRow, HistoryError, consecutive};
 use tokio::task::{spawn_blocking, yield_now};
 use tokio::time::{Instant, sleep, timeout};
 

@@ -7,7 +7,7 @@ use tessera_core::audit::HistoryRow;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::record::AuditGapV1;
 use tessera_core::time::UnixMillis;
-use tessera_raft::history::{ChainedRow, HistoryError, HistoryHead, HistoryReader};
+use tessera_raft::audit_log::{ChainedRow, HistoryError, HistoryHead, HistoryReader};
 
 use super::{StoppedNode, StoppedNodeError, as_owner};
 use crate::audit::signing::{PublicKey, SigningKey};

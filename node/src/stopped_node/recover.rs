@@ -5,8 +5,8 @@ use tessera_core::decide::cluster::recover::{InvitationKind, Recover, open_invit
 use tessera_core::decide::cluster::unseen_otps::SkipSummary;
 use tessera_core::decision::facts::Caller;
 use tessera_core::time::UnixMillis;
-use tessera_raft::restore::RestoreError;
-use tessera_raft::stopped_store::LockedDir;
+use tessera_raft::recovery::restore::RestoreError;
+use tessera_raft::recovery::stopped_store::LockedDir;
 
 use super::{KeptData, StoppedNode, StoppedNodeError, as_owner, running_peers};
 use crate::backup::{decide_offline, target};

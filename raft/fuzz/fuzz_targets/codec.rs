@@ -2,8 +2,8 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use tessera_raft::batch::{Batch, decode_command, encode_command};
-use tessera_raft::type_config::Payload;
+use tessera_raft::format::batch::{Batch, decode_command, encode_command};
+use tessera_raft::format::type_config::Payload;
 
 fuzz_target!(|data: &[u8]| {
     if let Ok(command) = decode_command(data) {

@@ -9,14 +9,14 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::{ClusterError, JoinRequest, Member, RandomId, Store};
-use crate::error_chain::root_cause;
-use crate::identity_file::random_id;
-use crate::mutex::locked;
+use crate::concurrency::mutex::locked;
+use crate::diagnostics::error_chain::root_cause;
+use crate::format::type_config::NodeId;
 use crate::proto::OrderRequest;
 use crate::proto::join_reply::Reply;
 use crate::proto::order_request::Order;
-use crate::raft_handle::server_metrics;
-use crate::type_config::NodeId;
+use crate::replica::raft_handle::server_metrics;
+use crate::storage::identity_file::random_id;
 
 /// Timeout for a join request. It must exceed the time that the remote node may take to decide on the request.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);

@@ -9,14 +9,16 @@ use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, timeout};
 
-use crate::batch::{Command, encode_command};
-use crate::cluster_time::monotonic_ms;
-use crate::context::NodeContext;
-use crate::format_level::TIME_REWIND_LEVEL;
-use crate::proposer::{Leader, current_leader};
-use crate::raft_handle::{Raft, is_running, server_metrics, wait_until};
-use crate::supervisor::{spawn_critical, supervise};
-use crate::{divergence_check, fault_injection, history_repair, quarantine, snapshot_check};
+use crate::consensus::context::NodeContext;
+use crate::consensus::divergence_check;
+use crate::consensus::proposer::{Leader, current_leader};
+use crate::diagnostics::fault_injection;
+use crate::format::batch::{Command, encode_command};
+use crate::format::format_level::TIME_REWIND_LEVEL;
+use crate::integrity::{audit_log_repair, quarantine, snapshot_check};
+use crate::replica::cluster_time::monotonic_ms;
+use crate::replica::raft_handle::{Raft, is_running, server_metrics, wait_until};
+use crate::replica::supervisor::{spawn_critical, supervise};
 
 /// Interval between clock synchronization rounds.
 const CLOCK_SYNC_INTERVAL: Duration = Duration::from_secs(1);
@@ -34,8 +36,8 @@ const SNAPSHOT_STAGGER: Duration = Duration::from_secs(20);
 /// Spawns the tasks on the current runtime. The tasks must not hold the `Store`, because they stop only when it is
 /// dropped.
 pub(super) fn start(context: &Arc<NodeContext>) {
-    spawn_job(context, "audit log repair", history_repair::run);
-    spawn_job(context, "audit log scrub", history_repair::scrub);
+    spawn_job(context, "audit log repair", audit_log_repair::run);
+    spawn_job(context, "audit log scrub", audit_log_repair::scrub);
     spawn_job(context, "audit log writer", stop_without_history_writer);
     // Right after boot, all clocks may be wrong until NTP corrects them, so do not move cluster time backwards yet.
     let no_rewind_until = Instant::now() + context.config.clock_grace_period;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::{ChainError, CommitError, ComparedState, HistoryError, HistoryHead, StateCheckpoint, Store};
-use crate::history::{History, VerifyResult};
-use crate::history_repair::{self, LostRows};
+use crate::audit_log::{History, VerifyResult};
+use crate::integrity::audit_log_repair::{self, LostRows};
 
 /// The result of verifying the local history hash chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,7 +72,7 @@ impl Store {
     /// Returns the first range of history rows that every member, including each learner, has confirmed it lacks.
     /// Returns `None` if there is none, if that is unknown, or if no row follows the range yet.
     pub async fn find_lost_rows(&self) -> Result<Option<LostRows>, HistoryError> {
-        let task = self.runtime.handle.spawn(history_repair::find_lost_rows(self.inner.clone()));
+        let task = self.runtime.handle.spawn(audit_log_repair::find_lost_rows(self.inner.clone()));
         task.await.unwrap_or(Err(HistoryError::Closed))
     }
 

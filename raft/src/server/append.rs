@@ -9,10 +9,10 @@ use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 use tonic::{Status, Streaming};
 
 use super::{Service, node_stopping_status};
-use crate::cluster_time::wall_clock;
+use crate::format::type_config::{NodeId, TypeConfig};
 use crate::proto;
+use crate::replica::cluster_time::wall_clock;
 use crate::transport::protobuf;
-use crate::type_config::{NodeId, TypeConfig};
 
 impl Service {
     pub(super) async fn handle_append(

@@ -6,14 +6,14 @@ use futures::{Stream, stream};
 use tokio::sync::mpsc;
 use tonic::Streaming;
 
-use crate::batch::ParsedCommand;
-use crate::batcher::{NOT_LEADER, Responder};
-use crate::blocking::run_blocking_if_large;
-use crate::client_sessions::MAX_COMMAND_BYTES;
-use crate::context::NodeContext;
+use crate::concurrency::blocking::run_blocking_if_large;
+use crate::consensus::client_sessions::MAX_COMMAND_BYTES;
+use crate::consensus::context::NodeContext;
+use crate::format::batch::ParsedCommand;
 use crate::proto;
 use crate::proto::forward_reply::Reply;
 use crate::proto::forward_request::Request;
+use crate::replica::batcher::{NOT_LEADER, Responder};
 use crate::transport::forward_client::{MAX_ITEMS_PER_MESSAGE, MESSAGE_BYTES};
 
 /// Maximum number of responses buffered per peer.

@@ -8,9 +8,9 @@ use super::{
     BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD_BYTES, SectionCounts, SnapshotError,
     SnapshotFile, SnapshotHeader, TAIL_LEN, corrupt,
 };
-use crate::codec::{self, EnvelopeKind, check_record_count, first_record};
-use crate::disk::io_error;
-use crate::ids::ClusterId;
+use crate::format::codec::{self, EnvelopeKind, check_record_count, first_record};
+use crate::format::ids::ClusterId;
+use crate::storage::disk::io_error;
 
 /// Reads a snapshot record by record.
 pub struct SnapshotReader {

@@ -7,8 +7,8 @@ use super::{
     BLOCK_BYTES, BLOCK_HEADER_LEN, BLOCK_TAG, END_MARKER, Footer, MAX_RECORD_BYTES, SectionCounts,
     SnapshotDir, SnapshotError, SnapshotFile, SnapshotHeader, TempFile, ZSTD_LEVEL, corrupt,
 };
-use crate::codec::{self, EnvelopeKind};
-use crate::disk::io_error;
+use crate::format::codec::{self, EnvelopeKind};
+use crate::storage::disk::io_error;
 
 /// Bytes between syncs. A single large sync at the end would stall log writes on the same disk.
 const SYNC_INTERVAL_BYTES: usize = 8 * 1024 * 1024;

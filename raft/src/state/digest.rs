@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use sha2::{Digest as _, Sha256};
 
 use super::{Counters, State};
-use crate::codec::{self, CodecError};
+use crate::format::codec::{self, CodecError};
 
 /// A SHA-256 digest of the entire replicated state.
 pub type StateDigest = [u8; 32];

@@ -20,9 +20,9 @@ use tessera_core::state::{ScanVisitor, Slot, TokenScanVisitor};
 use tessera_core::time::UnixMillis;
 
 pub(crate) use self::bulk_loader::RecordLoader;
-use crate::btree::PagedMap;
-use crate::codec::zero_copy::Reader;
-use crate::codec::{self, CodecError};
+use crate::format::codec::zero_copy::Reader;
+use crate::format::codec::{self, CodecError};
+use crate::state::btree::PagedMap;
 
 /// Records, indexes and expiries.
 #[derive(Clone, Debug, Default)]

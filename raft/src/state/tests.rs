@@ -190,7 +190,7 @@ proptest! {
         let mut replica_rows = Vec::new();
         for (at, (command, reply)) in log.into_iter().enumerate() {
             // Round-trip the command through its encoding, as replication does.
-            let bytes = crate::batch::encode_command(&command).unwrap();
+            let bytes = crate::format::batch::encode_command(&command).unwrap();
             let received = ParsedCommand::from_log(&bytes).unwrap();
             prop_assert_eq!(&received, &ParsedCommand::read(&bytes).unwrap());
             let again = replica.apply_parsed(UnixMillis(u64::try_from(at).unwrap()), received, &mut replica_rows);

@@ -18,19 +18,19 @@ use super::dialer::{Dialer, Route};
 use super::pipeline::SentRequest;
 use super::rollbacks::Rollbacks;
 use super::{CONNECTION_WINDOW, KEEP_ALIVE, MAX_MESSAGE_BYTES, STREAM_WINDOW, protobuf, required};
-use crate::batcher::Backlog;
-use crate::cluster_time::{Clock, monotonic_ms};
+use crate::concurrency::mutex::locked;
 use crate::config::StoreConfig;
-use crate::format_level::VERSION;
-use crate::identity_file::NodeIdentity;
-use crate::mutex::locked;
+use crate::format::format_level::VERSION;
+use crate::format::type_config::{ClusterId, LogId, Member, NodeId, TypeConfig};
 use crate::proto;
 use crate::proto::raft_client::RaftClient;
 use crate::proto::store_client::StoreClient;
-use crate::raft_handle::wait_until;
-use crate::readiness::Health;
-use crate::state_machine::PublishedState;
-use crate::type_config::{ClusterId, LogId, Member, NodeId, TypeConfig};
+use crate::replica::batcher::Backlog;
+use crate::replica::cluster_time::{Clock, monotonic_ms};
+use crate::replica::raft_handle::wait_until;
+use crate::replica::readiness::Health;
+use crate::replica::state_machine::PublishedState;
+use crate::storage::identity_file::NodeIdentity;
 
 /// Two separate connections to a peer, so that heartbeats do not queue behind snapshot frames.
 #[derive(Clone, Debug)]
@@ -57,7 +57,7 @@ pub(crate) struct Peers {
     /// Set after Raft starts, because the transport must be created first.
     backlog: OnceLock<Backlog>,
     pub(crate) rollbacks: Rollbacks,
-    /// Set when a transfer fails, until [`crate::snapshot_check`] has verified or rebuilt the file.
+    /// Set when a transfer fails, until [`crate::integrity::snapshot_check`] has verified or rebuilt the file.
     pub(crate) is_snapshot_suspect: AtomicBool,
     channels: Mutex<BTreeMap<NodeId, (String, PeerChannels)>>,
 }

@@ -20,10 +20,10 @@ use tower::{BoxError, ServiceExt as _};
 
 use super::tls::PeerTls;
 use super::{CONNECT_TIMEOUT, member_name, node_name};
+use crate::concurrency::mutex::locked;
 use crate::config::StoreConfig;
-use crate::mutex::locked;
-use crate::readiness::Health;
-use crate::type_config::NodeId;
+use crate::format::type_config::NodeId;
+use crate::replica::readiness::Health;
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Minimum time between searches for one peer, so that a dead peer costs the others few handshakes.

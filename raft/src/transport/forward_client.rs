@@ -17,13 +17,14 @@ use tokio::time::timeout;
 use tonic::{Status, Streaming};
 
 use super::client::Peers;
-use crate::batcher::{BatchOutcome, NOT_LEADER};
-use crate::coalescing_queue::{PushError, Writer, queue};
-use crate::mutex::locked;
+use crate::concurrency::coalescing_queue::{PushError, Writer, queue};
+use crate::concurrency::mutex::locked;
+use crate::format::codec;
+use crate::format::type_config::{Member, NodeId};
+use crate::proto;
 use crate::proto::forward_reply::Reply;
 use crate::proto::forward_request::Request;
-use crate::type_config::{Member, NodeId};
-use crate::{codec, proto};
+use crate::replica::batcher::{BatchOutcome, NOT_LEADER};
 
 const QUEUE_CAPACITY: usize = 4096;
 /// Size limit for a batch of requests or responses.

@@ -7,10 +7,10 @@ use tessera_core::secret::SecretText;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
-use crate::identity_file::{NodeIdentity, RandomId};
+use crate::format::type_config::{Member, NodeId};
 use crate::proto;
 use crate::proto::join_reply::Reply;
-use crate::type_config::{Member, NodeId};
+use crate::storage::identity_file::{NodeIdentity, RandomId};
 
 const QUEUE_CAPACITY: usize = 64;
 /// Maximum length of an address, URL or token.

@@ -16,10 +16,10 @@ use tokio::time::{Instant, timeout_at};
 use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::Status;
 
-use crate::cluster_time::monotonic_ms;
-use crate::log_store::MAX_READ_BYTES;
 use crate::proto;
-use crate::round_trip::IN_FLIGHT_MAX;
+use crate::replica::cluster_time::monotonic_ms;
+use crate::replica::round_trip::IN_FLIGHT_MAX;
+use crate::storage::log_store::MAX_READ_BYTES;
 
 /// Time limit for a reply that needs a write to the peer's disk.
 pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(10);

@@ -6,8 +6,8 @@ use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, VoteRespon
 use tonic::Status;
 
 use super::required;
+use crate::format::type_config::{Entry, LogId, Member, Membership, NodeId, Payload, TypeConfig, membership};
 use crate::proto;
-use crate::type_config::{Entry, LogId, Member, Membership, NodeId, Payload, TypeConfig, membership};
 
 impl From<&Membership> for proto::Members {
     fn from(members: &Membership) -> Self {
@@ -135,8 +135,8 @@ mod tests {
     use std::collections::{BTreeMap, BTreeSet};
 
     use super::*;
-    use crate::ids::log_id;
-    use crate::type_config::Vote;
+    use crate::format::ids::log_id;
+    use crate::format::type_config::Vote;
 
     fn id(index: u64) -> LogId {
         log_id(3, 2, index)

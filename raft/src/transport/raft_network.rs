@@ -26,11 +26,11 @@ use tonic::{Code, Status};
 use super::client::{PeerChannels, Peers};
 use super::pipeline::{Pipeline, SentRequest, WRITE_TIMEOUT};
 use super::{SNAPSHOT_CHUNK_BYTES, protobuf, required};
-use crate::log_store::LogReader;
+use crate::format::type_config::{Entry, LogId, Member, NodeId, TypeConfig, Vote};
 use crate::proto;
+use crate::replica::state_machine::Snapshot;
 use crate::snapshot::SnapshotFile;
-use crate::state_machine::Snapshot;
-use crate::type_config::{Entry, LogId, Member, NodeId, TypeConfig, Vote};
+use crate::storage::log_store::LogReader;
 
 /// Backoff for unreachable peers.
 const BACKOFF_MIN: Duration = Duration::from_millis(50);

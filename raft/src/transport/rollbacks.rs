@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::mutex::locked;
-use crate::type_config::{LogId, NodeId};
+use crate::concurrency::mutex::locked;
+use crate::format::type_config::{LogId, NodeId};
 
 /// How long a rollback stays in the cluster status.
 const REPORT_FOR: Duration = Duration::from_secs(24 * 3600);

@@ -11,10 +11,8 @@ use std::{
 
 use tessera_core::audit::HistoryRow;
 use tessera_core::state::txn::Outcome;
-use tessera_raft::{
-    cluster::{CommitError, Store},
-    codec,
-};
+use tessera_raft::cluster::{CommitError, Store};
+use tessera_raft::format::codec;
 
 use crate::support::{TestCluster, commit_with_retry, set, use_quick_elections, wait_until};
 

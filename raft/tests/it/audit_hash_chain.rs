@@ -5,10 +5,8 @@ use std::{path::Path, time::Duration};
 use tessera_core::record::{AuditGapV1, HistoryAnchorV1, Key, Record};
 use tessera_core::state::txn::Txn;
 use tessera_core::time::UnixMillis;
-use tessera_raft::{
-    cluster::{ChainError, HistoryHead, Store},
-    history::{History, next_chain_hash},
-};
+use tessera_raft::audit_log::{History, next_chain_hash};
+use tessera_raft::cluster::{ChainError, HistoryHead, Store};
 
 use crate::support::{
     TestCluster, assert_committed, commit_each, commit_with_retry, set, short_log_policy, wait_until,

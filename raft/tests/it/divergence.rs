@@ -10,12 +10,10 @@ use std::{
 use tempfile::TempDir;
 use tessera_core::record::{Key, Record, UsageV1};
 use tessera_core::state::txn::Revision;
-use tessera_raft::{
-    cluster::{CommitError, ComparedState, Store},
-    codec,
-    snapshot::{SnapshotDir, SnapshotReader},
-    type_config::ClusterId,
-};
+use tessera_raft::cluster::{CommitError, ComparedState, Store};
+use tessera_raft::format::codec;
+use tessera_raft::format::type_config::ClusterId;
+use tessera_raft::snapshot::{SnapshotDir, SnapshotReader};
 use tokio::time::Instant;
 
 use crate::support::{

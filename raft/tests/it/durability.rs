@@ -11,11 +11,9 @@ use std::{
 };
 
 use bytes::Bytes;
-use tessera_raft::{
-    type_config::ClusterId,
-    wal::{
-        Completion, EntryKind, EntryRecord, LogContents, LogPosition, OpenError, VoteRecord, Wal, WalConfig,
-    },
+use tessera_raft::format::type_config::ClusterId;
+use tessera_raft::storage::wal::{
+    Completion, EntryKind, EntryRecord, LogContents, LogPosition, OpenError, VoteRecord, Wal, WalConfig,
 };
 
 use crate::file_handles::wait_durable;

@@ -3,10 +3,8 @@
 use std::{env, fs::File, process::Command, sync::mpsc::channel};
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use tessera_raft::{
-    type_config::ClusterId,
-    wal::{Completion, EntryKind, EntryRecord, LogPosition, Wal, WalConfig},
-};
+use tessera_raft::format::type_config::ClusterId;
+use tessera_raft::storage::wal::{Completion, EntryKind, EntryRecord, LogPosition, Wal, WalConfig};
 
 use crate::support::TEST_TIMEOUT;
 

@@ -5,11 +5,9 @@ use std::time::Duration;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead;
 use tessera_core::state::txn::{Dependency, Expectation, Txn};
-use tessera_raft::{
-    cluster::{CommitError, State, Store},
-    config::StoreConfig,
-    format_level::FIRST_LEVEL,
-};
+use tessera_raft::cluster::{CommitError, State, Store};
+use tessera_raft::config::StoreConfig;
+use tessera_raft::format::format_level::FIRST_LEVEL;
 use tokio::time::Instant;
 
 use crate::support::{

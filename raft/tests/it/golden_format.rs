@@ -30,12 +30,10 @@ use tessera_core::record::{
 use tessera_core::secret::{KeyId, PinHash, Sealed};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::Owner;
-use tessera_raft::{
-    codec::{self, MembershipV1},
-    snapshot::SnapshotHeader,
-    type_config::ClusterId,
-    wal::LogPosition,
-};
+use tessera_raft::format::codec::{self, MembershipV1};
+use tessera_raft::format::type_config::ClusterId;
+use tessera_raft::snapshot::SnapshotHeader;
+use tessera_raft::storage::wal::LogPosition;
 
 const USED_OTPS: UsedOtpsV1 = UsedOtpsV1 {
     next_counter: 7,

@@ -2,11 +2,9 @@
 
 use tessera_core::state::txn::Txn;
 use tessera_core::time::UnixMillis;
-use tessera_raft::{
-    backup_archive::{self, ArchiveReader},
-    cluster::{JoinDecision, JoinResponse, Member, Store},
-    restore::{RestoreError, RestoreTarget},
-};
+use tessera_raft::cluster::{JoinDecision, JoinResponse, Member, Store};
+use tessera_raft::recovery::backup_archive::{self, ArchiveReader};
+use tessera_raft::recovery::restore::{RestoreError, RestoreTarget};
 
 use crate::support::{
     CLUSTER, TestCluster, assert_committed, commit_each, counter, increment, open, set, use_quick_elections,

@@ -10,13 +10,13 @@ use openraft::{
     testing::log::{StoreBuilder, Suite},
 };
 use tempfile::TempDir;
-use tessera_raft::{
-    log_store::{LogReader, LogStore},
-    snapshot::SnapshotDir,
-    state_machine::StateMachine,
-    type_config::{ClusterId, Entry, LogId, Member, Membership, Payload, TypeConfig, Vote},
-    wal::{SyncHook, VoteRecord, Wal, WalConfig},
+use tessera_raft::format::type_config::{
+    ClusterId, Entry, LogId, Member, Membership, Payload, TypeConfig, Vote,
 };
+use tessera_raft::replica::state_machine::StateMachine;
+use tessera_raft::snapshot::SnapshotDir;
+use tessera_raft::storage::log_store::{LogReader, LogStore};
+use tessera_raft::storage::wal::{SyncHook, VoteRecord, Wal, WalConfig};
 
 const CLUSTER: ClusterId = ClusterId(1);
 
@@ -88,7 +88,7 @@ impl StoreBuilder<TypeConfig, SuiteLog, StateMachine, TempDir> for Builder {
 
 #[tokio::test]
 async fn openraft_suite_passes() {
-    Suite::test_all(Builder { segment_bytes: tessera_raft::wal::SEGMENT_BYTES }).await.unwrap();
+    Suite::test_all(Builder { segment_bytes: tessera_raft::storage::wal::SEGMENT_BYTES }).await.unwrap();
 }
 
 #[tokio::test]

@@ -14,13 +14,11 @@ use tessera_core::audit::{AuditRowV1, HistoryRow};
 use tessera_core::record::{Key, Record, UsageV1};
 use tessera_core::state::StateRead;
 use tessera_core::state::txn::{Dependency, Expectation, Outcome, Revision, Txn};
-use tessera_raft::{
-    cluster::{CommitError, Member, NodeStatus, OpenError, Role, State, Store},
-    config::{NodeTls, SnapshotPolicy, StoreConfig, Timing},
-    log_store::LogOpenError,
-    restore::RestoreTarget,
-    wal,
-};
+use tessera_raft::cluster::{CommitError, Member, NodeStatus, OpenError, Role, State, Store};
+use tessera_raft::config::{NodeTls, SnapshotPolicy, StoreConfig, Timing};
+use tessera_raft::recovery::restore::RestoreTarget;
+use tessera_raft::storage::log_store::LogOpenError;
+use tessera_raft::storage::wal;
 use tessera_test_ports::free_ports;
 use tokio::time::Instant;
 

@@ -5,10 +5,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tessera_core::state::StateRead;
 use tessera_core::state::txn::Txn;
 use tessera_core::time::UnixMillis;
-use tessera_raft::{
-    backup_archive::{self, ArchiveReader},
-    format_level::FORMAT_LEVEL,
-};
+use tessera_raft::format::format_level::FORMAT_LEVEL;
+use tessera_raft::recovery::backup_archive::{self, ArchiveReader};
 
 use crate::{
     format_levels::raise_format_level,

@@ -27,7 +27,7 @@ async fn backup_is_streamed_and_audited() {
     let answer = admin.post("/cluster/backup", "").await;
     assert_eq!(answer.status, StatusCode::OK);
     assert_eq!(answer.headers["content-type"], "application/vnd.tessera.archive");
-    // The envelope of an archive's header (raft/src/codec.rs): magic, version 1, kind 32, no flags.
+    // The envelope of an archive's header (raft/src/format/codec.rs): magic, version 1, kind 32, no flags.
     assert_eq!(answer.body[..4], [0x7e, 1, 32, 0]);
     let deadline = Instant::now() + TEST_TIMEOUT;
     let text = loop {

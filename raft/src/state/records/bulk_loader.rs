@@ -8,9 +8,9 @@ use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::state::txn::Revision;
 
 use super::{Records, encode_index_key, encode_key};
-use crate::btree::MapBuilder;
-use crate::codec::zero_copy::Reader;
-use crate::codec::{self, CodecError};
+use crate::format::codec::zero_copy::Reader;
+use crate::format::codec::{self, CodecError};
+use crate::state::btree::MapBuilder;
 
 /// Builds `Records` from a snapshot. Add all records first, then the index revisions.
 #[derive(Default)]

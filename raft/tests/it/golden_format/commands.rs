@@ -7,8 +7,9 @@ use tessera_core::audit::signature::SealV1;
 use tessera_core::audit::{AuditRowV1, HistoryRow, ReportRowV1};
 use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::state::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
-use tessera_raft::batch::{Batch, Command, CommandReply, decode_command, encode_command};
-use tessera_raft::{codec, type_config::Payload};
+use tessera_raft::format::batch::{Batch, Command, CommandReply, decode_command, encode_command};
+use tessera_raft::format::codec;
+use tessera_raft::format::type_config::Payload;
 
 use super::{NOW, check, check_enum, read_golden_file, usage};
 

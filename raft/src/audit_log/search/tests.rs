@@ -1,0 +1,184 @@
+//! Compares indexed search with a full scan. Segments are small in tests, so a few hundred rows fill several.
+
+use std::{fs, ops::Range, path::Path};
+
+use tessera_core::audit::search::{Pattern, RowKind, timestamp};
+use tessera_core::audit::{AuditRowV1, HistoryRow, ReportRowV1};
+
+use super::*;
+use crate::audit_log::{ChainedRow, History, HistoryHead, chain_row};
+use crate::format::codec;
+
+const ROWS: u64 = 500;
+const START_MS: u64 = 1_795_293_000_000;
+
+fn sample_audit_row(number: u64) -> AuditRowV1 {
+    AuditRowV1 {
+        at: UnixMillis(START_MS + number * 3_600_000),
+        action: if number.is_multiple_of(3) { "admin/init" } else { "validate/check" }.into(),
+        success: !number.is_multiple_of(5),
+        user: format!("user{}", number % 40).into(),
+        serial: format!("H{number}").into(),
+        info: format!("info {}", number % 7).into(),
+        ..AuditRowV1::default()
+    }
+}
+
+fn row(number: u64) -> HistoryRow {
+    if number.is_multiple_of(50) {
+        let at = sample_audit_row(number).at;
+        HistoryRow::Report(ReportRowV1 {
+            at,
+            status: "total".into(),
+            count: number,
+            ..ReportRowV1::default()
+        })
+    } else {
+        HistoryRow::Audit(sample_audit_row(number))
+    }
+}
+
+fn rows(numbers: Range<u64>) -> Vec<ChainedRow> {
+    let mut previous = [0; 32];
+    let all = (1..numbers.end).map(|number| {
+        previous = chain_row(&previous, number, &row(number)).unwrap();
+        ChainedRow { number, bytes: codec::encode_plain(&row(number)).unwrap(), hash: previous }
+    });
+    all.skip_while(|row| row.number < numbers.start).collect()
+}
+
+fn open(dir: &Path) -> History {
+    History::open(&dir.join("history")).unwrap()
+}
+
+fn populated_history(dir: &Path) -> History {
+    let history = open(dir);
+    history.append(rows(1..ROWS + 1)).unwrap();
+    history.drain().unwrap();
+    history
+}
+
+fn like(column: Column, pattern: &str) -> Condition {
+    Condition { column, any_of: vec![Pattern::from_like_pattern(pattern)] }
+}
+
+/// Returns the numbers of the matching audit rows, starting at `first`.
+fn expected_rows(first: u64, predicate: impl Fn(u64, &AuditRowV1) -> bool) -> Vec<u64> {
+    (first..=ROWS)
+        .filter(|number| !number.is_multiple_of(50) && predicate(*number, &sample_audit_row(*number)))
+        .collect()
+}
+
+/// Checks a set of searches against a full scan.
+#[track_caller]
+fn check(history: &History, first: u64) {
+    type Predicate = fn(u64, &AuditRowV1) -> bool;
+    let cases: [(Vec<Condition>, bool, Predicate); 8] = [
+        (vec![], false, |_, _| true),
+        (vec![like(Column::User, "USER7")], false, |number, _| number % 40 == 7),
+        (vec![like(Column::User, "user1%"), like(Column::Action, "admin/%")], false, |_, row| {
+            row.user.starts_with("user1") && row.action.starts_with("admin/")
+        }),
+        (vec![like(Column::User, "user1"), like(Column::Success, "0")], true, |_, row| {
+            &*row.user == "user1" || !row.success
+        }),
+        (vec![like(Column::Number, "77")], false, |number, _| number == 77),
+        (vec![like(Column::Number, "%77")], false, |number, _| number % 100 == 77),
+        (vec![like(Column::Date, "2026-11-2_T1%")], false, |_, row| {
+            let date = timestamp(row.at);
+            date.starts_with("2026-11-2") && date.get(10..12) == Some("T1")
+        }),
+        (vec![like(Column::LogLevel, "WARN")], false, |_, _| false),
+    ];
+    for (conditions, any, predicate) in cases {
+        let query = Query { conditions, match_any: any, ..Query::default() };
+        let numbers = expected_rows(first, predicate);
+        let total = u64::try_from(numbers.len()).unwrap();
+        let found = history.reader().search(&query, ROWS).unwrap();
+        assert_eq!(found, SearchResult { total, row_numbers: numbers.clone() }, "{:?}", query.conditions);
+        let page = Query { descending: true, skip: 3, take: 5, ..query };
+        let last = numbers.into_iter().rev().skip(3).take(5).collect();
+        assert_eq!(history.reader().search(&page, ROWS).unwrap(), SearchResult { total, row_numbers: last });
+    }
+}
+
+#[test]
+fn search_matches_full_scan() {
+    let dir = tempfile::tempdir().unwrap();
+    let history = populated_history(dir.path());
+    check(&history, 1);
+    // Simulate log replay.
+    history.append(rows(200..ROWS + 1)).unwrap();
+    history.drain().unwrap();
+    check(&history, 1);
+    let reports = Query { kind: RowKind::Report, ..Query::default() };
+    assert_eq!(
+        history.reader().search(&reports, 120).unwrap(),
+        SearchResult { total: 2, row_numbers: vec![50, 100] }
+    );
+    let written = sample_audit_row(10).at..sample_audit_row(13).at;
+    let found = history.reader().search(&Query { time_range: written, ..Query::default() }, ROWS).unwrap();
+    assert_eq!(found.row_numbers, [10, 11, 12]);
+}
+
+#[test]
+fn filter_combines_with_conditions() {
+    let dir = tempfile::tempdir().unwrap();
+    let history = populated_history(dir.path());
+    let is = |column, pattern| Filter::Is(like(column, pattern));
+    // The filter matches user1 and user2, and the conditions match user1 and user3, so only user1 remains.
+    let filter = Filter::All(vec![
+        Filter::Any(vec![is(Column::User, "user1"), is(Column::User, "user2")]),
+        Filter::negate(is(Column::Info, "info 3")),
+    ]);
+    let conditions = vec![like(Column::User, "user1"), like(Column::User, "user3")];
+    let query = Query { conditions, match_any: true, filter, ..Query::default() };
+    let numbers = expected_rows(1, |_, row| &*row.user == "user1" && &*row.info != "info 3");
+    assert_eq!(history.reader().search(&query, ROWS).unwrap().row_numbers, numbers);
+    let none = Query { filter: Filter::Any(Vec::new()), ..Query::default() };
+    assert_eq!(history.reader().search(&none, ROWS).unwrap(), SearchResult::default());
+}
+
+#[test]
+fn sorts_by_text_column() {
+    let dir = tempfile::tempdir().unwrap();
+    let history = populated_history(dir.path());
+    let mut all = expected_rows(1, |_, _| true);
+    all.sort_by_key(|number| (sample_audit_row(*number).user, *number));
+    for (skip, take) in [(0, 10), (120, 7), (0, u64::MAX), (1000, 5)] {
+        let query = Query { sort: Column::User, skip, take, ..Query::default() };
+        let page = |all: &mut dyn Iterator<Item = u64>| -> Vec<u64> {
+            all.skip(usize::try_from(skip).unwrap()).take(usize::try_from(take).unwrap()).collect()
+        };
+        let found = history.reader().search(&query, ROWS).unwrap();
+        assert_eq!(found.row_numbers, page(&mut all.iter().copied()));
+        let query = Query { descending: true, ..query };
+        let found = history.reader().search(&query, ROWS).unwrap();
+        assert_eq!(found.row_numbers, page(&mut all.iter().rev().copied()));
+    }
+}
+
+#[test]
+fn index_respects_retention_and_survives_corruption() {
+    let dir = tempfile::tempdir().unwrap();
+    let history = populated_history(dir.path());
+    check(&history, 1);
+    let hash = history.reader().hash(230).unwrap().unwrap();
+    history.trim(HistoryHead { number: 230, hash }).unwrap();
+    check(&history, 231);
+    drop(history);
+    let index = dir.path().join("history.index");
+    let files = || {
+        let mut files: Vec<_> = fs::read_dir(&index).unwrap().map(|file| file.unwrap().path()).collect();
+        files.sort();
+        files
+    };
+    let [first, second, ..] = &files()[..] else { panic!("expected at least two segment files") };
+    // Corrupt one file, overwrite one with another segment, and delete one.
+    fs::write(first, b"tessidx1 nothing of use").unwrap();
+    fs::copy(files().last().unwrap(), second).unwrap();
+    fs::remove_file(files().last().unwrap()).unwrap();
+    check(&open(dir.path()), 231);
+    fs::remove_dir_all(&index).unwrap();
+    check(&open(dir.path()), 231);
+}

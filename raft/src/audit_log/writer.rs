@@ -1,0 +1,234 @@
+//! The thread that writes the history, and recovers from failed writes.
+//!
+//! Applied rows stay in memory until they are synced. sled never forgets an error, so after a failure the database is
+//! reopened and those rows are written again. Meanwhile `Flush` fails, which keeps their entries in the Raft log.
+
+use std::path::PathBuf;
+use std::sync::atomic::Ordering;
+use std::sync::mpsc::{Receiver, RecvTimeoutError, TryRecvError};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use super::row_store::RowStore;
+use super::{BATCH_ROWS, ChainedRow, HistoryError, HistoryReader, Request, SALVAGE_INTERVAL, open};
+use crate::concurrency::mutex::locked;
+use crate::diagnostics::error_chain::{format_with_source, root_cause};
+use crate::storage::disk::{DiskSpace, MIN_FREE_BYTES, io_error, is_fd_exhaustion};
+
+/// How long the writer waits for more rows, so that blocks fill up under load.
+const LINGER: Duration = Duration::from_millis(20);
+/// Interval between syncs, and between attempts to recover.
+const SYNC_INTERVAL: Duration = Duration::from_secs(1);
+/// sled overwrites a 512 KiB segment a few segments after it has moved its pages elsewhere. Syncing after this many
+/// bytes of rows makes the moved pages durable first.
+const SYNC_BYTES: usize = 96 * 1024;
+/// If more rows than this cannot be written, the writer exits and the node stops. A restart replays them from the log.
+const UNSYNCED_BYTES_MAX: usize = if cfg!(test) { 1 << 20 } else { 64 << 20 };
+
+enum Recovery {
+    /// The database is usable once there is disk space or a free file descriptor.
+    Wait,
+    Reopen {
+        is_corrupt: bool,
+    },
+    /// Opening a large database is slow, so another thread does it while this one keeps accepting rows.
+    Reopening(JoinHandle<Result<HistoryReader, HistoryError>>),
+}
+
+pub(super) struct Writer {
+    dir: PathBuf,
+    reader: HistoryReader,
+    store: RowStore,
+    requests: Receiver<Request>,
+    unsynced: Vec<ChainedRow>,
+    unsynced_bytes: usize,
+    synced_at: Instant,
+    salvaged_at: Option<Instant>,
+    /// `None` while writes succeed.
+    recovery: Option<Recovery>,
+}
+
+impl Writer {
+    pub(super) fn new(
+        dir: PathBuf,
+        reader: HistoryReader,
+        requests: Receiver<Request>,
+    ) -> Result<Self, HistoryError> {
+        Ok(Self {
+            store: RowStore::new(reader.clone())?,
+            dir,
+            reader,
+            requests,
+            unsynced: Vec::new(),
+            unsynced_bytes: 0,
+            synced_at: Instant::now(),
+            salvaged_at: None,
+            recovery: None,
+        })
+    }
+
+    pub(super) fn run(mut self) {
+        while self.unsynced_bytes <= UNSYNCED_BYTES_MAX {
+            let idle = SYNC_INTERVAL.saturating_sub(self.synced_at.elapsed());
+            let wait = if self.store.has_background_work() { LINGER.min(idle) } else { idle };
+            let is_open = match self.requests.recv_timeout(wait) {
+                Ok(request) => self.handle(request),
+                Err(error) => error == RecvTimeoutError::Timeout,
+            };
+            if !is_open {
+                break;
+            }
+            // Here and below, `write` has already reported the errors that are ignored.
+            if self.store.has_background_work() {
+                let _ = self.write(RowStore::background_step);
+            }
+            if self.synced_at.elapsed() >= SYNC_INTERVAL {
+                if let Err(error) = self.recover() {
+                    self.fail(&error);
+                }
+                let _ = self.sync();
+                self.synced_at = Instant::now();
+            }
+        }
+        let _ = self.sync();
+        if let Some(Recovery::Reopening(thread)) = self.recovery {
+            // The directory must be free when the history is closed.
+            drop(thread.join());
+        }
+    }
+
+    /// Handles a request. Returns false after `Close`.
+    fn handle(&mut self, request: Request) -> bool {
+        let (result, reply) = match request {
+            Request::Append(rows) => return self.append(rows).is_none_or(|next| self.handle(next)),
+            Request::Write(action, reply) => (self.write(action), reply),
+            Request::Drain(reply) => (Ok(()), reply),
+            Request::Flush(reply) => (self.sync(), reply),
+            Request::Close => return false,
+        };
+        // The caller may have stopped waiting for the result.
+        let _ = reply.send(result);
+        true
+    }
+
+    /// Stores `rows` and any appends queued after them. Returns the non-append request that ended the batch, if any.
+    fn append(&mut self, mut rows: Vec<ChainedRow>) -> Option<Request> {
+        let mut deferred = None;
+        let mut has_waited = false;
+        while rows.len() < BATCH_ROWS && deferred.is_none() {
+            match self.requests.try_recv() {
+                Ok(Request::Append(more)) => {
+                    rows.extend(more);
+                    has_waited = false;
+                }
+                Ok(other) => deferred = Some(other),
+                Err(TryRecvError::Empty) if !has_waited => {
+                    // Park instead of blocking on the queue, which would wake this thread for every log entry. Urgent
+                    // requests unpark the thread.
+                    thread::park_timeout(LINGER);
+                    has_waited = true;
+                }
+                Err(_) => break,
+            }
+        }
+        let _ = self.write(|store| store.store(&rows, false));
+        self.unsynced_bytes +=
+            rows.iter().map(|row| size_of::<ChainedRow>() + row.bytes.len()).sum::<usize>();
+        self.unsynced.append(&mut rows);
+        if self.unsynced_bytes >= SYNC_BYTES {
+            let _ = self.sync();
+        }
+        deferred
+    }
+
+    fn sync(&mut self) -> Result<(), HistoryError> {
+        self.write(RowStore::sync)?;
+        (self.unsynced, self.unsynced_bytes, self.synced_at) = (Vec::new(), 0, Instant::now());
+        Ok(())
+    }
+
+    /// Runs `action` unless the writer is recovering, and starts to recover if the storage fails.
+    fn write(
+        &mut self,
+        action: impl FnOnce(&mut RowStore) -> Result<(), HistoryError>,
+    ) -> Result<(), HistoryError> {
+        self.reader.check_writable()?;
+        self.check_space().and_then(|()| action(&mut self.store)).inspect_err(|error| {
+            if !matches!(error, HistoryError::ChainMismatch(_) | HistoryError::Unverifiable(_)) {
+                self.fail(error);
+            }
+        })
+    }
+
+    /// Keeps sled away from a full disk, so that it usually stays readable and need not be reopened.
+    fn check_space(&self) -> Result<(), HistoryError> {
+        let is_full = DiskSpace::for_path(&self.dir).is_ok_and(|space| space.free_bytes < MIN_FREE_BYTES / 2);
+        if is_full { Err(HistoryError::DiskFull) } else { Ok(()) }
+    }
+
+    fn fail(&mut self, error: &HistoryError) {
+        let is_shortage = matches!(error, HistoryError::DiskFull)
+            || matches!(error, HistoryError::Io(error) if is_fd_exhaustion(&error.source));
+        if is_shortage {
+            self.recovery.get_or_insert(Recovery::Wait);
+        } else {
+            self.recovery = Some(Recovery::Reopen { is_corrupt: error.is_corruption() });
+        }
+        let (counters, cause) = (&self.reader.counters, root_cause(error));
+        if locked(&counters.write_failure).replace(cause.clone()) != Some(cause) {
+            tracing::error!(
+                error = %format_with_source(error),
+                "failed to write to the audit log; keeping the rows and retrying"
+            );
+        }
+        counters.failures.fetch_add(1, Ordering::SeqCst);
+    }
+
+    /// Takes the next step towards writing again.
+    fn recover(&mut self) -> Result<(), HistoryError> {
+        self.check_space()?;
+        let Some(recovery) = &mut self.recovery else { return Ok(()) };
+        if matches!(recovery, Recovery::Reopening(thread) if !thread.is_finished()) {
+            return Ok(());
+        }
+        match std::mem::replace(recovery, Recovery::Reopen { is_corrupt: false }) {
+            Recovery::Wait => {}
+            Recovery::Reopen { is_corrupt } => return self.reopen(is_corrupt),
+            Recovery::Reopening(thread) => {
+                self.adopt(&thread.join().map_err(|_| HistoryError::Panicked)??)?;
+            }
+        }
+        self.recovery = None;
+        for rows in self.unsynced.chunks(BATCH_ROWS) {
+            self.store.store(rows, false)?;
+            self.store.sync()?;
+        }
+        *locked(&self.reader.counters.write_failure) = None;
+        tracing::info!(rows = self.unsynced.len(), "writing to the audit log has resumed");
+        Ok(())
+    }
+
+    fn reopen(&mut self, is_corrupt: bool) -> Result<(), HistoryError> {
+        let salvage = is_corrupt && self.salvaged_at.is_none_or(|at| at.elapsed() >= SALVAGE_INTERVAL);
+        if salvage {
+            self.salvaged_at = Some(Instant::now());
+        }
+        let (failed, dir) = (locked(&self.reader.database).take(), self.dir.clone());
+        let thread = thread::Builder::new().name("history-open".to_owned()).spawn(move || {
+            drop(failed.inspect(|database| database.evict_cached_pages()));
+            open::open(&dir, salvage)
+        });
+        self.recovery = Some(Recovery::Reopening(thread.map_err(io_error("reopen", &self.dir))?));
+        Ok(())
+    }
+
+    /// Switches all readers to the reopened database.
+    fn adopt(&mut self, opened: &HistoryReader) -> Result<(), HistoryError> {
+        let counters = &self.reader.counters;
+        counters.last_contiguous_row.store(opened.status().contiguous_up_to, Ordering::Release);
+        *locked(&counters.anchor) = opened.anchor();
+        *locked(&self.reader.database) = Some(opened.database()?);
+        self.store = RowStore::new(self.reader.clone())?;
+        Ok(())
+    }
+}
