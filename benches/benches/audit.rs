@@ -15,7 +15,8 @@ use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::HistoryRow;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::state::txn::Txn;
-use tessera_node::{Node, testing};
+use tessera_node::Node;
+use tessera_node::config::testing;
 
 /// Audit rows written per transaction. Each batch is signed after it commits.
 const ROWS_PER_TRANSACTION: u64 = 1000;

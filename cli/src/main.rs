@@ -24,8 +24,11 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 fn main() -> ExitCode {
     // Not a subcommand, because shell completion also offers hidden ones.
     #[cfg(feature = "server")]
-    if std::env::args_os().nth(1).is_some_and(|argument| argument == tessera_node::key_wrap::HELPER_FLAG) {
-        let result = tessera_node::key_wrap::run_helper(&mut std::io::stdin(), &mut std::io::stdout());
+    if std::env::args_os()
+        .nth(1)
+        .is_some_and(|argument| argument == tessera_node::keys::key_wrap::HELPER_FLAG)
+    {
+        let result = tessera_node::keys::key_wrap::run_helper(&mut std::io::stdin(), &mut std::io::stdout());
         return result.map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS);
     }
     let cli = command::parse_args();

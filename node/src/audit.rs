@@ -5,7 +5,9 @@
 
 mod extent;
 pub(crate) mod gaps;
+pub(crate) mod retention;
 pub mod signing;
+pub(crate) mod sinks;
 pub(crate) mod summary;
 mod verify_export;
 mod verify_rows;
@@ -27,9 +29,9 @@ use self::signing::PublicKey;
 pub use self::verify_export::{ExportVerifier, ExportVerifyError};
 use self::verify_rows::RowVerifier;
 pub use self::verify_rows::{AuditCheck, AuditSignatureError};
-use crate::list_permits::ListPermits;
 use crate::node::Node;
-use crate::run::RunError;
+use crate::request::RunError;
+use crate::request::list_permits::ListPermits;
 pub use tessera_raft::audit_log::SearchResult;
 
 /// Long-lived search results with more rows than this (about 1 MB of row numbers) require a permit.

@@ -32,8 +32,7 @@ pub(crate) use restore::{decide_offline, target};
 pub(crate) use stream::required_keys;
 pub use stream::{BackupStream, StartBackupError};
 
-use crate::file;
-use crate::keys::{KeyFileError, KeyLineProblem, StoredKeys};
+use crate::keys::{KeyFileError, KeyLineProblem, StoredKeys, secret_file};
 use container::{Decryptor, Encryptor};
 
 const KEY_FILE_BYTES_MAX: u32 = 64 * 1024;
@@ -76,7 +75,7 @@ pub enum BackupError {
     #[error(transparent)]
     Restore(#[from] tessera_raft::recovery::restore::RestoreError),
     #[error(transparent)]
-    NoEntropy(#[from] crate::entropy::NoEntropy),
+    NoEntropy(#[from] crate::keys::entropy::NoEntropy),
 }
 
 fn io_error(action: &'static str, path: &Path) -> impl Fn(io::Error) -> BackupError {
@@ -134,7 +133,7 @@ impl BackupWriter {
         let mut temp_path = path.as_os_str().to_owned();
         temp_path.push(".part");
         let temp_path = PathBuf::from(temp_path);
-        let out = file::create_private_file(&temp_path).map_err(io_error("write", &temp_path))?;
+        let out = secret_file::create_private_file(&temp_path).map_err(io_error("write", &temp_path))?;
         let result = Encryptor::begin(BufWriter::new(out), secret).map_err(container_error(&temp_path));
         let sealer = result.inspect_err(|_| {
             // Ignore a failed cleanup, because the original error is the one to report.

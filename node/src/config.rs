@@ -8,6 +8,8 @@ mod key_wrap;
 mod radius;
 mod renewal;
 mod sections;
+#[doc(hidden)]
+pub mod testing;
 mod values;
 
 use std::collections::BTreeSet;
@@ -30,9 +32,9 @@ pub use self::sections::{
 };
 use self::values::{BaseUrl, HostPort, LocatedValue, Reader, Value, ValueType};
 pub use self::values::{Origin, Problem, env_var_name};
-use crate::file;
-use crate::key_wrap::KeyWrap;
-use crate::tls::TlsFiles;
+use crate::certificates::TlsFiles;
+use crate::keys::key_wrap::KeyWrap;
+use crate::keys::secret_file;
 
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
@@ -151,7 +153,7 @@ pub struct NodeConfig {
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     #[error(transparent)]
-    File(#[from] file::FileError),
+    File(#[from] secret_file::FileError),
     /// The configuration is invalid; lists all problems.
     #[error("{path} is invalid:{}", format_problems(.problems))]
     Problems {
@@ -166,7 +168,7 @@ fn format_problems(problems: &[Problem]) -> String {
 }
 
 fn read_text(path: &Path) -> Result<Zeroizing<String>, ConfigError> {
-    let content = file::read(path, FILE_BYTES_MAX)?;
+    let content = secret_file::read(path, FILE_BYTES_MAX)?;
     let text = std::str::from_utf8(&content).map_err(|_| ConfigError::Problems {
         path: path.to_owned(),
         problems: vec![Problem {
@@ -231,7 +233,7 @@ impl NodeConfig {
     /// Reads only `cluster.join` from a configuration file, or returns an empty list if the file does not exist.
     /// Other keys are skipped, because they refer to files that exist only on nodes.
     pub fn addresses(path: &Path) -> Result<Vec<String>, ConfigError> {
-        let content = match file::read(path, FILE_BYTES_MAX) {
+        let content = match secret_file::read(path, FILE_BYTES_MAX) {
             // If the directory is missing too, the path may be a typo, so report an error rather than an empty node
             // list.
             Err(error)

@@ -13,12 +13,11 @@ use tessera_core::decision::facts::Caller;
 use tessera_core::decision::{Refusal, Stop};
 use tokio::task::spawn_blocking;
 
-use crate::autopilot::Members;
-use crate::certificate_expiry;
-use crate::disk_and_clock::NodeHealth;
-use crate::key_loader;
-use crate::node::Node;
-use crate::run::RunError;
+use crate::announcements::certificate_expiry;
+use crate::announcements::disk_and_clock::NodeHealth;
+use crate::membership::autopilot::Members;
+use crate::node::{Node, key_loader};
+use crate::request::RunError;
 
 /// [`CheckConfiguration`] without the permission check.
 struct CheckAsOperator;

@@ -15,6 +15,10 @@
 //!
 //! The file may be wrapped by an HSM or KMS; see [`StoredKeys`].
 
+pub mod entropy;
+pub mod key_wrap;
+pub(crate) mod keyring;
+pub mod secret_file;
 mod stored;
 mod wrapped;
 
@@ -28,11 +32,10 @@ use tessera_core::secret::{KeyId, Keyring, Purpose, constant_time_eq};
 use tessera_core::state::StateRead;
 use zeroize::Zeroizing;
 
+use self::entropy::NoEntropy;
+use self::key_wrap::WrapError;
 pub use self::stored::StoredKeys;
 pub use self::wrapped::WrappedKeys;
-use crate::entropy::{self, NoEntropy};
-use crate::file;
-use crate::key_wrap::WrapError;
 
 const FIRST_LINE: &str = "tessera-cluster-key 1";
 const KEY_BYTES: usize = 32;
@@ -80,7 +83,7 @@ pub enum KeyLineProblem {
 pub enum KeyFileError {
     /// The file cannot be read or written, or other users can access it.
     #[error(transparent)]
-    File(#[from] file::FileError),
+    File(#[from] secret_file::FileError),
     #[error("key file {path}, line {line}: {problem}")]
     InvalidLine {
         path: PathBuf,

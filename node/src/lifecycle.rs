@@ -3,13 +3,16 @@
 use futures::future::BoxFuture;
 use tessera_raft::replica::supervisor::supervise;
 
+use crate::audit::{self, retention, sinks};
 use crate::config::NodeConfig;
-use crate::node::{Node, StartError};
-use crate::{
-    audit, audit_retention, autopilot, certificate_renewal, data_migration, expiry_and_store_monitor,
-    format_upgrade, invitation_mailer, join_or_create, key_check, key_rotation, leavers_job, notice_mailer,
-    outbox_poller, peer_ip_file, peer_monitor, role_binding, sinks, telemetry,
+use crate::jobs::{
+    certificate_renewal, expiry_and_store_monitor, invitation_mailer, key_check, key_rotation, leavers,
+    notice_mailer, outbox_poller,
 };
+use crate::membership::{autopilot, join_or_create, peer_ip_file, peer_monitor};
+use crate::node::{Node, StartError};
+use crate::telemetry;
+use crate::upgrade::{data_migration, format_upgrade, role_binding};
 
 impl Node {
     /// Starts a node: checks keys and certificates, and opens the store. With an empty data directory, the node then
@@ -29,7 +32,7 @@ impl Node {
         self.start_job("members", autopilot::run);
         self.start_job("peer addresses", peer_ip_file::persist);
         self.start_job("peer monitor", peer_monitor::run);
-        self.start_job("state comparison", crate::startup_comparison::run);
+        self.start_job("state comparison", crate::membership::startup_comparison::run);
         self.start_job("key check", key_check::watch_keys);
         self.start_job("key file", key_rotation::watch_key_file);
         self.start_job("announcements", key_rotation::announce_periodically);
@@ -39,18 +42,18 @@ impl Node {
         self.start_job("invitations", invitation_mailer::send);
         self.start_job("notices", notice_mailer::send);
         self.start_job("role binding", role_binding::bind_roles);
-        self.start_job("administrator recovery", crate::admin_recovery::serve);
-        self.start_job("leavers", leavers_job::run_when_due);
+        self.start_job("administrator recovery", crate::recovery::admin_recovery::serve);
+        self.start_job("leavers", leavers::run_when_due);
         self.start_job("record expiry", expiry_and_store_monitor::remove_expired);
         self.start_job("disk and clock", expiry_and_store_monitor::watch_store);
         self.start_job("format level", format_upgrade::raise_format_level);
-        self.start_job("audit log retention", audit_retention::enforce_retention);
+        self.start_job("audit log retention", retention::enforce_retention);
         self.start_job("audit log signing", audit::signing::sign_periodically);
         self.start_job("audit log gaps", audit::gaps::record_lost_rows);
         self.start_job("dropped audit rows", audit::summary::write_periodically);
         self.start_job("event sinks", sinks::deliver);
         self.start_job("upgrade", data_migration::upgrade);
-        self.start_job("trust records", crate::trust_backfill::complete_trust_records);
+        self.start_job("trust records", crate::upgrade::trust_backfill::complete_trust_records);
         self.start_job("log levels", |node| {
             telemetry::watch_log_levels(node.config().log.level.clone(), move || node.configuration())
         });

@@ -1,8 +1,12 @@
 //! A running node: its store, its keys, its connections to the outside world, and its background tasks.
 
+pub mod dropped_rows;
 mod error;
+pub(crate) mod key_loader;
 mod leaving;
+pub(crate) mod mail_pacer;
 mod pinned_list;
+pub(crate) mod push_wait;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -28,23 +32,22 @@ use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use self::dropped_rows::DroppedRows;
 pub use self::error::{Fatal, NotReady, StartError};
+use self::key_loader::KeyLoader;
+use self::mail_pacer::MailPacer;
 pub use self::pinned_list::PinnedList;
-use crate::certificate_expiry::Certificates;
+use crate::announcements::certificate_expiry::Certificates;
+use crate::announcements::disk_and_clock::NodeHealth;
+use crate::announcements::member_names::MemberNames;
+use crate::certificates::{self, NodeTls};
 use crate::config::{NodeConfig, TimingProfile};
-use crate::disk_and_clock::NodeHealth;
-use crate::dropped_rows::DroppedRows;
-use crate::file;
-use crate::key_loader::KeyLoader;
-use crate::keyring::NodeKeys;
-use crate::keys::{self, KeyCheck};
-use crate::list_permits::{ListLimiter, ListPermits};
-use crate::mail_pacer::MailPacer;
-use crate::member_names::MemberNames;
-use crate::metrics::NodeMetrics;
-use crate::run::{ANSWER_TIMEOUT, Replica, RunDefect, RunError, RunOutput, Runner};
-use crate::tls::{self, NodeTls};
-use crate::user_queue::UserQueues;
+use crate::keys::keyring::NodeKeys;
+use crate::keys::{self, KeyCheck, secret_file};
+use crate::request::list_permits::{ListLimiter, ListPermits};
+use crate::request::user_queue::UserQueues;
+use crate::request::{ANSWER_TIMEOUT, Replica, RunDefect, RunError, RunOutput, Runner};
+use crate::telemetry::metrics::NodeMetrics;
 
 /// Limit on concurrent audit log searches, which compete with logins for CPU.
 const MAX_CONCURRENT_SEARCHES: usize = 2;
@@ -89,11 +92,11 @@ impl Node {
     pub(crate) async fn open(config: NodeConfig) -> Result<Self, StartError> {
         let (key_loader, cluster_keys) = KeyLoader::open(&config)?;
         let node_keys = NodeKeys::new(cluster_keys);
-        let tls = tls::load(&config.cluster.tls, &config.cluster.id, config.node.id)?;
+        let tls = certificates::load(&config.cluster.tls, &config.cluster.id, config.node.id)?;
         let metrics = NodeMetrics::new()?;
         report_certificate_expiry(&tls, &metrics);
         // If this fails, opening the store reports the error.
-        let _ = file::create_private_dir(&config.node.data_dir);
+        let _ = secret_file::create_private_dir(&config.node.data_dir);
         restrict_data_dir_permissions(&config.node.data_dir);
         let store = Store::open(store_config(&config, &tls)).await.map_err(StartError::Open)?;
         if keys::check(&*store.view(), &node_keys.keyring_for(&*store.view())) == KeyCheck::Mismatch {
@@ -413,7 +416,7 @@ impl Node {
 /// Makes the data directory private, because it holds the audit log in plaintext.
 fn restrict_data_dir_permissions(dir: &Path) {
     let dir_name = dir.display();
-    match file::restrict_dir_permissions(dir) {
+    match secret_file::restrict_dir_permissions(dir) {
         Ok(None) => {}
         Ok(Some(mode)) => {
             tracing::warn!(folder = %dir_name, mode = format!("{mode:o}"), "the data directory was accessible to other users; restricted its permissions");
@@ -426,7 +429,7 @@ fn restrict_data_dir_permissions(dir: &Path) {
 
 fn report_certificate_expiry(tls: &NodeTls, metrics: &NodeMetrics) {
     metrics.certificate_days_left.set(tls.days_left);
-    crate::certificate_expiry::log_warnings(tls.expiry);
+    crate::announcements::certificate_expiry::log_warnings(tls.expiry);
 }
 
 pub(crate) fn store_config(config: &NodeConfig, tls: &NodeTls) -> StoreConfig {

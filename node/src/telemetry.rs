@@ -1,5 +1,6 @@
 //! Logging to standard error, as text or JSON.
 
+pub(crate) mod metrics;
 mod raft_noise;
 mod request_context;
 

@@ -3,7 +3,7 @@
 use std::process::{Command, Output, Stdio};
 
 use tessera_api::{Pem, ServerState, Tls, serve};
-use tessera_node::tls::{self, IssuedCertificate};
+use tessera_node::certificates::{self, IssuedCertificate};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
@@ -67,8 +67,8 @@ const CLUSTER: &str = "0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10";
 
 /// Returns a new CA, and a certificate it issued for one host.
 fn issue_certificate(host: &str) -> (IssuedCertificate, IssuedCertificate) {
-    let ca = tls::new_ca(CLUSTER).unwrap();
-    let certificate = tls::issue_node_certificate(&ca, CLUSTER, 1, &[host.to_owned()]).unwrap();
+    let ca = certificates::new_ca(CLUSTER).unwrap();
+    let certificate = certificates::issue_node_certificate(&ca, CLUSTER, 1, &[host.to_owned()]).unwrap();
     (ca, certificate)
 }
 

@@ -10,7 +10,7 @@ use http_body_util::BodyExt as _;
 use serde_json::Value;
 use tessera_api::{Api, ApiSettings, Routes, router};
 use tessera_node::keys::ClusterKeys;
-use tessera_node::{Node, NodeConfig, tls};
+use tessera_node::{Node, NodeConfig, certificates};
 
 pub(crate) const ADMIN: &str = "admin";
 pub(crate) const PASSWORD: &str = "correct horse";
@@ -77,12 +77,12 @@ impl TestResponse {
 /// The cluster key and CA shared by a cluster's nodes.
 pub(crate) struct ClusterSecrets {
     key: ClusterKeys,
-    ca: tls::IssuedCertificate,
+    ca: certificates::IssuedCertificate,
 }
 
 impl ClusterSecrets {
     pub(crate) fn new() -> Self {
-        Self { key: ClusterKeys::generate().unwrap(), ca: tls::new_ca(CLUSTER).unwrap() }
+        Self { key: ClusterKeys::generate().unwrap(), ca: certificates::new_ca(CLUSTER).unwrap() }
     }
 
     /// Creates a directory with the files that a node needs.
@@ -91,7 +91,8 @@ impl ClusterSecrets {
         let path = |name: &str| dir.path().join(name);
         self.key.create(&path("cluster.key")).unwrap();
         self.ca.create(&path("ca.crt"), &path("ca.key")).unwrap();
-        let node = tls::issue_node_certificate(&self.ca, CLUSTER, id, &["localhost".to_owned()]).unwrap();
+        let node =
+            certificates::issue_node_certificate(&self.ca, CLUSTER, id, &["localhost".to_owned()]).unwrap();
         node.create(&path("node.crt"), &path("node.key")).unwrap();
         std::fs::write(path("passwd"), PASSWD).unwrap();
         dir

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use tessera_node::keys::ClusterKeys;
-use tessera_node::{Node, NodeConfig, tls};
+use tessera_node::{Node, NodeConfig, certificates};
 
 const CLUSTER: &str = "6a4f5b0e-2c53-4d2f-9a0d-6f6c1f0d1a01";
 const NODES: usize = 3;
@@ -13,13 +13,14 @@ const NODES: usize = 3;
 /// Starts the nodes and waits until all are ready. `settings` holds extra TOML lines for the `[cluster]` section.
 pub(crate) async fn start(dir: &Path, settings: &str) -> Vec<Node> {
     ClusterKeys::generate().unwrap().create(&dir.join("cluster.key")).unwrap();
-    let ca = tls::new_ca(CLUSTER).unwrap();
+    let ca = certificates::new_ca(CLUSTER).unwrap();
     ca.create(&dir.join("ca.crt"), &dir.join("ca.key")).unwrap();
     let ports = [(); NODES].map(|()| tessera_test_ports::free_ports(1));
     let mut nodes = Vec::new();
     for id in 1..=NODES {
         let names = ["127.0.0.1".to_owned()];
-        let node = tls::issue_node_certificate(&ca, CLUSTER, u64::try_from(id).unwrap(), &names).unwrap();
+        let node =
+            certificates::issue_node_certificate(&ca, CLUSTER, u64::try_from(id).unwrap(), &names).unwrap();
         node.create(&dir.join(format!("node{id}.crt")), &dir.join(format!("node{id}.key"))).unwrap();
         nodes.push(Node::start(config(dir, id, &ports, settings)).await.unwrap());
     }

@@ -17,9 +17,8 @@ use tessera_core::time::UnixMillis;
 use tessera_core::user::user_input::trim_secret_line;
 use tessera_node::NodeConfig;
 use tessera_node::backup::{self, BackupContents, BackupKey, BackupSecret, BackupWriter, RestoreOptions};
-use tessera_node::file;
-use tessera_node::keys::StoredKeys;
-use tessera_node::stopped_node::StoppedNode;
+use tessera_node::keys::{StoredKeys, secret_file};
+use tessera_node::recovery::stopped_node::StoppedNode;
 
 use self::enable::Enable;
 use self::job::{BACKUP_KEY_FILE, Job};
@@ -192,7 +191,7 @@ impl SecretOptions {
         let text = if path == Path::new("-") {
             SecretText::from(read_stdin("Backup passphrase")?.expose())
         } else {
-            let content = file::read_secret(path, PASSPHRASE_BYTES_MAX)?;
+            let content = secret_file::read_secret(path, PASSPHRASE_BYTES_MAX)?;
             let text = std::str::from_utf8(&content)
                 .with_context(|| format!("{} is not valid UTF-8", path.display()))?;
             SecretText::from(trim_secret_line(text))

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_node::{file, tls};
+use tessera_node::certificates;
+use tessera_node::keys::secret_file;
 
 use crate::exit::UsageError;
 use crate::output::{self, Format};
@@ -75,7 +76,8 @@ impl Cert {
     pub(super) fn run(self, format: Format, ca: Option<PathBuf>) -> anyhow::Result<()> {
         match self {
             Self::Ca(command) => {
-                tls::new_ca(&command.cluster_id.to_string())?.create(&command.out, &command.key_out)?;
+                certificates::new_ca(&command.cluster_id.to_string())?
+                    .create(&command.out, &command.key_out)?;
                 let subject = format!("CA of cluster {}", command.cluster_id);
                 report(format, &subject, &command.out, &command.key_out)
             }
@@ -85,14 +87,17 @@ impl Cert {
 }
 
 /// Reads the certificate and private key of the cluster CA.
-pub(super) fn read_ca(certificate: &Path, private_key: &Path) -> anyhow::Result<tls::IssuedCertificate> {
+pub(super) fn read_ca(
+    certificate: &Path,
+    private_key: &Path,
+) -> anyhow::Result<certificates::IssuedCertificate> {
     let text = |path: &Path, content: &[u8]| {
         let name = path.display().to_string();
         String::from_utf8(content.to_vec()).with_context(|| format!("{name} is not a PEM file"))
     };
-    Ok(tls::IssuedCertificate {
-        certificate_pem: text(certificate, &file::read(certificate, PEM_BYTES_MAX)?)?,
-        private_key_pem: text(private_key, &file::read_secret(private_key, PEM_BYTES_MAX)?)?.into(),
+    Ok(certificates::IssuedCertificate {
+        certificate_pem: text(certificate, &secret_file::read(certificate, PEM_BYTES_MAX)?)?,
+        private_key_pem: text(private_key, &secret_file::read_secret(private_key, PEM_BYTES_MAX)?)?.into(),
     })
 }
 
@@ -101,9 +106,9 @@ impl NodeCertificate {
         let ca_path = self.ca_cert.or(ca).ok_or_else(|| UsageError("--ca FILE is missing".to_owned()))?;
         let ca = read_ca(&ca_path, &self.ca_key)?;
         let cluster = self.cluster_id.to_string();
-        tls::issue_node_certificate(&ca, &cluster, self.node_id, &self.host)?
+        certificates::issue_node_certificate(&ca, &cluster, self.node_id, &self.host)?
             .create(&self.out, &self.key_out)?;
-        let subject = format!("certificate of {}", tls::node_name(&cluster, self.node_id));
+        let subject = format!("certificate of {}", certificates::node_name(&cluster, self.node_id));
         report(format, &subject, &self.out, &self.key_out)
     }
 }

@@ -9,7 +9,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use tessera_client::DoctorReport;
-use tessera_node::{Node, file};
+use tessera_node::Node;
+use tessera_node::keys::secret_file;
 use tokio::time::sleep;
 
 use crate::exit;
@@ -24,7 +25,7 @@ fn path(data_dir: &Path) -> PathBuf {
 }
 
 pub(super) fn request(data_dir: &Path) -> anyhow::Result<()> {
-    Ok(file::create_secret_file(&path(data_dir), b"")?)
+    Ok(secret_file::create_secret_file(&path(data_dir), b"")?)
 }
 
 /// Runs in the server and writes the doctor report. Does nothing unless a report has been requested.
@@ -40,7 +41,7 @@ pub(super) async fn answer_request(node: Node) {
     let report = findings
         .map(|findings| tessera_api::DoctorReport::new(&findings))
         .map_err(|error| exit::explain_error(&error));
-    let write = || anyhow::Ok(file::replace_secret(&path, &serde_json::to_vec(&report)?)?);
+    let write = || anyhow::Ok(secret_file::replace_secret(&path, &serde_json::to_vec(&report)?)?);
     if let Err(error) = write() {
         tracing::warn!(error = exit::explain_error(&error), "failed to write the doctor report");
     }
@@ -50,7 +51,7 @@ pub(super) async fn answer_request(node: Node) {
 pub(super) async fn receive(data_dir: &Path) -> anyhow::Result<DoctorReport> {
     let (path, started) = (path(data_dir), Instant::now());
     while started.elapsed() < REPORT_TIMEOUT {
-        let content = file::read(&path, REPORT_BYTES_MAX)?;
+        let content = secret_file::read(&path, REPORT_BYTES_MAX)?;
         if !content.is_empty() {
             std::fs::remove_file(&path).with_context(|| format!("failed to remove {}", path.display()))?;
             let report: Result<DoctorReport, String> = serde_json::from_slice(&content)?;

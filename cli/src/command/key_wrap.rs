@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use tessera_node::config::KeyWrapSource;
-use tessera_node::key_wrap::KeyWrap;
 use tessera_node::keys::StoredKeys;
+use tessera_node::keys::key_wrap::KeyWrap;
 
 const DEFAULT_CONFIG: &str = "/etc/tessera/node.toml";
 

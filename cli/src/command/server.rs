@@ -15,7 +15,9 @@ use anyhow::Context as _;
 use clap::Args;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tessera_api::{Api, ApiSettings, Limits, Network, Radius, ServerState, Tls};
-use tessera_node::{Fatal, Node, NodeConfig, certificate_renewal, supervise, telemetry, tls};
+use tessera_node::certificates::load_client_cas;
+use tessera_node::jobs::certificate_renewal;
+use tessera_node::{Fatal, Node, NodeConfig, supervise, telemetry};
 use tokio::net::TcpSocket;
 use tokio::runtime::Builder;
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -203,7 +205,7 @@ impl RadiusPorts {
             return Ok(());
         };
         let server_tls = server_tls.context("RADIUS over TLS needs a certificate")?;
-        radius.listen_tls(port.listen(BACKLOG)?, server_tls, tls::load_client_cas(client_cas)?)?;
+        radius.listen_tls(port.listen(BACKLOG)?, server_tls, load_client_cas(client_cas)?)?;
         tracing::info!(radius.tls_listen = %address, "listening for RADIUS over TLS");
         Ok(())
     }

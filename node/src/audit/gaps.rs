@@ -11,7 +11,7 @@ use tokio::task::spawn_blocking;
 use super::signing::{PublicKey, SignAuditError};
 use super::verify_rows::parse_seal;
 use crate::node::Node;
-use crate::run::RunError;
+use crate::request::RunError;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const READ_BATCH_ROWS: u64 = 1000;

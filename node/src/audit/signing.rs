@@ -21,7 +21,7 @@ use tessera_raft::cluster::{HistoryError, HistoryHead, State};
 use tokio::task::spawn_blocking;
 
 use crate::node::Node;
-use crate::run::RunError;
+use crate::request::RunError;
 
 /// How often the leader checks for unsigned rows.
 const HEAD_CHECK_INTERVAL: Duration = Duration::from_secs(1);

@@ -28,7 +28,7 @@ use argon2::{Algorithm, Argon2, Params, Version};
 use tessera_core::secret::{SecretText, constant_time_eq, hmac_sha256};
 use zeroize::Zeroizing;
 
-use crate::entropy::{self, NoEntropy};
+use crate::keys::entropy::{self, NoEntropy};
 
 const MAGIC: &[u8; 8] = b"TESSBKUP";
 const VERSION: u8 = 1;

@@ -8,7 +8,7 @@ use tessera_core::secret::{KeyId, Keyring};
 use tessera_raft::recovery::backup_archive::{ArchiveHeader, ArchiveKey};
 
 use super::{BackupError, BackupSecret, archive_error, open};
-use crate::key_wrap::WrapMethod;
+use crate::keys::key_wrap::WrapMethod;
 use crate::keys::{CheckValues, ClusterKeys, StoredKeys, hex};
 
 /// Summary of a backup that has been fully read and verified.

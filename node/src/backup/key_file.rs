@@ -9,9 +9,9 @@ use tessera_core::secret::constant_time_eq;
 use zeroize::Zeroizing;
 
 use super::container::BackupKey;
-use crate::entropy::{self, NoEntropy};
-use crate::file::{self, FileError};
+use crate::keys::entropy::{self, NoEntropy};
 use crate::keys::from_hex;
+use crate::keys::secret_file::{self, FileError};
 
 const FIRST_LINE: &str = "tessera-backup-key 1";
 const FILE_BYTES_MAX: u64 = 4096;
@@ -33,7 +33,7 @@ pub enum BackupKeyError {
 impl BackupKey {
     /// Reads a backup key file, which must be accessible only to its owner.
     pub fn load(path: &Path) -> Result<Self, BackupKeyError> {
-        let content = file::read_secret(path, FILE_BYTES_MAX)?;
+        let content = secret_file::read_secret(path, FILE_BYTES_MAX)?;
         let key = std::str::from_utf8(&content).ok().and_then(|text| {
             let mut lines =
                 text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
@@ -64,7 +64,7 @@ impl BackupKey {
             let _ = write!(text, "{byte:02x}");
         }
         text.push('\n');
-        Ok(file::create_secret_file(path, text.as_bytes())?)
+        Ok(secret_file::create_secret_file(path, text.as_bytes())?)
     }
 }
 
@@ -103,7 +103,7 @@ mod tests {
         .enumerate()
         {
             let path = dir.path().join(number.to_string());
-            file::create_secret_file(&path, text.as_bytes()).unwrap();
+            secret_file::create_secret_file(&path, text.as_bytes()).unwrap();
             let error = BackupKey::load(&path).unwrap_err();
             assert!(matches!(error, BackupKeyError::InvalidContent(_)), "{text}");
             assert!(!format!("{error} {error:?}").contains("abab"));

@@ -19,9 +19,7 @@ use tessera_raft::recovery::restore::RestoreTarget;
 
 use super::{BackupError, BackupSecret, inspect, open};
 use crate::config::NodeConfig;
-use crate::entropy;
-use crate::file;
-use crate::keys::{ClusterKeys, StoredKeys, hex, is_missing};
+use crate::keys::{ClusterKeys, StoredKeys, entropy, hex, is_missing, secret_file};
 
 #[derive(Clone, Copy, Debug)]
 pub struct RestoreOptions {
@@ -66,7 +64,7 @@ pub fn restore(
         stored.ensure_wrapped(config.key_wrap.as_ref())?.create(key_file)?;
     }
     // If this fails, the restore below reports the error.
-    let _ = file::create_private_dir(&config.node.data_dir);
+    let _ = secret_file::create_private_dir(&config.node.data_dir);
     let mut restored = RestoreSummary::default();
     let archive = open(path, secret)?.archive;
     target.restore(archive, |state| {

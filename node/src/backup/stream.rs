@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 
 use crate::node::Node;
-use crate::run::RunError;
+use crate::request::RunError;
 
 const CHUNK_BYTES: usize = 64 * 1024;
 /// Chunks buffered for the receiver. Together with the chunk being filled, this bounds a backup's memory use.

@@ -7,16 +7,15 @@ use tessera_core::secret::SecretText;
 use tessera_core::user::user_input::trim_secret_line;
 
 use super::NodeConfig;
-use crate::file;
-use crate::keys::StoredKeys;
-use crate::tls;
+use crate::certificates;
+use crate::keys::{StoredKeys, secret_file};
 
 const PASSWORD_BYTES_MAX: u64 = 4096;
 const NODE_ID_BYTES_MAX: u64 = 64;
 
 /// Reads a password from an owner-only file, stripping the trailing line break.
 pub(super) fn password(path: &Path) -> Result<SecretText, String> {
-    let content = file::read_secret(path, PASSWORD_BYTES_MAX).map_err(|error| error_chain(&error))?;
+    let content = secret_file::read_secret(path, PASSWORD_BYTES_MAX).map_err(|error| error_chain(&error))?;
     let text = std::str::from_utf8(&content).map_err(|_| "is not UTF-8 text".to_owned())?;
     match trim_secret_line(text) {
         "" => Err("the file is empty".to_owned()),
@@ -26,7 +25,7 @@ pub(super) fn password(path: &Path) -> Result<SecretText, String> {
 
 /// Reads a file that contains only the node ID.
 pub(super) fn read_node_id_file(path: &Path) -> Result<u64, String> {
-    let content = file::read(path, NODE_ID_BYTES_MAX).map_err(|error| {
+    let content = secret_file::read(path, NODE_ID_BYTES_MAX).map_err(|error| {
         let missing = error.kind() == std::io::ErrorKind::NotFound;
         let hint = if missing { "; create it with `tessera cluster provision`" } else { "" };
         format!("{}{hint}", error_chain(&error))
@@ -47,20 +46,20 @@ impl NodeConfig {
         // A node that has the CA's private key renews its own certificate at startup, so the certificate is allowed to
         // be missing or expired here.
         let cluster_tls = match &self.cluster.renewal {
-            Some(renewal) => tls::load_ca(&self.cluster.tls.ca, &renewal.ca_key_file).map(drop),
-            None => tls::load(&self.cluster.tls, &self.cluster.id, self.node.id).map(drop),
+            Some(renewal) => certificates::load_ca(&self.cluster.tls.ca, &renewal.ca_key_file).map(drop),
+            None => certificates::load(&self.cluster.tls, &self.cluster.id, self.node.id).map(drop),
         };
         if let Err(error) = cluster_tls {
             problems.push(format!("[cluster] TLS files: {}", error_chain(&error)));
         }
         if let Some(files) = &self.http.tls
             && (self.cluster.renewal.is_none() || files.certificate != self.cluster.tls.certificate)
-            && let Err(error) = tls::load_server(&files.certificate, &files.private_key)
+            && let Err(error) = certificates::load_server(&files.certificate, &files.private_key)
         {
             problems.push(format!("[http] TLS files: {}", error_chain(&error)));
         }
         if let Some((_, ca_file)) = &self.radius.tls
-            && let Err(error) = tls::load_client_cas(ca_file)
+            && let Err(error) = certificates::load_client_cas(ca_file)
         {
             problems.push(format!("radius.client_ca_file: {}", error_chain(&error)));
         }

@@ -8,7 +8,7 @@ use toml::{Table, Value};
 
 use super::values::Reader;
 use super::{ConfigError, KEYS, NodeConfig, read_text};
-use crate::key_wrap::{Backend, CommandLine, KeyWrap, Pkcs11Key};
+use crate::keys::key_wrap::{Backend, CommandLine, KeyWrap, Pkcs11Key};
 
 const SECTION: &str = "key_wrap.";
 const DEFAULT_TIMEOUT_SECONDS: u64 = 30;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tessera_core::policy::forward_server::host_and_port;
 
 use super::values::Reader;
-use crate::tls;
+use crate::certificates;
 
 const DAY: u64 = 24 * 3600;
 
@@ -30,7 +30,7 @@ impl Renewal {
     pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
         let [aliases, own_hosts] = ["cluster.certificate_aliases", "cluster.certificate_hosts"].map(|key| {
             let hosts: Vec<String> = reader.take(key).unwrap_or_default();
-            if !hosts.iter().all(|host| tls::is_host(host)) {
+            if !hosts.iter().all(|host| certificates::is_host(host)) {
                 reader.reject(key, "expected host names and IP addresses");
             }
             hosts
@@ -47,7 +47,7 @@ impl Renewal {
             .chain(self.own_hosts.iter().chain(&self.aliases).cloned())
             .collect();
         let public = url.split('/').nth(2).and_then(host_and_port).map(|(host, _)| host);
-        hosts.extend(public.filter(|host| tls::is_host(host) && !hosts.contains(host)));
+        hosts.extend(public.filter(|host| certificates::is_host(host) && !hosts.contains(host)));
         hosts
     }
 }

@@ -8,7 +8,7 @@ use tessera_core::secret::SecretText;
 
 use super::check_files;
 use super::renewal::Renewal;
-use crate::tls::TlsFiles;
+use crate::certificates::TlsFiles;
 
 #[derive(Clone, Debug)]
 pub struct NodeSection {

@@ -6,8 +6,8 @@ use zeroize::Zeroizing;
 
 use super::wrapped::{self, WrappedKeys};
 use super::{CheckValues, ClusterKeys, FILE_BYTES_MAX, KeyFileError, KeyLineProblem, significant_lines};
-use crate::file;
-use crate::key_wrap::{KeyWrap, WrapMethod};
+use crate::keys::key_wrap::{KeyWrap, WrapMethod};
+use crate::keys::secret_file;
 
 /// The content of a key file. Only [`Self::new`], [`Self::ensure_wrapped`] and [`Self::open`] use the HSM; they block
 /// while they do.
@@ -38,7 +38,7 @@ impl StoredKeys {
 
     /// Reads a key file, which must be accessible only to its owner.
     pub fn read(path: &Path) -> Result<Self, KeyFileError> {
-        let content = file::read_secret(path, FILE_BYTES_MAX)?;
+        let content = secret_file::read_secret(path, FILE_BYTES_MAX)?;
         let text = std::str::from_utf8(&content).map_err(|_| (1, KeyLineProblem::Version));
         text.and_then(Self::parse).map_err(|(line, problem)| {
             let path = path.to_owned();
@@ -86,13 +86,13 @@ impl StoredKeys {
 
     /// Writes a new key file with mode 0600; an existing file is never overwritten.
     pub fn create(&self, path: &Path) -> Result<(), KeyFileError> {
-        Ok(file::create_secret_file(path, self.text().as_bytes())?)
+        Ok(secret_file::create_secret_file(path, self.text().as_bytes())?)
     }
 
     /// Replaces an existing key file atomically, so that readers see either the old one or the new one.
     pub fn replace(&self, path: &Path) -> Result<(), KeyFileError> {
         // Replacing a symbolic link would leave the old keys in its target.
         let target = path.canonicalize().unwrap_or_else(|_| path.to_owned());
-        Ok(file::replace_secret_keeping_access(&target, self.text().as_bytes())?)
+        Ok(secret_file::replace_secret_keeping_access(&target, self.text().as_bytes())?)
     }
 }

@@ -22,8 +22,8 @@ use tessera_core::secret::KeyId;
 use zeroize::Zeroizing;
 
 use super::{CheckValues, ClusterKeys, FILE_BYTES_MAX, KeyLineProblem, hex, significant_lines};
-use crate::entropy;
-use crate::key_wrap::{DataKey, KeyWrap, WrapError, WrapMethod};
+use crate::keys::entropy;
+use crate::keys::key_wrap::{DataKey, KeyWrap, WrapError, WrapMethod};
 
 pub(super) const FIRST_LINE: &str = "tessera-wrapped-cluster-key 1";
 const COMMENT: &str = "# Tessera cluster key file, wrapped by an HSM or KMS. The seeds are lost without either this file\n\

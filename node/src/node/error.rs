@@ -2,8 +2,8 @@
 
 use tessera_raft::cluster::OpenError;
 
+use crate::certificates::TlsError;
 use crate::keys::KeyFileError;
-use crate::tls::TlsError;
 
 /// A node failed to start. The messages are for operators and contain no secrets.
 #[derive(Debug, thiserror::Error)]

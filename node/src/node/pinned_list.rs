@@ -9,8 +9,8 @@ use tessera_core::decision::facts::Caller;
 use tessera_raft::cluster::State;
 
 use super::Node;
-use crate::list_permits::ListPermits;
-use crate::run::RunError;
+use crate::request::RunError;
+use crate::request::list_permits::ListPermits;
 
 /// The state snapshot and the permits that are held while the rest of a list is produced.
 pub struct PinnedList {

@@ -13,8 +13,8 @@ use tessera_core::time::UnixMillis;
 use tessera_node::backup::{
     BackupError, BackupKey, BackupSecret, RestoreOptions, RestoreReport, encrypt_stream, inspect, restore,
 };
+use tessera_node::config::testing::single_node_config;
 use tessera_node::keys::ClusterKeys;
-use tessera_node::testing::single_node_config;
 use tessera_node::{Node, NodeConfig};
 
 use crate::start::start_and_wait;
@@ -201,7 +201,7 @@ fn restore_rejects_old_cluster_id_and_existing_data_directory() {
     config.cluster.id = "4c687883-7865-426f-827e-fdb6437b1555".to_owned();
     let error = restore_golden(&LEVEL_1, &config, dir.path()).unwrap_err();
     assert!(error.to_string().contains("old nodes cannot connect"), "{error}");
-    config.cluster.id = tessera_node::testing::CLUSTER_ID.to_owned();
+    config.cluster.id = tessera_node::config::testing::CLUSTER_ID.to_owned();
     std::fs::create_dir(&config.node.data_dir).unwrap();
     let left: PathBuf = config.node.data_dir.join("wal.lock");
     std::fs::write(&left, "").unwrap();

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 use tessera_core::decide::system::doctor::{Finding, MemberProblem};
+use tessera_node::config::testing::{CLUSTER_ID, configuration, single_node_config};
 use tessera_node::config::{MemberConfig, TimingProfile};
-use tessera_node::testing::{CLUSTER_ID, configuration, single_node_config};
-use tessera_node::{Node, NodeConfig, tls};
+use tessera_node::{Node, NodeConfig, certificates};
 use tessera_test_ports::free_ports;
 
 use crate::start::{TEST_TIMEOUT, start, wait_until_ready};
@@ -62,8 +62,8 @@ impl Cluster {
         (files.certificate, files.private_key) =
             (dir.join(format!("{id}.pem")), dir.join(format!("{id}.key")));
         if !files.certificate.exists() {
-            let ca = tls::load_ca(&files.ca, &dir.join("ca-key.pem")).unwrap();
-            let issued = tls::issue_node_certificate(&ca, CLUSTER_ID, id, &[]).unwrap();
+            let ca = certificates::load_ca(&files.ca, &dir.join("ca-key.pem")).unwrap();
+            let issued = certificates::issue_node_certificate(&ca, CLUSTER_ID, id, &[]).unwrap();
             issued.create(&files.certificate, &files.private_key).unwrap();
         }
         config

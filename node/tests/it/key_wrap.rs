@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tessera_connectors::error_chain;
 use tessera_node::config::{KeyWrapSource, key_wrap_section};
-use tessera_node::key_wrap::{Backend, CommandLine, KeyWrap};
+use tessera_node::keys::key_wrap::{Backend, CommandLine, KeyWrap};
 use tessera_node::keys::{ClusterKeys, KeyLineProblem, StoredKeys};
 
 const ROT13: &str = "tr A-Za-z N-ZA-Mn-za-m";

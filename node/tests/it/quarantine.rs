@@ -3,7 +3,7 @@
 use tessera_core::decide::cluster::node_registry::InviteNode;
 use tessera_core::decide::system::doctor::MemberProblem;
 use tessera_core::decision::facts::Caller;
-use tessera_node::start_request::StartRequest;
+use tessera_node::membership::start_request::StartRequest;
 use tessera_node::{NotReady, RunError};
 
 use crate::cluster::{Cluster, free_address, wait_for_problem, wait_until};

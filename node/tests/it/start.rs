@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decision::facts::Caller;
+use tessera_node::config::testing::{ADMIN, PASSWORD, configuration, single_node_config};
 use tessera_node::keys::ClusterKeys;
-use tessera_node::testing::{ADMIN, PASSWORD, configuration, single_node_config};
 use tessera_node::{Fatal, Node, NodeConfig, NotReady, StartError};
 
 /// A generous timeout for all waits and requests, so that a broken test fails instead of hanging.

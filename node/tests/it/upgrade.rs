@@ -11,7 +11,7 @@ use tessera_core::decide::cluster::data_migration::{ALL, is_migration_done};
 use tessera_core::record::{Key, Record, TokenV1};
 use tessera_core::state::StateRead;
 use tessera_node::Node;
-use tessera_node::testing::{configuration, single_node_config};
+use tessera_node::config::testing::{configuration, single_node_config};
 
 use crate::start::{TEST_TIMEOUT, start, wait_until_ready};
 

@@ -17,7 +17,7 @@ use tessera_core::decide::system::monitoring::{
     CheckEncryption, CheckLicense, CountActiveUsers, CountConfig, CountTokens, CountUsers, LicenseUsage,
     UserCounts,
 };
-use tessera_node::key_wrap::WrapMethod;
+use tessera_node::keys::key_wrap::WrapMethod;
 
 pub(crate) const REALMS: &[Param] = &[optional(
     "realms",

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use clap::Args;
 use serde_json::json;
 use tessera_core::decide::admins::recovery::{RecoverAdmin, RecoveredAdmin};
-use tessera_node::{NodeConfig, admin_recovery};
+use tessera_node::NodeConfig;
+use tessera_node::recovery::admin_recovery;
 
 use super::{PasswordArgs, format_date};
 use crate::output::{self, Format};

@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use tessera_node::NodeConfig;
-use tessera_node::stopped_node::{ExportLine, StoppedNode};
+use tessera_node::recovery::stopped_node::{ExportLine, StoppedNode};
 
 use super::Audit;
 use super::search::Export;

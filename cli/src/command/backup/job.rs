@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
-use tessera_node::file;
+use tessera_node::keys::secret_file;
 
 use crate::command::connection::Connection;
 
@@ -26,14 +26,18 @@ pub(super) struct Job {
 
 impl Job {
     pub(super) fn load() -> anyhow::Result<Self> {
-        let read =
-            || anyhow::Ok(serde_json::from_slice::<Self>(&file::read(Path::new(JOB_FILE), FILE_BYTES_MAX)?)?);
+        let read = || {
+            anyhow::Ok(serde_json::from_slice::<Self>(&secret_file::read(
+                Path::new(JOB_FILE),
+                FILE_BYTES_MAX,
+            )?)?)
+        };
         read().context("failed to load the backup settings; run `tessera backup enable` to create them")
     }
 
     /// Returns `options` with the job's servers and credentials.
     pub(super) async fn connection(&self, options: Connection) -> anyhow::Result<Connection> {
-        let key = file::read_secret(Path::new(API_KEY_FILE), FILE_BYTES_MAX)?;
+        let key = secret_file::read_secret(Path::new(API_KEY_FILE), FILE_BYTES_MAX)?;
         let api_key = Some(String::from_utf8_lossy(&key).trim().to_owned());
         let connection = Connection { url: self.urls.clone(), api_key, ..options };
         let ca_files: Vec<_> = self.ca_files.iter().cloned().map(Some).collect();

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 use tessera_node::backup::{BackupContents, KeyReport};
-use tessera_node::key_wrap::WrapMethod;
+use tessera_node::keys::key_wrap::WrapMethod;
 
 use super::{display_time, format_rfc3339};
 use crate::output::{self, Format};

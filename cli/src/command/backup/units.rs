@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::Context as _;
-use tessera_node::file;
+use tessera_node::keys::secret_file;
 
 const USER: &str = "tessera-backup";
 const SERVICE: &str = "tessera-backup.service";
@@ -32,7 +32,7 @@ impl Account {
 
     /// Writes a file that only the account can read.
     pub(super) fn write(self, path: &str, content: &str) -> anyhow::Result<()> {
-        file::replace_secret(Path::new(path), content.as_bytes())?;
+        secret_file::replace_secret(Path::new(path), content.as_bytes())?;
         self.allow_reading(path)
     }
 

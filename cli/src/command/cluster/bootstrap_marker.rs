@@ -18,7 +18,7 @@ use anyhow::Context as _;
 use reqwest::redirect::Policy;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
-use tessera_node::file;
+use tessera_node::keys::secret_file;
 use tokio::time::Instant;
 
 use crate::exit;
@@ -183,11 +183,11 @@ impl Marker {
     }
 
     fn own_nonce(&self) -> anyhow::Result<String> {
-        match file::read_secret(&self.nonce_file, NONCE_BYTES_MAX) {
+        match secret_file::read_secret(&self.nonce_file, NONCE_BYTES_MAX) {
             Ok(nonce) => Ok(String::from_utf8_lossy(&nonce).into_owned()),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
                 let nonce = uuid::Uuid::new_v4().to_string();
-                file::replace_secret(&self.nonce_file, nonce.as_bytes())?;
+                secret_file::replace_secret(&self.nonce_file, nonce.as_bytes())?;
                 Ok(nonce)
             }
             Err(error) => Err(error.into()),
@@ -371,7 +371,7 @@ mod tests {
 
         /// Returns the marker as seen by a freshly started machine that uses the given volume.
         fn marker(&self, volume: &Path) -> Marker {
-            let ca = tessera_node::tls::new_ca("0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10").unwrap();
+            let ca = tessera_node::certificates::new_ca("0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10").unwrap();
             for (name, text) in [("ca.crt", &*ca.certificate_pem), ("namespace", "login"), ("token", "t0ken")]
             {
                 std::fs::write(volume.join(name), text).unwrap();

@@ -9,7 +9,7 @@ use clap::Args;
 use serde_json::json;
 use tessera_client::NodeHealth;
 use tessera_node::NodeConfig;
-use tessera_node::start_request::{self, StartRequest};
+use tessera_node::membership::start_request::{self, StartRequest};
 
 use super::progress::{self, Poll};
 use crate::command::connection::Connection;

@@ -12,9 +12,10 @@ use clap::Args;
 use serde_json::json;
 use tessera_client::{ClientError, ClusterStatus, JoinToken};
 use tessera_node::backup::{BackupKey, BackupSecret, RestoreOptions};
-use tessera_node::start_request::{self, StartRequest};
-use tessera_node::stopped_node::{self, DEFAULT_OTPS_TO_SKIP};
-use tessera_node::{Discovery, NodeConfig, backup, file, tls};
+use tessera_node::keys::secret_file;
+use tessera_node::membership::start_request::{self, StartRequest};
+use tessera_node::recovery::stopped_node::{self, DEFAULT_OTPS_TO_SKIP};
+use tessera_node::{Discovery, NodeConfig, backup, certificates};
 use tokio::time::{Instant, sleep};
 
 use super::bootstrap_marker::{self, Marker};
@@ -213,7 +214,7 @@ impl Provision {
 struct Machine {
     config: NodeConfig,
     id_file: PathBuf,
-    ca: tls::IssuedCertificate,
+    ca: certificates::IssuedCertificate,
     hosts: Vec<String>,
 }
 
@@ -297,10 +298,11 @@ impl Machine {
     }
 
     fn issue_certificate(&self, id: u64) -> anyhow::Result<()> {
-        let issued = tls::issue_node_certificate(&self.ca, &self.config.cluster.id, id, &self.hosts)?;
+        let issued =
+            certificates::issue_node_certificate(&self.ca, &self.config.cluster.id, id, &self.hosts)?;
         let files = &self.config.cluster.tls;
-        file::replace_secret(&files.private_key, issued.private_key_pem.as_bytes())?;
-        Ok(file::replace_secret(&files.certificate, issued.certificate_pem.as_bytes())?)
+        secret_file::replace_secret(&files.private_key, issued.private_key_pem.as_bytes())?;
+        Ok(secret_file::replace_secret(&files.certificate, issued.certificate_pem.as_bytes())?)
     }
 
     /// Writes the certificate, node ID and start request that the server needs.
@@ -318,7 +320,7 @@ impl Machine {
         let Some(request) = request else { return Ok(()) };
         // Discard anything left by a server that never became a member.
         remove_directory(data)?;
-        file::replace_secret(&self.id_file, format!("{id}\n").as_bytes())?;
+        secret_file::replace_secret(&self.id_file, format!("{id}\n").as_bytes())?;
         Ok(request.write(data)?)
     }
 }

@@ -9,8 +9,8 @@ use serde_json::json;
 use tessera_core::decide::cluster::node_registry::NodeInvitation;
 use tessera_core::decide::cluster::recover::InvitationKind;
 use tessera_node::NodeConfig;
-use tessera_node::setup_token::SetupToken;
-use tessera_node::stopped_node::{DEFAULT_OTPS_TO_SKIP, Recovery, StoppedNode, invitation_kind};
+use tessera_node::membership::setup_token::SetupToken;
+use tessera_node::recovery::stopped_node::{DEFAULT_OTPS_TO_SKIP, Recovery, StoppedNode, invitation_kind};
 
 use crate::command::backup::{LATER_SEEDS_WARNING, display_time, format_rfc3339};
 use crate::command::prompt;

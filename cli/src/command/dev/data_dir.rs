@@ -11,8 +11,8 @@ use std::thread::available_parallelism;
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use tessera_node::keys::ClusterKeys;
-use tessera_node::{entropy, file, tls};
+use tessera_node::certificates;
+use tessera_node::keys::{ClusterKeys, entropy, secret_file};
 
 /// The administrator's login in a development cluster.
 pub(super) const ADMIN: &str = "admin";
@@ -89,7 +89,7 @@ impl DevDir {
     pub(super) fn plan(path: &Path, options: Options) -> anyhow::Result<Self> {
         let path = std::path::absolute(path)?;
         let state_file = path.join("dev.json");
-        let state = match file::read_secret(&state_file, BYTES_MAX) {
+        let state = match secret_file::read_secret(&state_file, BYTES_MAX) {
             Ok(content) => {
                 let state: State = serde_json::from_slice(&content)
                     .with_context(|| format!("cannot parse {}", state_file.display()))?;
@@ -104,7 +104,7 @@ impl DevDir {
 
     /// Creates the directory and any missing files.
     pub(super) fn prepare(mut self) -> anyhow::Result<Self> {
-        file::create_private_dir(&self.path)
+        secret_file::create_private_dir(&self.path)
             .with_context(|| format!("cannot create {}", self.path.display()))?;
         self.path = self.path.canonicalize()?;
         self.write_missing_files()?;
@@ -121,20 +121,20 @@ impl DevDir {
         self.write_if_missing("admin-password", &self.state.admin_password)?;
         let (ca_file, ca_key_file) = (self.path.join("ca.pem"), self.path.join("ca-key.pem"));
         if !ca_file.exists() {
-            tls::new_ca(&self.state.cluster_id)?.create(&ca_file, &ca_key_file)?;
+            certificates::new_ca(&self.state.cluster_id)?.create(&ca_file, &ca_key_file)?;
         }
-        let ca = tls::IssuedCertificate {
+        let ca = certificates::IssuedCertificate {
             certificate_pem: crate::command::prompt::read_text(&ca_file)?,
             private_key_pem: crate::command::prompt::read_text(&ca_key_file)?.into(),
         };
         for id in 1..=self.state.nodes {
             let layout = self.node(id);
-            file::create_private_dir(&layout.data_dir)?;
+            secret_file::create_private_dir(&layout.data_dir)?;
             let (certificate, key) =
                 (layout.directory.join("node.pem"), layout.directory.join("node-key.pem"));
             if !certificate.exists() {
                 let hosts = ["127.0.0.1".to_owned(), "localhost".to_owned()];
-                tls::issue_node_certificate(&ca, &self.state.cluster_id, id.into(), &hosts)?
+                certificates::issue_node_certificate(&ca, &self.state.cluster_id, id.into(), &hosts)?
                     .create(&certificate, &key)?;
             }
             if !layout.config.exists() {
@@ -146,12 +146,12 @@ impl DevDir {
 
     fn write_if_missing(&self, name: &str, content: &str) -> anyhow::Result<()> {
         let path = self.path.join(name);
-        if path.exists() { Ok(()) } else { Ok(file::create_secret_file(&path, content.as_bytes())?) }
+        if path.exists() { Ok(()) } else { Ok(secret_file::create_secret_file(&path, content.as_bytes())?) }
     }
 
     fn write(&self) -> anyhow::Result<()> {
         let content = serde_json::to_vec_pretty(&self.state)?;
-        Ok(file::replace_secret(&self.path.join("dev.json"), &content)?)
+        Ok(secret_file::replace_secret(&self.path.join("dev.json"), &content)?)
     }
 
     fn node_config(&self, id: u16) -> String {
@@ -251,7 +251,7 @@ impl DevDir {
         let nodes: Vec<_> = self.node_ids().zip(pids).map(|(id, pid)| node_entry(self, id, *pid)).collect();
         let admin = json!({ "user": ADMIN, "password": self.state.admin_password });
         let content = serde_json::to_vec_pretty(&json!({ "nodes": nodes, "admin": admin }))?;
-        Ok(file::replace_secret(&self.path.join("cluster.json"), &content)?)
+        Ok(secret_file::replace_secret(&self.path.join("cluster.json"), &content)?)
     }
 }
 

@@ -9,7 +9,7 @@ use tessera_client::{Client, InitRequest, Policy, Secret, ShowRequest, UserRef, 
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_core::record::FORMAT_LEVEL;
-use tessera_node::entropy;
+use tessera_node::keys::entropy;
 use tokio::time::{sleep, timeout};
 
 use super::data_dir::{ADMIN, DemoSeeds, DevDir, random_password};

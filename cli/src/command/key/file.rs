@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 use data_encoding::HEXLOWER;
 use serde_json::json;
 use tessera_core::secret::KeyId;
-use tessera_node::key_wrap::WrapMethod;
+use tessera_node::keys::key_wrap::WrapMethod;
 use tessera_node::keys::{ClusterKeys, StoredKeys};
 
 use crate::command::key_wrap::{self, WrapOptions};

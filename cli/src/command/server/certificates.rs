@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_api::{Pem, Tls};
-use tessera_node::tls::{self, ServerTls};
+use tessera_node::certificates::{self, ServerTls};
 use tessera_node::{Node, NodeConfig};
 use tokio::task::spawn_blocking;
 
@@ -38,7 +38,8 @@ impl ListenerCertificates {
             .map(|files| WatchedCertificateFiles::load(&files.certificate, &files.private_key))
             .transpose()?;
         let current = https.as_ref().map(|https| &https.current);
-        if let Some(current) = current.filter(|current| current.days_left < tls::EXPIRY_WARNING_DAYS) {
+        if let Some(current) = current.filter(|current| current.days_left < certificates::EXPIRY_WARNING_DAYS)
+        {
             let state = if has_expired(current) { "has expired" } else { "expires soon" };
             tracing::warn!(certificate.days = current.days_left, "the HTTPS certificate {state}");
         }
@@ -99,7 +100,7 @@ struct WatchedCertificateFiles {
 impl WatchedCertificateFiles {
     fn load(certificate: &Path, private_key: &Path) -> anyhow::Result<Self> {
         Ok(Self {
-            current: Arc::new(tls::load_server(certificate, private_key)?),
+            current: Arc::new(certificates::load_server(certificate, private_key)?),
             certificate: certificate.to_owned(),
             private_key: private_key.to_owned(),
             last_failure: None,
@@ -131,7 +132,7 @@ impl WatchedCertificateFiles {
 
     async fn read(&self) -> anyhow::Result<ServerTls> {
         let (certificate, private_key) = (self.certificate.clone(), self.private_key.clone());
-        let loaded = spawn_blocking(move || tls::load_server(&certificate, &private_key)).await??;
+        let loaded = spawn_blocking(move || certificates::load_server(&certificate, &private_key)).await??;
         anyhow::ensure!(
             !has_expired(&loaded) || has_expired(&self.current),
             "the certificate in {} has expired",

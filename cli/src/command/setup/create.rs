@@ -5,8 +5,8 @@ use clap::Args;
 use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::settings::security::STRICT_ADMIN_ACCOUNTS;
 use tessera_node::NodeConfig;
+use tessera_node::certificates::{self, IssuedCertificate};
 use tessera_node::keys::{ClusterKeys, StoredKeys};
-use tessera_node::tls::{self, IssuedCertificate};
 
 use super::finish::NewNode;
 use super::first_admin::{AdminOptions, FirstAdmin};
@@ -33,7 +33,7 @@ impl Create {
         let machine = first_node::resolve_machine(&self.machine)?;
         let admin = self.admin.resolve()?;
         let id = uuid::Uuid::new_v4().to_string();
-        let ca = tls::new_ca(&id)?;
+        let ca = certificates::new_ca(&id)?;
         let key = StoredKeys::new(ClusterKeys::generate()?, machine.key_wrap.as_ref())?;
         let cluster = self.cluster.settings(&id, &key, &ca);
         let install = async {

@@ -7,10 +7,10 @@ use clap::{Args, value_parser};
 use tessera_core::decide::cluster::node_registry::nodes;
 use tessera_core::decide::cluster::setup_token::IssueSetupTokenAsOperator;
 use tessera_core::decision::facts::Caller;
+use tessera_node::certificates::IssuedCertificate;
 use tessera_node::config::Renewal;
 use tessera_node::keys::StoredKeys;
-use tessera_node::setup_token::SetupToken;
-use tessera_node::tls::IssuedCertificate;
+use tessera_node::membership::setup_token::SetupToken;
 use tessera_node::{Node, NodeConfig};
 
 use super::installation::ClusterSettings;

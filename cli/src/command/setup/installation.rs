@@ -8,10 +8,11 @@ use std::process::Command;
 
 use anyhow::Context as _;
 use serde_json::json;
+use tessera_node::NodeConfig;
+use tessera_node::certificates::IssuedCertificate;
 use tessera_node::config::{key_wrap_section, wildcard_address};
-use tessera_node::keys::StoredKeys;
-use tessera_node::tls::IssuedCertificate;
-use tessera_node::{NodeConfig, certificate_renewal, file};
+use tessera_node::jobs::certificate_renewal;
+use tessera_node::keys::{StoredKeys, secret_file};
 
 use super::machine::{CLUSTER_PORT, HTTP_PORT, Machine, MachineOptions};
 
@@ -67,7 +68,8 @@ impl Installation {
         for dir in [self.config_dir.clone(), self.data_dir.clone()] {
             let missing: Vec<&Path> = dir.ancestors().take_while(|dir| !dir.exists()).collect();
             for dir in missing.into_iter().rev() {
-                file::create_private_dir(dir).with_context(|| format!("cannot create {}", dir.display()))?;
+                secret_file::create_private_dir(dir)
+                    .with_context(|| format!("cannot create {}", dir.display()))?;
                 self.created.push(dir.to_owned());
             }
         }
@@ -104,13 +106,13 @@ impl Installation {
         self.write("ca-key.pem", cluster.ca.private_key_pem.as_bytes())?;
         let path = self.config_dir.join(CONFIG_FILE);
         let data_dir = self.data_dir.strip_prefix(&self.config_dir).unwrap_or(&self.data_dir);
-        file::replace_secret(&path, config_text(machine, cluster, data_dir).as_bytes())?;
+        secret_file::replace_secret(&path, config_text(machine, cluster, data_dir).as_bytes())?;
         Ok(NodeConfig::load(&path, [])?)
     }
 
     fn write(&mut self, name: &str, content: &[u8]) -> anyhow::Result<()> {
         let path = self.config_dir.join(name);
-        let result = file::create_secret_file(&path, content);
+        let result = secret_file::create_secret_file(&path, content);
         if !result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::AlreadyExists) {
             self.created.push(path);
         }

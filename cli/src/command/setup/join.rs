@@ -7,11 +7,11 @@ use anyhow::Context as _;
 use clap::Args;
 use serde::Deserialize;
 use tessera_client::Secret;
-use tessera_node::key_wrap::KeyWrap;
+use tessera_node::certificates::IssuedCertificate;
+use tessera_node::keys::key_wrap::KeyWrap;
 use tessera_node::keys::{ClusterKeys, StoredKeys};
-use tessera_node::setup_token::SetupToken;
-use tessera_node::start_request::StartRequest;
-use tessera_node::tls::IssuedCertificate;
+use tessera_node::membership::setup_token::SetupToken;
+use tessera_node::membership::start_request::StartRequest;
 use zeroize::Zeroizing;
 
 use super::finish::{ADMIN, NewNode};

@@ -6,9 +6,9 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, value_parser};
+use tessera_node::certificates::{self, ServerTls};
 use tessera_node::config::wildcard_address;
-use tessera_node::key_wrap::KeyWrap;
-use tessera_node::tls::{self, ServerTls};
+use tessera_node::keys::key_wrap::KeyWrap;
 
 use crate::command::{key_wrap, prompt};
 use crate::exit::UsageError;
@@ -80,7 +80,7 @@ pub(super) struct Machine {
 
 pub(super) fn parse_host(text: &str) -> Result<String, UsageError> {
     let host = text.trim_matches(['[', ']']);
-    if !tls::is_host(host) {
+    if !certificates::is_host(host) {
         return Err(UsageError(format!("'{text}' is neither a host name nor an IP address")));
     }
     Ok(host.to_ascii_lowercase())
@@ -154,6 +154,6 @@ impl MachineOptions {
             ),
             None => return Ok(None),
         };
-        Ok(Some(tls::load_server(&certificate, &key)?))
+        Ok(Some(certificates::load_server(&certificate, &key)?))
     }
 }

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::process::Command;
 
 use serde::Deserialize;
-use tessera_node::host_names::resolve;
+use tessera_node::membership::host_names::resolve;
 
 use super::machine::parse_host;
 

@@ -12,8 +12,8 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tessera_client::{ClientError, tls_config};
-use tessera_node::setup_token::SetupToken;
-use tessera_node::tls;
+use tessera_node::certificates;
+use tessera_node::membership::setup_token::SetupToken;
 use zeroize::Zeroizing;
 
 /// Request timeout. It exceeds the longest commit timeout, so that the client does not give up on a slow cluster after
@@ -49,7 +49,7 @@ fn builder() -> ClientBuilder {
 impl PinnedClient {
     pub(super) fn new(server: SocketAddr, cluster: &str, ca_pem: &str) -> anyhow::Result<Self> {
         let cluster: uuid::Uuid = cluster.parse().context("invalid cluster ID")?;
-        let name = tls::member_name(&cluster.to_string());
+        let name = certificates::member_name(&cluster.to_string());
         let tls = tls_config(Some(ca_pem.as_bytes()), false)?;
         let http = builder().use_preconfigured_tls(tls).resolve(&name, server).build()?;
         Ok(Self { http, url: format!("https://{name}:{}", server.port()) })

@@ -6,11 +6,11 @@ use anyhow::Context as _;
 use clap::Args;
 use tessera_core::decision::facts::Caller;
 use tessera_node::backup::{self, BackupSecret, RestoreOptions, RestoreReport};
-use tessera_node::certificate_renewal;
-use tessera_node::key_wrap::KeyWrap;
+use tessera_node::certificates::{self, IssuedCertificate};
+use tessera_node::jobs::certificate_renewal;
 use tessera_node::keys::StoredKeys;
-use tessera_node::stopped_node::DEFAULT_OTPS_TO_SKIP;
-use tessera_node::tls::{self, IssuedCertificate};
+use tessera_node::keys::key_wrap::KeyWrap;
+use tessera_node::recovery::stopped_node::DEFAULT_OTPS_TO_SKIP;
 
 use super::finish::{ADMIN, NewNode};
 use super::first_node::{self, ClusterOptions, INVITE_ACTION};
@@ -56,10 +56,10 @@ pub(super) struct Restore {
 fn load_old_ca(certificate: &Path, key: &Path) -> anyhow::Result<IssuedCertificate> {
     let name = certificate.display();
     anyhow::ensure!(
-        tls::load_server(certificate, key)?.expires_at.is_none_or(|end| now() < end),
+        certificates::load_server(certificate, key)?.expires_at.is_none_or(|end| now() < end),
         "the CA in {name} has expired; omit --ca-cert and --ca-key to create a new one"
     );
-    let ca = tls::load_ca(certificate, key)?;
+    let ca = certificates::load_ca(certificate, key)?;
     // Joining machines download this file before they have authenticated.
     anyhow::ensure!(!ca.certificate_pem.contains("PRIVATE KEY"), "{name} must contain only certificates");
     Ok(ca)
@@ -74,7 +74,7 @@ impl Restore {
         let id = uuid::Uuid::new_v4().to_string();
         let ca = match self.ca_cert.as_deref().zip(self.ca_key.as_deref()) {
             Some((certificate, key)) => load_old_ca(certificate, key)?,
-            None => tls::new_ca(&id)?,
+            None => certificates::new_ca(&id)?,
         };
         let user = connection.user.as_deref().unwrap_or(ADMIN);
         let login = connection.password()?.map(|password| (user.to_owned(), password.expose().into()));

@@ -6,7 +6,8 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use tessera_node::{NodeConfig, start_request};
+use tessera_node::NodeConfig;
+use tessera_node::membership::start_request;
 
 use super::pinned_client::PinnedClient;
 use crate::command::prompt;

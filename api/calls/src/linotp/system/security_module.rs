@@ -7,7 +7,7 @@ use tessera_api_http::endpoint_doc::{Doc, OneOf, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, NO_DETAIL, Reply};
 use tessera_core::decide::cluster::security_module::{MODULE_NAME, SetupSecurityModule};
-use tessera_node::key_wrap::WrapMethod;
+use tessera_node::keys::key_wrap::WrapMethod;
 
 const MODULES: &[&str] = &[MODULE_NAME, WrapMethod::Pkcs11.name(), WrapMethod::Command.name()];
 

@@ -12,11 +12,11 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::cluster::node_registry::InviteNode;
 use tessera_core::decide::cluster::setup_token::{IssueSetupToken, RedeemSetupToken};
 use tessera_core::decision::Refusal;
+use tessera_node::certificates::{self, IssuedCertificate};
 use tessera_node::config::{NodeConfig, Renewal};
-use tessera_node::host_names;
 use tessera_node::keys::StoredKeys;
-use tessera_node::setup_token::SetupToken;
-use tessera_node::tls::{self, IssuedCertificate};
+use tessera_node::membership::host_names;
+use tessera_node::membership::setup_token::SetupToken;
 
 #[derive(Serialize, JsonSchema)]
 struct IssuedSetupToken {
@@ -71,7 +71,7 @@ fn load_ca(config: &NodeConfig) -> Result<(IssuedCertificate, &Renewal), Refusal
             "setup tokens need a node with HTTPS and cluster.ca_key_file; use `tessera cluster token`";
         return Err(Refusal::Conflict(problem.to_owned()));
     };
-    let ca = tls::load_ca(&config.cluster.tls.ca, &renewal.ca_key_file).map_err(key_read_error)?;
+    let ca = certificates::load_ca(&config.cluster.tls.ca, &renewal.ca_key_file).map_err(key_read_error)?;
     // The whole certificate file is sent to anonymous callers, and some tools store the key in the same file.
     if ca.certificate_pem.contains("PRIVATE KEY") {
         let problem = "setup tokens need a cluster.ca_file that contains only certificates";

@@ -1,0 +1,56 @@
+//! On the leader, sends the emails for invitation jobs. All progress is replicated, so a new leader can resume each
+//! job.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use tessera_core::decide::rollout::sending::{Delivery, PrepareBatch, RecordDeliveries, due_jobs};
+use tessera_core::message::Urgency;
+use tokio::time::{Instant, sleep};
+
+use crate::jobs::background_mail::{BATCH_TIME_MAX, deliver};
+use crate::node::{MAX_BACKGROUND_EMAILS, Node};
+
+const AUDIT_ACTION: &str = "admin/invite";
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// Limit on attempts to commit a batch's results. If all attempts fail, the batch is sent again.
+const COMMIT_ATTEMPTS_MAX: usize = 10;
+
+/// Processes invitation jobs until the node stops.
+pub(crate) async fn send(node: Node) {
+    loop {
+        let jobs =
+            if node.is_leader() { due_jobs(&*node.store().view(), node.store().now()) } else { Vec::new() };
+        if jobs.is_empty() {
+            sleep(POLL_INTERVAL).await;
+        }
+        for job in jobs {
+            if let Err(error) = advance(&node, job).await {
+                tracing::warn!(job, %error, "failed to advance an invitation job, will retry");
+                sleep(RETRY_DELAY).await;
+            }
+        }
+    }
+}
+
+async fn advance(node: &Node, job: u32) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+    let Some(batch) = node.run_internal(AUDIT_ACTION, PrepareBatch { job }).await?? else { return Ok(()) };
+    let mut request = RecordDeliveries { batch: batch.id, results: Vec::new() };
+    let started = Instant::now();
+    for emails in batch.emails.chunks(MAX_BACKGROUND_EMAILS) {
+        let results = join_all(emails.iter().map(|(_, email)| deliver(node, email, Urgency::Bulk))).await;
+        let must_pause = results.iter().any(Delivery::pauses_job);
+        request.results.extend(emails.iter().map(|(position, _)| *position).zip(results));
+        if must_pause || started.elapsed() > BATCH_TIME_MAX || !node.is_leader() {
+            break;
+        }
+    }
+    for _ in 1..COMMIT_ATTEMPTS_MAX {
+        if let Ok(reply) = node.run_internal(AUDIT_ACTION, request.clone()).await {
+            return Ok(reply?);
+        }
+        sleep(RETRY_DELAY).await;
+    }
+    Ok(node.run_internal(AUDIT_ACTION, request).await??)
+}
