@@ -1,0 +1,1 @@
+"""The library of the Python tests and benchmarks."""
