@@ -1,4 +1,4 @@
-//! Rate limits and feature switches for RADIUS and the compatibility APIs. `deploy/tests/gateways.py` tests real
+//! Rate limits and feature switches for RADIUS and the compatibility APIs. `cli/tests/system` tests real
 //! clients.
 
 use std::net::UdpSocket;

@@ -1,4 +1,4 @@
-//! A mock Active Directory that records searches. `deploy/tests/active_directory.py` uses a real one.
+//! A mock Active Directory that records searches. `cli/tests/system/test_active_directory.py` uses a real one.
 
 #![expect(clippy::indexing_slicing, reason = "a malformed request fails the test")]
 

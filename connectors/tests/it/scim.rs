@@ -1,4 +1,4 @@
-//! Tests the SCIM resolver against scripted, faulty servers. `deploy/tests/extensions.py` uses a real one.
+//! Tests the SCIM resolver against scripted, faulty servers. `cli/tests/system/test_extensions.py` uses a real one.
 
 use serde_json::{Value, json};
 use tessera_core::decision::facts::Answer;
