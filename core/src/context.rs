@@ -1,6 +1,7 @@
 //! The per-request context for making a decision.
 
 pub mod assumption;
+pub mod dyn_request;
 pub(crate) mod entry_rules;
 pub mod login_origin;
 pub mod view;

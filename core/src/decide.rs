@@ -49,54 +49,13 @@ use crate::audit::account::account_of;
 use crate::audit::source::SourceNote;
 use crate::audit::{AuditRowV1, HistoryRow};
 use crate::configuration::Configuration;
+use crate::context::dyn_request::{DynRequest as _, PendingReply, RequestMeta};
 use crate::context::view::View;
 use crate::decision::facts::Facts;
-use crate::decision::{Decision, Defect, LoginSubject, Refusal, Step, Stop};
-use crate::policy::catalogue::access::SystemRight;
+use crate::decision::{Decision, LoginSubject, Refusal, Step, Stop};
 use crate::record::{Key, Record};
 use crate::state::StateRead;
 use crate::state::txn::Txn;
-
-/// The permission that a request type requires, and whether it is audited.
-#[derive(Clone, Copy, Debug)]
-pub struct RequestMeta {
-    right: Option<SystemRight>,
-    is_audited: bool,
-}
-
-impl RequestMeta {
-    #[must_use]
-    pub const fn for_request<R: Request>() -> Self {
-        Self { right: R::REQUIRED_RIGHT, is_audited: R::AUDITED }
-    }
-}
-
-/// A type-erased request handler. It stores its reply instead of returning it.
-pub type RequestHandler<'a> = dyn FnMut(&mut Context<'_>) -> Result<(), Stop> + Send + 'a;
-
-/// Returns a handler that evaluates `request` and stores the reply from the most recent evaluation in `slot`.
-pub fn handler_for<R: Request>(
-    request: &R,
-    slot: &mut Option<R::Reply>,
-) -> impl FnMut(&mut Context<'_>) -> Result<(), Stop> + Send {
-    |cx| {
-        // Drop the previous reply first: it may be a long list.
-        *slot = None;
-        *slot = Some(request.decide(cx)?);
-        Ok(())
-    }
-}
-
-/// Returns the reply stored by [`handler_for`], or the refusal.
-///
-/// # Errors
-/// Fails if the decision did not come from that handler.
-pub fn take_reply<R>(result: Result<(), Refusal>, slot: Option<R>) -> Result<Result<R, Refusal>, Defect> {
-    match result {
-        Ok(()) => slot.map(Ok).ok_or(Defect::NoReply),
-        Err(refusal) => Ok(Err(refusal)),
-    }
-}
 
 /// Evaluates a request against a pinned state. `configuration` must have been loaded from that state.
 pub fn decide<R: Request>(
@@ -105,21 +64,16 @@ pub fn decide<R: Request>(
     facts: Facts<'_>,
     request: &R,
 ) -> Step<R::Reply> {
-    let mut slot = None;
-    let step = decide_dyn(
-        state,
-        configuration,
-        facts,
-        RequestMeta::for_request::<R>(),
-        &mut handler_for(request, &mut slot),
-    );
+    let mut pending = PendingReply::new(request);
+    let step = decide_dyn(state, configuration, facts, pending.meta(), &mut |cx| pending.decide(cx));
     match step {
         Step::Ask(questions) => Step::Ask(questions),
         Step::Defect(defect) => Step::Defect(defect),
-        Step::Done(Decision { reply, txn, commits, effects, subjects }) => take_reply(reply, slot)
-            .map_or_else(Step::Defect, |reply| {
+        Step::Done(Decision { reply, txn, commits, effects, subjects }) => {
+            pending.finish(reply).map_or_else(Step::Defect, |reply| {
                 Step::Done(Decision { reply, txn, commits, effects, subjects })
-            }),
+            })
+        }
     }
 }
 
@@ -129,7 +83,7 @@ pub fn decide_dyn(
     configuration: Arc<Configuration>,
     facts: Facts<'_>,
     meta: RequestMeta,
-    handler: &mut RequestHandler<'_>,
+    handler: &mut dyn FnMut(&mut Context<'_>) -> Result<(), Stop>,
 ) -> Step<()> {
     let mut cx = Context::new(View::new(state, configuration), facts);
     let allowed = meta.right.map_or(Ok(()), |right| rights::require_system_right(&mut cx, right));

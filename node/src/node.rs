@@ -8,19 +8,20 @@ pub(crate) mod mail_pacer;
 mod pinned_list;
 pub(crate) mod push_wait;
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use arc_swap::ArcSwap;
+use futures::future::BoxFuture;
 use tessera_connectors::{ConnectorStatus, Connectors};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::Request;
+use tessera_core::context::dyn_request::{DynRequest, PendingReply};
 use tessera_core::decide::admins::own_permissions::{AdminView, GetOwnRights};
 use tessera_core::decide::rights::Permission;
+use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::{Caller, LongList};
-use tessera_core::decision::{LoginSubject, Refusal};
 use tessera_core::message::OutgoingMessage;
 use tessera_core::secret::Keyring;
 use tessera_core::state::txn::{Outcome, Revision, Txn};
@@ -158,7 +159,9 @@ impl Node {
         request: R,
         caller: Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.checked_runner()?.run(&request, caller).await
+        let mut pending = PendingReply::new(&request);
+        let reply = self.run_dyn(&mut pending, &caller).await?;
+        Ok(pending.finish(reply)?)
     }
 
     /// Runs a request on the node's own behalf. `action` identifies it in the audit log.
@@ -170,16 +173,23 @@ impl Node {
         self.run(request, Caller { action: action.to_owned(), ..Caller::default() }).await
     }
 
-    /// Like [`Self::run`], but also returns the users and tokens targeted by the login attempt.
-    pub async fn run_login<R: Request>(
+    /// Type-erased version of [`Self::run`].
+    pub async fn run_dyn(
         &self,
-        request: &R,
+        request: &mut dyn DynRequest,
         caller: &Caller,
-    ) -> Result<(Result<R::Reply, Refusal>, BTreeSet<LoginSubject>), RunError> {
-        self.checked_runner()?
-            .run_with_state(request, caller)
-            .await
-            .map(|output| (output.reply, output.subjects))
+    ) -> Result<Result<(), Refusal>, RunError> {
+        Ok(self.start_request(request, caller)?.await?.reply)
+    }
+
+    /// Neither generic nor `async`, or each calling crate would compile the request loop and the resolvers again.
+    #[inline(never)]
+    fn start_request<'a>(
+        &'a self,
+        request: &'a mut dyn DynRequest,
+        caller: &'a Caller,
+    ) -> Result<BoxFuture<'a, Result<RunOutput<State>, RunError>>, RunError> {
+        Ok(self.checked_runner()?.run_dyn(request, caller))
     }
 
     /// Like [`Self::run`], but for list requests whose remaining items are streamed after this call returns.
@@ -191,9 +201,9 @@ impl Node {
         request: R,
         caller: Caller,
     ) -> Result<(Result<R::Reply, Refusal>, PinnedList), RunError> {
-        let RunOutput { reply, state, permits, .. } =
-            self.checked_runner()?.run_with_state(&request, &caller).await?;
-        Ok((reply, PinnedList { node: self.clone(), caller, state, permits }))
+        let mut pending = PendingReply::new(&request);
+        let RunOutput { reply, state, permits } = self.start_request(&mut pending, &caller)?.await?;
+        Ok((pending.finish(reply)?, PinnedList { node: self.clone(), caller, state, permits }))
     }
 
     pub(crate) async fn acquire_list_permit(&self, list: LongList) -> Result<ListPermits, RunError> {
@@ -230,7 +240,29 @@ impl Node {
         request: &R,
         caller: &Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.inner.runner.reply(request, caller).await
+        self.reply_from_state(&self.store().view(), request, caller).await
+    }
+
+    async fn reply_from_state<R: Request>(
+        &self,
+        state: &State,
+        request: &R,
+        caller: &Caller,
+    ) -> Result<Result<R::Reply, Refusal>, RunError> {
+        let mut pending = PendingReply::new(request);
+        let reply = self.start_reply(state, &mut pending, caller).await?;
+        Ok(pending.finish(reply)?)
+    }
+
+    /// See [`Self::start_request`].
+    #[inline(never)]
+    fn start_reply<'a>(
+        &'a self,
+        state: &'a State,
+        request: &'a mut dyn DynRequest,
+        caller: &'a Caller,
+    ) -> BoxFuture<'a, Result<Result<(), Refusal>, RunError>> {
+        self.inner.runner.reply_dyn(state, request, caller)
     }
 
     /// Delivers a message and removes it from the outbox. Returns true if a provider accepted it.

@@ -10,7 +10,6 @@ pub(crate) mod list_permits;
 mod slow_questions;
 pub(crate) mod user_queue;
 
-use std::collections::BTreeSet;
 use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -23,12 +22,13 @@ use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use tessera_core::audit::{LoginLabels, unknown_action};
 use tessera_core::configuration::Configuration;
+use tessera_core::context::dyn_request::{DynRequest, PendingReply};
 use tessera_core::context::{Context, Request};
+use tessera_core::decide::decide_dyn;
 use tessera_core::decide::messages::outbox::FinishDelivery;
 use tessera_core::decide::messages::undelivered_login::ChallengedLogin;
-use tessera_core::decide::{decide_dyn, handler_for, take_reply};
 use tessera_core::decision::facts::{Answer, Caller, Facts, Question};
-use tessera_core::decision::{Decision, Defect, Effect, LoginSubject, Refusal, Step};
+use tessera_core::decision::{Decision, Defect, Effect, Refusal, Step};
 use tessera_core::message::OutgoingMessage;
 use tessera_core::record::{IndexKey, Key};
 use tessera_core::secret::Keyring;
@@ -180,16 +180,13 @@ impl ExternalServices for tessera_connectors::Connectors {
 struct CommittedDecision<S> {
     reply: Result<(), Refusal>,
     effects: Vec<Effect>,
-    subjects: BTreeSet<LoginSubject>,
     state: Arc<S>,
     permits: ListPermits,
 }
 
-/// The reply to a request, and the state it is based on.
-pub(crate) struct RunOutput<R, S> {
-    pub(crate) reply: Result<R, Refusal>,
-    /// The users and tokens targeted by the login attempt.
-    pub(crate) subjects: BTreeSet<LoginSubject>,
+/// Whether a request was refused, and the state that its reply is based on.
+pub(crate) struct RunOutput<S> {
+    pub(crate) reply: Result<(), Refusal>,
     pub(crate) state: Arc<S>,
     pub(crate) permits: ListPermits,
 }
@@ -247,46 +244,20 @@ pub(crate) struct Runner<S, O> {
 }
 
 impl<S: Replica, O: ExternalServices> Runner<S, O> {
-    /// Evaluates a request and commits the decision.
-    pub(crate) async fn run<R: Request>(
-        &self,
-        request: &R,
-        caller: Caller,
-    ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.run_with_state(request, &caller).await.map(|output| output.reply)
-    }
-
-    /// Like [`Self::run`], but also returns the state that the reply is based on.
-    pub(crate) async fn run_with_state<R: Request>(
-        &self,
-        request: &R,
-        caller: &Caller,
-    ) -> Result<RunOutput<R::Reply, S::State>, RunError> {
-        let mut saved = None;
-        let (output, undelivered) = {
-            let mut rules = handler_for(request, &mut saved);
-            let mut job = Job::new(request, &mut rules);
-            (self.run_boxed(&mut job, caller).await?, job.undelivered)
-        };
-        let RunOutput { reply, subjects, state, permits } = output;
-        let reply =
-            take_reply(reply, saved)?.map(|reply| undelivered.iter().fold(reply, R::on_delivery_failure));
-        Ok(RunOutput { reply, subjects, state, permits })
-    }
-
-    fn run_boxed<'a>(
+    /// Evaluates a request and commits the decision. The future is large, so it is boxed.
+    pub(crate) fn run_dyn<'a>(
         &'a self,
-        job: &'a mut Job<'_>,
+        request: &'a mut dyn DynRequest,
         caller: &'a Caller,
-    ) -> BoxFuture<'a, Result<RunOutput<(), S::State>, RunError>> {
-        Box::pin(self.run_job(job, caller))
+    ) -> BoxFuture<'a, Result<RunOutput<S::State>, RunError>> {
+        Box::pin(self.run_job(Job::new(request), caller))
     }
 
-    async fn run_job(&self, job: &mut Job<'_>, caller: &Caller) -> Result<RunOutput<(), S::State>, RunError> {
+    async fn run_job(&self, mut job: Job<'_>, caller: &Caller) -> Result<RunOutput<S::State>, RunError> {
         let named = caller.server.is_empty().then(|| Caller { server: self.name.clone(), ..caller.clone() });
         let caller = named.as_ref().unwrap_or(caller);
         let timer = self.metrics.request_seconds.start_timer();
-        let result = self.decide_and_commit(job, caller).await;
+        let result = self.decide_and_commit(&mut job, caller).await;
         timer.observe_duration();
         self.metrics.count_request(match &result {
             Ok(CommittedDecision { reply: Ok(()), .. }) => Ok(()),
@@ -296,7 +267,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         if let Err(RunError::Defect(defect)) = &result {
             tracing::error!(request.action = %caller.action, error = %defect, "failed to process a request");
         }
-        let CommittedDecision { reply, effects, subjects, state, permits } = result?;
+        let CommittedDecision { reply, effects, state, permits } = result?;
         for effect in effects {
             let (id, delivered) = match effect {
                 Effect::Deliver(message) => (message.id.clone(), Box::pin(self.deliver(&message)).await),
@@ -306,6 +277,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 }
             };
             if !delivered {
+                job.request.on_delivery_failure(&id);
                 job.undelivered.push(id);
             }
         }
@@ -314,7 +286,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         {
             tracing::warn!(%error, "failed to audit a login whose message was not sent");
         }
-        Ok(RunOutput { reply, subjects, state, permits })
+        Ok(RunOutput { reply, state, permits })
     }
 
     /// Waits until a message has left the outbox, and returns whether its challenge still exists. Returns true on
@@ -353,9 +325,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         request: &R,
         caller: &Caller,
     ) -> Result<(), RunError> {
-        self.decide_and_commit(&mut Job::new(request, &mut handler_for(request, &mut None)), caller)
-            .await
-            .map(drop)
+        self.decide_and_commit(&mut Job::new(&mut PendingReply::new(request)), caller).await.map(drop)
     }
 
     /// Evaluates a request and commits the decision, without running its effects.
@@ -364,20 +334,23 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         job: &mut Job<'_>,
         caller: &Caller,
     ) -> Result<CommittedDecision<S::State>, RunError> {
-        let max_wait =
-            if job.is_slow { self.request_timeout.max(LONG_LIST_TIMEOUT) } else { self.request_timeout };
+        let max_wait = if job.meta.needs_long_timeout {
+            self.request_timeout.max(LONG_LIST_TIMEOUT)
+        } else {
+            self.request_timeout
+        };
         let mut progress = RequestState::new(max_wait);
         let deadline = progress.deadline;
         lazy_timeout_at(deadline, pin!(self.store.wait_for_time()))
             .await
             .map_err(|_| RunError::Unavailable)?;
-        let mut queues = self.enter_queue(job.queue_key.take(), deadline).await?;
-        let mut state = if job.needs_read_barrier {
+        let mut queues = self.enter_queue(job.request.queue_key(), deadline).await?;
+        let mut state = if job.meta.needs_read_barrier {
             Box::pin(self.latest_state(deadline)).await?
         } else {
             self.store.view()
         };
-        let mut is_newest = job.needs_read_barrier;
+        let mut is_newest = job.meta.needs_read_barrier;
         let mut conflicts = 0;
         while conflicts < ATTEMPTS_MAX {
             let Decision { reply, txn, commits, effects, subjects } =
@@ -388,9 +361,9 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 (state, is_newest) = (Box::pin(self.latest_state(deadline)).await?, true);
                 continue;
             }
-            if !commits || (job.needs_read_barrier && txn.writes.is_empty() && txn.history.is_empty()) {
+            if !commits || (job.meta.needs_read_barrier && txn.writes.is_empty() && txn.history.is_empty()) {
                 // The barrier has brought the state up to date; there is nothing to commit.
-                return Ok(CommittedDecision { reply, effects, subjects, state, permits: progress.permits });
+                return Ok(CommittedDecision { reply, effects, state, permits: progress.permits });
             }
             debug_assert_eq!(unknown_action(&txn.history), None, "add it to the table of audit actions");
             let login = LoginLabels::from_history(&txn.history);
@@ -407,13 +380,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             match outcome?.unwrap_duplicate() {
                 Outcome::Committed(_) => {
                     self.metrics.count_login(login);
-                    return Ok(CommittedDecision {
-                        reply,
-                        effects,
-                        subjects,
-                        state,
-                        permits: progress.permits,
-                    });
+                    return Ok(CommittedDecision { reply, effects, state, permits: progress.permits });
                 }
                 Outcome::Conflict(dependency, revision) => {
                     conflicts += usize::from(!is_caused_by_guesses(&dependency, !subjects.is_empty()));
@@ -437,37 +404,16 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         Ok(HeldQueues::new(Some(guard.map_err(|_| RunError::Busy)?)))
     }
 
-    /// Answers a read-only request from local state. Works without a quorum and commits nothing.
-    pub(crate) async fn reply<R: Request>(
-        &self,
-        request: &R,
-        caller: &Caller,
-    ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.reply_from_state(&*self.store.view(), request, caller).await
-    }
-
-    /// Like [`Self::reply`], on the given state.
-    pub(crate) async fn reply_from_state<R: Request>(
-        &self,
-        state: &S::State,
-        request: &R,
-        caller: &Caller,
-    ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        let mut saved = None;
-        let reply = self
-            .reply_to_job(&mut Job::new(request, &mut handler_for(request, &mut saved)), state, caller)
-            .await?;
-        Ok(take_reply(reply, saved)?)
-    }
-
-    fn reply_to_job<'a>(
+    /// Answers a read-only request from the given state. Works without a quorum and commits nothing.
+    pub(crate) fn reply_dyn<'a>(
         &'a self,
-        job: &'a mut Job<'_>,
         state: &'a S::State,
+        request: &'a mut dyn DynRequest,
         caller: &'a Caller,
     ) -> BoxFuture<'a, Result<Result<(), Refusal>, RunError>> {
         Box::pin(async move {
-            Ok(self.decide(job, caller, state, &mut RequestState::new(self.request_timeout)).await?.reply)
+            let mut progress = RequestState::new(self.request_timeout);
+            Ok(self.decide(&mut Job::new(request), caller, state, &mut progress).await?.reply)
         })
     }
 
@@ -483,8 +429,11 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         let (configuration, keyring) = (self.configuration_of(state), self.keys.keyring_for(state));
         let entropy = entropy::decision_seed().map_err(|error| RunError::Defect(error.into()))?;
         let now = self.store.now().max(state.time());
-        let max_wait =
-            if job.is_slow { self.answer_timeout.max(LONG_LIST_TIMEOUT) } else { self.answer_timeout };
+        let max_wait = if job.meta.needs_long_timeout {
+            self.answer_timeout.max(LONG_LIST_TIMEOUT)
+        } else {
+            self.answer_timeout
+        };
         let (mut in_flight, mut pending) = (None, Vec::new());
         loop {
             let answers = &progress.answers;
@@ -493,11 +442,11 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             }
             let facts = Facts { now, entropy: &entropy, keyring: &keyring, caller, answers };
             let mut handler = |cx: &mut Context<'_>| {
-                (job.request_handler)(cx)?;
+                job.request.decide(cx)?;
                 if progress.is_too_large { Err(Refusal::too_large().into()) } else { Ok(()) }
             };
             let mut decide = || decide_dyn(state, configuration.clone(), facts, job.meta, &mut handler);
-            let started = job.needs_read_barrier.then(Instant::now);
+            let started = job.meta.needs_read_barrier.then(Instant::now);
             let step = if progress.permits.holds_any() { run_blocking(decide) } else { decide() };
             // Exclude compute time from the timeout, or a list that is slow to build would always time out.
             progress.deadline += started.map_or(Duration::ZERO, |started| started.elapsed());
@@ -519,7 +468,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             // Fast path: a typical login needs only one connector call.
             if let [question] = questions.as_slice()
                 && pending.is_empty()
-                && progress.answers.len() < job.questions_max
+                && progress.answers.len() < job.meta.questions_max
             {
                 let answer = self.ask(question, &keyring, max_wait, until).await;
                 progress.answers.extend(questions.into_iter().zip([answer]));
@@ -530,7 +479,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 if pending.contains(&question) {
                     continue;
                 }
-                if progress.answers.len() + pending.len() >= job.questions_max {
+                if progress.answers.len() + pending.len() >= job.meta.questions_max {
                     return Err(RunError::Defect(RunDefect::TooManyQuestions));
                 }
                 pending.push(question.clone());

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use http::header::HeaderMap;
 use tessera_core::context;
+use tessera_core::context::dyn_request::{DynRequest, PendingReply};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::token_selection::{ChangesTokens, Selection, SplitSelection};
 use tessera_core::decision::facts::Caller;
@@ -61,21 +62,17 @@ impl Call {
 
     /// Runs a request on the node.
     pub fn run<R: context::Request>(&self, request: R) -> impl Future<Output = Result<R::Reply, Failure>> {
-        debug_assert!(
-            self.page_request.address.is_empty() || !self.caller.action.starts_with("manage/"),
-            "pages must set an audit action"
-        );
-        self.run_with_caller(&self.caller, request)
+        self.run_typed(None, request)
     }
 
     /// Runs a request under the given audit action. A page can perform several actions at the same URL, and the audit
     /// log must distinguish them.
-    pub async fn run_as_action<R: context::Request>(
+    pub fn run_as_action<R: context::Request>(
         &self,
         action: &str,
         request: R,
-    ) -> Result<R::Reply, Failure> {
-        self.run_with_caller(&Caller { action: action.to_owned(), ..self.caller.clone() }, request).await
+    ) -> impl Future<Output = Result<R::Reply, Failure>> {
+        self.run_typed(Some(action), request)
     }
 
     /// Sets the audit action for all later requests of this call.
@@ -84,18 +81,34 @@ impl Call {
         self
     }
 
-    async fn run_with_caller<R: context::Request>(
+    /// Keep this short: it is compiled for every request type.
+    async fn run_typed<R: context::Request>(
         &self,
-        caller: &Caller,
+        action: Option<&str>,
         request: R,
     ) -> Result<R::Reply, Failure> {
+        let mut pending = PendingReply::new(&request);
+        self.run_dyn(action, &mut pending).await?;
+        pending.into_reply().map_err(|defect| Failure::Run(defect.into()))
+    }
+
+    async fn run_dyn(&self, action: Option<&str>, request: &mut dyn DynRequest) -> Result<(), Failure> {
         debug_assert!(
-            self.access.covers(R::REQUIRED_RIGHT),
+            action.is_some()
+                || self.page_request.address.is_empty()
+                || !self.caller.action.starts_with("manage/"),
+            "pages must set an audit action"
+        );
+        debug_assert!(
+            self.access.covers(request.meta().right),
             "the route table declares a different permission: {}",
             self.caller.action
         );
+        let renamed =
+            action.map(|action| Box::new(Caller { action: action.to_owned(), ..self.caller.clone() }));
+        let caller = renamed.as_deref().unwrap_or(&self.caller);
         let reply =
-            guarded::run(&self.shared, &self.limit_state, request, caller).await.map_err(Failure::Run)?;
+            guarded::run_dyn(&self.shared, &self.limit_state, request, caller).await.map_err(Failure::Run)?;
         reply.map_err(|refusal| Failure::Refused { refusal, id: 1 })
     }
 

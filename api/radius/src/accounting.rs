@@ -44,6 +44,6 @@ async fn record(request: &AdmittedRequest, packet: &Packet<'_>) -> Result<(), Ru
     };
     let row = RecordAccounting { radius_client: request.client.clone(), event };
     // Retransmissions wait for the first attempt, and take over if it fails.
-    committed.get_or_try_init(|| async { shared.node.run_login(&row, &caller).await.map(drop) }).await?;
+    committed.get_or_try_init(|| async { shared.node.run(row, caller).await.map(drop) }).await?;
     Ok(())
 }

@@ -42,6 +42,7 @@ impl PinnedList {
 
     /// Answers a read-only request using the pinned version of the state.
     pub async fn reply<R: Request>(&self, request: &R) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.node.checked_runner()?.reply_from_state(&self.state, request, &self.caller).await
+        self.node.checked_runner()?;
+        self.node.reply_from_state(&self.state, request, &self.caller).await
     }
 }

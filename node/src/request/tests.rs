@@ -14,6 +14,18 @@ use tokio::sync::Barrier;
 
 use super::*;
 
+impl<S: Replica, O: ExternalServices> Runner<S, O> {
+    async fn run<R: Request>(
+        &self,
+        request: &R,
+        caller: Caller,
+    ) -> Result<Result<R::Reply, Refusal>, RunError> {
+        let mut pending = PendingReply::new(request);
+        let output = self.run_dyn(&mut pending, &caller).await?;
+        Ok(pending.finish(output.reply)?)
+    }
+}
+
 /// A state with a single record at the given revision.
 struct OneRecord(u64);
 
@@ -279,7 +291,9 @@ async fn list_computation_does_not_count_towards_deadline() {
 #[tokio::test(start_paused = true)]
 async fn read_only_reply_needs_no_quorum() {
     let runner = runner(MockStore::new([]));
-    let (revision, _) = runner.reply(&Probe, &Caller::default()).await.unwrap().unwrap();
+    let mut pending = PendingReply::new(&Probe);
+    runner.reply_dyn(&runner.store.view(), &mut pending, &Caller::default()).await.unwrap().unwrap();
+    let (revision, _) = pending.into_reply().unwrap();
     assert_eq!((revision, runner.connectors.calls.load(Ordering::SeqCst)), (0, 1));
     assert!(runner.store.committed.lock().unwrap().is_empty());
     assert_eq!(runner.store.barriers.load(Ordering::SeqCst), 0);

@@ -1,4 +1,4 @@
-//! Runs a request under the rate limits. All client requests reach the node through [`run`], so no endpoint can bypass
+//! Runs a request under the rate limits. All client requests reach the node through this module, so no endpoint can bypass
 //! the limits.
 //!
 //! | request | when over the limit |
@@ -7,13 +7,11 @@
 //! | writes only an audit row | is answered as usual, and counted in a summary row |
 //! | changes the state | is discarded, and the client has to wait |
 
-use std::sync::{Mutex, PoisonError};
-
+use tessera_core::context::dyn_request::{DynRequest, PendingReply, RequestMeta};
 use tessera_core::context::{Context, Request};
 use tessera_core::decide::protection::dropped_rows::Sender;
 use tessera_core::decision::facts::{Caller, Question};
 use tessera_core::decision::{Refusal, Stop};
-use tessera_core::policy::catalogue::access::SystemRight;
 use tessera_core::user::{Owner, TransactionId};
 use tessera_node::RunError;
 
@@ -30,9 +28,21 @@ pub async fn run<R: Request>(
     request: R,
     caller: &Caller,
 ) -> Result<Result<R::Reply, Refusal>, RunError> {
-    let guarded = GuardedRequest { request, shared, limit_state, last: Mutex::default() };
-    let (reply, _) = shared.node.run_login(&guarded, caller).await?;
-    let mut last = guarded.last.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let mut pending = PendingReply::new(&request);
+    let reply = run_dyn(shared, limit_state, &mut pending, caller).await?;
+    Ok(pending.finish(reply)?)
+}
+
+/// Type-erased version of [`run`].
+pub(crate) async fn run_dyn(
+    shared: &SharedState,
+    limit_state: &LimitState,
+    request: &mut dyn DynRequest,
+    caller: &Caller,
+) -> Result<Result<(), Refusal>, RunError> {
+    let mut guarded = GuardedRequest { request, shared, limit_state, last: Attempt::default() };
+    let reply = shared.node.run_dyn(&mut guarded, caller).await?;
+    let mut last = guarded.last;
     let mut observed = limit_state.lock_observations();
     observed.subjects.append(&mut last.subjects);
     observed.verified_key = last.verified_subject.or(observed.verified_key);
@@ -40,26 +50,19 @@ pub async fn run<R: Request>(
     observed.has_issued_challenge |= last.issues_challenge;
     observed.unfamiliar_user = last.unfamiliar_user.or(observed.unfamiliar_user.take());
     observed.throttle_reason = observed.throttle_reason.or(last.throttled);
-    observed.has_outage |=
-        last.is_outage || matches!(reply, Ok((_, Delivery::Failed)) | Err(Refusal::Unavailable(_)));
+    observed.has_outage |= last.is_outage || matches!(reply, Err(Refusal::Unavailable(_)));
     observed.has_wrong_guess |= last.has_wrong_guess;
-    Ok(reply.map(|(reply, _)| reply))
-}
-
-/// Whether the messages of a request were sent, if it had any.
-enum Delivery {
-    Complete,
-    Failed,
+    Ok(reply)
 }
 
 /// Wraps a request and aborts it if the user turns out to have exceeded a rate limit.
 ///
 /// The caller then cannot learn whether a guess was correct, and no OTP is consumed.
-struct GuardedRequest<'a, R> {
-    request: R,
+struct GuardedRequest<'a> {
+    request: &'a mut dyn DynRequest,
     shared: &'a SharedState,
     limit_state: &'a LimitState,
-    last: Mutex<Attempt>,
+    last: Attempt,
 }
 
 /// Observations from the latest attempt. A request is re-evaluated after each `Question` and each write conflict.
@@ -91,42 +94,32 @@ enum AttemptOutcome {
     Undecided,
 }
 
-// Trait items with defaults must also be forwarded to the inner request. A test checks this for the constants.
-#[deny(clippy::missing_trait_methods)]
-impl<R: Request> Request for GuardedRequest<'_, R> {
-    type Reply = (R::Reply, Delivery);
-
-    const AUDITED: bool = R::AUDITED;
-    const NEEDS_READ_BARRIER: bool = R::NEEDS_READ_BARRIER;
-    const NEEDS_LONG_TIMEOUT: bool = R::NEEDS_LONG_TIMEOUT;
-    const QUESTIONS_MAX: usize = R::QUESTIONS_MAX;
-    const REQUIRED_RIGHT: Option<SystemRight> = R::REQUIRED_RIGHT;
-
-    fn on_delivery_failure((reply, _): Self::Reply, challenge: &TransactionId) -> Self::Reply {
-        (R::on_delivery_failure(reply, challenge), Delivery::Failed)
+impl DynRequest for GuardedRequest<'_> {
+    fn meta(&self) -> RequestMeta {
+        self.request.meta()
     }
 
-    fn needs_long_timeout(&self) -> bool {
-        self.request.needs_long_timeout()
+    fn on_delivery_failure(&mut self, challenge: &TransactionId) {
+        self.last.is_outage = true;
+        self.request.on_delivery_failure(challenge);
     }
 
     fn queue_key(&self) -> Option<String> {
         self.request.queue_key()
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+    fn decide(&mut self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let decision = self.request.decide(cx);
         let end = match &decision {
-            Ok(_) => AttemptOutcome::Replied,
+            Ok(()) => AttemptOutcome::Replied,
             Err(Stop::Refuse(_)) => AttemptOutcome::Refused,
             Err(Stop::Ask(
                 Question::UserByLogin { .. } | Question::UserById { .. } | Question::UsersById { .. },
             )) => AttemptOutcome::NeedsUser,
             Err(Stop::Ask(_) | Stop::Defect(_)) => AttemptOutcome::Undecided,
         };
-        let mut attempt = self.last.lock().unwrap_or_else(PoisonError::into_inner);
-        attempt.check(self.shared, self.limit_state, cx, end, R::AUDITED)?;
-        decision.map(|reply| (reply, Delivery::Complete))
+        self.last.check(self.shared, self.limit_state, cx, end, self.request.meta().is_audited)?;
+        decision
     }
 }
 
@@ -148,8 +141,7 @@ fn failed_login_kind(cx: &Context<'_>, client: &[LimitKey]) -> WriteKind {
 }
 
 impl Attempt {
-    /// Applies the limits to a decision. This function is not generic, so that it is not compiled separately for each
-    /// of the more than 100 request types.
+    /// Applies the limits to a decision.
     fn check(
         &mut self,
         shared: &SharedState,
@@ -283,24 +275,5 @@ impl Attempt {
         }
         self.counted_write = Some((write, is_allowed));
         is_allowed
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    /// If the wrapper failed to forward an associated constant of the request, the trait's default value would silently
-    /// apply.
-    #[test]
-    fn guarded_wrapper_forwards_all_request_constants() {
-        let constants = |text: &str, head: &str| -> BTreeSet<String> {
-            let body = text.split_once(head).unwrap().1.split("\n}").next().unwrap();
-            let names = body.lines().filter_map(|line| line.trim().strip_prefix("const ")?.split_once(':'));
-            names.map(|(name, _)| name.to_owned()).collect()
-        };
-        let expected = constants(include_str!("../../../../core/src/context.rs"), "pub trait Request");
-        assert!(expected.len() >= 4, "{expected:?}");
-        assert_eq!(constants(include_str!("guarded.rs"), "Request for Guarded"), expected);
     }
 }
