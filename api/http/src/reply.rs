@@ -61,6 +61,7 @@ const JSON_LINES: HeaderValue = HeaderValue::from_static("application/x-ndjson")
 const HTML: HeaderValue = HeaderValue::from_static("text/html; charset=utf-8");
 
 type Header = (HeaderName, HeaderValue);
+type BoxedWriter = Box<dyn FnOnce(&mut dyn io::Write) -> io::Result<()> + Send>;
 
 /// Headers that disable content sniffing and caching. Caching is disabled because replies contain secrets.
 static DEFAULT_HEADERS: [Header; 2] = [
@@ -142,6 +143,8 @@ impl Reply {
         W: FnOnce(&mut dyn io::Write) -> io::Result<()> + Send + 'static,
     {
         if should_stream {
+            // Boxed, so that the two tasks behind it are not compiled for every list.
+            let write: BoxedWriter = Box::new(write);
             return Self::streamed(content_type, ChunkedBody::from_writer(write));
         }
         let mut body = Vec::with_capacity(512);

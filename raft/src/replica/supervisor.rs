@@ -4,6 +4,7 @@ use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
 use futures::FutureExt as _;
+use futures::future::BoxFuture;
 use tokio::time::sleep;
 
 use crate::replica::raft_handle::Raft;
@@ -15,7 +16,18 @@ const BACKOFF_MAX: Duration = Duration::from_secs(60);
 /// Runs a job to completion, restarting it after each panic. `name` identifies it in the log.
 ///
 /// Stopping the node would not help: most jobs run on the leader, so the panic would take down each new leader in turn.
-pub async fn supervise<Job: Future<Output = ()>>(name: &'static str, mut start: impl FnMut() -> Job) {
+pub fn supervise<'a, Job>(name: &'static str, mut start: impl FnMut() -> Job + Send + 'a) -> BoxFuture<'a, ()>
+where
+    Job: Future<Output = ()> + Send + 'static,
+{
+    // Boxed, so that the loop and the task around it are not compiled for every job.
+    restart_after_panics(name, Box::new(move || start().boxed())).boxed()
+}
+
+async fn restart_after_panics(
+    name: &'static str,
+    mut start: Box<dyn FnMut() -> BoxFuture<'static, ()> + Send + '_>,
+) {
     let mut pause = BACKOFF_MIN;
     while AssertUnwindSafe(start()).catch_unwind().await.is_err() {
         tracing::error!(job = name, pause_ms = pause.as_millis(), "background job panicked; restarting it");
