@@ -331,22 +331,26 @@ impl Connectors {
     ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
         match self.resolvers.get(requested, Instant::now()) {
             Some(cached) => Ok(cached),
-            None => Box::pin(self.open_once(requested, keyring)).await,
+            None => self.open_once(requested, keyring).await,
         }
     }
 
-    async fn open_once(
-        &self,
-        requested: &ResolverRef,
-        keyring: &Keyring,
-    ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
-        let mut guard = self.resolvers.lock_for_open(requested).await;
-        if let Some(cached) = self.resolvers.get(requested, Instant::now()) {
-            return Ok(cached);
-        }
-        let resolver = self.open(requested, keyring, false, &mut guard).await?;
-        self.resolvers.put(requested, Arc::clone(&resolver), Instant::now());
-        Ok(resolver)
+    /// Not `async`, or the calling crate would compile every resolver again.
+    #[inline(never)]
+    fn open_once<'a>(
+        &'a self,
+        requested: &'a ResolverRef,
+        keyring: &'a Keyring,
+    ) -> BoxFuture<'a, Result<Arc<dyn UserIdResolver>, ConnectorError>> {
+        Box::pin(async move {
+            let mut guard = self.resolvers.lock_for_open(requested).await;
+            if let Some(cached) = self.resolvers.get(requested, Instant::now()) {
+                return Ok(cached);
+            }
+            let resolver = self.open(requested, keyring, false, &mut guard).await?;
+            self.resolvers.put(requested, Arc::clone(&resolver), Instant::now());
+            Ok(resolver)
+        })
     }
 
     /// Opens a resolver. If `must_work` is set, fails unless the resolver is usable right away.

@@ -296,7 +296,12 @@ impl Store {
     }
 
     /// Queries every member for its status.
-    pub async fn cluster_status(&self) -> Vec<NodeStatus> {
+    pub fn cluster_status(&self) -> BoxFuture<'_, Vec<NodeStatus>> {
+        // Boxed, so that calling crates do not compile the transport again.
+        Box::pin(self.collect_statuses())
+    }
+
+    async fn collect_statuses(&self) -> Vec<NodeStatus> {
         let metrics = server_metrics(&self.inner.raft);
         let members = metrics.membership_config.membership();
         let (context, polled) = (self.inner.clone(), members.clone());
