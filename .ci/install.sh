@@ -54,7 +54,7 @@ require() {
     fi
     if [ ${#python[@]} -gt 0 ]; then
         [ -x "$TOOLS_DIR/bin/pip" ] || python3 -m venv "$TOOLS_DIR"
-        "$TOOLS_DIR/bin/pip" install --quiet --disable-pip-version-check "${python[@]}"
+        "$TOOLS_DIR/bin/pip" install --quiet --disable-pip-version-check --no-compile "${python[@]}"
     fi
 }
 
@@ -113,7 +113,7 @@ install_old_server() {
     cmp --silent "$requirements" "$venv/installed.txt" && return
     echo "will install from PyPI into $venv: the packages of $requirements"
     [ -x "$venv/bin/pip" ] || python3 -m venv "$venv"
-    "$venv/bin/pip" install --quiet --disable-pip-version-check --requirement "$requirements"
+    "$venv/bin/pip" install --quiet --disable-pip-version-check --no-compile --requirement "$requirements"
     cp "$requirements" "$venv/installed.txt"
 }
 
