@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from harness.cluster import Cluster
+from harness.debian import build_package
 from harness.process import LOGS
 
 # See ./test.
@@ -57,3 +58,15 @@ def new_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[.
 def cluster(new_cluster: Callable[..., Cluster]) -> Cluster:
     """One running node, over HTTP. A file that needs something else overrides this fixture."""
     return new_cluster().create().start()
+
+
+@pytest.fixture(scope="module")
+def package(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The Debian package of the program, built once per run."""
+    return build_package("tessera", tmp_path_factory.getbasetemp())
+
+
+@pytest.fixture(scope="module")
+def pam_package(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The Debian package of the PAM module, built once per run."""
+    return build_package("libpam-tessera", tmp_path_factory.getbasetemp())
