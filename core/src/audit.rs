@@ -1,4 +1,7 @@
 //! The audit log. Each request writes one row as part of its own transaction.
+//!
+//! This module defines the rows, what they mean, and the [`event`]s that sinks receive. `tessera-raft` stores the rows;
+//! `tessera-node` signs, expires and delivers them.
 
 pub mod account;
 pub mod action;

@@ -2,6 +2,9 @@
 //!
 //! It is loaded once per change, not per request: a node keeps the compiled form and reloads it when the revision of
 //! [`IndexKey::Configuration`] changes.
+//!
+//! The submodules describe its parts: applications, RADIUS clients, the subscription, and the [`fields`] of resolvers
+//! and providers. Its history and its files are in [`crate::decide::config`].
 
 pub mod application;
 pub mod fields;

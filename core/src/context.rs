@@ -1,4 +1,7 @@
 //! The per-request context for making a decision.
+//!
+//! It reads the state through a [`view`], which turns every read into a precondition. The other modules describe a
+//! login's circumstances: its entry point, its network, and what a dry run assumes.
 
 pub mod assumption;
 pub mod dyn_request;

@@ -1,5 +1,7 @@
 //! The outcome of evaluating a request: either further [`Question`]s that the node must answer first, or a reply with
 //! its transaction and side effects.
+//!
+//! The answers come back as [`facts`], in which [`availability`] keeps an outage apart from a "no".
 
 pub mod availability;
 mod error_kind;

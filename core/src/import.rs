@@ -2,6 +2,9 @@
 //!
 //! Each parser turns a string into a [`ParsedTokens`]. Files are untrusted, so all sizes are bounded, parsers never
 //! panic, and error messages never contain a seed.
+//!
+//! [`managed_users`] has the users that are imported from a file. [`crate::decide::tokens::import`] enrolls the parsed
+//! tokens.
 
 pub mod assignments;
 pub mod columns;

@@ -1,12 +1,13 @@
 //! Tessera's core: the replicated data model and the logic that decides every request.
 //!
-//! All code here consists of pure functions. A request is decided from a [`view::View`] of the replicated state and
-//! [`facts::Facts`] (time, random bytes and external answers). The result is either a question for the node or a
-//! decision: a reply, record writes, audit rows and effects. The crate uses no I/O, clock, random source or threads.
-//! Lints and a dependency test enforce this.
+//! All code here consists of pure functions. A request is decided from a [`context::view::View`] of the replicated
+//! state and [`decision::facts::Facts`] (time, random bytes and external answers). The result is either a question for
+//! the node or a decision: a reply, record writes, audit rows and effects. The crate uses no I/O, clock, random source
+//! or threads. Lints and a dependency test enforce this.
 //!
-//! Start reading at [`decide`], then [`view`] (what a decision reads becomes its preconditions), [`record`] (what is
-//! replicated) and [`token`] (one file per token type).
+//! Start reading at [`decide`], which has the rules of every request. [`context`] is its input, [`decision`] its
+//! output, and [`record`] what is replicated. The other modules have the types, formats and arithmetic that the rules
+//! use. `ARCHITECTURE.md` lists them.
 
 // Lets the shared test helpers refer to this crate as `tessera_core`.
 #[cfg(test)]

@@ -4,6 +4,8 @@
 //! stored alongside to allow rotation. PINs are stored as a salted HMAC-SHA-256 under a key derived from the cluster
 //! key. A slow hash cannot protect a short PIN, whereas a keyed hash reveals nothing if only the data directory is
 //! stolen.
+//!
+//! [`random`] generates passwords and PINs, and [`url_password`] finds and masks the password in a URL.
 
 pub mod random;
 pub mod url_password;

@@ -1,4 +1,7 @@
 //! System settings, with LinOTP's keys, types and defaults.
+//!
+//! `table.rs` declares every setting. [`branding`] consists of settings too, and [`masking`] hides the secrets in any
+//! part of the configuration.
 
 pub mod branding;
 mod duration;

@@ -1,4 +1,4 @@
-//! Read access to the replicated state.
+//! The interface to the replicated state: read access, and the transactions ([`txn`]) that change it.
 
 pub mod txn;
 

@@ -1,4 +1,4 @@
-//! Timestamp and date types. Time is always passed in; this crate never reads a clock.
+//! Timestamps, dates, time zones and retry delays. Time is always passed in; this crate never reads a clock.
 
 pub mod backoff;
 pub mod time_zone;

@@ -1,8 +1,8 @@
 //! Token types, one per file, and their registry.
 //!
-//! Each type implements [`TokenRules`], whose argument and result types are in `rule_types.rs`. The shared enrollment,
-//! login and resync flows are in [`crate::decide`]. To add a type, create a file here, append a variant to
-//! [`TokenType`], and add a line to `token_types!` below.
+//! Each type implements [`TokenRules`], whose argument and result types are in `rule_types.rs`. Modules such as
+//! [`serial`] and [`token_info`] serve all types. The shared enrollment, login and resync flows are in
+//! [`crate::decide`].
 
 pub mod challenge;
 mod dpw;

@@ -1,4 +1,6 @@
-//! Name types, resolver user entries and token owners.
+//! Users: their names, resolver entries, account states and groups, and the owners of tokens.
+//!
+//! The rules for looking up a user are in [`crate::decide::directory`].
 
 pub mod account;
 pub mod group;

@@ -1,4 +1,6 @@
-//! Searches the audit log and reports stored on this node, and indicates whether each row could be verified.
+//! Searches and verifies this node's audit log and reports, and runs the jobs that maintain the log.
+//!
+//! The jobs sign it, remove old rows, record gaps, summarize dropped rows and deliver events to the sinks.
 //!
 //! Searches never block the Raft log. They read rows that are already written, run on blocking threads, and are limited
 //! to a few at a time.

@@ -1,6 +1,7 @@
-//! The cluster key file: the only secret that is never written to the Raft log.
+//! The node's keys: the cluster key file and its wrapping, other files with secrets, and the source of random bytes.
 //!
-//! A text file with a version line, the ID of the active key, and one line per key:
+//! The cluster key file is the only secret that is never written to the Raft log. It is a text file with a version
+//! line, the ID of the active key, and one line per key:
 //!
 //! ```text
 //! tessera-cluster-key 1

@@ -6,7 +6,7 @@
 //! certificates and logging.
 //!
 //! This crate has no knowledge of URLs, cookies or token types. Start reading at `request.rs`, which handles every request,
-//! and then [`Node::start`].
+//! and then [`Node::start`], which opens the store and starts the background jobs. `ARCHITECTURE.md` lists the modules.
 
 mod announcements;
 pub mod audit;

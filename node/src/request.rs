@@ -3,6 +3,9 @@
 //!
 //! The loop is generic over the store and the connectors, so it can be tested without either. It never replies before
 //! the decision is committed.
+//!
+//! Before it runs, a request may wait behind the same user's other requests (`user_queue`), or for one of the permits
+//! for long lists (`list_permits`).
 
 mod contention;
 mod job;

@@ -1,4 +1,6 @@
-//! Logging to standard error, as text or JSON.
+//! Logging to standard error, as text or JSON, and the node's request metrics.
+//!
+//! Instrument a task that is spawned for a request with [`request_span`], so that its log lines identify the request.
 
 pub(crate) mod metrics;
 mod raft_noise;

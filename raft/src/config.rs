@@ -14,7 +14,8 @@ use crate::format::ids::parse_cluster_id;
 use crate::format::type_config::ClusterId;
 
 /// openraft's leader rejects proposals when its fixed lease expires, which a long link would cause all the time. The lease
-/// is therefore out of reach, and `Health::may_propose` and `election::handle_vote` take its place. Reads never use it.
+/// is therefore out of reach, and `Health::may_propose` and `consensus::election::handle_vote` take its place.
+/// Reads never use it.
 const LEASE_MS: u64 = 24 * 3600 * 1000;
 
 #[derive(Clone, Debug)]

@@ -1,4 +1,11 @@
 //! Tessera's replicated store.
+//!
+//! It commits transactions to one Raft log, from which the state, the snapshots and the audit log derive. It knows no
+//! token types or policies.
+//!
+//! Start reading at [`cluster`], the public interface. A transaction passes through `consensus` to the leader, whose
+//! [`replica`] batches it. [`storage`] syncs the entry, `transport` and `server` replicate it, and every node applies
+//! it to its [`state`] and [`audit_log`]. `ARCHITECTURE.md` lists the modules.
 
 #[doc(hidden)]
 pub mod audit_log;

@@ -193,7 +193,7 @@ fn empty_batch() -> crate::format::type_config::Payload {
     Batch::default().encode().unwrap()
 }
 
-/// Mirrors `membership.rs`: the leader first completes any pending change, and never removes itself.
+/// Mirrors `consensus/membership.rs`: the leader first completes any pending change, and never removes itself.
 async fn change_voters(leader: NodeId, raft: Raft, voters: Vec<NodeId>) {
     raft.wait_for_first_commit().await;
     let members = server_metrics(&raft).membership_config.membership().clone();
