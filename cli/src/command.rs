@@ -1,4 +1,15 @@
 //! The command-line definition and dispatch. Each command has its own module.
+//!
+//! # Adding a command
+//!
+//! 1. Write `command/<name>.rs` and add its variant below. Its help becomes part of the generated reference.
+//! 2. A command that talks to a cluster also goes into the Windows client, so it uses only `tessera_client` and
+//!    `tessera_core`. Code that depends on the system is in `terminal/` and `private_file/`.
+//! 3. Put any other command behind `#[cfg(feature = "server")]`, and list it in `command/server_only.rs`.
+//! 4. Give a top-level or `token` command its heading in `command/groups.rs`.
+//! 5. Run a change to an existing object through `what_changed`, and a lookup that the command can do without through
+//!    `side_request`.
+//! 6. Scripts read standard output: append new table columns, and print new messages to standard error.
 
 mod admin;
 mod aliases;

@@ -2,6 +2,11 @@
 //!
 //! The core chooses the providers and the message content. This module tries the providers in order, and retries
 //! temporary failures within each provider's share of the overall timeout. There is one file per protocol.
+//!
+//! # Adding a kind of provider
+//!
+//! Add its class to `core/src/message/provider_class.rs`, its fields to `core/src/configuration/fields/provider.rs`,
+//! and its protocol to `message/`.
 
 pub(crate) mod attempts;
 mod device;

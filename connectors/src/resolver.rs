@@ -3,6 +3,17 @@
 //! Every resolver implements [`UserIdResolver`] and knows only its own users. Realms, resolver order and caching are
 //! handled elsewhere. "Not found" and "wrong password" are ordinary results; an error always means that the resolver
 //! itself failed.
+//!
+//! # Adding a resolver
+//!
+//! 1. Implement [`UserIdResolver`] in `resolver/<kind>.rs`. Slow or blocking work goes to a blocking thread.
+//! 2. Append its `ResolverKind` in `core/src/record/configuration.rs`. Add its class name to
+//!    `core/src/resolver/resolver_name.rs`, and its parameters to `core/src/decide/users/resolver/parameters.rs`.
+//! 3. Add its fields to `core/src/configuration/fields/resolver.rs`, from which the CLI's prompts and the web forms are
+//!    built. Each new field needs a German label in `api/web/src/admin/field_translations.rs`.
+//! 4. Open it in `connectors.rs`.
+//! 5. Test it in `connectors/tests/it/<kind>.rs`. Start a private instance of the real server with `ServerProcess` and
+//!    `free_ports`.
 
 mod definition;
 mod failure_cause;

@@ -2,6 +2,9 @@
 //!
 //! This module defines the rows, what they mean, and the [`event`]s that sinks receive. `tessera-raft` stores the rows;
 //! `tessera-node` signs, expires and delivers them.
+//!
+//! A new action needs a row in `audit/action/table.rs`. A new column goes into [`search`],
+//! `raft/src/audit_log/search.rs` and `api/calls/src/linotp/audit/`.
 
 pub mod account;
 pub mod action;

@@ -3,6 +3,20 @@
 //! Everything reachable from [`Key`] and [`Record`] is stored and sent in a positional encoding: enum variants are only
 //! ever appended, structs never change once released (a changed struct is a new variant `…V2`), and no serde attribute
 //! that alters the shape is used.
+//!
+//! # Adding a record
+//!
+//! 1. Define the struct in `record/`, with a version in its name.
+//! 2. Append its variants to [`Key`] and [`Record`], and give the key the next number in [`key_order`]. Add it to
+//!    [`Record::indexes`] and [`Record::expires_at`] if it is indexed or expires.
+//! 3. Handle it in `decide/cluster/restore.rs`, `decide/size_limits.rs` and `node/src/backup/inspect.rs`. List its
+//!    encrypted fields in `decide/sealed_fields.rs`, so that a key rotation reaches them.
+//! 4. If [`FORMAT_LEVEL`] has been released, raise it. Use the record only once the cluster has reached that level.
+//! 5. Add its golden bytes with `raft/tests/golden/encode.py`. If the test of existing bytes ever fails, the log format
+//!    has changed: add a new variant instead.
+//! 6. Add it to the next release's data set; see `make.py` in the tests of released data.
+//!
+//! Token lists read `record/token_view.rs`, so a field that they show must also be added there.
 
 mod admin_grants;
 mod api_key;

@@ -3,6 +3,16 @@
 //! Each type implements [`TokenRules`], whose argument and result types are in `rule_types.rs`. Modules such as
 //! [`serial`] and [`token_info`] serve all types. The shared enrollment, login and resync flows are in
 //! [`crate::decide`].
+//!
+//! # Adding a token type
+//!
+//! 1. Write `token/<wire name>.rs`: the state, its [`TokenRules`], and tests with published vectors. Pure arithmetic
+//!    goes to [`crate::algo`]. To reach an external system, return an effect or ask a question, which a connector
+//!    answers.
+//! 2. Append a variant to [`TokenType`] and a line to `token_types!` below. The position is the stored form, so the
+//!    rules for a new [record](crate::record) apply: a format level and golden bytes.
+//! 3. Give it a label in `api/web/src/components/token.rs`.
+//! 4. Test its enrollment and logins in `core/tests/it/types/`.
 
 pub mod challenge;
 mod dpw;

@@ -3,6 +3,9 @@
 //! A node's certificate carries the DNS name `node-<id>.<cluster id>.tessera`. The client requires the exact name of
 //! its target, so a node that takes over another's address cannot vote in its place. The server accepts only names from
 //! this cluster, and takes the sender's ID from the certificate rather than the message.
+//!
+//! After a change to `raft/proto/raft.proto`, run `cargo run -p tessera-raft-codegen --features generate` and commit
+//! the result.
 
 pub(crate) mod client;
 mod dialer;

@@ -2,6 +2,20 @@
 //!
 //! Handlers parse parameters, run a request on the node and render the result; they contain no business logic.
 //! Each API lists its endpoints in its `routes` module.
+//!
+//! # Adding an endpoint
+//!
+//! 1. Write the handler in a file named after the URL, such as `linotp/<controller>/<endpoint>.rs`, or in `tessera/` if
+//!    LinOTP has no such call. Rules about tokens or policies belong to a request type in `core/src/decide/`. Code that
+//!    the web UI also needs goes to `api/ops`.
+//! 2. Describe it for `/openapi.json` next to the handler; `api/http/src/endpoint_doc.rs` has the vocabulary. The types
+//!    of the reply derive `JsonSchema` and need unique names. Mark an upload or a listing with `.upload()` or
+//!    `.listing()` on its `Doc`. A debug build panics when a handler reads a parameter that is not described.
+//! 3. Add a line with the required permission to the API's `routes!` table, and its action to
+//!    `core/src/audit/action/table.rs`. A debug build panics on a route or an audit row that this table lacks.
+//! 4. Say who may call it in `api/tests/it/rights/table.txt`, and add its most expensive request to the memory test's
+//!    `memory_calls.txt`. If it writes, add it to the model test (`api/tests/it/model.rs`).
+//! 5. Test pairs of request and reply in `api/tests/it/<controller>/<endpoint>.rs`.
 
 mod linotp;
 mod privacyidea;

@@ -1,4 +1,6 @@
 //! Takes each connector down and makes it slow. Everything that depends on it must say so, and count no guess.
+//!
+//! Add a case for each new caller of a connector.
 
 mod cloud;
 mod directory;

@@ -5,6 +5,12 @@
 //! be missing.
 //!
 //! Styles are in `css/` and scripts in `js/`; `assets` bundles them. Every page works without scripts.
+//!
+//! # Adding a page
+//!
+//! 1. Write `handler.rs` and `view.rs` in a directory under `admin/` or `selfservice/`. Use `Call::run_as_action` to
+//!    audit an action under the name of the equivalent API call.
+//! 2. Add a line to `routes.rs`, and one to `pages.test.js` or `portal-pages.test.js` in `api/web-tests/`.
 
 pub mod admin;
 mod assets;

@@ -1,9 +1,11 @@
 //! Checks the API against `/openapi.json`, using `schemathesis` to generate requests and validate the responses.
 //!
-//! A second test uses the API through a generated client.
+//! It fails on a 5xx, and on a status, type or shape that is not described. By default, it sends five seeded requests
+//! for each operation. Set `TESSERA_CONTRACT_SEED` to change the seed, or `TESSERA_CONTRACT_SECONDS` to run all its
+//! phases for a given duration, as `./test soak` does.
 //!
-//! By default, the seed and the number of requests are fixed. Set `TESSERA_CONTRACT_SEED` to change the seed, or
-//! `TESSERA_CONTRACT_SECONDS` to fuzz for a given duration (see CONTRIBUTING.md).
+//! A second test generates a Python client, fails on any warning, and uses the client. Schema names become class names,
+//! so a released name must stay in `api/tests/data/schema-names.txt`, which is regenerated with the reference.
 
 use std::process::Command;
 

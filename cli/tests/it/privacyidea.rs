@@ -1,4 +1,8 @@
 //! Compares the `/privacyidea` endpoints with a real privacyIDEA server, and migrates from that server.
+//!
+//! The comparison sends the requests of the plug-ins to both. It fails on a difference that `intended.toml` does not
+//! list, and on a stale entry; `--no-capture` shows all differences. Other tests can start the real server with
+//! `real_server.py`.
 
 use std::process::Command;
 

@@ -2,6 +2,9 @@
 //!
 //! All three work on *items*: one record each, in the form that it has in a file. Items are written only through the
 //! requests of the single calls, so validation and side effects exist once.
+//!
+//! To add a kind of configuration record, start in `config/item.rs`, then extend `describe.rs`, `masking.rs` and
+//! `write.rs` next to it.
 
 mod application;
 mod describe;

@@ -1,4 +1,10 @@
 //! Login handling, from the client's request to the result. Start at [`validate`].
+//!
+//! # Adding an entry point or a login method
+//!
+//! 1. State the rules of a new entry point in `context/entry_rules.rs`. Every login must pass `login/grant.rs`.
+//! 2. Give each new comparison of secrets a `cx.assumption()` branch, so that a [`dry_run`] can predict it.
+//! 3. Add a step to the model test in `core/tests/it/policies/guards/model/`.
 
 pub mod admin_mfa;
 pub mod ambiguous_encoding;

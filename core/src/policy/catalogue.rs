@@ -6,6 +6,12 @@
 //!
 //! The admin UI shows the description, so keep it to a sentence or two. Put anything more under a `# Details` heading
 //! in the action's doc comment. Only the manual shows that part.
+//!
+//! # Adding an action
+//!
+//! 1. Define its constant in the module of its scope.
+//! 2. Read it in the decision, through `decide/policy_lookup.rs`.
+//! 3. Add a case that shows its effect to `api/tests/it/policy_editor/choices.txt`.
 
 pub mod access;
 pub mod admin;
