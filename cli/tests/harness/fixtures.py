@@ -37,6 +37,12 @@ def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.Tes
     return report
 
 
+@pytest.fixture
+def tmp_path(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """Replaces pytest's fixture, which deletes the directory inside the sandbox, along with whatever is mounted there."""
+    return tmp_path_factory.mktemp("case")
+
+
 @pytest.fixture(scope="module")
 def directory(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A temporary directory that the cases of a file share."""
