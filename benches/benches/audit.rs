@@ -11,8 +11,8 @@
 use std::time::{Duration, Instant};
 
 use tessera_benches::{full_or_brief, size};
+use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::AuditRowV1;
-use tessera_core::audit::HistoryRow;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::state::txn::Txn;
 use tessera_node::Node;
@@ -23,13 +23,13 @@ const ROWS_PER_TRANSACTION: u64 = 1000;
 const USERS: u64 = 50_000;
 
 /// Generates a row: a login by one of many users or, every 50th row, an administrator's request.
-fn row(number: u64, at: tessera_core::time::UnixMillis) -> HistoryRow {
+fn row(number: u64, at: tessera_core::time::UnixMillis) -> AuditLogRow {
     let user = number.wrapping_mul(7919) % USERS;
     let (action, administrator) = match number % 50 {
         0 => ("admin/init", format!("admin{}@linotp_admins (LinOTP_local_admins)", number / 50 % 5)),
         _ => ("validate/check", String::new()),
     };
-    HistoryRow::Audit(AuditRowV1 {
+    AuditLogRow::Audit(AuditRowV1 {
         at,
         action: action.into(),
         success: !number.is_multiple_of(11),
@@ -50,8 +50,8 @@ async fn populate(node: &Node, rows: u64) {
     let store = node.store();
     for first in (0..rows).step_by(1000) {
         let now = store.now();
-        let history = (first..first + ROWS_PER_TRANSACTION).map(|number| row(number, now)).collect();
-        store.commit(Txn { now, history, ..Txn::default() }).await.unwrap();
+        let audit_rows = (first..first + ROWS_PER_TRANSACTION).map(|number| row(number, now)).collect();
+        store.commit(Txn { now, audit_rows, ..Txn::default() }).await.unwrap();
         // The node may already have signed these rows in the background.
         node.sign_audit_head().await.unwrap();
     }

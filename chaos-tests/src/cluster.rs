@@ -19,11 +19,11 @@ use tempfile::TempDir;
 
 use crate::environment::{self, SeededRng};
 use crate::event_receiver::{EventReceiver, Protocol};
-use crate::history::History;
 use crate::layout::{ADMIN, ADMIN_PASSWORD, Layout, NodeLayout};
 use crate::network::Network;
 use crate::small_disk::SmallDisk;
 use crate::test_client::TestClient;
+use crate::timeline::Timeline;
 use crate::volatile_disk::VolatileDisk;
 use crate::{http, wait};
 
@@ -90,7 +90,7 @@ pub struct Cluster {
     node_programs: BTreeMap<u64, PathBuf>,
     nodes: BTreeMap<u64, Node>,
     network: Network,
-    history: Arc<History>,
+    timeline: Arc<Timeline>,
     /// One logged-in client per node, used to find the leader.
     observers: Vec<TestClient>,
     event_receivers: Vec<EventReceiver>,
@@ -132,14 +132,14 @@ impl Cluster {
             let (process, frozen) = (None, false);
             members.insert(node_layout.id, Node { layout: node_layout, url, process, frozen, faults, disk });
         }
-        let history = Arc::new(History::default());
+        let timeline = Arc::new(Timeline::default());
         let (observers, level, options) = (Vec::new(), None, options.clone());
         let mut cluster = Self {
             program,
             node_programs: BTreeMap::new(),
             nodes: members,
             network,
-            history,
+            timeline,
             observers,
             event_receivers: Vec::new(),
             layout,
@@ -180,8 +180,8 @@ impl Cluster {
         self.zones.insert(id, zone.to_owned());
     }
 
-    pub fn history(&self) -> &Arc<History> {
-        &self.history
+    pub fn timeline(&self) -> &Arc<Timeline> {
+        &self.timeline
     }
 
     /// Returns the network between the nodes. After changing it, call [`Cluster::record_quorum`].
@@ -282,7 +282,7 @@ impl Cluster {
     }
 
     async fn logged_in_client(&self, node: Option<u64>, urls: &[String]) -> Result<TestClient> {
-        let client = TestClient::new(node, urls, self.history.clone())?;
+        let client = TestClient::new(node, urls, self.timeline.clone())?;
         // Retry, because on a busy machine the nodes may take a while to agree on a leader.
         let login = || async { client.client().login(ADMIN, ADMIN_PASSWORD).await.ok() };
         wait::until("the administrator to log in", login).await.with_context(|| format!("at {urls:?}"))?;
@@ -333,8 +333,8 @@ impl Cluster {
 
     /// Waits until `count` more logins have been accepted.
     pub async fn wait_for_logins(&self, count: usize) -> Result<()> {
-        let target = self.history.accepted().saturating_add(count);
-        wait::until("logins to be accepted", || async { (self.history.accepted() >= target).then_some(()) })
+        let target = self.timeline.accepted().saturating_add(count);
+        wait::until("logins to be accepted", || async { (self.timeline.accepted() >= target).then_some(()) })
             .await
     }
 

@@ -143,7 +143,7 @@ impl Fault {
         rng: &mut SeededRng,
         active_faults: &mut ActiveFaults,
     ) -> Result<()> {
-        cluster.history().count_fault(self.name());
+        cluster.timeline().count_fault(self.name());
         let roles = Roles::find(cluster, rng).await?;
         let Roles { leader, follower, others } = &roles;
         match self {

@@ -1,6 +1,6 @@
-//! Invariants that every history must satisfy, one per file.
+//! Invariants that every timeline must satisfy, one per file.
 //!
-//! Each check returns a list of violation messages, so that the check itself can be tested with a bad history.
+//! Each check returns a list of violation messages, so that the check itself can be tested with a bad timeline.
 
 pub mod answered;
 pub mod audited;
@@ -18,20 +18,20 @@ use anyhow::{Result, bail};
 
 use crate::cluster::Cluster;
 use crate::environment::SeededRng;
-use crate::history::{Outcome, Record};
 use crate::test_client::TestClient;
+use crate::timeline::{Outcome, Record};
 
-/// Runs the final checks: all nodes accept logins, the history is valid, and no write or audit row was lost.
+/// Runs the final checks: all nodes accept logins, the timeline is valid, and no write or audit row was lost.
 pub async fn check_all(cluster: &Cluster, clients: &[TestClient], rng: &mut SeededRng) -> Result<()> {
     let listing = liveness::check(clients, "final", rng).await?;
-    let record = cluster.history().record();
-    check_history(&record)?;
+    let record = cluster.timeline().record();
+    check_timeline(&record)?;
     ensure_no_violations("nothing_lost", &nothing_lost::violations(&record, &listing))?;
     audited::check(cluster, clients).await
 }
 
-/// Runs all checks that need only the history.
-pub fn check_history(record: &Record) -> Result<()> {
+/// Runs all checks that need only the timeline.
+pub fn check_timeline(record: &Record) -> Result<()> {
     ensure_no_violations("no_replay", &no_replay::violations(record))?;
     ensure_no_violations("no_false_rejection", &no_false_rejection::violations(record))?;
     ensure_no_violations("answered", &answered::violations(record))?;
@@ -58,12 +58,12 @@ pub fn ensure_all_accepted(record: &Record) -> Result<()> {
 
 #[cfg(test)]
 pub(crate) mod histories {
-    //! Helpers for building histories in tests.
+    //! Helpers for building timelines in tests.
 
     use std::time::Duration;
 
-    use crate::history::{Attempt, Outcome, Record, SentOtp};
     use crate::oracle::TokenKind;
+    use crate::timeline::{Attempt, Outcome, Record, SentOtp};
 
     pub(crate) fn attempt(from: u64, to: u64, node: u64, sent: SentOtp, outcome: Outcome) -> Attempt {
         Attempt {

@@ -27,7 +27,7 @@ const NODES_MAX: u8 = 90;
 pub struct NodeLayout {
     pub id: u64,
     pub config: PathBuf,
-    /// The directory that holds the Raft log, snapshots and history.
+    /// The directory that holds the Raft log, snapshots and audit log.
     pub data_dir: PathBuf,
     /// The fault switch file (`raft/src/diagnostics/fault_injection.rs`).
     pub faults_path: PathBuf,

@@ -1,10 +1,10 @@
-//! Chaos tests: kill, freeze and partition real processes under load, then check the clients' history for replays, lost
+//! Chaos tests: kill, freeze and partition real processes under load, then check the clients' timeline for replays, lost
 //! writes and linearizability violations.
 //!
 //! * [`cluster`] starts and controls the `tessera` processes, and [`network`] proxies the traffic between them.
-//! * `test_client` sends requests and records them in the [`history`].
+//! * `test_client` sends requests and records them in the [`timeline`].
 //! * A [`scenario`] combines a workload with a [`fault`].
-//! * [`invariant`] contains the checks that every history must pass.
+//! * [`invariant`] contains the checks that every timeline must pass.
 //! * [`oracle`] computes OTPs independently from the RFCs, so that a bug in the product cannot mask itself.
 //!
 //! Environment variables:
@@ -24,7 +24,6 @@ pub mod cluster;
 pub mod environment;
 pub mod event_receiver;
 pub mod fault;
-pub mod history;
 pub mod http;
 pub mod invariant;
 pub mod layout;
@@ -40,5 +39,6 @@ pub mod small_disk;
 pub mod sms_gateway;
 pub mod snapshot_watch;
 pub mod test_client;
+pub mod timeline;
 pub mod volatile_disk;
 pub mod wait;

@@ -1,6 +1,6 @@
 //! A linearizability checker.
 //!
-//! A history is *linearizable* (Herlihy and Wing, "Linearizability: a correctness condition for concurrent objects",
+//! A timeline is *linearizable* (Herlihy and Wing, "Linearizability: a correctness condition for concurrent objects",
 //! 1990) if each request can be assigned an instant between its invocation and response such that all responses match
 //! those of a sequential object. The search is Wing and Gong's ("Testing and verifying concurrent objects", 1993) with
 //! Lowe's improvement ("Testing for linearizability", 2017): a branch is pruned when it reaches a combination of
@@ -12,7 +12,7 @@ use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
 use std::time::Duration;
 
-/// The sequential model that a history is checked against.
+/// The sequential model that a timeline is checked against.
 pub trait Specification {
     type State: Clone + Eq + Hash;
     /// A request and its response, if any.
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn checks_sequential_histories() {
+    fn checks_sequential_timelines() {
         assert_verdict(&[], Verdict::Linearizable);
         assert_verdict(&[call(0, 1, Write(5)), call(2, 3, Read(5))], Verdict::Linearizable);
         assert_verdict(&[call(0, 1, Write(5)), call(2, 3, Read(0))], Verdict::NotLinearizable(1));
@@ -372,7 +372,7 @@ mod tests {
         assert_eq!(check(&Register, &calls, 1_000), Verdict::NotLinearizable(20));
     }
 
-    /// Compares the search with a brute-force check of every possible ordering, on small random histories.
+    /// Compares the search with a brute-force check of every possible ordering, on small random timelines.
     #[test]
     fn search_agrees_with_brute_force() {
         let mut rng = crate::environment::SeededRng::new(20_261_122);

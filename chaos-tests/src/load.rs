@@ -11,10 +11,10 @@ use futures::stream::{self, StreamExt as _};
 use tokio::task::JoinSet;
 
 use crate::environment::SeededRng;
-use crate::history::{Outcome, Record, SentOtp};
 use crate::oracle::{self, Token, TokenKind};
 use crate::push_app::Phone;
 use crate::test_client::TestClient;
+use crate::timeline::{Outcome, Record, SentOtp};
 use crate::wait;
 
 const ENROLLMENT_CONCURRENCY: usize = 24;

@@ -41,7 +41,7 @@ use anyhow::{Context as _, Result};
 
 use crate::cluster::{Cluster, Options};
 use crate::environment::{self, SeededRng};
-use crate::history::{Outcome, Record};
+use crate::timeline::{Outcome, Record};
 
 #[derive(Debug, Default)]
 pub struct ScenarioReport {
@@ -101,10 +101,10 @@ where
     let title = format!("scenario {name}, TESSERA_CHAOS_SEED={seed}");
     let mut summary = ScenarioReport { title, lines: Vec::new() };
     let mut cluster = Cluster::start_with(nodes, options, &mut rng).await?;
-    let started = cluster.history().now();
+    let started = cluster.timeline().now();
     cluster.relax_limits().await.context("failed to apply the test settings")?;
     let result = body(&mut cluster, &mut rng, &mut summary).await;
-    summary.add("duration", format!("{} ms", cluster.history().now().saturating_sub(started).as_millis()));
+    summary.add("duration", format!("{} ms", cluster.timeline().now().saturating_sub(started).as_millis()));
     match result {
         Ok(()) => Ok(summary),
         Err(error) => Err(error.context(format!("{summary}\n{}", cluster.logs()))),
@@ -114,7 +114,7 @@ where
 /// Prints progress during a long run.
 #[expect(clippy::print_stderr, reason = "progress output, captured by the test runner")]
 pub fn report_progress(cluster: &Cluster, description: &str) {
-    eprintln!("{:>8} ms  {description}", cluster.history().now().as_millis());
+    eprintln!("{:>8} ms  {description}", cluster.timeline().now().as_millis());
 }
 
 /// Runs a future on a multi-threaded runtime, as real clients do.

@@ -10,12 +10,12 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 
-use crate::history::History;
 use crate::http;
+use crate::timeline::Timeline;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReceivedMessage {
-    /// Time since the start of the history.
+    /// Time since the start of the timeline.
     pub at: Duration,
     pub text: String,
 }
@@ -37,7 +37,7 @@ impl Drop for SmsGateway {
 }
 
 impl SmsGateway {
-    pub async fn start(history: Arc<History>) -> Result<Self> {
+    pub async fn start(timeline: Arc<Timeline>) -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await.context("failed to bind the SMS gateway")?;
         let address = listener.local_addr()?;
         let messages = Inbox::default();
@@ -45,7 +45,7 @@ impl SmsGateway {
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 // Errors are expected, because nodes are killed mid-request.
-                tokio::spawn(handle_connection(stream, Arc::clone(&received), Arc::clone(&history)));
+                tokio::spawn(handle_connection(stream, Arc::clone(&received), Arc::clone(&timeline)));
             }
         });
         Ok(Self { address, inbox: messages, task })
@@ -64,14 +64,14 @@ impl SmsGateway {
 
 /// Records and acknowledges a message. For the first message to each phone number, the gateway does not reply and waits
 /// until the sender disconnects.
-async fn handle_connection(mut stream: TcpStream, inbox: Inbox, history: Arc<History>) -> Result<()> {
+async fn handle_connection(mut stream: TcpStream, inbox: Inbox, timeline: Arc<Timeline>) -> Result<()> {
     let body = http::read_request_body(&mut stream).await?;
     let (phone, text) =
         body.trim_start_matches("phone=").split_once("&sms=").context("no message in the request")?;
     let count = {
         let mut inbox = inbox.lock().unwrap_or_else(PoisonError::into_inner);
         let received = inbox.entry(phone.to_owned()).or_default();
-        received.push(ReceivedMessage { at: history.now(), text: text.to_owned() });
+        received.push(ReceivedMessage { at: timeline.now(), text: text.to_owned() });
         received.len()
     };
     if count > 1 {

@@ -1,4 +1,4 @@
-//! A client that records its requests in the history.
+//! A client that records its requests in the timeline.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,8 +10,8 @@ use tessera_client::{
     CheckRequest, Client, ClientError, InitRequest, Secret, ShowRequest, TokenRow, Verdict,
 };
 
-use crate::history::{Attempt, Enrollment, History, Outcome, SentOtp, TokenCounters, TokenRead};
 use crate::oracle::{Token, TokenKind};
+use crate::timeline::{Attempt, Enrollment, Outcome, SentOtp, Timeline, TokenCounters, TokenRead};
 use crate::wait;
 
 const RETRY_DELAY: Duration = Duration::from_millis(50);
@@ -55,18 +55,18 @@ pub struct TestClient {
     /// The target node, or `None` if the client uses several.
     pub node: Option<u64>,
     client: Client,
-    history: Arc<History>,
+    timeline: Arc<Timeline>,
 }
 
 impl TestClient {
     /// Creates a client without connecting.
-    pub fn new(node: Option<u64>, urls: &[String], history: Arc<History>) -> Result<Self> {
+    pub fn new(node: Option<u64>, urls: &[String], timeline: Arc<Timeline>) -> Result<Self> {
         let client = Client::builder()
             .urls(urls.iter().cloned())
             .timeout(wait::TIMEOUT)
             .connect_timeout(wait::TIMEOUT)
             .build()?;
-        Ok(Self { node, client, history })
+        Ok(Self { node, client, timeline })
     }
 
     /// Returns the underlying client, for requests that should not be recorded.
@@ -87,7 +87,7 @@ impl TestClient {
             ..InitRequest::default()
         };
         let acknowledged = self.client.init_token(&request).await.is_ok();
-        self.history.add_enrollment(Enrollment { serial: token.serial.clone(), acknowledged });
+        self.timeline.add_enrollment(Enrollment { serial: token.serial.clone(), acknowledged });
         acknowledged
     }
 
@@ -98,7 +98,7 @@ impl TestClient {
 
     /// Logs in with the OTP for `counter`, retrying with the same `Idempotency-Key` until it gets a response.
     pub async fn login_with_retries(&self, token: &Token, counter: u64) -> Outcome {
-        let started = self.history.now();
+        let started = self.timeline.now();
         let request = CheckRequest {
             idempotency_key: Some(format!("{}-{counter}", token.serial)),
             ..CheckRequest::serial(token.serial.clone(), token.otp(counter))
@@ -106,7 +106,7 @@ impl TestClient {
         let outcome = loop {
             let outcome = outcome(self.client.check_s(&request).await);
             let answered = matches!(outcome, Outcome::Accepted | Outcome::Rejected | Outcome::Unexpected(_));
-            if answered || self.history.now().saturating_sub(started) > wait::TIMEOUT {
+            if answered || self.timeline.now().saturating_sub(started) > wait::TIMEOUT {
                 break outcome;
             }
             wait::pause(RETRY_DELAY).await;
@@ -119,15 +119,15 @@ impl TestClient {
     }
 
     async fn check(&self, token: &Token, sent: SentOtp, digits: String) -> Outcome {
-        let started = self.history.now();
+        let started = self.timeline.now();
         let answer = self.client.check_s(&CheckRequest::serial(token.serial.clone(), digits)).await;
         self.record(&token.serial, token.kind, sent, started, outcome(answer))
     }
 
     /// Tries to complete a push login, whether or not the phone has confirmed it. `login` is
-    /// `<serial>/<transaction ID>`. The history records each login as a separate token with a single OTP.
+    /// `<serial>/<transaction ID>`. The timeline records each login as a separate token with a single OTP.
     pub async fn finish_push_login(&self, login: &str, sent: SentOtp) -> Outcome {
-        let started = self.history.now();
+        let started = self.timeline.now();
         let (serial, transaction) = login.split_once('/').unwrap_or_default();
         let transaction_id = Some(transaction.to_owned());
         let request = CheckRequest { transaction_id, ..CheckRequest::serial(serial, "") };
@@ -139,7 +139,7 @@ impl TestClient {
         self.record(login, TokenKind::Hotp, sent, started, outcome)
     }
 
-    /// Records a completed attempt in the history and returns its outcome.
+    /// Records a completed attempt in the timeline and returns its outcome.
     fn record(
         &self,
         serial: &str,
@@ -148,22 +148,22 @@ impl TestClient {
         started: Duration,
         outcome: Outcome,
     ) -> Outcome {
-        let (serial, node, ended) = (serial.to_owned(), self.node, self.history.now());
+        let (serial, node, ended) = (serial.to_owned(), self.node, self.timeline.now());
         let attempt =
             Attempt { serial, kind, sent, node, started, ended_at: ended, outcome: outcome.clone() };
-        self.history.add_attempt(attempt);
+        self.timeline.add_attempt(attempt);
         outcome
     }
 
     /// Reads a token's counters. Returns true if the token was found.
     pub async fn read_token(&self, token: &Token) -> bool {
-        let started = self.history.now();
+        let started = self.timeline.now();
         let request = ShowRequest { serial: Some(token.serial.clone()), ..ShowRequest::default() };
         let Ok(page) = self.client.show_tokens(&request).await else { return false };
-        let ended = self.history.now();
+        let ended = self.timeline.now();
         let Some(row) = page.rows.first() else { return false };
         let (serial, counters) = (token.serial.clone(), TokenCounters::from(row));
-        self.history.add_read(TokenRead { serial, started_at: started, ended_at: ended, counters });
+        self.timeline.add_read(TokenRead { serial, started_at: started, ended_at: ended, counters });
         true
     }
 

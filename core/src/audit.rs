@@ -58,7 +58,7 @@ pub struct GenericAuditRow<Text> {
     /// The request ID, which also appears in the log and the `X-Request-Id` response header.
     pub request_id: Text,
     /// Whom the row is about, as `resolver:user ID`. Empty if no one was identified, and below format level 6.
-    /// [`GenericHistoryRow`] encodes it, because the encoding of the fields above is released.
+    /// [`GenericAuditLogRow`] encodes it, because the encoding of the fields above is released.
     #[serde(skip)]
     pub account: Text,
 }
@@ -175,8 +175,8 @@ impl LoginLabels {
 
     /// Derives the metric labels from a transaction's audit row. Returns `None` if the request is not a login.
     #[must_use]
-    pub fn from_history(history: &[HistoryRow]) -> Option<Self> {
-        let HistoryRow::Audit(row) = history.first()? else { return None };
+    pub fn from_rows(rows: &[AuditLogRow]) -> Option<Self> {
+        let AuditLogRow::Audit(row) = rows.first()? else { return None };
         let result = row.login_result().filter(|result| *result != LoginResult::Repeated)?.name();
         let mut types = row.token_type.split_whitespace().map(TokenType::find);
         let token_type = match types.next() {
@@ -188,27 +188,27 @@ impl LoginLabels {
     }
 }
 
-/// Returns the first action in `history` that the table lacks.
+/// Returns the first action in `rows` that the table lacks.
 #[must_use]
-pub fn unknown_action(history: &[HistoryRow]) -> Option<&str> {
-    history.iter().find_map(|row| {
-        let HistoryRow::Audit(row) = row else { return None };
+pub fn unknown_action(rows: &[AuditLogRow]) -> Option<&str> {
+    rows.iter().find_map(|row| {
+        let AuditLogRow::Audit(row) = row else { return None };
         row.class().is_none().then_some(&*row.action)
     })
 }
 
-pub type HistoryRow = GenericHistoryRow<SmolStr>;
+pub type AuditLogRow = GenericAuditLogRow<SmolStr>;
 
-/// A row of the append-only history. With `Text = &str`, audit rows are decoded without copying.
+/// A row of the append-only audit log. With `Text = &str`, audit rows are decoded without copying.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum GenericHistoryRow<Text> {
+pub enum GenericAuditLogRow<Text> {
     Audit(GenericAuditRow<Text>),
     Report(ReportRowV1),
     /// A signature over the rows before it.
     Seal(SealV1),
 }
 
-impl<Text> GenericHistoryRow<Text> {
+impl<Text> GenericAuditLogRow<Text> {
     pub const fn at(&self) -> UnixMillis {
         match self {
             Self::Audit(row) => row.at,
@@ -260,7 +260,7 @@ mod tests {
             action_detail: detail.into(),
             ..AuditRowV1::default()
         };
-        LoginLabels::from_history(&[HistoryRow::Audit(row)]).map(|login| (login.token_type, login.result))
+        LoginLabels::from_rows(&[AuditLogRow::Audit(row)]).map(|login| (login.token_type, login.result))
     }
 
     #[test]
@@ -290,6 +290,6 @@ mod tests {
         let after_outage = "Failed to connect to:ldap, challenge created";
         assert_eq!(login_labels("validate/check", "sms", false, after_outage), Some(("sms", "challenged")));
         assert_eq!(login_labels("admin/init", "hmac", true, ""), None);
-        assert_eq!(LoginLabels::from_history(&[]), None);
+        assert_eq!(LoginLabels::from_rows(&[]), None);
     }
 }

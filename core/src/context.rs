@@ -14,7 +14,7 @@ use self::login_origin::LoginObservations;
 use self::view::View;
 use crate::algo::radius::nas_identifier::NasKey;
 use crate::audit::reason::FailureReason;
-use crate::audit::{AuditRowV1, HistoryRow};
+use crate::audit::{AuditLogRow, AuditRowV1};
 use crate::decision::availability::{Availability, Outage};
 use crate::decision::facts::{
     Answer, Facts, LongList, ProviderTest, Question, RemoteReply, ResolverTest, SerialPage,
@@ -113,8 +113,8 @@ pub struct Context<'a> {
     pub audit: AuditRowV1,
     /// Additional audit rows, for bulk requests that write one row per token.
     pub rows: Vec<AuditRowV1>,
-    /// History rows other than audit rows.
-    pub history: Vec<HistoryRow>,
+    /// Rows for the audit log that are stored as they are, after the request's own.
+    pub extra_rows: Vec<AuditLogRow>,
     /// Side effects to run after the commit.
     pub effects: Vec<Effect>,
     /// See [`crate::decision::Decision::subjects`].
@@ -158,7 +158,7 @@ impl<'a> Context<'a> {
             random: Random::new(facts.entropy),
             audit: AuditRowV1::default(),
             rows: Vec::new(),
-            history: Vec::new(),
+            extra_rows: Vec::new(),
             effects: Vec::new(),
             subjects: BTreeSet::new(),
             verified_subject: None,
@@ -306,7 +306,7 @@ impl<'a> Context<'a> {
     pub(crate) fn discard_changes(&mut self) {
         self.view.discard_writes();
         self.rows.clear();
-        self.history.clear();
+        self.extra_rows.clear();
         self.effects.clear();
     }
 

@@ -47,7 +47,7 @@ use std::sync::Arc;
 
 use crate::audit::account::account_of;
 use crate::audit::source::SourceNote;
-use crate::audit::{AuditRowV1, HistoryRow};
+use crate::audit::{AuditLogRow, AuditRowV1};
 use crate::configuration::Configuration;
 use crate::context::dyn_request::{DynRequest as _, PendingReply, RequestMeta};
 use crate::context::view::View;
@@ -102,7 +102,7 @@ pub fn decide_dyn(
     let result = result.and_then(|()| tokens::trust::changes::record_changes(&mut cx));
     let result = result.map(|()| tokens::leaver_marks::update_marks(&mut cx));
     let result = result.and_then(|()| tokens::owner_notices::notify_owners(&mut cx));
-    let reply = match result.and_then(|()| reports::count_history::record_count_changes(&mut cx)) {
+    let reply = match result.and_then(|()| reports::recorded_counts::record_count_changes(&mut cx)) {
         Ok(()) => {
             protection::record_outcome(&mut cx);
             Ok(())
@@ -151,7 +151,7 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
         let txn = Txn { now: cx.facts.now, ..Txn::default() };
         return Decision { reply, txn, commits: false, effects: cx.effects, subjects: cx.subjects };
     }
-    let Context { mut view, facts, mut audit, rows, history, effects, subjects, login, .. } = cx;
+    let Context { mut view, facts, mut audit, rows, extra_rows, effects, subjects, login, .. } = cx;
     if let (Some(step), Ok(())) = (login.step, &reply) {
         audit.action_detail = step.mark(&audit.action_detail).into();
     }
@@ -172,12 +172,12 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     let level = view.untracked_state().record(&Key::FormatLevel).map(|slot| slot.record);
     let stores_accounts = matches!(level, Some(Record::FormatLevel(AUDIT_ACCOUNTS_LEVEL..)));
     let rows = (audited && !login.is_unaudited).then_some(audit).into_iter().chain(rows);
-    let rows = rows.map(|row| HistoryRow::Audit(complete_audit_row(row, facts, stores_accounts)));
-    let history = rows.chain(history).collect();
+    let rows = rows.map(|row| AuditLogRow::Audit(complete_audit_row(row, facts, stores_accounts)));
+    let audit_rows = rows.chain(extra_rows).collect();
     let (expects, writes) = view.finish();
     Decision {
         reply,
-        txn: Txn { now: facts.now, expects, writes, history },
+        txn: Txn { now: facts.now, expects, writes, audit_rows },
         commits: true,
         effects,
         subjects,

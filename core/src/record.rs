@@ -63,7 +63,7 @@ pub use application::{
 pub use audit_gap::AuditGapV1;
 pub(crate) use challenge::root_transaction_id as transaction_root;
 pub use challenge::{ChallengeAttributeV1, ChallengeV1, IssuedChallengeV1, ReplyV1, RevocationV1};
-pub use cluster::{HistoryAnchorV1, ReportFloorsV1, UpgradesV1};
+pub use cluster::{AuditAnchorV1, ReportFloorsV1, UpgradesV1};
 pub use config_history::{ConfigChangeV1, ConfigHistoryV1};
 pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
@@ -131,8 +131,8 @@ pub enum Key {
     ClusterSecret(Arc<str>),
     /// The stored reply to an idempotent request, keyed by a hash of the caller and the idempotency key.
     Reply(Arc<str>),
-    /// The anchor that marks where the retained history starts.
-    HistoryAnchor,
+    /// The anchor that marks where the retained audit log starts.
+    AuditAnchor,
     /// The format level all members support.
     FormatLevel,
     /// The cluster's node registry (a singleton record).
@@ -235,7 +235,7 @@ pub enum Record {
     Revocation(RevocationV1),
     ClusterSecret(Arc<ClusterSecretV1>),
     Reply(Arc<ReplyV1>),
-    HistoryAnchor(HistoryAnchorV1),
+    AuditAnchor(AuditAnchorV1),
     /// The cluster's format level. If this record is absent, the level is 1.
     FormatLevel(u32),
     Nodes(Arc<NodesV1>),
@@ -393,7 +393,7 @@ impl Record {
                 | Self::Reply(_)
                 | Self::Nodes(_)
                 | Self::SetupTokens(_)
-                | Self::HistoryAnchor(_)
+                | Self::AuditAnchor(_)
                 | Self::AuditGaps(_)
                 | Self::Leavers(_)
                 | Self::LeaverMark(_)
@@ -468,7 +468,7 @@ impl Record {
             | Self::Nodes(_)
             | Self::SetupTokens(_)
             | Self::RoleBindings(_)
-            | Self::HistoryAnchor(_)
+            | Self::AuditAnchor(_)
             | Self::AuditGaps(_)
             | Self::FormatLevel(_)
             | Self::Policy(_)

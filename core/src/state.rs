@@ -42,8 +42,8 @@ pub trait StateRead {
     /// Returns the replicated time, which is the latest timestamp of any transaction.
     fn time(&self) -> UnixMillis;
 
-    /// Returns the number of the newest history row, or 0 if the state keeps no history.
-    fn last_history_row(&self) -> u64 {
+    /// Returns the number of the newest audit log row, or 0 if the state keeps no audit log.
+    fn last_audit_row(&self) -> u64 {
         0
     }
 

@@ -16,14 +16,14 @@ mod verify_rows;
 
 use std::collections::BTreeMap;
 
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::distinct_logins::DistinctLogins;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::audit::{AuditRowV1, ReportRowV1};
 use tessera_core::decision::facts::LongList;
 use tessera_core::time::UnixMillis;
-use tessera_raft::audit_log::{ChainedRow, HistoryReader, HourlyLogins};
-use tessera_raft::cluster::{HistoryError, HistoryHead};
+use tessera_raft::audit_log::{ChainedRow, HourlyLogins, RowReader};
+use tessera_raft::cluster::{AuditLogError, AuditLogHead};
 use tokio::task::spawn_blocking;
 
 pub use self::extent::AuditExtent;
@@ -55,11 +55,11 @@ pub enum SearchError {
     Unwritable,
     /// The rows could not be read, or could not be sorted in the requested order.
     #[error("failed to search the audit log")]
-    History(#[from] HistoryError),
+    AuditLog(#[from] AuditLogError),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AuditLogRow {
+pub struct CheckedAuditRow {
     /// The row number. Numbers increase but have gaps, because reports and signatures share the same hash chain.
     pub number: u64,
     pub row: AuditRowV1,
@@ -67,32 +67,32 @@ pub struct AuditLogRow {
     pub integrity_verified: bool,
 }
 
-/// Reads this node's history up to the row that was newest when the reader was created.
+/// Reads this node's audit log up to the row that was newest when the reader was created.
 #[derive(Clone, Debug)]
 pub struct AuditLogReader {
     node: Node,
-    history: HistoryReader,
-    head: HistoryHead,
+    reader: RowReader,
+    head: AuditLogHead,
     key: Option<PublicKey>,
 }
 
 impl Node {
     /// Returns a reader that sees every row committed on any node before this call.
     pub async fn audit_log(&self) -> Result<AuditLogReader, SearchError> {
-        let head = self.store().barrier().await.map_err(RunError::from)?.history();
-        self.store().wait_for_history().await.map_err(|_| SearchError::Unwritable)?;
-        let history = self.store().history();
-        if history.status().contiguous_up_to < head.number {
+        let head = self.store().barrier().await.map_err(RunError::from)?.audit_head();
+        self.store().wait_for_audit_log().await.map_err(|_| SearchError::Unwritable)?;
+        let reader = self.store().audit_log();
+        if reader.status().contiguous_up_to < head.number {
             return Err(SearchError::Incomplete);
         }
-        Ok(AuditLogReader { node: self.clone(), history, head, key: self.audit_key() })
+        Ok(AuditLogReader { node: self.clone(), reader, head, key: self.audit_key() })
     }
 
     /// Returns a reader for the locally stored rows. Works without a quorum.
     #[must_use]
     pub fn local_audit_log(&self) -> AuditLogReader {
-        let (head, history) = (self.store().view().history(), self.store().history());
-        AuditLogReader { node: self.clone(), history, head, key: self.audit_key() }
+        let (head, reader) = (self.store().view().audit_head(), self.store().audit_log());
+        AuditLogReader { node: self.clone(), reader, head, key: self.audit_key() }
     }
 
     /// Returns the time of the last backup, or `None` if the local audit log has none or cannot be searched.
@@ -119,13 +119,13 @@ impl Node {
 impl AuditLogReader {
     /// Returns the newest row.
     #[must_use]
-    pub const fn head(&self) -> HistoryHead {
+    pub const fn head(&self) -> AuditLogHead {
         self.head
     }
 
     async fn read<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,
+        work: impl FnOnce(&Self) -> Result<T, AuditLogError> + Send + 'static,
     ) -> Result<T, SearchError> {
         let audit_log = self.clone();
         let permit = self.node.search_permits().acquire_owned().await.map_err(|_| RunError::Unavailable)?;
@@ -138,39 +138,41 @@ impl AuditLogReader {
 
     /// Returns the numbers of the matching rows.
     pub async fn search(&self, query: Query) -> Result<SearchResult, SearchError> {
-        self.read(move |audit_log| audit_log.history.search(&query, audit_log.head.number)).await
+        self.read(move |audit_log| audit_log.reader.search(&query, audit_log.head.number)).await
     }
 
     /// Returns the login counts for the hours that start at or after `since`.
     pub async fn hourly_logins(&self, since: UnixMillis) -> Result<Vec<HourlyLogins>, SearchError> {
-        self.read(move |audit_log| audit_log.history.hourly_logins(since)).await
+        self.read(move |audit_log| audit_log.reader.hourly_logins(since)).await
     }
 
     pub async fn distinct_logins(&self, since: UnixMillis) -> Result<DistinctLogins, SearchError> {
-        self.read(move |audit_log| audit_log.history.distinct_logins(since)).await
+        self.read(move |audit_log| audit_log.reader.distinct_logins(since)).await
     }
 
     /// Returns audit rows by number, in the given order. Omits rows that have been pruned in the meantime.
-    pub async fn rows(&self, numbers: Vec<u64>) -> Result<Vec<AuditLogRow>, SearchError> {
+    pub async fn rows(&self, numbers: Vec<u64>) -> Result<Vec<CheckedAuditRow>, SearchError> {
         self.read(move |audit_log| audit_log.read_rows(&numbers)).await
     }
 
-    fn read_rows(&self, numbers: &[u64]) -> Result<Vec<AuditLogRow>, HistoryError> {
+    fn read_rows(&self, numbers: &[u64]) -> Result<Vec<CheckedAuditRow>, AuditLogError> {
         let mut ascending = numbers.to_vec();
         ascending.sort_unstable();
-        let mut proof = RowVerifier::new(&self.history, self.head, self.key.as_ref());
+        let mut proof = RowVerifier::new(&self.reader, self.head, self.key.as_ref());
         let mut rows = BTreeMap::new();
         for number in ascending {
             let Some((row, proven)) = proof.row(number)? else { continue };
             rows.insert(
                 number,
                 match row.decode() {
-                    Ok(HistoryRow::Audit(row)) => AuditLogRow { number, row, integrity_verified: proven },
-                    Ok(HistoryRow::Report(_) | HistoryRow::Seal(_)) => continue,
+                    Ok(AuditLogRow::Audit(row)) => {
+                        CheckedAuditRow { number, row, integrity_verified: proven }
+                    }
+                    Ok(AuditLogRow::Report(_) | AuditLogRow::Seal(_)) => continue,
                     Err(_) => {
                         let row =
                             AuditRowV1 { info: "this row cannot be read".into(), ..AuditRowV1::default() };
-                        AuditLogRow { number, row, integrity_verified: false }
+                        CheckedAuditRow { number, row, integrity_verified: false }
                     }
                 },
             );
@@ -183,11 +185,11 @@ impl AuditLogReader {
         &self,
         from: u64,
         limit: usize,
-    ) -> Result<Vec<(HistoryHead, HistoryRow)>, SearchError> {
+    ) -> Result<Vec<(AuditLogHead, AuditLogRow)>, SearchError> {
         self.read(move |audit_log| {
-            let rows = audit_log.history.range(from, audit_log.head.number, limit)?;
+            let rows = audit_log.reader.range(from, audit_log.head.number, limit)?;
             let read =
-                |row: &ChainedRow| Ok((HistoryHead { number: row.number, hash: row.hash }, row.decode()?));
+                |row: &ChainedRow| Ok((AuditLogHead { number: row.number, hash: row.hash }, row.decode()?));
             rows.iter().map(read).collect()
         })
         .await
@@ -195,16 +197,16 @@ impl AuditLogReader {
 
     /// Returns the chain position just before row `number`. If that row was pruned, returns the position just before
     /// the oldest retained row, and if its predecessor is lost, the position before that gap.
-    pub async fn head_before(&self, number: u64) -> Result<HistoryHead, SearchError> {
+    pub async fn head_before(&self, number: u64) -> Result<AuditLogHead, SearchError> {
         self.read(move |audit_log| {
-            let anchor = audit_log.history.anchor();
+            let anchor = audit_log.reader.anchor();
             let before = number.saturating_sub(1).min(audit_log.head.number);
-            let before = audit_log.history.gaps().containing(before).map_or(before, |gap| gap.first - 1);
+            let before = audit_log.reader.gaps().containing(before).map_or(before, |gap| gap.first - 1);
             if before <= anchor.number {
                 return Ok(anchor);
             }
-            let hash = audit_log.history.hash(before)?.ok_or(HistoryError::CorruptRow(before))?;
-            Ok(HistoryHead { number: before, hash })
+            let hash = audit_log.reader.hash(before)?.ok_or(AuditLogError::CorruptRow(before))?;
+            Ok(AuditLogHead { number: before, hash })
         })
         .await
     }
@@ -223,7 +225,7 @@ impl AuditLogReader {
             return Ok((found, ListPermits::default()));
         }
         drop(found);
-        let permits = self.node.acquire_list_permit(LongList::History).await?;
+        let permits = self.node.acquire_list_permit(LongList::AuditLog).await?;
         Ok((self.search(query).await?, permits))
     }
 
@@ -232,7 +234,7 @@ impl AuditLogReader {
         self.read(move |audit_log| {
             let mut reports = Vec::new();
             for number in numbers {
-                if let Some(HistoryRow::Report(row)) = audit_log.history.row(number)? {
+                if let Some(AuditLogRow::Report(row)) = audit_log.reader.row(number)? {
                     reports.push((number, row));
                 }
             }

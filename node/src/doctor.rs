@@ -60,7 +60,7 @@ impl Node {
         findings.extend(check_leavers(&*state, &self.configuration().settings));
         let delayed = delayed_jobs(&*state);
         findings.extend((!delayed.is_empty()).then_some(Finding::InvitationsDelayed(delayed)));
-        for gap in state.history_gaps().after(state.history_anchor().number) {
+        for gap in state.audit_gaps().after(state.audit_anchor().number) {
             findings.push(Finding::AuditGap { first: gap.first, last: gap.last });
         }
         let tokens = spawn_blocking(move || check_tokens(&*state, may_list));
@@ -81,7 +81,7 @@ impl Node {
 
     async fn cluster_facts(&self, members: Members) -> Result<ClusterFacts, RunError> {
         // The audit row of a very recent backup may not be written yet.
-        self.store().wait_for_history().await.map_err(|_| RunError::Unavailable)?;
+        self.store().wait_for_audit_log().await.map_err(|_| RunError::Unavailable)?;
         let last_verified = LastVerified::load(&*self.store().view());
         let last_backup = match last_verified {
             LastVerified::At(at) => Some(at),

@@ -25,7 +25,9 @@ mod request;
 mod upgrade;
 /// Store types that the front ends need.
 pub mod store {
-    pub use tessera_raft::cluster::{Distribution, HistoryHead, LocalStatus, NodeStatus, Role, StoreMetrics};
+    pub use tessera_raft::cluster::{
+        AuditLogHead, Distribution, LocalStatus, NodeStatus, Role, StoreMetrics,
+    };
 }
 pub mod telemetry;
 

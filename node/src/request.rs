@@ -364,12 +364,13 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 (state, is_newest) = (Box::pin(self.latest_state(deadline)).await?, true);
                 continue;
             }
-            if !commits || (job.meta.needs_read_barrier && txn.writes.is_empty() && txn.history.is_empty()) {
+            if !commits || (job.meta.needs_read_barrier && txn.writes.is_empty() && txn.audit_rows.is_empty())
+            {
                 // The barrier has brought the state up to date; there is nothing to commit.
                 return Ok(CommittedDecision { reply, effects, state, permits: progress.permits });
             }
-            debug_assert_eq!(unknown_action(&txn.history), None, "add it to the table of audit actions");
-            let login = LoginLabels::from_history(&txn.history);
+            debug_assert_eq!(unknown_action(&txn.audit_rows), None, "add it to the table of audit actions");
+            let login = LoginLabels::from_rows(&txn.audit_rows);
             job.challenged_login =
                 effects.first().and_then(|_| ChallengedLogin::from_txn(&txn)).map(Box::new);
             queues.release_unneeded(&txn);

@@ -1,6 +1,6 @@
-//! The history store: hash-chained audit log and reporting rows, kept in sled.
+//! The audit log: hash-chained audit and reporting rows, kept in sled.
 //!
-//! Rows derive from the Raft log, so no snapshot is stored before [`History::flush`] has made them durable. The
+//! Rows derive from the Raft log, so no snapshot is stored before [`AuditLog::flush`] has made them durable. The
 //! replicated state numbers and chains every row: a missing or modified row is detected and can be fetched from a peer.
 //! A row that conflicts with the chain is never silently overwritten.
 //!
@@ -18,7 +18,7 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use sha2::{Digest, Sha256};
-use tessera_core::audit::{AuditProblem, GenericHistoryRow, HistoryRow};
+use tessera_core::audit::{AuditLogRow, AuditProblem, GenericAuditLogRow};
 use thiserror::Error;
 
 use self::block::{key, read_block, row_number};
@@ -91,26 +91,26 @@ impl fmt::Debug for ChainedRow {
 }
 
 impl ChainedRow {
-    pub fn decode(&self) -> Result<HistoryRow, HistoryError> {
-        codec::decode_plain(&self.bytes).map_err(|_| HistoryError::CorruptRow(self.number))
+    pub fn decode(&self) -> Result<AuditLogRow, AuditLogError> {
+        codec::decode_plain(&self.bytes).map_err(|_| AuditLogError::CorruptRow(self.number))
     }
 
     /// Like [`Self::decode`], but does not copy the strings of an audit row.
-    pub fn decode_borrowed(&self) -> Result<GenericHistoryRow<&str>, HistoryError> {
-        Reader::new(&self.bytes).decode_exact().map_err(|_| HistoryError::CorruptRow(self.number))
+    pub fn decode_borrowed(&self) -> Result<GenericAuditLogRow<&str>, AuditLogError> {
+        Reader::new(&self.bytes).decode_exact().map_err(|_| AuditLogError::CorruptRow(self.number))
     }
 }
 
 /// Encodes a row and computes its chain hash.
-pub fn chain_row(previous: &ChainHash, number: u64, row: &HistoryRow) -> Result<ChainHash, HistoryError> {
-    let bytes = codec::encode_plain(row).map_err(|_| HistoryError::CorruptRow(number))?;
+pub fn chain_row(previous: &ChainHash, number: u64, row: &AuditLogRow) -> Result<ChainHash, AuditLogError> {
+    let bytes = codec::encode_plain(row).map_err(|_| AuditLogError::CorruptRow(number))?;
     Ok(next_chain_hash(previous, number, &bytes))
 }
 
 /// A position in the hash chain.
 /// Stored in snapshots, so the fields and their order must not change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-pub struct HistoryHead {
+pub struct AuditLogHead {
     /// Row number, starting at 1. 0 is the position before the first row.
     pub number: u64,
     /// `hash(n) = SHA-256(hash(n - 1) || n as u64 BE || row)`, `hash(0)` is zero.
@@ -128,7 +128,7 @@ pub fn next_chain_hash(previous: &ChainHash, number: u64, row: &[u8]) -> ChainHa
 }
 
 #[derive(Debug, Error)]
-pub enum HistoryError {
+pub enum AuditLogError {
     #[error(transparent)]
     Io(#[from] FileError),
     #[error("failed to access the audit log: {0}")]
@@ -158,13 +158,13 @@ pub enum HistoryError {
     Closed,
 }
 
-impl From<sled::Error> for HistoryError {
+impl From<sled::Error> for AuditLogError {
     fn from(error: sled::Error) -> Self {
         Self::Store(error)
     }
 }
 
-impl HistoryError {
+impl AuditLogError {
     /// Returns true if the error indicates corruption rather than a permission problem, a held lock or a full disk.
     pub(crate) fn is_corruption(&self) -> bool {
         if let Self::Store(sled::Error::Io(error)) = self {
@@ -175,7 +175,7 @@ impl HistoryError {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct HistoryStatus {
+pub struct AuditLogStatus {
     /// Highest row number up to which every row is stored, removed or recorded as lost.
     pub contiguous_up_to: u64,
     /// Number of rows rejected because they did not match the hash chain.
@@ -187,7 +187,7 @@ pub struct HistoryStatus {
 #[derive(Debug, Default)]
 struct Counters {
     last_contiguous_row: AtomicU64,
-    anchor: Mutex<HistoryHead>,
+    anchor: Mutex<AuditLogHead>,
     chain_mismatches: AtomicU64,
     failures: AtomicU64,
     /// The cause, for as long as rows cannot be written.
@@ -200,19 +200,19 @@ struct Counters {
     unavailable_row: AtomicU64,
 }
 
-type WriteAction = Box<dyn FnOnce(&mut RowStore) -> Result<(), HistoryError> + Send>;
+type WriteAction = Box<dyn FnOnce(&mut RowStore) -> Result<(), AuditLogError> + Send>;
 
 enum Request {
     Append(Vec<ChainedRow>),
-    Write(WriteAction, SyncSender<Result<(), HistoryError>>),
-    Drain(SyncSender<Result<(), HistoryError>>),
-    Flush(SyncSender<Result<(), HistoryError>>),
+    Write(WriteAction, SyncSender<Result<(), AuditLogError>>),
+    Drain(SyncSender<Result<(), AuditLogError>>),
+    Flush(SyncSender<Result<(), AuditLogError>>),
     Close,
 }
 
-/// A read-only handle to the history. Cheap to clone.
+/// A read-only handle to the audit log. Cheap to clone.
 #[derive(Clone, Debug)]
-pub struct HistoryReader {
+pub struct RowReader {
     /// `None` while the database is being reopened.
     database: Arc<Mutex<Option<Arc<Database>>>>,
     counters: Arc<Counters>,
@@ -220,23 +220,23 @@ pub struct HistoryReader {
     rollups: Arc<RollupCache>,
 }
 
-/// The local history store. Owns the writer and indexer threads.
+/// The local audit log store. Owns the writer and indexer threads.
 #[derive(Debug)]
-pub struct History {
-    reader: HistoryReader,
+pub struct AuditLog {
+    reader: RowReader,
     requests: SyncSender<Request>,
     thread: Option<JoinHandle<()>>,
     indexer: Option<(SyncSender<()>, JoinHandle<()>)>,
 }
 
 /// Runs a call into sled and turns a panic into an error.
-fn catch_sled_panic<T>(call: impl FnOnce() -> Result<T, HistoryError>) -> Result<T, HistoryError> {
-    catch_unwind(AssertUnwindSafe(call)).unwrap_or(Err(HistoryError::Panicked))
+fn catch_sled_panic<T>(call: impl FnOnce() -> Result<T, AuditLogError>) -> Result<T, AuditLogError> {
+    catch_unwind(AssertUnwindSafe(call)).unwrap_or(Err(AuditLogError::Panicked))
 }
 
-impl History {
-    /// Opens the history in `dir`. A corrupt database is moved aside, because its rows can be fetched from peers.
-    pub fn open(dir: &Path) -> Result<Self, HistoryError> {
+impl AuditLog {
+    /// Opens the audit log in `dir`. A corrupt database is moved aside, because its rows can be fetched from peers.
+    pub fn open(dir: &Path) -> Result<Self, AuditLogError> {
         let reader = open::open(dir, false)?;
         let (requests, receiver) = sync_channel(QUEUE_CAPACITY);
         let writer = Writer::new(dir.to_owned(), reader.clone(), receiver)?;
@@ -249,59 +249,59 @@ impl History {
     }
 
     #[must_use]
-    pub fn reader(&self) -> HistoryReader {
+    pub fn reader(&self) -> RowReader {
         self.reader.clone()
     }
 
     /// Queues rows for writing, blocking while the queue is full. Rows that are already stored are skipped, so log
     /// replay is safe.
-    pub fn append(&self, rows: Vec<ChainedRow>) -> Result<(), HistoryError> {
+    pub fn append(&self, rows: Vec<ChainedRow>) -> Result<(), AuditLogError> {
         match self.requests.try_send(Request::Append(rows)) {
             Ok(()) => Ok(()),
             Err(TrySendError::Full(request)) => run_blocking(|| self.send_and_wake(request)),
-            Err(TrySendError::Disconnected(_)) => Err(HistoryError::Closed),
+            Err(TrySendError::Disconnected(_)) => Err(AuditLogError::Closed),
         }
     }
 
     /// Sends a request to the writer thread, and wakes the thread if it is waiting for more rows.
-    fn send_and_wake(&self, request: Request) -> Result<(), HistoryError> {
+    fn send_and_wake(&self, request: Request) -> Result<(), AuditLogError> {
         let wake = || self.thread.iter().for_each(|writer| writer.thread().unpark());
         // Wake the writer once to make room in the queue, and again to handle the request.
         wake();
-        self.requests.send(request).map_err(|_| HistoryError::Closed)?;
+        self.requests.send(request).map_err(|_| AuditLogError::Closed)?;
         wake();
         Ok(())
     }
 
     /// Verifies rows from a peer against the hash chain and stores them synchronously. If any row fails, none is
     /// stored.
-    pub fn insert_verified(&self, rows: Vec<ChainedRow>) -> Result<(), HistoryError> {
+    pub fn insert_verified(&self, rows: Vec<ChainedRow>) -> Result<(), AuditLogError> {
         self.write(move |store| store.store(&rows, true).and_then(|()| store.sync()))
     }
 
     /// Removes the rows up to `anchor`. They become invisible immediately and are deleted incrementally.
     ///
     /// Fails without removing anything if the stored row's hash differs from the anchor's.
-    pub fn trim(&self, anchor: HistoryHead) -> Result<(), HistoryError> {
+    pub fn trim(&self, anchor: AuditLogHead) -> Result<(), AuditLogError> {
         self.write(move |store| store.trim(anchor))
     }
 
     /// Waits until all queued rows are readable, unless they cannot be written.
-    pub fn drain(&self) -> Result<(), HistoryError> {
+    pub fn drain(&self) -> Result<(), AuditLogError> {
         self.call(Request::Drain)
     }
 
     /// Succeeds only if all rows appended so far would survive a power cut.
-    pub fn flush(&self) -> Result<(), HistoryError> {
+    pub fn flush(&self) -> Result<(), AuditLogError> {
         self.call(Request::Flush)
     }
 
     pub(crate) async fn run_blocking<T: Send + 'static>(
         self: &Arc<Self>,
-        work: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,
-    ) -> Result<T, HistoryError> {
-        let history = self.clone();
-        tokio::task::spawn_blocking(move || work(&history)).await.unwrap_or(Err(HistoryError::Closed))
+        work: impl FnOnce(&Self) -> Result<T, AuditLogError> + Send + 'static,
+    ) -> Result<T, AuditLogError> {
+        let audit_log = self.clone();
+        tokio::task::spawn_blocking(move || work(&audit_log)).await.unwrap_or(Err(AuditLogError::Closed))
     }
 
     /// Returns false once the writer has given up.
@@ -311,22 +311,22 @@ impl History {
 
     fn write(
         &self,
-        action: impl FnOnce(&mut RowStore) -> Result<(), HistoryError> + Send + 'static,
-    ) -> Result<(), HistoryError> {
+        action: impl FnOnce(&mut RowStore) -> Result<(), AuditLogError> + Send + 'static,
+    ) -> Result<(), AuditLogError> {
         self.call(|reply| Request::Write(Box::new(action), reply))
     }
 
     fn call(
         &self,
-        request: impl FnOnce(SyncSender<Result<(), HistoryError>>) -> Request,
-    ) -> Result<(), HistoryError> {
+        request: impl FnOnce(SyncSender<Result<(), AuditLogError>>) -> Request,
+    ) -> Result<(), AuditLogError> {
         let (sender, receiver) = sync_channel(1);
         self.send_and_wake(request(sender))?;
-        receiver.recv().map_err(|_| HistoryError::Closed)?
+        receiver.recv().map_err(|_| AuditLogError::Closed)?
     }
 }
 
-impl Drop for History {
+impl Drop for AuditLog {
     fn drop(&mut self) {
         self.reader.index.stop();
         if let Some((stop_tx, thread)) = self.indexer.take() {
@@ -347,10 +347,7 @@ impl Drop for History {
 
 /// Starts the background thread that keeps the search index up to date, so that few rows still need to be indexed when
 /// a search runs.
-fn spawn_indexer(
-    reader: HistoryReader,
-    dir: &Path,
-) -> Result<(SyncSender<()>, JoinHandle<()>), HistoryError> {
+fn spawn_indexer(reader: RowReader, dir: &Path) -> Result<(SyncSender<()>, JoinHandle<()>), AuditLogError> {
     let (stop_tx, stop_rx) = sync_channel(0);
     let work = move || {
         lower_priority();
@@ -365,15 +362,15 @@ fn spawn_indexer(
     Ok((stop_tx, thread.map_err(io_error("start the indexer for", dir))?))
 }
 
-impl HistoryReader {
-    fn database(&self) -> Result<Arc<Database>, HistoryError> {
+impl RowReader {
+    fn database(&self) -> Result<Arc<Database>, AuditLogError> {
         let database = locked(&self.database).clone();
-        database.ok_or_else(|| self.check_writable().err().unwrap_or(HistoryError::Closed))
+        database.ok_or_else(|| self.check_writable().err().unwrap_or(AuditLogError::Closed))
     }
 
     /// Fails while applied rows wait in memory because they cannot be written.
-    pub fn check_writable(&self) -> Result<(), HistoryError> {
-        locked(&self.counters.write_failure).clone().map(HistoryError::Unwritable).map_or(Ok(()), Err)
+    pub fn check_writable(&self) -> Result<(), AuditLogError> {
+        locked(&self.counters.write_failure).clone().map(AuditLogError::Unwritable).map_or(Ok(()), Err)
     }
 
     #[must_use]
@@ -398,13 +395,13 @@ impl HistoryReader {
         self.counters.unavailable_row.swap(number, Ordering::Relaxed) != number
     }
 
-    pub fn size_on_disk(&self) -> Result<u64, HistoryError> {
+    pub fn size_on_disk(&self) -> Result<u64, AuditLogError> {
         Ok(self.database()?.db.size_on_disk()?)
     }
 
     #[must_use]
-    pub fn status(&self) -> HistoryStatus {
-        HistoryStatus {
+    pub fn status(&self) -> AuditLogStatus {
+        AuditLogStatus {
             contiguous_up_to: self.counters.last_contiguous_row.load(Ordering::Acquire),
             chain_mismatches: self.counters.chain_mismatches.load(Ordering::Relaxed),
             failures: self.counters.failures.load(Ordering::Relaxed),
@@ -413,20 +410,20 @@ impl HistoryReader {
 
     /// Returns the last removed row, or row 0 if none has been removed.
     #[must_use]
-    pub fn anchor(&self) -> HistoryHead {
+    pub fn anchor(&self) -> AuditLogHead {
         *locked(&self.counters.anchor)
     }
 
     /// Returns the position of the last stored row, or the anchor if no rows are stored.
-    pub fn tail(&self) -> Result<HistoryHead, HistoryError> {
+    pub fn tail(&self) -> Result<AuditLogHead, AuditLogError> {
         let block = self.retry_if_trimmed(|| self.block_at_or_before(u64::MAX))?.unwrap_or_default();
-        let last = block.last().map(|row| HistoryHead { number: row.number, hash: row.hash });
+        let last = block.last().map(|row| AuditLogHead { number: row.number, hash: row.hash });
         let anchor = self.anchor();
         Ok(last.filter(|last| last.number > anchor.number).unwrap_or(anchor))
     }
 
     /// Returns up to `limit` rows of `from..=to` in order, skipping missing, lost and removed rows.
-    pub fn range(&self, from: u64, to: u64, limit: usize) -> Result<Vec<ChainedRow>, HistoryError> {
+    pub fn range(&self, from: u64, to: u64, limit: usize) -> Result<Vec<ChainedRow>, AuditLogError> {
         let (gaps, contiguous) = (self.gaps(), self.status().contiguous_up_to);
         let mut from = gaps.skip(from.max(self.anchor().number.saturating_add(1)));
         let mut rows = Vec::new();
@@ -444,7 +441,7 @@ impl HistoryReader {
         Ok(rows)
     }
 
-    fn stored_range(&self, from: u64, to: u64, limit: usize) -> Result<Vec<ChainedRow>, HistoryError> {
+    fn stored_range(&self, from: u64, to: u64, limit: usize) -> Result<Vec<ChainedRow>, AuditLogError> {
         self.retry_if_trimmed(|| {
             let mut rows = self.block_at_or_before(from)?.unwrap_or_default();
             rows.retain(|row| (from..=to).contains(&row.number));
@@ -462,16 +459,16 @@ impl HistoryReader {
     }
 
     /// Returns a decoded row, or `None` if it is missing or removed.
-    pub fn row(&self, number: u64) -> Result<Option<HistoryRow>, HistoryError> {
+    pub fn row(&self, number: u64) -> Result<Option<AuditLogRow>, AuditLogError> {
         let row = self.range(number, number, 1)?.into_iter().next();
         row.map(|row| row.decode()).transpose()
     }
 
     /// Retries `read` if retention deleted a block mid-read, which would otherwise look like corruption.
-    fn retry_if_trimmed<T>(&self, read: impl Fn() -> Result<T, HistoryError>) -> Result<T, HistoryError> {
+    fn retry_if_trimmed<T>(&self, read: impl Fn() -> Result<T, AuditLogError>) -> Result<T, AuditLogError> {
         for _ in 0..MAX_READ_RETRIES {
             match catch_sled_panic(&read) {
-                Err(HistoryError::CorruptRow(number)) if number <= self.anchor().number => {}
+                Err(AuditLogError::CorruptRow(number)) if number <= self.anchor().number => {}
                 done => return done,
             }
         }
@@ -479,18 +476,18 @@ impl HistoryReader {
     }
 
     /// Returns the last block that starts at or before row `number`.
-    fn block_at_or_before(&self, number: u64) -> Result<Option<Vec<ChainedRow>>, HistoryError> {
+    fn block_at_or_before(&self, number: u64) -> Result<Option<Vec<ChainedRow>>, AuditLogError> {
         let last_part = self.database()?.rows.range(..=key(number, u16::MAX)).next_back().transpose()?;
         let Some(first) = last_part.and_then(|(key, _)| row_number(&key)) else {
             return Ok(None);
         };
         let mut parts = self.database()?.rows.range(key(first, 0)..=key(first, u16::MAX));
-        let (first_key, value) = parts.next().ok_or(HistoryError::CorruptRow(first))??;
+        let (first_key, value) = parts.next().ok_or(AuditLogError::CorruptRow(first))??;
         read_block(&first_key, &value, &mut parts).map(Some)
     }
 
     /// Returns the first range of missing rows up to `head`. It does not start inside a recorded gap.
-    pub fn first_gap(&self, head: u64) -> Result<Option<RangeInclusive<u64>>, HistoryError> {
+    pub fn first_gap(&self, head: u64) -> Result<Option<RangeInclusive<u64>>, AuditLogError> {
         let complete = self.counters.last_contiguous_row.load(Ordering::Acquire).max(self.anchor().number);
         let first = self.gaps().skip(complete.saturating_add(1));
         if first > head {
@@ -502,7 +499,7 @@ impl HistoryReader {
     }
 
     /// Returns the hash of a stored row or of the anchor.
-    pub fn hash(&self, number: u64) -> Result<Option<ChainHash>, HistoryError> {
+    pub fn hash(&self, number: u64) -> Result<Option<ChainHash>, AuditLogError> {
         let anchor = self.anchor();
         if number <= anchor.number {
             return Ok((number == anchor.number).then_some(anchor.hash));
@@ -515,7 +512,7 @@ impl HistoryReader {
     }
 
     /// Returns the end of the batch or recorded gap that follows row `last`, or `None` if the next row is missing.
-    fn contiguous_step(&self, last: u64) -> Result<Option<u64>, HistoryError> {
+    fn contiguous_step(&self, last: u64) -> Result<Option<u64>, AuditLogError> {
         let next = last.saturating_add(1);
         if let Some(gap) = self.gaps().containing(next) {
             return Ok(Some(gap.last));
@@ -531,11 +528,11 @@ pub fn consecutive(rows: &[ChainedRow], first: u64) -> &[ChainedRow] {
     rows.split_at(rows.iter().zip(first..).take_while(|(row, number)| row.number == *number).count()).0
 }
 
-fn encode_anchor(anchor: HistoryHead) -> Vec<u8> {
+fn encode_anchor(anchor: AuditLogHead) -> Vec<u8> {
     [anchor.number.to_be_bytes().as_slice(), &anchor.hash].concat()
 }
 
-fn read_anchor(value: &[u8]) -> Option<HistoryHead> {
+fn read_anchor(value: &[u8]) -> Option<AuditLogHead> {
     let (number, hash) = value.split_first_chunk::<8>()?;
-    Some(HistoryHead { number: u64::from_be_bytes(*number), hash: hash.try_into().ok()? })
+    Some(AuditLogHead { number: u64::from_be_bytes(*number), hash: hash.try_into().ok()? })
 }

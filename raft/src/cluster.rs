@@ -27,7 +27,7 @@ use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout, timeout_at};
 use tonic::Status;
 
-use crate::audit_log::HistoryReader;
+use crate::audit_log::RowReader;
 use crate::concurrency::mutex::locked;
 use crate::config::StoreConfig;
 use crate::consensus::context::NodeContext;
@@ -44,7 +44,7 @@ use crate::replica::state_machine::AppliedPosition;
 use crate::transport::tls::PeerTls;
 
 pub use self::status::{LocalStatus, NodeStatus, Role, StoreDistributions, StoreMetrics};
-pub use crate::audit_log::{ChainError, ChainHash, HistoryError, HistoryHead};
+pub use crate::audit_log::{AuditLogError, AuditLogHead, ChainError, ChainHash};
 pub use crate::config::{InvalidConfig, NodeTls, SnapshotPolicy};
 pub use crate::consensus::divergence_check::{ComparedState, StateCheckpoint};
 pub use crate::consensus::membership::{ClusterError, MAX_PROMOTION_LAG};
@@ -57,7 +57,7 @@ pub use crate::storage::disk::DiskSpace;
 pub use crate::storage::identity_file::{IdentityError, RandomId};
 pub use crate::transport::join_queue::{JoinDecision, JoinRequest};
 pub use admission::JoinResponse;
-pub use integrity_checks::HistoryCheck;
+pub use integrity_checks::ChainCheck;
 pub use open::OpenError;
 
 const BARRIER_RETRY_DELAY: Duration = Duration::from_millis(50);
@@ -341,8 +341,8 @@ impl Store {
 
     /// Returns a reader for this node's audit and reporting rows.
     #[must_use]
-    pub fn history(&self) -> HistoryReader {
-        self.inner.history.reader()
+    pub fn audit_log(&self) -> RowReader {
+        self.inner.audit_log.reader()
     }
 
     /// Triggers a snapshot regardless of the snapshot policy.
@@ -407,12 +407,12 @@ impl Store {
         if self.inner.raft.shutdown().await.is_err() {
             tracing::error!("the Raft core has panicked");
         }
-        let (history, runtime) = (self.inner.history.clone(), self.runtime.take());
+        let (audit_log, runtime) = (self.inner.audit_log.clone(), self.runtime.take());
         let flush_task = tokio::task::spawn_blocking(move || {
             if let Some(runtime) = runtime {
                 runtime.shutdown_timeout(STOP_TIMEOUT);
             }
-            history.flush()
+            audit_log.flush()
         });
         if let Ok(Err(error)) = flush_task.await {
             tracing::warn!(error = %error, "failed to flush the audit log at shutdown");

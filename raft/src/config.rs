@@ -20,7 +20,7 @@ const LEASE_MS: u64 = 24 * 3600 * 1000;
 
 #[derive(Clone, Debug)]
 pub struct StoreConfig {
-    /// Directory for the log, snapshots and history.
+    /// Directory for the log, snapshots and audit log.
     pub data_dir: PathBuf,
     /// The cluster's UUID.
     pub cluster_id: String,

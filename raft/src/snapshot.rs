@@ -16,7 +16,7 @@ use std::sync::{Arc, Weak};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::audit_log::{History, HistoryError};
+use crate::audit_log::{AuditLog, AuditLogError};
 use crate::format::codec::{CodecError, MembershipV1};
 use crate::format::ids::{ClusterId, LogPosition};
 use crate::storage::disk::{FileError, io_error, is_fd_exhaustion};
@@ -80,7 +80,7 @@ pub enum SnapshotError {
     #[error(transparent)]
     Io(#[from] FileError),
     #[error("a snapshot must wait until the audit log is on disk")]
-    History(#[source] HistoryError),
+    AuditLog(#[source] AuditLogError),
     #[error("snapshot {} has an unreadable {part}", path.display())]
     Envelope { path: PathBuf, part: &'static str, source: CodecError },
     #[error("snapshot {} is corrupt: {reason}", path.display())]
@@ -104,8 +104,8 @@ pub enum SnapshotError {
 impl SnapshotError {
     /// Returns true if the error is caused by a full disk, a lack of file descriptors or an unwritable audit log.
     pub(crate) fn is_transient(&self) -> bool {
-        if let Self::History(error) = self {
-            return !matches!(error, HistoryError::Closed);
+        if let Self::AuditLog(error) = self {
+            return !matches!(error, AuditLogError::Closed);
         }
         matches!(self, Self::Io(FileError { source, .. }) if source.kind() == io::ErrorKind::StorageFull || is_fd_exhaustion(source))
     }
@@ -145,7 +145,7 @@ impl SectionCounts {
 pub struct SnapshotDir {
     dir: PathBuf,
     cluster: ClusterId,
-    history: Option<Weak<History>>,
+    audit_log: Option<Weak<AuditLog>>,
 }
 
 impl SnapshotDir {
@@ -155,21 +155,21 @@ impl SnapshotDir {
         for path in list_files(dir, "tmp")? {
             fs::remove_file(&path).map_err(io_error("delete", &path))?;
         }
-        Ok(Self { dir: dir.to_owned(), cluster, history: None })
+        Ok(Self { dir: dir.to_owned(), cluster, audit_log: None })
     }
 
-    /// Stores a snapshot, whether built or received, only once the applied rows of `history` are durable. As soon as
+    /// Stores a snapshot, whether built or received, only once the applied rows of `audit_log` are durable. As soon as
     /// the file exists, a restart skips the entries that it covers, and they can be purged.
-    pub(crate) fn waiting_for(self, history: &Arc<History>) -> Self {
-        Self { history: Some(Arc::downgrade(history)), ..self }
+    pub(crate) fn waiting_for(self, audit_log: &Arc<AuditLog>) -> Self {
+        Self { audit_log: Some(Arc::downgrade(audit_log)), ..self }
     }
 
-    fn flush_history(&self) -> Result<(), SnapshotError> {
-        let Some(history) = &self.history else { return Ok(()) };
-        history
+    fn flush_audit_log(&self) -> Result<(), SnapshotError> {
+        let Some(audit_log) = &self.audit_log else { return Ok(()) };
+        audit_log
             .upgrade()
-            .map_or(Err(HistoryError::Closed), |history| history.flush())
-            .map_err(SnapshotError::History)
+            .map_or(Err(AuditLogError::Closed), |audit_log| audit_log.flush())
+            .map_err(SnapshotError::AuditLog)
     }
 
     #[must_use]
@@ -219,7 +219,7 @@ impl SnapshotDir {
 
     /// Renames a synced temporary file into place and prunes old snapshots.
     fn publish(&self, temp_file: &TempFile, header: SnapshotHeader) -> Result<SnapshotFile, SnapshotError> {
-        self.flush_history()?;
+        self.flush_audit_log()?;
         let id = header.last_log_id.unwrap_or_default();
         let name = format!("{:020}-{:020}-{:020}.{EXTENSION}", id.index, id.term, id.node);
         let path = self.dir.join(name);
@@ -247,7 +247,7 @@ impl SnapshotDir {
 
     fn temporary_path(&self, purpose: &str) -> Result<PathBuf, SnapshotError> {
         // Do not write a large file that `publish` would reject.
-        self.flush_history()?;
+        self.flush_audit_log()?;
         let mut random = [0; 8];
         getrandom::fill(&mut random).map_err(|error| io_error("name", &self.dir)(io::Error::other(error)))?;
         Ok(self.dir.join(format!("{purpose}-{:016x}.tmp", u64::from_le_bytes(random))))

@@ -1,4 +1,4 @@
-//! The replicated state: records, revisions, indexes, sessions and the head of the history.
+//! The replicated state: records, revisions, indexes, sessions and the head of the audit log.
 //!
 //! [`State::apply`] is the only writer. It compares revisions and stores records, with no knowledge of token types,
 //! policies or clocks. It is infallible and deterministic, so all nodes reach the same state. The maps are persistent
@@ -18,7 +18,7 @@ use crate::format::batch::{Command, CommandReply, ParsedCommand};
 use crate::format::codec;
 use records::Records;
 
-pub use crate::audit_log::HistoryHead;
+pub use crate::audit_log::AuditLogHead;
 
 pub(crate) use digest::DIGEST_VERSION;
 pub use digest::StateDigest;
@@ -31,7 +31,7 @@ pub struct State {
     records: Records,
     sessions: OrdMap<u64, Session>,
     counters: Counters,
-    history: HistoryHead,
+    audit_head: AuditLogHead,
 }
 
 /// This struct is stored in snapshots, so its fields and their order must not change.
@@ -48,7 +48,7 @@ pub struct Counters {
 }
 
 impl State {
-    /// Applies a command from a batch that the leader stamped with `time`. Appends new history rows to `rows`.
+    /// Applies a command from a batch that the leader stamped with `time`. Appends new audit log rows to `rows`.
     pub fn apply(
         &mut self,
         time: UnixMillis,
@@ -63,7 +63,7 @@ impl State {
         )
     }
 
-    /// Like [`Self::apply`], for a command whose history rows are already encoded.
+    /// Like [`Self::apply`], for a command whose audit log rows are already encoded.
     pub(crate) fn apply_parsed(
         &mut self,
         time: UnixMillis,
@@ -74,7 +74,7 @@ impl State {
         match parsed.command {
             Command::Txn { id, acked_below, txn } => {
                 let outcome = self.apply_once(id, acked_below, txn);
-                self.append_history(&outcome, &parsed.rows, rows);
+                self.append_audit_rows(&outcome, &parsed.rows, rows);
                 CommandReply::Txn(outcome)
             }
             Command::OpenSession { node, incarnation } => {
@@ -189,7 +189,7 @@ impl State {
     }
 
     /// Appends the transaction's rows to the hash chain if it was newly committed.
-    fn append_history(
+    fn append_audit_rows(
         &mut self,
         outcome: &Outcome,
         encoded: &[impl AsRef<[u8]>],
@@ -199,9 +199,9 @@ impl State {
             return;
         }
         for bytes in encoded.iter().map(AsRef::as_ref) {
-            let number = self.history.number.saturating_add(1);
-            let hash = next_chain_hash(&self.history.hash, number, bytes);
-            self.history = HistoryHead { number, hash };
+            let number = self.audit_head.number.saturating_add(1);
+            let hash = next_chain_hash(&self.audit_head.hash, number, bytes);
+            self.audit_head = AuditLogHead { number, hash };
             rows.push(ChainedRow { number, bytes: bytes.to_vec(), hash });
         }
     }
@@ -218,22 +218,22 @@ impl State {
     }
 
     #[must_use]
-    pub const fn history(&self) -> HistoryHead {
-        self.history
+    pub const fn audit_head(&self) -> AuditLogHead {
+        self.audit_head
     }
 
-    /// Returns the last history row removed by retention, or row 0 if none.
+    /// Returns the last audit log row removed by retention, or row 0 if none.
     #[must_use]
-    pub fn history_anchor(&self) -> HistoryHead {
-        match self.records.get(&Key::HistoryAnchor).map(|slot| slot.record) {
-            Some(Record::HistoryAnchor(anchor)) => HistoryHead { number: anchor.number, hash: anchor.hash },
-            _ => HistoryHead::default(),
+    pub fn audit_anchor(&self) -> AuditLogHead {
+        match self.records.get(&Key::AuditAnchor).map(|slot| slot.record) {
+            Some(Record::AuditAnchor(anchor)) => AuditLogHead { number: anchor.number, hash: anchor.hash },
+            _ => AuditLogHead::default(),
         }
     }
 
-    /// Returns the ranges of history rows that are recorded as lost.
+    /// Returns the ranges of audit log rows that are recorded as lost.
     #[must_use]
-    pub fn history_gaps(&self) -> Gaps {
+    pub fn audit_gaps(&self) -> Gaps {
         match self.records.get(&Key::AuditGaps) {
             Some(Slot { revision, record: Record::AuditGaps(list), .. }) => Gaps { revision, list },
             _ => Gaps::default(),
@@ -279,8 +279,8 @@ impl State {
     }
 
     /// Creates an empty state to be populated from a snapshot.
-    pub(crate) fn restore(counters: Counters, history: HistoryHead) -> Self {
-        Self { counters, history, ..Self::default() }
+    pub(crate) fn restore(counters: Counters, audit_head: AuditLogHead) -> Self {
+        Self { counters, audit_head, ..Self::default() }
     }
 
     /// Restores a record and its index entries. Call [`Self::restore_index`] afterwards to set the index revisions.
@@ -303,7 +303,7 @@ impl State {
         self.counters.time = txn.now;
         let encoded = take_rows(&mut txn);
         let outcome = self.apply_txn(txn);
-        self.append_history(&outcome, &encoded, rows);
+        self.append_audit_rows(&outcome, &encoded, rows);
         outcome
     }
 
@@ -312,15 +312,15 @@ impl State {
     }
 }
 
-/// Takes the history rows out of the transaction and encodes them. Encoding cannot fail, but if it did, an empty row
+/// Takes the audit log rows out of the transaction and encodes them. Encoding cannot fail, but if it did, an empty row
 /// would be used and the hash chain would stay intact.
 fn take_rows(txn: &mut Txn) -> Vec<Vec<u8>> {
-    txn.history.drain(..).map(|row| codec::encode_plain(&row).unwrap_or_default()).collect()
+    txn.audit_rows.drain(..).map(|row| codec::encode_plain(&row).unwrap_or_default()).collect()
 }
 
 impl StateRead for State {
-    fn last_history_row(&self) -> u64 {
-        self.history().number
+    fn last_audit_row(&self) -> u64 {
+        self.audit_head().number
     }
 
     fn record(&self, key: &Key) -> Option<Slot> {

@@ -6,7 +6,7 @@ pub mod labels;
 pub mod login_filter;
 pub mod recent;
 pub mod search_form;
-pub mod user_history;
+pub mod user_activity;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -34,7 +34,7 @@ pub async fn find(call: &Call, query: Query) -> Result<(AuditLogReader, SearchRe
     let audit_log = call.shared.node.audit_log().await.map_err(search_failure)?;
     let ((found, permits), problem) = match audit_log.list(query).await {
         Ok(found) => (found, None),
-        Err(SearchError::History(error)) => {
+        Err(SearchError::AuditLog(error)) => {
             tracing::warn!(error = %error, "failed to search the audit log");
             (Default::default(), Some(error.to_string()))
         }
@@ -53,7 +53,7 @@ pub fn search_failure(error: SearchError) -> Failure {
     match error {
         SearchError::Run(error) => Failure::Run(error),
         SearchError::Incomplete | SearchError::Unwritable => Failure::unavailable_here(error.to_string()),
-        SearchError::History(error) => {
+        SearchError::AuditLog(error) => {
             Failure::Refused { refusal: Refusal::AuditSearchFailed(error.to_string()), id: 0 }
         }
     }

@@ -9,7 +9,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::audit::ReportRowV1;
-use tessera_core::decide::reports::count_history::{DeleteReports, DeletionWatermarks, ViewReports};
+use tessera_core::decide::reports::recorded_counts::{DeleteReports, DeletionWatermarks, ViewReports};
 use tessera_core::decide::reports::token_counts::TokenStatus;
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::Action;

@@ -50,8 +50,8 @@ pub(crate) fn write(text: &mut String, call: &Call) {
     let groups = [
         raft_metrics(&metrics, &status),
         log_metrics(&metrics),
-        history_metrics(&metrics),
-        history_problems(call),
+        audit_log_metrics(&metrics),
+        audit_log_problems(call),
         consistency_metrics(&metrics, &status),
     ];
     for (name, kind, help, value) in groups.into_iter().flatten() {
@@ -175,33 +175,33 @@ fn log_metrics(metrics: &StoreMetrics) -> Vec<MetricLine> {
     ]
 }
 
-fn history_metrics(metrics: &StoreMetrics) -> Vec<MetricLine> {
+fn audit_log_metrics(metrics: &StoreMetrics) -> Vec<MetricLine> {
     use MetricType::{Counter, Gauge};
     vec![
-        ("raft_history_rows", Gauge, "Highest audit log row number.", metrics.history_rows),
-        ("raft_history_removed_rows", Gauge, "Audit log rows removed by retention.", metrics.history_anchor),
+        ("raft_history_rows", Gauge, "Highest audit log row number.", metrics.audit_rows),
+        ("raft_history_removed_rows", Gauge, "Audit log rows removed by retention.", metrics.audit_anchor),
         (
             "raft_history_complete_rows",
             Gauge,
             "Row number up to which this node's audit log has no gaps other than recorded ones.",
-            metrics.history_contiguous_up_to,
+            metrics.audit_contiguous_up_to,
         ),
         (
             "raft_history_contradictions_total",
             Counter,
             "Audit log rows that were unreadable or did not match the hash chain. Alert if nonzero.",
-            metrics.history_chain_mismatches,
+            metrics.audit_chain_mismatches,
         ),
         (
             "raft_history_failures_total",
             Counter,
             "Failed audit log writes; the node retries them.",
-            metrics.history_failures,
+            metrics.audit_failures,
         ),
     ]
 }
 
-fn history_problems(call: &Call) -> Vec<MetricLine> {
+fn audit_log_problems(call: &Call) -> Vec<MetricLine> {
     let store = call.shared.node.store();
     let state = store.view();
     vec![
@@ -209,13 +209,13 @@ fn history_problems(call: &Call) -> Vec<MetricLine> {
             "raft_history_failing",
             MetricType::Gauge,
             "1 while this node cannot write, read or complete its audit log.",
-            store.history().problem().is_some().into(),
+            store.audit_log().problem().is_some().into(),
         ),
         (
             "raft_history_lost_rows",
             MetricType::Gauge,
             "Audit log rows that are recorded as lost and have not expired.",
-            state.history_gaps().after(state.history_anchor().number).iter().map(AuditGapV1::rows).sum(),
+            state.audit_gaps().after(state.audit_anchor().number).iter().map(AuditGapV1::rows).sum(),
         ),
     ]
 }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use http::StatusCode;
 use serde_json::json;
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 
 use crate::server::{Admin, SEED, Server, TEST_TIMEOUT};
 use crate::test_cluster::TestCluster;
@@ -57,10 +57,10 @@ async fn client(mut nodes: RoundRobin<'_>, client: usize) -> usize {
 
 /// Returns the row hashes and per-action counts for a range of a node's audit log.
 async fn audit_range(server: &Server, from: u64, to: u64) -> (Vec<[u8; 32]>, BTreeMap<String, usize>) {
-    let history = server.node.store().history();
+    let audit_log = server.node.store().audit_log();
     let begin = Instant::now();
     let rows = loop {
-        let rows = history.range(from, to, usize::MAX).unwrap();
+        let rows = audit_log.range(from, to, usize::MAX).unwrap();
         if rows.len() == usize::try_from(to + 1 - from).unwrap() {
             break rows;
         }
@@ -69,7 +69,7 @@ async fn audit_range(server: &Server, from: u64, to: u64) -> (Vec<[u8; 32]>, BTr
     };
     let mut actions = BTreeMap::new();
     for row in &rows {
-        if let Some(HistoryRow::Audit(audit)) = history.row(row.number).unwrap() {
+        if let Some(AuditLogRow::Audit(audit)) = audit_log.row(row.number).unwrap() {
             *actions.entry(audit.action.to_string()).or_default() += 1;
         }
     }
@@ -81,14 +81,14 @@ async fn concurrent_clients_read_their_writes_and_are_audited_once() {
     let cluster = TestCluster::start().await;
     let session = cluster.servers[0].admin().await;
     cluster.servers[0].realm(&session).await;
-    let before = cluster.servers[0].node.store().barrier().await.unwrap().history().number;
+    let before = cluster.servers[0].node.store().barrier().await.unwrap().audit_head().number;
     let clients = (0..CLIENTS).map(|number| {
         let admins = cluster.servers.iter().map(|server| session.on_node(server)).collect();
         client(RoundRobin { admins, step: number }, number)
     });
     let requests: usize = futures::future::join_all(clients).await.into_iter().sum();
     assert_eq!(requests, CLIENTS * ROUNDS * 6);
-    let after = cluster.servers[0].node.store().barrier().await.unwrap().history().number;
+    let after = cluster.servers[0].node.store().barrier().await.unwrap().audit_head().number;
     let first = audit_range(&cluster.servers[0], before + 1, after).await;
     let total_rounds = CLIENTS * ROUNDS;
     let expected = [

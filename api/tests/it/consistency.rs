@@ -2,7 +2,7 @@
 
 use http::StatusCode;
 use serde_json::json;
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 
 use crate::server::{Admin, Server};
 
@@ -44,7 +44,7 @@ async fn states_are_compared_at_a_new_checkpoint() {
 }
 
 async fn newest_row(server: &Server) -> u64 {
-    server.node.store().view().history().number
+    server.node.store().view().audit_head().number
 }
 
 async fn verify_audit_log(admin: &Admin<'_>) -> serde_json::Value {
@@ -89,10 +89,10 @@ async fn trimmed_audit_log_still_verifies() {
     assert_eq!(server.node.trim_audit().await.unwrap(), before - 10);
     let report = verify_audit_log(&admin).await;
     assert_eq!(report["anchor"]["row"], before - 10);
-    assert_eq!(server.node.store().history().range(1, u64::MAX, 1000).unwrap()[0].number, before - 9);
+    assert_eq!(server.node.store().audit_log().range(1, u64::MAX, 1000).unwrap()[0].number, before - 9);
     // Trimming the log is itself audited, and that new row remains.
-    server.node.store().flush_history().await.unwrap();
-    let Some(HistoryRow::Audit(row)) = server.node.store().history().row(before + 1).unwrap() else {
+    server.node.store().flush_audit_log().await.unwrap();
+    let Some(AuditLogRow::Audit(row)) = server.node.store().audit_log().row(before + 1).unwrap() else {
         panic!()
     };
     assert_eq!(
@@ -112,10 +112,12 @@ async fn request_id_is_in_the_reply_and_the_audit_log() {
         }
         let answer = server.send(request.body(axum::body::Body::empty()).unwrap()).await;
         let id = answer.headers["x-request-id"].to_str().unwrap().to_owned();
-        let head = server.node.store().view().history().number;
+        let head = server.node.store().view().audit_head().number;
         // Recently applied rows may not be on disk yet.
-        server.node.store().flush_history().await.unwrap();
-        let Some(HistoryRow::Audit(row)) = server.node.store().history().row(head).unwrap() else { panic!() };
+        server.node.store().flush_audit_log().await.unwrap();
+        let Some(AuditLogRow::Audit(row)) = server.node.store().audit_log().row(head).unwrap() else {
+            panic!()
+        };
         assert_eq!((&*row.action, &*row.request_id), ("validate/ok", &*id));
         id
     };

@@ -119,7 +119,7 @@ async fn sink_that_retention_overtakes_gets_a_gap_event() {
         server.post("/validate/check", "user=nobody&pass=1").await;
     }
     let removed = server.node.trim_audit().await.unwrap();
-    wait_until(async || server.node.store().history().anchor().number == removed, "not trimmed").await;
+    wait_until(async || server.node.store().audit_log().anchor().number == removed, "not trimmed").await;
     admin.post("/system/setSink", "name=siem&enabled=true").await.value();
     let gap = receiver.answer(OK).await["data"][0].clone();
     assert_eq!(

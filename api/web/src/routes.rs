@@ -269,5 +269,5 @@ fn add_selfservice_routes(mut table: RouteTable) -> RouteTable {
         .add_page("/selfservice/moved", Get, User, selfservice::troubleshooting::handler::new_phone)
         .add_page("/selfservice/refused", Any, User, selfservice::troubleshooting::handler::resync)
         .add_page("/selfservice/pin", Any, User, selfservice::troubleshooting::handler::pin)
-        .add_page("/selfservice/history", Get, User, selfservice::history::handler::page)
+        .add_page("/selfservice/history", Get, User, selfservice::activity::handler::page)
 }

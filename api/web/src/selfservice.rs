@@ -4,11 +4,11 @@
 //! Forms send their action in the `do` field. The response is a redirect, unless it shows a one-time secret such as
 //! a seed.
 
+pub(crate) mod activity;
 pub(crate) mod confirm_identity;
 mod context;
 pub(crate) mod enroll;
 pub(crate) mod enrollment_link;
-pub(crate) mod history;
 pub(crate) mod home;
 mod instructions;
 mod layout;

@@ -37,7 +37,7 @@ fn apply_logins(fixture: &mut Fixture, tokens: &[&Token]) -> f64 {
     for token in tokens {
         let decision = fixture.decide(&token.login("", 0));
         assert!(decision.reply.unwrap().accepted());
-        assert_eq!(decision.txn.history.len(), 1);
+        assert_eq!(decision.txn.audit_rows.len(), 1);
         transactions.push(decision.txn);
     }
     // On a node, readers share the previous state, so a write has to copy its path through the tree.

@@ -21,7 +21,7 @@ impl Cluster {
     /// Kills the given nodes simultaneously (SIGKILL) and waits for their processes to exit.
     pub async fn kill(&mut self, ids: &[u64]) -> Result<()> {
         let pids = self.pids(ids)?;
-        ids.iter().for_each(|id| self.history.mark_down(*id));
+        ids.iter().for_each(|id| self.timeline.mark_down(*id));
         for id in ids {
             self.node_mut(*id)?.process.iter_mut().try_for_each(Child::kill)?;
         }
@@ -63,7 +63,7 @@ impl Cluster {
     /// Sends SIGTERM to a node and waits for it to exit successfully.
     pub async fn terminate(&mut self, id: u64) -> Result<()> {
         let pids = self.pids(&[id])?;
-        self.history.mark_down(id);
+        self.timeline.mark_down(id);
         process::signal(Signal::Terminate, &pids)?;
         let all_exited = || async { pids.iter().all(|pid| !process::is_alive(*pid)).then_some(()) };
         wait::until("a process to stop", all_exited).await.with_context(|| self.logs())?;
@@ -119,7 +119,7 @@ impl Cluster {
     /// Freezes a node (SIGSTOP).
     pub fn freeze(&mut self, id: u64) -> Result<()> {
         let pids = self.pids(&[id])?;
-        self.history.mark_down(id);
+        self.timeline.mark_down(id);
         self.node_mut(id)?.frozen = true;
         process::signal(Signal::Stop, &pids)?;
         self.record_quorum();
@@ -149,7 +149,7 @@ impl Cluster {
 
     /// Fills a node's disk, or simulates that with a fault switch. The node stops if its Raft log cannot grow.
     pub fn fill_disk(&mut self, id: u64, use_real_disk: bool) -> Result<()> {
-        self.history.mark_down(id);
+        self.timeline.mark_down(id);
         match &self.node(id)?.disk {
             Some(Disk::Small(disk)) if use_real_disk => disk.fill(),
             _ => self.set_fault(id, "disk-full"),
@@ -164,7 +164,7 @@ impl Cluster {
         self.clear_fault(id, "disk-full")
     }
 
-    /// Records in the history whether a majority of the nodes is running and connected.
+    /// Records in the timeline whether a majority of the nodes is running and connected.
     pub fn record_quorum(&self) {
         let live_ids = self.responsive_ids();
         let connected = |one: u64| {
@@ -172,7 +172,7 @@ impl Cluster {
         };
         // A node that can reach a majority directly can either become leader or vote for a node that can become leader.
         let majority = live_ids.iter().any(|id| connected(*id) > self.nodes.len() / 2);
-        self.history.set_quorum(majority);
+        self.timeline.set_quorum(majority);
     }
 
     /// Starts a stopped node without waiting for it to become ready.
@@ -247,7 +247,7 @@ impl Cluster {
                 }
                 wait::pause(Duration::from_millis(25)).await;
             }
-            self.history.mark_node_up(*id);
+            self.timeline.mark_node_up(*id);
         }
         Ok(())
     }

@@ -76,7 +76,7 @@ impl ActiveFaults {
         cluster.wait_ready(&cluster.ids()).await?;
         let Some(new_node) = self.joining_node else { return Ok(()) };
         let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != new_node).collect();
-        cluster.history().mark_down(new_node);
+        cluster.timeline().mark_down(new_node);
         // Retry, since an election can outlast the commit timeout on a busy machine. Removal is idempotent.
         operator::retry_while_unavailable(cluster, &others, &["cluster", "remove", &new_node.to_string()])
             .await?;

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use crate::history::{Attempt, Outage, Outcome, Record};
+use crate::timeline::{Attempt, Outage, Outcome, Record};
 
 /// How long a client may take to notice a broken pooled connection.
 const RECONNECT_GRACE: Duration = Duration::from_secs(5);
@@ -40,9 +40,9 @@ fn is_explained_by_outage(outage: &Outage, attempt: &Attempt) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::Outcome::{NotSent, Rejected, Unanswered, Unavailable, Unexpected};
-    use crate::history::SentOtp::Valid;
     use crate::invariant::histories::attempt;
+    use crate::timeline::Outcome::{NotSent, Rejected, Unanswered, Unavailable, Unexpected};
+    use crate::timeline::SentOtp::Valid;
 
     #[track_caller]
     fn check(attempts: &[Attempt], expected: usize) {

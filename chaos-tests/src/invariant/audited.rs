@@ -10,8 +10,8 @@ use futures::future::try_join_all;
 
 use crate::cluster::Cluster;
 use crate::event_receiver::Event;
-use crate::history::{Outcome, Record};
 use crate::test_client::{AuditLog, AuditRow, TestClient};
+use crate::timeline::{Outcome, Record};
 use crate::wait;
 
 const LOGIN: &str = "validate/check_s";
@@ -19,7 +19,7 @@ const ENROLLMENT: &str = "admin/init";
 
 /// Waits until the nodes have fetched missing rows and the sinks have caught up, then checks all copies.
 pub async fn check(cluster: &Cluster, node_clients: &[TestClient]) -> Result<()> {
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     let export = async |client: &TestClient| {
         let name = format!("node {}", client.node.context("the client has several nodes")?);
         let log =
@@ -102,8 +102,8 @@ fn unaudited_requests(record: &Record, log: &AuditLog) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::{Enrollment, SentOtp};
     use crate::invariant::histories::{attempt, record};
+    use crate::timeline::{Enrollment, SentOtp};
 
     fn row(action: &str, success: bool, request_id: &str) -> AuditRow {
         AuditRow { action: action.into(), serial: "T".into(), success, request_id: request_id.into() }

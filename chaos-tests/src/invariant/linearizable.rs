@@ -1,4 +1,4 @@
-//! The history is linearizable.
+//! The timeline is linearizable.
 //!
 //! Each counter-based token is checked separately, which suffices because linearizability is local (Herlihy and Wing
 //! 1990, theorem 1). Its logins and reads must have a total order that respects real time and in which a model token
@@ -10,9 +10,9 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use crate::cluster::COUNT_WINDOW;
-use crate::history::{Attempt, Outcome, Record, SentOtp, TokenCounters, TokenRead};
 use crate::linearizability_checker::{self, Call, Specification, Verdict};
 use crate::oracle::TokenKind;
+use crate::timeline::{Attempt, Outcome, Record, SentOtp, TokenCounters, TokenRead};
 
 /// Maximum number of states searched per token (a few hundred megabytes).
 const STATES_MAX: usize = 2_000_000;
@@ -22,9 +22,9 @@ const CONTEXT_CALLS: usize = 12;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Report {
-    /// One message per token whose history is not linearizable.
+    /// One message per token whose timeline is not linearizable.
     pub violations: Vec<String>,
-    /// Number of tokens whose history is linearizable.
+    /// Number of tokens whose timeline is linearizable.
     pub linearizable: usize,
     /// Number of tokens for which the linearizability search gave up without a result.
     pub undecided: usize,
@@ -147,9 +147,9 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::history::Outcome::{Accepted, Rejected, Unavailable};
-    use crate::history::SentOtp::{Valid, Wrong};
     use crate::invariant::histories::{attempt, record};
+    use crate::timeline::Outcome::{Accepted, Rejected, Unavailable};
+    use crate::timeline::SentOtp::{Valid, Wrong};
 
     fn token_read(from: u64, to: u64, next_counter: i64, fail_count: i64) -> TokenRead {
         TokenRead {
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn normal_history_is_linearizable() {
+    fn normal_timeline_is_linearizable() {
         let logins = [
             attempt(0, 9, 1, Valid(0), Accepted),
             attempt(10, 19, 2, Valid(0), Rejected),

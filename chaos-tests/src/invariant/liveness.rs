@@ -6,9 +6,9 @@
 use anyhow::{Result, bail};
 
 use crate::environment::SeededRng;
-use crate::history::Outcome;
 use crate::oracle::{Token, TokenKind};
 use crate::test_client::{Listing, TestClient};
+use crate::timeline::Outcome;
 use crate::wait;
 
 /// Enrolls a token and logs in with it on every node, then checks that all nodes list the same tokens. Returns the
@@ -59,7 +59,7 @@ fn differences(listings: &[Listing]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::TokenCounters;
+    use crate::timeline::TokenCounters;
 
     fn listing(rows: &[(&str, i64, i64)]) -> Listing {
         rows.iter()

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::history::{Attempt, Record, TokenRead};
+use crate::timeline::{Attempt, Record, TokenRead};
 
 /// Reports reads that show a lower counter than an earlier read.
 pub fn violations(record: &Record) -> Vec<String> {
@@ -50,10 +50,10 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::history::Outcome::{Accepted, Rejected, Unavailable};
-    use crate::history::SentOtp::{Valid, Wrong};
-    use crate::history::TokenCounters;
     use crate::invariant::histories::{attempt, record};
+    use crate::timeline::Outcome::{Accepted, Rejected, Unavailable};
+    use crate::timeline::SentOtp::{Valid, Wrong};
+    use crate::timeline::TokenCounters;
 
     #[track_caller]
     fn assert_violation_count(attempts: &[Attempt], samples: &[(u64, u64, i64, i64)], violations: usize) {

@@ -8,8 +8,8 @@
 use std::collections::BTreeMap;
 
 use crate::cluster::COUNT_WINDOW;
-use crate::history::{Attempt, Outcome, Record};
 use crate::oracle::TokenKind;
+use crate::timeline::{Attempt, Outcome, Record};
 
 /// Reports rejected logins that should have been accepted.
 pub fn violations(record: &Record) -> Vec<String> {
@@ -46,9 +46,9 @@ fn token_violations(attempts: &[&Attempt]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::Outcome::{Accepted, NotSent, Rejected, Unavailable};
-    use crate::history::SentOtp::{Valid, Wrong};
     use crate::invariant::histories::{attempt, record};
+    use crate::timeline::Outcome::{Accepted, NotSent, Rejected, Unavailable};
+    use crate::timeline::SentOtp::{Valid, Wrong};
 
     #[test]
     fn detects_rejected_fresh_otp() {

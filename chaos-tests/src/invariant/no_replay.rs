@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::history::{Attempt, Outcome, Record};
+use crate::timeline::{Attempt, Outcome, Record};
 
 /// Reports accepted logins that should have been rejected.
 pub fn violations(record: &Record) -> Vec<String> {
@@ -46,9 +46,9 @@ fn token_violations(accepted: &[(u64, &Attempt)]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::Outcome::{Accepted, Rejected, Unavailable};
-    use crate::history::SentOtp::{Valid, Wrong};
     use crate::invariant::histories::{attempt, record};
+    use crate::timeline::Outcome::{Accepted, Rejected, Unavailable};
+    use crate::timeline::SentOtp::{Valid, Wrong};
 
     #[test]
     fn detects_otp_accepted_on_two_nodes() {

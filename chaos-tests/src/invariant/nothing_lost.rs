@@ -8,11 +8,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::history::{Attempt, Outcome, Record, TokenCounters};
 use crate::oracle::TokenKind;
 use crate::test_client::Listing;
+use crate::timeline::{Attempt, Outcome, Record, TokenCounters};
 
-/// Reports mismatches between the history and `listing`, which must be fetched after all other requests.
+/// Reports mismatches between the timeline and `listing`, which must be fetched after all other requests.
 pub fn violations(record: &Record, listing: &Listing) -> Vec<String> {
     let acknowledged = record.enrollments.iter().filter(|enrollment| enrollment.acknowledged);
     let mut found: Vec<String> = acknowledged
@@ -88,10 +88,10 @@ fn fail_counter_violation(serial: &str, attempts: &[&Attempt], counters: TokenCo
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::Enrollment;
-    use crate::history::Outcome::{Accepted, Rejected, Unavailable};
-    use crate::history::SentOtp::{Valid, Wrong};
     use crate::invariant::histories::{attempt, record};
+    use crate::timeline::Enrollment;
+    use crate::timeline::Outcome::{Accepted, Rejected, Unavailable};
+    use crate::timeline::SentOtp::{Valid, Wrong};
 
     #[track_caller]
     fn check(attempts: &[Attempt], next_counter: i64, fail_count: i64, expected: usize) {

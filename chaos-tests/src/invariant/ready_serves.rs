@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail, ensure};
 
 use crate::cluster::Cluster;
-use crate::history::Outcome;
 use crate::oracle::Token;
 use crate::test_client::TestClient;
+use crate::timeline::Outcome;
 use crate::{http, wait};
 
 /// How long a node must stay unready. This is longer than a leader without quorum takes to pause and then resume its

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use crate::history::Record;
+use crate::timeline::Record;
 use crate::wait::TIMEOUT;
 
 /// Reports every period in which the cluster should have answered but did not.
@@ -64,16 +64,16 @@ fn quorum_periods(record: &Record) -> Vec<(Duration, Option<Duration>, Duration)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::Outcome::{Accepted, Rejected, Unavailable};
-    use crate::history::QuorumChange;
-    use crate::history::SentOtp::Valid;
     use crate::invariant::histories::{attempt, record};
+    use crate::timeline::Outcome::{Accepted, Rejected, Unavailable};
+    use crate::timeline::QuorumChange;
+    use crate::timeline::SentOtp::Valid;
 
     const SECOND_MS: u64 = 1000;
 
-    /// Checks a history in which quorum is lost at 10 s and regained at 20 s.
+    /// Checks a timeline in which quorum is lost at 10 s and regained at 20 s.
     #[track_caller]
-    fn assert_recovery_results(attempts: &[crate::history::Attempt], violations: usize, recoveries: &[u64]) {
+    fn assert_recovery_results(attempts: &[crate::timeline::Attempt], violations: usize, recoveries: &[u64]) {
         let to_change =
             |(seconds, exists)| QuorumChange { from: Duration::from_secs(seconds), has_quorum: exists };
         let changes = [(0, true), (10, false), (20, true)].map(to_change).to_vec();

@@ -8,12 +8,12 @@ use futures::stream::{self, StreamExt as _};
 
 use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
-use crate::history::{Outcome, Record};
 use crate::invariant;
 use crate::load::{self, Load};
 use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
+use crate::timeline::{Outcome, Record};
 use crate::wait;
 
 const ROUNDS: usize = 3;
@@ -54,11 +54,11 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         wait::pause(Duration::from_millis(rng.between(0, 500))).await;
         cluster.kill(&cluster.ids()).await?;
         clients.stop().await?;
-        let before = cluster.history().record();
+        let before = cluster.timeline().record();
         cluster.restart(&cluster.ids()).await?;
         check_after_restart(cluster, &node_clients, &users, &before, round, rng).await?;
     }
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.add("rounds", ROUNDS);
     summary.add("acknowledged enrollments", record.enrollments.iter().filter(|one| one.acknowledged).count());
     summary.add(
@@ -78,13 +78,13 @@ async fn check_after_restart(
     rng: &mut SeededRng,
 ) -> Result<()> {
     let listing = invariant::liveness::check(node_clients, &format!("round-{round}"), rng).await?;
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     invariant::ensure_no_violations("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
     // Replay each user's last accepted OTP.
     let last_otps = users.iter().filter_map(|token| {
         let accepted =
             before.attempts_of(&token.serial).filter(|attempt| attempt.outcome == Outcome::Accepted);
-        Some((token, accepted.filter_map(crate::history::Attempt::counter).max()?))
+        Some((token, accepted.filter_map(crate::timeline::Attempt::counter).max()?))
     });
     let replays: Vec<_> = last_otps.zip(node_clients.iter().cycle()).collect();
     stream::iter(replays)
@@ -92,5 +92,5 @@ async fn check_after_restart(
             client.login(token, counter).await;
         })
         .await;
-    invariant::check_history(&cluster.history().record())
+    invariant::check_timeline(&cluster.timeline().record())
 }

@@ -9,13 +9,13 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::Cluster;
 use crate::environment::SeededRng;
-use crate::history::Outcome;
 use crate::http;
 use crate::invariant;
 use crate::load;
 use crate::oracle::{self, Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
+use crate::timeline::Outcome;
 use crate::wait;
 
 const SECOND: i64 = 1_000;
@@ -69,9 +69,9 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     }
     wait::pause(SETTLE_TIME).await;
     users.log_in(&node_clients, "before skewing all clocks").await?;
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.set_outcomes(&record);
-    invariant::check_history(&record)?;
+    invariant::check_timeline(&record)?;
 
     for node in cluster.ids() {
         step_clock(cluster, node, DAY)?;
@@ -83,10 +83,10 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     for node in cluster.ids() {
         cluster.clear_fault(node, "clock-step-ms")?;
     }
-    let started = cluster.history().now();
+    let started = cluster.timeline().now();
     wait::until("valid OTPs to be accepted again", || users.outcome(&node_clients, Outcome::Accepted))
         .await?;
-    let elapsed = cluster.history().now().saturating_sub(started);
+    let elapsed = cluster.timeline().now().saturating_sub(started);
     summary.add("recovery time after all clocks were a day ahead", format!("{:.1} s", elapsed.as_secs_f64()));
     wait::pause(SETTLE_TIME).await;
     users.log_in(&node_clients, "after correcting all clocks").await

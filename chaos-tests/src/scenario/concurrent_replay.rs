@@ -5,12 +5,12 @@ use futures::stream::{self, StreamExt as _};
 
 use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
-use crate::history::Outcome;
 use crate::invariant;
 use crate::load;
 use crate::oracle::{self, Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
+use crate::timeline::Outcome;
 
 /// Number of tokens tested concurrently, with three requests each.
 const CONCURRENCY: usize = 16;
@@ -25,21 +25,21 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let node_clients = cluster.node_clients().await?;
     let hotp = Token::generate_batch("HOTP", 1_000, TokenKind::Hotp, rng);
     let totp = Token::generate_batch("TOTP", 50, TokenKind::Totp, rng);
-    let started = cluster.history().now();
+    let started = cluster.timeline().now();
     load::enroll_all(&node_clients, &hotp).await?;
     load::enroll_all(&node_clients, &totp).await?;
     summary
-        .add("enrollment of 1050 tokens", format!("{} ms", (cluster.history().now() - started).as_millis()));
+        .add("enrollment of 1050 tokens", format!("{} ms", (cluster.timeline().now() - started).as_millis()));
 
-    let started = cluster.history().now();
+    let started = cluster.timeline().now();
     let counter = rng.between(0, 9);
     check_accepted_once(&node_clients, &hotp, |_| counter).await?;
-    summary.add("3000 logins", format!("{} ms", (cluster.history().now() - started).as_millis()));
+    summary.add("3000 logins", format!("{} ms", (cluster.timeline().now() - started).as_millis()));
     check_accepted_once(&node_clients, &totp, |_| oracle::time_step()).await?;
 
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.set_outcomes(&record);
-    invariant::check_history(&record)?;
+    invariant::check_timeline(&record)?;
     ensure!(
         record.count(&Outcome::Accepted) == 1_050,
         "expected 1050 accepted logins, got {}",
@@ -58,7 +58,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     }
     invariant::audited::check(cluster, &node_clients).await?;
     let listing = invariant::liveness::check(&node_clients, "simultaneous", rng).await?;
-    let mut record = cluster.history().record();
+    let mut record = cluster.timeline().record();
     record.attempts.retain(|attempt| !attempt.serial.starts_with("TOTP"));
     invariant::ensure_no_violations("no_replay", &invariant::no_replay::violations(&record))?;
     invariant::ensure_no_violations("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))

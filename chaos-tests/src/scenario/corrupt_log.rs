@@ -78,8 +78,8 @@ async fn scenario(
     let listing = invariant::liveness::check(&node_clients, "replaced", rng).await?;
     invariant::audited::check(cluster, &node_clients).await?;
     invariant::equal_digests::check(&node_clients, 3).await?;
-    let record = cluster.history().record();
-    invariant::check_history(&record)?;
+    let record = cluster.timeline().record();
+    invariant::check_timeline(&record)?;
     invariant::ensure_no_violations("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 

@@ -33,15 +33,15 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     for kill in 1..=KILLS {
         wait::pause(Duration::from_millis(rng.between(1_500, 2_000))).await;
         let leader = cluster.leader(&cluster_client).await?;
-        let killed_at = cluster.history().now();
+        let killed_at = cluster.timeline().now();
         cluster.kill(&[leader]).await?;
-        let history = cluster.history().clone();
+        let timeline = cluster.timeline().clone();
         wait::until("a successful login after the leader was killed", || async {
-            history.accepted_since(killed_at).then_some(())
+            timeline.accepted_since(killed_at).then_some(())
         })
         .await?;
         wait::pause(Duration::from_secs(2)).await;
-        let record = history.record();
+        let record = timeline.record();
         let gap = record.longest_gap(killed_at);
         summary.add(
             &format!("kill {kill}: longest gap in successful logins"),
@@ -52,7 +52,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         cluster.restart(&[leader]).await?;
     }
     clients.stop().await?;
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.set_outcomes(&record);
     invariant::check_all(cluster, &node_clients, rng).await
 }

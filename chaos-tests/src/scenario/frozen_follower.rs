@@ -9,11 +9,11 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
-use crate::history::Outcome;
 use crate::invariant;
 use crate::load::{self, Load};
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
+use crate::timeline::Outcome;
 use crate::wait;
 
 const FREEZE_DURATION: Duration = Duration::from_secs(3);
@@ -63,7 +63,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     }
     clients.stop().await?;
 
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.set_outcomes(&record);
     let accepted = record.count(&Outcome::Accepted);
     ensure!(
@@ -74,12 +74,12 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     ensure!(cluster.leader(&leader_client).await? == leader, "the frozen follower caused a leader change");
     let new_term = self::term(&leader_client, leader).await?;
     ensure!(new_term == term, "the term went from {term} to {new_term}: there was an election");
-    invariant::check_history(&record)?;
+    invariant::check_timeline(&record)?;
     invariant::audited::check(cluster, &node_clients).await?;
     let listing = invariant::liveness::check(&node_clients, "ice", rng).await?;
     invariant::ensure_no_violations(
         "nothing_lost",
-        &invariant::nothing_lost::violations(&cluster.history().record(), &listing),
+        &invariant::nothing_lost::violations(&cluster.timeline().record(), &listing),
     )
 }
 

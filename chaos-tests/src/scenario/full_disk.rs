@@ -76,7 +76,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         }
         invariant::audited::check(cluster, &node_clients).await?;
     }
-    summary.set_outcomes(&cluster.history().record());
+    summary.set_outcomes(&cluster.timeline().record());
     invariant::check_all(cluster, &node_clients, rng).await
 }
 

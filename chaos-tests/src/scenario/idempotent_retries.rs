@@ -7,10 +7,10 @@ use anyhow::{Result, ensure};
 
 use crate::cluster::Cluster;
 use crate::environment::SeededRng;
-use crate::history::Outcome;
 use crate::invariant;
 use crate::load::{self, Load};
 use crate::scenario::{self, ScenarioReport};
+use crate::timeline::Outcome;
 use crate::wait;
 
 const CONNECTIONS: usize = 32;
@@ -38,7 +38,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         cluster.restart(&[leader]).await?;
     }
     clients.stop().await?;
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.set_outcomes(&record);
     let failed: Vec<_> = record.attempts.iter().filter(|a| a.outcome != Outcome::Accepted).collect();
     ensure!(failed.is_empty(), "{} logins failed, for example {:?}", failed.len(), failed.first());

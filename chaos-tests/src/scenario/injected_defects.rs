@@ -11,13 +11,13 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
-use crate::history::Record;
 use crate::invariant::{
     linearizable, liveness, monotonic_counters, no_false_rejection, no_replay, nothing_lost,
 };
 use crate::load::{self, Load};
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::{Listing, TestClient};
+use crate::timeline::Record;
 use crate::wait;
 
 /// Number of requests that must complete before a fault is injected.
@@ -123,7 +123,7 @@ pub async fn skipped_revision_check(injected: DefectInjected) -> Result<Scenario
             }
         }
         let listing = node_clients.first().context("there are no nodes")?.tokens().await?;
-        let counts = ViolationCounts::count(&cluster.history().record(), &listing, summary);
+        let counts = ViolationCounts::count(&cluster.timeline().record(), &listing, summary);
         check_detection(
             injected,
             &counts,
@@ -147,7 +147,7 @@ pub async fn reported_before_flush(injected: DefectInjected) -> Result<ScenarioR
             lost = kill_all_under_load(cluster, &mut node_clients, &format!("{kills}"), rng).await?;
         }
         let listing = node_clients.first().context("there are no nodes")?.tokens().await?;
-        let mut counts = ViolationCounts::count(&cluster.history().record(), &listing, summary);
+        let mut counts = ViolationCounts::count(&cluster.timeline().record(), &listing, summary);
         counts.durability_violations = counts.durability_violations.saturating_add(lost);
         summary.add("full-cluster kills", kills);
         summary.add("acknowledged changes lost in the last kill", lost);
@@ -176,7 +176,7 @@ async fn kill_all_under_load(
     wait_for_requests(&clients).await?;
     cluster.kill(&cluster.running()).await?;
     clients.stop().await?;
-    let before = cluster.history().record();
+    let before = cluster.timeline().record();
     node_clients.truncate(cluster.ids().len() / 2 + 1);
     cluster.restart(&node_clients.iter().filter_map(|client| client.node).collect::<Vec<_>>()).await?;
     let listed = || async { node_clients.first()?.tokens().await.ok() };
@@ -201,7 +201,7 @@ pub async fn dropped_reply_table(injected: DefectInjected) -> Result<ScenarioRep
         }
         wait_for_requests(&clients).await?;
         for round in 0..ROUNDS_MAX {
-            let is_exposed = || !no_false_rejection::violations(&cluster.history().record()).is_empty();
+            let is_exposed = || !no_false_rejection::violations(&cluster.timeline().record()).is_empty();
             if round >= ROUNDS && (injected == DefectInjected::No || is_exposed()) {
                 break;
             }
@@ -215,7 +215,7 @@ pub async fn dropped_reply_table(injected: DefectInjected) -> Result<ScenarioRep
         }
         clients.stop().await?;
         let listing = liveness::check(&node_clients, "again", rng).await?;
-        let counts = ViolationCounts::count(&cluster.history().record(), &listing, summary);
+        let counts = ViolationCounts::count(&cluster.timeline().record(), &listing, summary);
         let detectors =
             [("no_false_rejection", counts.false_rejections), ("linearizable", counts.linearizability)];
         check_detection(injected, &counts, &detectors)

@@ -43,19 +43,19 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             wait::pause(Duration::from_millis(rng.between(1, 400))).await;
             cluster.kill(&node).await?;
         }
-        let started = cluster.history().now();
+        let started = cluster.timeline().now();
         cluster.restart(&node).await?;
-        slowest = slowest.max(cluster.history().now().saturating_sub(started));
+        slowest = slowest.max(cluster.timeline().now().saturating_sub(started));
         if let Some(client) = node_clients.first() {
             let listing = client.tokens().await?;
-            let record = cluster.history().record();
+            let record = cluster.timeline().record();
             invariant::ensure_no_violations(
                 "nothing_lost",
                 &invariant::nothing_lost::violations(&record, &listing),
             )?;
         }
     }
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.add("rounds", rounds);
     summary.add("acknowledged enrollments", record.enrollments.iter().filter(|one| one.acknowledged).count());
     summary.add("slowest start", format!("{} ms", slowest.as_millis()));

@@ -65,10 +65,10 @@ async fn scenario(
     disrupt_leaders(cluster, rng, fault, rounds, LOGINS_PER_ROUND).await?;
     clients.stop().await?;
 
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.add(&format!("leaders {fault:?}"), rounds);
     summary.set_outcomes(&record);
-    invariant::check_history(&record)?;
+    invariant::check_timeline(&record)?;
     load::replay_otps(&node_clients, &tokens, &record, load::ALL, rng).await;
     load::replay_otps(&node_clients, &tokens, &record, load::ALL, rng).await;
     invariant::check_all(cluster, &node_clients, rng).await

@@ -38,13 +38,13 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         let leader = cluster.wait_for_leader().await?;
         let mut active_faults = ActiveFaults::default();
         cut.inject(cluster, rng, &mut active_faults).await?;
-        let started = cluster.history().now();
-        let history = cluster.history().clone();
-        let served = || async { history.accepted_elsewhere_since(started, leader).then_some(()) };
+        let started = cluster.timeline().now();
+        let timeline = cluster.timeline().clone();
+        let served = || async { timeline.accepted_elsewhere_since(started, leader).then_some(()) };
         wait::until("a login on a node other than the old leader", served)
             .await
             .with_context(|| format!("fault: {}", cut.name()))?;
-        let elapsed = cluster.history().now().saturating_sub(started);
+        let elapsed = cluster.timeline().now().saturating_sub(started);
         summary.add(
             &format!("{}: time to first login on another node", cut.name()),
             format!("{} ms", elapsed.as_millis()),
@@ -54,7 +54,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         active_faults.heal(cluster).await?;
     }
     clients.stop().await?;
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.set_outcomes(&record);
     invariant::check_all(cluster, &node_clients, rng).await
 }

@@ -10,11 +10,11 @@ use anyhow::Result;
 
 use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
-use crate::history::{Outcome, Record};
 use crate::invariant::{self, no_false_rejection};
 use crate::load::{self, Load};
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
+use crate::timeline::{Outcome, Record};
 use crate::wait;
 
 const CLIENTS: usize = 16;
@@ -54,11 +54,11 @@ pub async fn rolling_restart(times: usize) -> Result<ScenarioReport> {
         let mut gaps = Vec::new();
         for _ in 0..times {
             for id in cluster.ids() {
-                let stopped_at = cluster.history().now();
+                let stopped_at = cluster.timeline().now();
                 cluster.terminate(id).await?;
                 cluster.restart(&[id]).await?;
                 wait::pause(Duration::from_secs(1)).await;
-                gaps.push(cluster.history().record().longest_gap(stopped_at));
+                gaps.push(cluster.timeline().record().longest_gap(stopped_at));
             }
         }
         clients.stop().await?;
@@ -97,17 +97,17 @@ async fn stop_leaders(
     for time in 1..=times {
         wait::pause(Duration::from_millis(rng.between(700, 1_200))).await;
         let leader = cluster.leader(&cluster_client).await?;
-        let stopped_at = cluster.history().now();
+        let stopped_at = cluster.timeline().now();
         match mode {
             StopMode::Killed => cluster.kill(&[leader]).await?,
             StopMode::Graceful => cluster.terminate(leader).await?,
         }
-        let history = cluster.history().clone();
-        let accepted = || async { history.accepted_since(stopped_at).then_some(()) };
+        let timeline = cluster.timeline().clone();
+        let accepted = || async { timeline.accepted_since(stopped_at).then_some(()) };
         wait::until("a successful login after the leader stopped", accepted).await?;
-        let elapsed = cluster.history().now().saturating_sub(stopped_at);
+        let elapsed = cluster.timeline().now().saturating_sub(stopped_at);
         wait::pause(OBSERVATION_PERIOD.saturating_sub(elapsed)).await;
-        let gap = history.record().longest_gap(stopped_at);
+        let gap = timeline.record().longest_gap(stopped_at);
         scenario::report_progress(
             cluster,
             &format!("run {time} of {times}: {} ms without a successful login", gap.as_millis()),
@@ -144,7 +144,7 @@ pub(super) async fn finish(
     rng: &mut SeededRng,
     summary: &mut ScenarioReport,
 ) -> Result<()> {
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.set_outcomes(&record);
     summary.add("valid OTPs rejected", no_false_rejection::violations(&record).len());
     summary.add("requests with no definite result", count_indeterminate(&record));

@@ -65,9 +65,9 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     ensure!(stdout.lines().count() == 3, "expected snapshots on three nodes: {stdout}");
     steps.load.stop().await?;
 
-    let record = steps.cluster.history().record();
+    let record = steps.cluster.timeline().record();
     summary.set_outcomes(&record);
-    invariant::check_history(&record)?;
+    invariant::check_timeline(&record)?;
     let node_clients = steps.cluster.node_clients().await?;
     invariant::check_all(steps.cluster, &node_clients, rng).await
 }
@@ -180,7 +180,7 @@ impl ScenarioState<'_> {
     /// Runs a command that removes a node and waits for the node to exit.
     async fn remove_node(&mut self, id: u64, arguments: &[&str], nodes: &[u64]) -> Result<()> {
         // Mark the node as down, because it is about to stop responding to its clients.
-        self.cluster.history().mark_down(id);
+        self.cluster.timeline().mark_down(id);
         operator::run_ok(self.cluster, nodes, arguments).await?;
         let status = self.cluster.wait_for_exit(id).await?;
         ensure!(status.success(), "the removed node {id} exited with {status}");

@@ -11,12 +11,12 @@ use anyhow::{Context as _, Result, ensure};
 use crate::cluster::{Cluster, Disks, Options};
 use crate::environment::{self, SeededRng};
 use crate::fault::{ActiveFaults, Fault};
-use crate::history::{Outcome, Record};
 use crate::invariant::{self, linearizable, no_replay, nothing_lost, recovers};
 use crate::load::{self, Load};
 use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
+use crate::timeline::{Outcome, Record};
 use crate::wait;
 
 /// The default rounds. The faults of a round are injected in order and healed together.
@@ -50,7 +50,7 @@ const REPLAYED_OTPS: usize = 6;
 /// Keeps so few log entries after a snapshot that a lagging node has to install the snapshot.
 const KEEP_ENTRIES: &str = "keep-entries 100";
 
-/// A longer run continues on a new cluster. Otherwise the audit log would outgrow the small disk, and the histories
+/// A longer run continues on a new cluster. Otherwise the audit log would outgrow the small disk, and the timelines
 /// would become too long for the linearizability search.
 const SECONDS_PER_CLUSTER: u64 = 600;
 
@@ -113,19 +113,19 @@ pub(super) async fn check_under_load(
     cluster.wait_for_logins(LOGINS_PER_ROUND).await?;
     let result = inject_faults(cluster, rng).await;
     // Report the progress so far even if a node failed to recover.
-    add_statistics(summary, &cluster.history().record());
+    add_statistics(summary, &cluster.timeline().record());
     result?;
     clients.stop().await?;
 
     scenario::report_progress(cluster, "fault injection finished");
-    load::replay_otps(&node_clients, &tokens.all(), &cluster.history().record(), REPLAYED_OTPS, rng).await;
+    load::replay_otps(&node_clients, &tokens.all(), &cluster.timeline().record(), REPLAYED_OTPS, rng).await;
     let listing = invariant::liveness::check(&node_clients, "mixed", rng).await?;
     invariant::audited::check(cluster, &node_clients).await?;
     let compared = invariant::equal_digests::check(&node_clients, cluster.ids().len()).await?;
     let compared = if compared == 0 { "not reported".to_owned() } else { compared.to_string() };
     summary.add("nodes with matching digests", compared);
     scenario::report_progress(cluster, "consistency checks passed");
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     // Free the CPU for the checks below.
     cluster.kill(&cluster.running()).await?;
     let report = linearizable::check(&record);
@@ -144,7 +144,7 @@ pub(super) async fn check_under_load(
         ),
     );
     invariant::ensure_no_violations("nothing_lost", &lost)?;
-    invariant::check_history(&record)?;
+    invariant::check_timeline(&record)?;
     ensure!(
         report.undecided * 20 <= report.linearizable,
         "the linearizability check was inconclusive for too many tokens"
@@ -235,10 +235,10 @@ async fn run_fixed_rounds(cluster: &mut Cluster, rng: &mut SeededRng) -> Result<
 }
 
 async fn run_random_rounds(cluster: &mut Cluster, rng: &mut SeededRng, duration: Duration) -> Result<()> {
-    let started = cluster.history().now();
+    let started = cluster.timeline().now();
     let (mut hard, mut soft) =
         (ShuffledFaults::new(&Fault::OUTAGE_FAULTS), ShuffledFaults::new(&Fault::DEGRADATION_FAULTS));
-    while cluster.history().now().saturating_sub(started) < duration {
+    while cluster.timeline().now().saturating_sub(started) < duration {
         wait::pause(Duration::from_millis(rng.between(500, 1_200))).await;
         let Some(first) = hard.next(rng) else { continue };
         let second = match rng.between(0, 3) {

@@ -8,11 +8,11 @@ use anyhow::Result;
 use super::leader_killed::{Fault, disrupt_leaders};
 use crate::cluster::Cluster;
 use crate::environment::SeededRng;
-use crate::history::SentOtp;
 use crate::invariant;
 use crate::load::Load;
 use crate::push_app;
 use crate::scenario::{self, ScenarioReport};
+use crate::timeline::SentOtp;
 
 /// Number of times to kill the leader.
 const KILL_COUNT: usize = 4;
@@ -35,7 +35,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     disrupt_leaders(cluster, rng, Fault::Killed, KILL_COUNT, LOGINS_PER_ROUND).await?;
     clients.stop().await?;
 
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.add("leaders killed", KILL_COUNT);
     summary.set_outcomes(&record);
     // Replay every transaction after all restarts.
@@ -47,6 +47,6 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     }
     invariant::ensure_no_violations(
         "no_replay",
-        &invariant::no_replay::violations(&cluster.history().record()),
+        &invariant::no_replay::violations(&cluster.timeline().record()),
     )
 }

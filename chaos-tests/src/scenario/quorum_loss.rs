@@ -8,13 +8,13 @@ use futures::future::join_all;
 
 use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
-use crate::history::Outcome;
 use crate::http;
 use crate::invariant;
 use crate::load;
 use crate::oracle::Token;
 use crate::scenario::{self, ScenarioReport};
 use crate::test_client::TestClient;
+use crate::timeline::Outcome;
 
 /// The server waits this long for a leader before it answers 503 (`commit_timeout`).
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -65,10 +65,10 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     cluster.restart(&[leader]).await?;
     invariant::audited::check(cluster, &node_clients).await?;
     let listing = invariant::liveness::check(&node_clients, "alone", rng).await?;
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.set_outcomes(&record);
-    invariant::check_history(&record)?;
-    // Exclude the first token, because its request on the raw connection is not in the history.
+    invariant::check_timeline(&record)?;
+    // Exclude the first token, because its request on the raw connection is not in the timeline.
     let raw = tokens.first().map(|token| token.serial.clone());
     let mut record = record;
     record.attempts.retain(|attempt| Some(&attempt.serial) != raw.as_ref());

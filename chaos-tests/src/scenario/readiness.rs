@@ -29,7 +29,7 @@ pub async fn hung_disk() -> Result<ScenarioReport> {
             let hung_node =
                 cluster.ids().into_iter().find(|id| (*id == leader) == is_leader).context("no such node")?;
             let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != hung_node).collect();
-            cluster.history().mark_down(hung_node);
+            cluster.timeline().mark_down(hung_node);
             cluster.set_fault(hung_node, HUNG_DISK_FAULT)?;
             // Keep writing, because the fault takes a moment to apply and a node only notices it when it writes.
             let writer = cluster.client_for(&others).await?;
@@ -51,7 +51,7 @@ pub async fn hung_disk() -> Result<ScenarioReport> {
         }
         invariant::ensure_no_violations(
             "no_false_rejection",
-            &invariant::no_false_rejection::violations(&cluster.history().record()),
+            &invariant::no_false_rejection::violations(&cluster.timeline().record()),
         )
     })
     .await

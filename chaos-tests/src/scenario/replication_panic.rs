@@ -26,12 +26,12 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         let leader = cluster.wait_for_leader().await?;
         let mut clients = Load::default();
         clients.spawn_logins(users, &node_clients);
-        let started = cluster.history().now();
-        cluster.history().mark_down(leader);
+        let started = cluster.timeline().now();
+        cluster.timeline().mark_down(leader);
         cluster.set_fault(leader, panic)?;
         let status = cluster.wait_for_exit(leader).await.context(panic)?;
         ensure!(!status.success(), "node {leader} exited with {status} after {panic}");
-        let elapsed = cluster.history().now().saturating_sub(started);
+        let elapsed = cluster.timeline().now().saturating_sub(started);
         summary.add(&format!("time from {panic} to exit"), format!("{} ms", elapsed.as_millis()));
         clients.stop().await?;
         cluster.clear_fault(leader, panic)?;
@@ -40,7 +40,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let listing = invariant::liveness::check(&node_clients, "after", rng).await?;
     invariant::audited::check(cluster, &node_clients).await?;
     invariant::equal_digests::check(&node_clients, 3).await?;
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     invariant::ensure_no_violations("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
-    invariant::check_history(&record)
+    invariant::check_timeline(&record)
 }

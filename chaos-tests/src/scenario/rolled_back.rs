@@ -38,14 +38,14 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     fs::rename(&copy, &data)?;
     cluster.restart(&node).await?;
 
-    let before = cluster.history().record();
+    let before = cluster.timeline().record();
     ensure!(no_replay::violations(&before).is_empty(), "replay detected before the rollback");
     let listing = client.tokens().await?;
     let lost = nothing_lost::violations(&before, &listing);
     for token in &early {
         client.login(token, 0).await;
     }
-    let replays = no_replay::violations(&cluster.history().record());
+    let replays = no_replay::violations(&cluster.timeline().record());
     summary.add("losses found", lost.len());
     summary.add("replays found", replays.len());
     // Five enrollments and five counter updates are lost, and five OTPs are replayed.

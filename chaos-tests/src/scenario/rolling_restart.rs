@@ -57,13 +57,13 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     order.sort_by_key(|id| *id != leader);
     for id in order {
         let role = if cluster.leader(&cluster_client).await? == id { "leader" } else { "follower" };
-        let started = cluster.history().now();
+        let started = cluster.timeline().now();
         cluster.terminate(id).await?;
-        let stopped_at = cluster.history().now();
+        let stopped_at = cluster.timeline().now();
         cluster.restart(&[id]).await?;
         wait::pause(Duration::from_secs(1)).await;
         cluster.wait_for_logins(1).await?;
-        let gap = cluster.history().record().longest_gap(started);
+        let gap = cluster.timeline().record().longest_gap(started);
         summary.add(
             &format!("restart of {role} {id}"),
             format!(
@@ -81,7 +81,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             "a planned restart produced unexpected log output:\n{added}"
         );
     }
-    let record = cluster.history().record();
+    let record = cluster.timeline().record();
     summary.set_outcomes(&record);
     invariant::ensure_all_accepted(&record)?;
     invariant::check_all(cluster, &node_clients, rng).await

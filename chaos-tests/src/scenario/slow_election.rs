@@ -10,8 +10,8 @@ use futures::future::join_all;
 
 use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
-use crate::history::Outcome;
 use crate::scenario::{self, ScenarioReport};
+use crate::timeline::Outcome;
 use crate::{http, load, wait};
 
 /// Delays each disk sync by twice the usual vote timeout.

@@ -38,7 +38,7 @@ pub async fn measure_latency(seconds: usize) -> Result<ScenarioReport> {
         .await;
         let worst = latencies.iter().max().copied().unwrap_or_default();
         measure::report_times(summary, "login at the slow follower", latencies);
-        invariant::ensure_all_accepted(&cluster.history().record())?;
+        invariant::ensure_all_accepted(&cluster.timeline().record())?;
         let syncs = u32::try_from(cluster.metric(follower, SYNCS).await?.saturating_sub(syncs_before))?;
         summary.add("syncs at the slow follower", syncs);
         ensure!(SYNC_DELAY * syncs < started.elapsed() * 2, "the disk was not slow; use a debug build");

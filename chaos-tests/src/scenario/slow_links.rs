@@ -7,10 +7,10 @@ use anyhow::{Context as _, Result, ensure};
 use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::fault::LOW_BANDWIDTH;
-use crate::history::Outcome;
 use crate::invariant::ready_serves;
 use crate::load;
 use crate::scenario::{self, ScenarioReport};
+use crate::timeline::Outcome;
 
 /// Enough tokens that replicating them over a throttled link takes several heartbeat intervals.
 const BACKLOG_TOKENS: usize = 400;

@@ -41,7 +41,7 @@ async fn scenario(
     rounds: u64,
 ) -> Result<()> {
     let client = cluster.cluster_client().await?;
-    let gateway = SmsGateway::start(cluster.history().clone()).await?;
+    let gateway = SmsGateway::start(cluster.timeline().clone()).await?;
     prepare(&client, &gateway, rounds).await?;
     let mut leaders = 0_u64;
     for round in 0..rounds {

@@ -83,7 +83,7 @@ pub async fn run(nodes: u16, crash: Crash) -> Result<ScenarioReport> {
             }
             cluster.restart(&victims).await?;
         }
-        summary.set_outcomes(&cluster.history().record());
+        summary.set_outcomes(&cluster.timeline().record());
         invariant::check_all(cluster, &node_clients, rng).await
     })
     .await

@@ -9,11 +9,11 @@ use anyhow::{Result, bail, ensure};
 
 use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
-use crate::history::Outcome;
 use crate::invariant;
 use crate::load;
 use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
+use crate::timeline::Outcome;
 use crate::wait;
 
 /// Maximum number of rounds. Several may be needed, because the delayed entry may belong to a background job instead of
@@ -53,7 +53,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             summary.add("rounds", round);
             invariant::audited::check(cluster, &node_clients).await?;
             invariant::equal_digests::check(&node_clients, 3).await?;
-            return invariant::check_history(&cluster.history().record());
+            return invariant::check_timeline(&cluster.timeline().record());
         }
     }
     bail!("no login was replicated to the followers before the leader wrote it to disk")

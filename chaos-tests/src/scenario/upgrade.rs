@@ -62,7 +62,7 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
         report.add("format level", format!("{}, then {}", old_level.unwrap_or(1), new_level.unwrap_or(1)));
         cluster.wait_for_logins(LOGINS_PER_STEP).await?;
         clients.stop().await?;
-        invariant::ensure_all_accepted(&cluster.history().record())?;
+        invariant::ensure_all_accepted(&cluster.timeline().record())?;
         report.add("nodes with matching digests", invariant::equal_digests::check(&node_clients, 3).await?);
         measure::finish(cluster, &node_clients, rng, report).await
     };

@@ -35,7 +35,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, report: &mut Scena
     wait::until("a leader in the preferred zone", moved).await?;
     cluster.wait_for_logins(50).await?;
     clients.stop().await?;
-    invariant::ensure_all_accepted(&cluster.history().record())?;
+    invariant::ensure_all_accepted(&cluster.timeline().record())?;
 
     // The zone is only a preference: if it is down, a node in another zone becomes leader.
     client.set_config("autopilot.leader_zone", "west", None).await?;

@@ -7,7 +7,7 @@ mod batches;
 mod compare;
 mod configuration;
 mod conflicts;
-mod history;
+mod earlier_runs;
 mod pending;
 mod preflight;
 mod removed;

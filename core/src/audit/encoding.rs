@@ -1,9 +1,9 @@
-//! The encodings of a history row. An audit row without an account keeps its released bytes, and so its hash.
+//! The encodings of an audit log row. An audit row without an account keeps its released bytes, and so its hash.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::signature::SealV1;
-use super::{GenericAuditRow, GenericHistoryRow, HistoryRow, ReportRowV1};
+use super::{AuditLogRow, GenericAuditLogRow, GenericAuditRow, ReportRowV1};
 
 /// What is replicated, stored and hashed. Append only.
 #[derive(Serialize, Deserialize)]
@@ -28,7 +28,7 @@ enum Exported<Row, Text, Report, Seal> {
     Seal(Seal),
 }
 
-impl Serialize for HistoryRow {
+impl Serialize for AuditLogRow {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let stored = match self {
             Self::Audit(row) if row.account.is_empty() => Stored::Audit(row),
@@ -49,7 +49,7 @@ impl Serialize for HistoryRow {
     }
 }
 
-impl<'de, Text: Deserialize<'de> + Default> Deserialize<'de> for GenericHistoryRow<Text> {
+impl<'de, Text: Deserialize<'de> + Default> Deserialize<'de> for GenericAuditLogRow<Text> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let audit = |row: GenericAuditRow<Text>, account| Self::Audit(GenericAuditRow { account, ..row });
         if deserializer.is_human_readable() {

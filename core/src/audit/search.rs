@@ -1,4 +1,4 @@
-//! History queries: column filters, sorting and pagination.
+//! Audit log queries: column filters, sorting and pagination.
 //!
 //! All row types share the same columns, so a single index covers them. A reporting row stores its event in
 //! [`Column::Action`], its status in [`Column::TokenType`] and its count in [`Column::Info`].
@@ -7,7 +7,7 @@ mod pattern;
 
 use std::ops::{Deref, Range};
 
-use crate::audit::GenericHistoryRow;
+use crate::audit::GenericAuditLogRow;
 use crate::time::UnixMillis;
 
 pub use self::pattern::{Condition, Pattern};
@@ -52,11 +52,11 @@ pub enum RowKind {
 
 impl RowKind {
     #[must_use]
-    pub const fn from_row<Text>(row: &GenericHistoryRow<Text>) -> Self {
+    pub const fn from_row<Text>(row: &GenericAuditLogRow<Text>) -> Self {
         match row {
-            GenericHistoryRow::Audit(_) => Self::Audit,
-            GenericHistoryRow::Report(_) => Self::Report,
-            GenericHistoryRow::Seal(_) => Self::Seal,
+            GenericAuditLogRow::Audit(_) => Self::Audit,
+            GenericAuditLogRow::Report(_) => Self::Report,
+            GenericAuditLogRow::Seal(_) => Self::Seal,
         }
     }
 }
@@ -80,14 +80,14 @@ pub const TEXT_COLUMNS: [Column; 12] = [
 /// Returns a row's timestamp and its values for [`TEXT_COLUMNS`], as `str` or as unvalidated bytes.
 #[must_use]
 pub fn text_columns<'a, T: ?Sized>(
-    row: &'a GenericHistoryRow<impl Deref<Target = T>>,
+    row: &'a GenericAuditLogRow<impl Deref<Target = T>>,
     count: &'a mut String,
 ) -> (UnixMillis, [&'a T; 12])
 where
     str: AsRef<T>,
 {
     match row {
-        GenericHistoryRow::Audit(row) => {
+        GenericAuditLogRow::Audit(row) => {
             let success = if row.success { "1" } else { "0" };
             let texts = [
                 &*row.action,
@@ -105,12 +105,12 @@ where
             ];
             (row.at, texts)
         }
-        GenericHistoryRow::Report(row) => {
+        GenericAuditLogRow::Report(row) => {
             *count = row.count.to_string();
             let texts = [&*row.event, "", "", "", &*row.status, "", &*row.realm, "", count, "", "", ""];
             (row.at, texts.map(AsRef::as_ref))
         }
-        GenericHistoryRow::Seal(row) => (row.at, ["".as_ref(); 12]),
+        GenericAuditLogRow::Seal(row) => (row.at, ["".as_ref(); 12]),
     }
 }
 

@@ -151,7 +151,7 @@ pub(crate) enum Familiarity {
     },
     Unfamiliar,
     /// The user has no familiar network, so the owner cannot be told from an attacker.
-    NoHistory,
+    NoFamiliarNetwork,
 }
 
 /// What a decision has found out about a login so far.

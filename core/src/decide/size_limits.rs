@@ -126,7 +126,7 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::Undo(_)
         | Record::UsedOtps(_)
         | Record::AdminRecovery(_)
-        | Record::HistoryAnchor(_)
+        | Record::AuditAnchor(_)
         | Record::AuditGaps(_)
         | Record::FormatLevel(_)
         | Record::Nodes(_)

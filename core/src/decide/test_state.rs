@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use tessera_core::algo::foreign_hash::ForeignHash;
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::{AuditRowV1, ReportRowV1};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::{GUARDS_LEVEL, Request, TRUST_LEVEL};
@@ -496,11 +496,11 @@ impl TestState {
         for (key, record) in txn.writes {
             self.store(key, record);
         }
-        for row in txn.history {
+        for row in txn.audit_rows {
             match row {
-                HistoryRow::Audit(row) => self.audit.push(row),
-                HistoryRow::Report(row) => self.reports.push(row),
-                HistoryRow::Seal(_) => {}
+                AuditLogRow::Audit(row) => self.audit.push(row),
+                AuditLogRow::Report(row) => self.reports.push(row),
+                AuditLogRow::Seal(_) => {}
             }
         }
         Outcome::Committed(Revision(self.revision))

@@ -131,7 +131,7 @@ pub enum LongList {
     Tokens,
     Users,
     /// Row numbers from the audit log or reports.
-    History,
+    AuditLog,
 }
 
 /// A request for I/O or a slow computation, which the node performs on behalf of a decision.

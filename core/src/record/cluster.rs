@@ -1,4 +1,4 @@
-//! Records for cluster housekeeping: history retention, deleted reports and data migrations.
+//! Records for cluster housekeeping: audit log retention, deleted reports and data migrations.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use crate::time::UnixMillis;
 use crate::user::RealmName;
 
-/// The start of the retained history. All nodes have removed every row up to and including row `number`, and the hash
+/// The start of the retained audit log. All nodes have removed every row up to and including row `number`, and the hash
 /// chain continues from that row's hash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HistoryAnchorV1 {
+pub struct AuditAnchorV1 {
     /// Number of the last row removed.
     pub number: u64,
     pub hash: [u8; 32],

@@ -22,7 +22,7 @@ impl Key {
             Self::Revocation(id) => (7, &**id),
             Self::ClusterSecret(name) => (8, &**name),
             Self::Reply(hash) => (9, &**hash),
-            Self::HistoryAnchor => (10, ""),
+            Self::AuditAnchor => (10, ""),
             Self::FormatLevel => (11, ""),
             Self::Nodes => (12, ""),
             Self::Policy(name) => (13, name.as_str()),
@@ -97,7 +97,7 @@ impl Key {
             7 => Self::Revocation(text.into()),
             8 => Self::ClusterSecret(text.into()),
             9 => Self::Reply(text.into()),
-            10 => Self::HistoryAnchor,
+            10 => Self::AuditAnchor,
             11 => Self::FormatLevel,
             12 => Self::Nodes,
             13 => Self::Policy(text.into()),
@@ -252,7 +252,7 @@ mod tests {
         let mut all: Vec<Key> = text.iter().flat_map(|key| SAMPLES.map(key)).collect();
         all.extend(Channel::ALL.map(|channel| Key::Provider(channel, "x".into())));
         all.extend([
-            Key::HistoryAnchor,
+            Key::AuditAnchor,
             Key::AuditGaps,
             Key::FormatLevel,
             Key::Nodes,

@@ -1,9 +1,9 @@
 //! Transactions, the payload of the Raft log.
 //!
-//! A transaction is pure data: a read set, writes and history rows. Applying it only compares revisions and stores
+//! A transaction is pure data: a read set, writes and audit log rows. Applying it only compares revisions and stores
 //! records, without keys, clocks or knowledge of tokens. Nodes of different versions therefore apply it identically.
 
-use crate::audit::HistoryRow;
+use crate::audit::AuditLogRow;
 use serde::{Deserialize, Serialize};
 
 use crate::record::{IndexKey, Key, Record};
@@ -38,7 +38,7 @@ pub struct Txn {
     pub expects: Vec<Expectation>,
     /// Records to store, or to remove where the record is `None`. A key occurs at most once.
     pub writes: Vec<(Key, Option<Record>)>,
-    pub history: Vec<HistoryRow>,
+    pub audit_rows: Vec<AuditLogRow>,
 }
 
 /// Uniquely identifies a transaction by a node's session and a sequence number. If the outcome is unknown, the

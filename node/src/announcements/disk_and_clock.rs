@@ -50,7 +50,7 @@ impl NodeHealth {
         Self {
             disk: store.disk_space(),
             clock_offset_ms: store.clock_offset_ms(),
-            audit: store.history().problem(),
+            audit: store.audit_log().problem(),
         }
     }
 

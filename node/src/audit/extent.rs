@@ -28,16 +28,16 @@ impl AuditExtent {
 
 impl AuditLogReader {
     pub async fn extent(&self) -> Result<AuditExtent, SearchError> {
-        self.read(|Self { history, head, .. }| {
-            let oldest = history.range(1, head.number, 1)?.pop();
+        self.read(|Self { reader, head, .. }| {
+            let oldest = reader.range(1, head.number, 1)?.pop();
             Ok(AuditExtent {
                 oldest: oldest
                     .map(|row| row.decode().map(|decoded| (row.number, decoded.at())))
                     .transpose()?,
                 last_row: head.number,
-                removed_up_to: history.anchor().number,
-                bytes: history.size_on_disk()?,
-                gaps: history.gaps().after(history.anchor().number).to_vec(),
+                removed_up_to: reader.anchor().number,
+                bytes: reader.size_on_disk()?,
+                gaps: reader.gaps().after(reader.anchor().number).to_vec(),
             })
         })
         .await
@@ -46,6 +46,6 @@ impl AuditLogReader {
     /// Returns the recorded gaps that end after row `number`.
     #[must_use]
     pub fn gaps_after(&self, number: u64) -> Vec<AuditGapV1> {
-        self.history.gaps().after(number).to_vec()
+        self.reader.gaps().after(number).to_vec()
     }
 }

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use tessera_core::decide::cluster::audit_gaps::{AUDIT_GAPS_LEVEL, RecordGap};
 use tessera_core::record::AuditGapV1;
-use tessera_raft::audit_log::HistoryReader;
-use tessera_raft::cluster::{HistoryError, LostRows};
+use tessera_raft::audit_log::RowReader;
+use tessera_raft::cluster::{AuditLogError, LostRows};
 use tokio::task::spawn_blocking;
 
 use super::signing::{PublicKey, SignAuditError};
@@ -21,7 +21,7 @@ pub(crate) async fn record_lost_rows(node: Node) {
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
         let store = node.store();
-        if store.history().has_unavailable_rows()
+        if store.audit_log().has_unavailable_rows()
             && node.is_leader()
             && store.view().format_level() >= AUDIT_GAPS_LEVEL
         {
@@ -36,17 +36,18 @@ pub(crate) async fn record_lost_rows(node: Node) {
 }
 
 async fn record_first_gap(node: &Node) -> Result<(), SignAuditError> {
-    let (store, history) = (node.store(), node.store().history());
-    let head = store.barrier().await.map_err(RunError::from)?.history();
-    store.flush_history().await?;
-    if history.hash(head.number)?.is_none() {
+    let (store, audit_log) = (node.store(), node.store().audit_log());
+    let head = store.barrier().await.map_err(RunError::from)?.audit_head();
+    store.flush_audit_log().await?;
+    if audit_log.hash(head.number)?.is_none() {
         // A gap needs a row after it.
         node.sign_audit_head().await?;
     }
     let Some(lost) = store.find_lost_rows().await? else { return Ok(()) };
     let key = node.audit_key().ok_or(SignAuditError::Key)?;
-    let gap =
-        spawn_blocking(move || describe(&history, &key, &lost)).await.map_err(|_| HistoryError::Closed)??;
+    let gap = spawn_blocking(move || describe(&audit_log, &key, &lost))
+        .await
+        .map_err(|_| AuditLogError::Closed)??;
     let gap = node.sign_gap(gap)?;
     node.run_internal("audit/gap", RecordGap(gap.clone())).await?.map_err(SignAuditError::Refused)?;
     tracing::error!(
@@ -54,20 +55,20 @@ async fn record_first_gap(node: &Node) -> Result<(), SignAuditError> {
         last = gap.last,
         "recorded a gap in the audit log: no member has these rows"
     );
-    Ok(store.wait_for_history().await?)
+    Ok(store.wait_for_audit_log().await?)
 }
 
 /// Returns the unsigned record. Where it extends an earlier gap, it keeps that gap's pin, so that losing more rows
 /// cannot make a changed neighbour valid.
-fn describe(history: &HistoryReader, key: &PublicKey, lost: &LostRows) -> Result<AuditGapV1, HistoryError> {
-    let (gaps, previous, last) = (history.gaps(), lost.first - 1, lost.next.number - 1);
+fn describe(audit_log: &RowReader, key: &PublicKey, lost: &LostRows) -> Result<AuditGapV1, AuditLogError> {
+    let (gaps, previous, last) = (audit_log.gaps(), lost.first - 1, lost.next.number - 1);
     let start = match gaps.containing(previous) {
         Some(earlier) => earlier.clone(),
         None => AuditGapV1 {
             first: lost.first,
-            unsigned_from: last_signed_row(history, key, previous)? + 1,
-            since: history.row(previous)?.map(|row| row.at()),
-            previous_hash: history.hash(previous)?.ok_or(HistoryError::Unverifiable(lost.first))?,
+            unsigned_from: last_signed_row(audit_log, key, previous)? + 1,
+            since: audit_log.row(previous)?.map(|row| row.at()),
+            previous_hash: audit_log.hash(previous)?.ok_or(AuditLogError::Unverifiable(lost.first))?,
             ..AuditGapV1::default()
         },
     };
@@ -76,16 +77,16 @@ fn describe(history: &HistoryReader, key: &PublicKey, lost: &LostRows) -> Result
 }
 
 /// Returns the last row that a valid signature up to row `end` covers, or else the row before that part of the chain.
-fn last_signed_row(history: &HistoryReader, key: &PublicKey, mut end: u64) -> Result<u64, HistoryError> {
-    let anchor = history.anchor().number;
+fn last_signed_row(audit_log: &RowReader, key: &PublicKey, mut end: u64) -> Result<u64, AuditLogError> {
+    let anchor = audit_log.anchor().number;
     let start =
-        history.gaps().after(anchor).iter().rfind(|gap| gap.last < end).map_or(anchor, |gap| gap.last);
+        audit_log.gaps().after(anchor).iter().rfind(|gap| gap.last < end).map_or(anchor, |gap| gap.last);
     while end > start {
         let before = end.saturating_sub(READ_BATCH_ROWS).max(start);
-        for seal in history.range(before + 1, end, usize::MAX)?.iter().rev().filter_map(parse_seal) {
+        for seal in audit_log.range(before + 1, end, usize::MAX)?.iter().rev().filter_map(parse_seal) {
             if (start..end).contains(&seal.number)
                 && key.verify(&seal)
-                && history.hash(seal.number)? == Some(seal.hash)
+                && audit_log.hash(seal.number)? == Some(seal.hash)
             {
                 return Ok(seal.number);
             }

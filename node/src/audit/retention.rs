@@ -10,14 +10,14 @@
 
 use std::time::Duration;
 
-use tessera_core::decide::system::maintenance::TrimHistory;
+use tessera_core::decide::system::maintenance::TrimAuditLog;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, Record};
 use tessera_core::settings::AuditRetention;
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
-use tessera_raft::audit_log::HistoryReader;
-use tessera_raft::cluster::{ChainError, DiskSpace, HistoryError, HistoryHead};
+use tessera_raft::audit_log::RowReader;
+use tessera_raft::cluster::{AuditLogError, AuditLogHead, ChainError, DiskSpace};
 
 use crate::node::Node;
 use crate::request::RunError;
@@ -36,7 +36,7 @@ const READ_BATCH_ROWS: usize = 1000;
 #[derive(Debug, thiserror::Error)]
 pub enum RetentionError {
     #[error("failed to read the audit log")]
-    History(#[from] HistoryError),
+    AuditLog(#[from] AuditLogError),
     /// The rows to be removed failed verification, so they are kept as evidence.
     #[error("not trimming the audit log because it is corrupt: {0}")]
     Corrupt(ChainError),
@@ -72,9 +72,9 @@ fn low_disk_row_limit(node: &Node, previous: Option<u64>) -> Option<u64> {
     let space = node.store().disk_space().filter(DiskSpace::is_low)?;
     let state = node.store().view();
     // Lost rows at the start free no space when they are removed.
-    let anchor = state.history_anchor().number;
-    let start = state.history_gaps().containing(anchor + 1).map_or(anchor, |gap| gap.last);
-    let rows = state.history().number.saturating_sub(start);
+    let anchor = state.audit_anchor().number;
+    let start = state.audit_gaps().containing(anchor + 1).map_or(anchor, |gap| gap.last);
+    let rows = state.audit_head().number.saturating_sub(start);
     let max_rows = previous.unwrap_or_else(|| row_limit(space, rows));
     if previous.is_none() {
         tracing::warn!(
@@ -107,18 +107,18 @@ async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError>
         return Ok(0);
     }
     let state = node.store().view();
-    let removed = match state.record(&Key::HistoryAnchor).map(|slot| slot.record) {
-        Some(Record::HistoryAnchor(anchor)) => Some((anchor.number, anchor.at)),
+    let removed = match state.record(&Key::AuditAnchor).map(|slot| slot.record) {
+        Some(Record::AuditAnchor(anchor)) => Some((anchor.number, anchor.at)),
         _ => None,
     };
-    node.store().wait_for_history().await?;
-    let (head, now, history) = (state.history().number, node.store().now(), node.store().history());
-    let find_last = move || last_row_to_remove(&history, TrimLimits { retention, removed, head, now });
+    node.store().wait_for_audit_log().await?;
+    let (head, now, audit_log) = (state.audit_head().number, node.store().now(), node.store().audit_log());
+    let find_last = move || last_row_to_remove(&audit_log, TrimLimits { retention, removed, head, now });
     let Some(last) = tokio::task::spawn_blocking(find_last).await.map_err(|_| RetentionError::Stopping)??
     else {
         return Ok(0);
     };
-    let request = TrimHistory { number: last.number, hash: last.hash };
+    let request = TrimAuditLog { number: last.number, hash: last.hash };
     match node.run_internal("audit/retention", request).await?.map_err(RetentionError::Refused)? {
         true => {
             let count = last.number.saturating_sub(removed.map_or(0, |(number, _)| number));
@@ -163,17 +163,17 @@ impl TrimLimits {
 
 /// Returns the last row to remove, with its hash from the recomputed chain.
 fn last_row_to_remove(
-    history: &HistoryReader,
+    audit_log: &RowReader,
     limits: TrimLimits,
-) -> Result<Option<HistoryHead>, RetentionError> {
+) -> Result<Option<AuditLogHead>, RetentionError> {
     let by_age = match limits.age_cutoff() {
-        Some(oldest) => last_row_before(history, limits.anchor(), limits.head, oldest, limits.now)?,
+        Some(oldest) => last_row_before(audit_log, limits.anchor(), limits.head, oldest, limits.now)?,
         None => None,
     };
     let Some(last) = by_age.max(limits.count_cutoff()).filter(|last| *last > limits.anchor()) else {
         return Ok(None);
     };
-    let verified = history.verify(limits.anchor().saturating_add(1), last, TRIM_BATCH_ROWS)?;
+    let verified = audit_log.verify(limits.anchor().saturating_add(1), last, TRIM_BATCH_ROWS)?;
     match verified.error {
         Some(error) => Err(RetentionError::Corrupt(error)),
         // If the cutoff is inside a gap, verification ends before the gap.
@@ -183,7 +183,7 @@ fn last_row_to_remove(
 
 /// Returns the last row older than `oldest`. Scans linearly, because a clock correction can leave rows out of order.
 fn last_row_before(
-    history: &HistoryReader,
+    audit_log: &RowReader,
     anchor: u64,
     head: u64,
     cutoff: UnixMillis,
@@ -192,7 +192,7 @@ fn last_row_before(
     let (mut last, mut old) = (anchor, anchor);
     for _ in 0..TRIM_BATCH_ROWS / READ_BATCH_ROWS {
         // This skips missing rows, but the caller verifies the chain.
-        let rows = history.range(last.saturating_add(1), head, READ_BATCH_ROWS)?;
+        let rows = audit_log.range(last.saturating_add(1), head, READ_BATCH_ROWS)?;
         if rows.is_empty() {
             break;
         }

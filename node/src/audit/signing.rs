@@ -9,15 +9,15 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::decide::cluster::audit_signing::{AppendSignature, signing_secret};
 use tessera_core::decision::Refusal;
 use tessera_core::record::AuditGapV1;
 use tessera_core::secret::Keyring;
 use tessera_core::time::UnixMillis;
-use tessera_raft::audit_log::HistoryReader;
-use tessera_raft::cluster::{HistoryError, HistoryHead, State};
+use tessera_raft::audit_log::RowReader;
+use tessera_raft::cluster::{AuditLogError, AuditLogHead, State};
 use tokio::task::spawn_blocking;
 
 use crate::node::Node;
@@ -72,7 +72,7 @@ pub enum SignAuditError {
     #[error("the audit log signing key is missing or cannot be decrypted")]
     Key,
     #[error("failed to read the audit log")]
-    History(#[from] HistoryError),
+    AuditLog(#[from] AuditLogError),
     #[error(transparent)]
     Run(#[from] RunError),
     #[error("the signature was rejected: {0}")]
@@ -91,7 +91,7 @@ impl SigningKey {
         Some(PublicKey(self.0.public_key().as_ref().try_into().ok()?))
     }
 
-    pub(crate) fn seal(&self, at: UnixMillis, head: HistoryHead) -> SealV1 {
+    pub(crate) fn seal(&self, at: UnixMillis, head: AuditLogHead) -> SealV1 {
         let signature = self.0.sign(SealV1::message(at, head.number, &head.hash).as_bytes());
         SealV1 { at, number: head.number, hash: head.hash, signature: signature.as_ref().into() }
     }
@@ -109,7 +109,7 @@ impl Node {
     }
 
     /// Signs the audit log up to `head`, without storing the signature.
-    pub fn sign_audit_position(&self, head: HistoryHead) -> Result<SealV1, SignAuditError> {
+    pub fn sign_audit_position(&self, head: AuditLogHead) -> Result<SealV1, SignAuditError> {
         Ok(self.key_pair().ok_or(SignAuditError::Key)?.seal(self.store().now(), head))
     }
 
@@ -117,11 +117,11 @@ impl Node {
     /// periodically.
     pub async fn sign_audit_head(&self) -> Result<Option<u64>, SignAuditError> {
         // Use a barrier, because a signature that this node just made may not be applied locally yet.
-        let head = self.store().barrier().await.map_err(RunError::from)?.history();
-        self.store().wait_for_history().await?;
+        let head = self.store().barrier().await.map_err(RunError::from)?.audit_head();
+        self.store().wait_for_audit_log().await?;
         // The head is replicated, so it can be signed even if this node lacks that row.
         if head.number == 0
-            || matches!(self.store().history().row(head.number), Ok(Some(HistoryRow::Seal(_))))
+            || matches!(self.store().audit_log().row(head.number), Ok(Some(AuditLogRow::Seal(_))))
         {
             return Ok(None);
         }
@@ -146,11 +146,11 @@ pub(crate) async fn sign_periodically(node: Node) {
             last = None;
             continue;
         }
-        let (head, now, history) =
-            (node.store().view().history().number, node.store().now(), node.store().history());
-        if last.is_none() && node.store().wait_for_history().await.is_ok() {
+        let (head, now, audit_log) =
+            (node.store().view().audit_head().number, node.store().now(), node.store().audit_log());
+        if last.is_none() && node.store().wait_for_audit_log().await.is_ok() {
             // Continue the count of the previous leader.
-            last = spawn_blocking(move || last_signature(&history, head)).await.ok().flatten();
+            last = spawn_blocking(move || last_signature(&audit_log, head)).await.ok().flatten();
         }
         let (signed, at) = last.unwrap_or_default();
         if head >= signed + SIGN_AFTER_ROWS || (head > signed && now.0.abs_diff(at.0) >= SIGN_AFTER_MS) {
@@ -163,10 +163,10 @@ pub(crate) async fn sign_periodically(node: Node) {
 }
 
 /// Returns the row and time of the newest signature among the recent rows, or else row 0 and the time of their first.
-fn last_signature(history: &HistoryReader, head: u64) -> Option<(u64, UnixMillis)> {
-    let rows = history.range(head.saturating_sub(SIGN_AFTER_ROWS), head, usize::MAX).ok()?;
+fn last_signature(audit_log: &RowReader, head: u64) -> Option<(u64, UnixMillis)> {
+    let rows = audit_log.range(head.saturating_sub(SIGN_AFTER_ROWS), head, usize::MAX).ok()?;
     let seal = rows.iter().rev().find_map(|row| match row.decode() {
-        Ok(HistoryRow::Seal(seal)) => Some((seal.number, seal.at)),
+        Ok(AuditLogRow::Seal(seal)) => Some((seal.number, seal.at)),
         _ => None,
     });
     seal.or_else(|| Some((0, rows.first()?.decode().ok()?.at())))
@@ -175,7 +175,7 @@ fn last_signature(history: &HistoryReader, head: u64) -> Option<(u64, UnixMillis
 #[cfg(test)]
 mod tests {
     use tessera_core::audit::AuditRowV1;
-    use tessera_raft::audit_log::{ChainedRow, History, chain_row};
+    use tessera_raft::audit_log::{AuditLog, ChainedRow, chain_row};
     use tessera_raft::format::codec::encode_plain;
 
     use super::*;
@@ -183,20 +183,20 @@ mod tests {
     #[test]
     fn new_leader_counts_from_the_last_stored_signature() {
         let dir = tempfile::tempdir().unwrap();
-        let history = History::open(&dir.path().join("history")).unwrap();
+        let audit_log = AuditLog::open(&dir.path().join("history")).unwrap();
         let mut hash = [0; 32];
         let rows = (1..=1200).map(|number| {
             let at = UnixMillis(number);
             let row = match number {
-                100 => HistoryRow::Seal(SealV1 { at, number: 99, hash, signature: Box::default() }),
-                _ => HistoryRow::Audit(AuditRowV1 { at, ..AuditRowV1::default() }),
+                100 => AuditLogRow::Seal(SealV1 { at, number: 99, hash, signature: Box::default() }),
+                _ => AuditLogRow::Audit(AuditRowV1 { at, ..AuditRowV1::default() }),
             };
             hash = chain_row(&hash, number, &row).unwrap();
             ChainedRow { number, bytes: encode_plain(&row).unwrap(), hash }
         });
-        history.insert_verified(rows.collect()).unwrap();
+        audit_log.insert_verified(rows.collect()).unwrap();
         for (head, signed, at) in [(50, 0, 1), (900, 99, 100), (1200, 0, 200)] {
-            assert_eq!(last_signature(&history.reader(), head), Some((signed, UnixMillis(at))));
+            assert_eq!(last_signature(&audit_log.reader(), head), Some((signed, UnixMillis(at))));
         }
     }
 }

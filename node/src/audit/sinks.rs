@@ -66,12 +66,14 @@ impl Node {
     /// Returns the age in seconds of the oldest stored row after `position`, or 0 if there is none. Returns `None` if
     /// the row cannot be read.
     pub async fn sink_lag_seconds(&self, position: u64) -> Option<u64> {
-        let history = self.store().history();
-        let rows = spawn_blocking(move || history.range(position.saturating_add(1), u64::MAX, 1))
+        let audit_log = self.store().audit_log();
+        let rows = spawn_blocking(move || audit_log.range(position.saturating_add(1), u64::MAX, 1))
             .await
             .ok()?
             .ok()?;
-        let Some(row) = rows.first() else { return self.store().history().problem().is_none().then_some(0) };
+        let Some(row) = rows.first() else {
+            return self.store().audit_log().problem().is_none().then_some(0);
+        };
         let at = row.decode().ok()?.at();
         Some(self.store().now().seconds().saturating_sub(at.seconds()))
     }

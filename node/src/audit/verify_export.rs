@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::record::AuditGapV1;
 use tessera_raft::audit_log::chain_row;
-use tessera_raft::cluster::{ChainHash, HistoryHead};
+use tessera_raft::cluster::{AuditLogHead, ChainHash};
 
 use super::signing::PublicKey;
 
@@ -33,7 +33,7 @@ pub enum ExportVerifyError {
 #[derive(Clone, Debug)]
 pub struct ExportVerifier {
     key: PublicKey,
-    last: HistoryHead,
+    last: AuditLogHead,
     /// Hashes of the rows that the next signature may cover.
     recent_hashes: BTreeMap<u64, ChainHash>,
     seals: u64,
@@ -45,7 +45,7 @@ pub struct ExportVerifier {
 impl ExportVerifier {
     /// Creates a verifier at the chain position given in the export. The first signature authenticates that position.
     #[must_use]
-    pub fn new(start: HistoryHead, key: PublicKey) -> Self {
+    pub fn new(start: AuditLogHead, key: PublicKey) -> Self {
         let recent = BTreeMap::from([(start.number, start.hash)]);
         Self {
             key,
@@ -71,7 +71,7 @@ impl ExportVerifier {
     }
 
     /// Verifies the next row against its stated hash.
-    pub fn add(&mut self, number: u64, row: &HistoryRow, hash: &ChainHash) -> Result<(), ExportVerifyError> {
+    pub fn add(&mut self, number: u64, row: &AuditLogRow, hash: &ChainHash) -> Result<(), ExportVerifyError> {
         let (mut next, mut previous, mut expected) =
             (self.last.number.saturating_add(1), self.last.hash, *hash);
         if let Some(gap) = self.stated_gaps.iter().find(|gap| gap.first == next) {
@@ -87,7 +87,7 @@ impl ExportVerifier {
         if !chain_row(&previous, number, row).is_ok_and(|computed| computed == expected) {
             return Err(ExportVerifyError::Changed(number));
         }
-        if let HistoryRow::Seal(seal) = row {
+        if let AuditLogRow::Seal(seal) = row {
             let hash_matches = self.recent_hashes.get(&seal.number).is_none_or(|hash| *hash == seal.hash);
             // A signature that covers only rows older than the export says nothing about the exported rows.
             let is_in_export = self.recent_hashes.contains_key(&seal.number);
@@ -100,7 +100,7 @@ impl ExportVerifier {
                 self.recent_hashes = self.recent_hashes.split_off(&seal.number);
             }
         }
-        self.last = HistoryHead { number, hash: *hash };
+        self.last = AuditLogHead { number, hash: *hash };
         self.recent_hashes.insert(number, *hash);
         Ok(())
     }

@@ -1,10 +1,10 @@
-//! Verifies history rows against the next signature, or against the chain head in the replicated state.
+//! Verifies audit log rows against the next signature, or against the chain head in the replicated state.
 
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::record::AuditGapV1;
-use tessera_raft::audit_log::{ChainedRow, HistoryReader, next_chain_hash};
-use tessera_raft::cluster::{HistoryCheck, HistoryError, HistoryHead};
+use tessera_raft::audit_log::{ChainedRow, RowReader, next_chain_hash};
+use tessera_raft::cluster::{AuditLogError, AuditLogHead, ChainCheck};
 
 use super::signing::PublicKey;
 use crate::node::Node;
@@ -17,8 +17,8 @@ const SEGMENT_ROWS_MAX: usize = 20_000;
 
 /// Reads and verifies rows. It caches rows up to the next signature, so callers should read in ascending order.
 pub(super) struct RowVerifier<'a> {
-    history: &'a HistoryReader,
-    head: HistoryHead,
+    audit_log: &'a RowReader,
+    head: AuditLogHead,
     key: Option<&'a PublicKey>,
     segment: Vec<(ChainedRow, bool)>,
 }
@@ -26,22 +26,22 @@ pub(super) struct RowVerifier<'a> {
 /// Returns the signature that a row contains, if any.
 pub(super) fn parse_seal(row: &ChainedRow) -> Option<SealV1> {
     match row.decode() {
-        Ok(HistoryRow::Seal(seal)) => Some(seal),
+        Ok(AuditLogRow::Seal(seal)) => Some(seal),
         _ => None,
     }
 }
 
 impl<'a> RowVerifier<'a> {
     pub(super) const fn new(
-        history: &'a HistoryReader,
-        head: HistoryHead,
+        audit_log: &'a RowReader,
+        head: AuditLogHead,
         key: Option<&'a PublicKey>,
     ) -> Self {
-        Self { history, head, key, segment: Vec::new() }
+        Self { audit_log, head, key, segment: Vec::new() }
     }
 
     /// Returns a row and whether it is verified, or `None` if it has been pruned.
-    pub(super) fn row(&mut self, number: u64) -> Result<Option<(ChainedRow, bool)>, HistoryError> {
+    pub(super) fn row(&mut self, number: u64) -> Result<Option<(ChainedRow, bool)>, AuditLogError> {
         let known = |segment: &[(ChainedRow, bool)]| {
             let at = segment.binary_search_by_key(&number, |(row, _)| row.number).ok()?;
             segment.get(at).cloned()
@@ -54,13 +54,13 @@ impl<'a> RowVerifier<'a> {
     }
 
     /// Reads the rows from `first` up to the next signed row, or up to the head.
-    fn read(&self, first: u64) -> Result<Vec<(ChainedRow, bool)>, HistoryError> {
-        let mut previous = self.history.hash(first.saturating_sub(1))?.unwrap_or_default();
+    fn read(&self, first: u64) -> Result<Vec<(ChainedRow, bool)>, AuditLogError> {
+        let mut previous = self.audit_log.hash(first.saturating_sub(1))?.unwrap_or_default();
         let mut rows: Vec<(ChainedRow, bool)> = Vec::new();
         let mut next = first;
         let mut end = None;
         while end.is_none() && next <= self.head.number && rows.len() < SEGMENT_ROWS_MAX {
-            let more = self.history.range(next, self.head.number, READ_BATCH_ROWS)?;
+            let more = self.audit_log.range(next, self.head.number, READ_BATCH_ROWS)?;
             if more.is_empty() {
                 break;
             }
@@ -81,7 +81,7 @@ impl<'a> RowVerifier<'a> {
             Some((row, _)) if row.number == self.head.number => (row.number, row.hash == self.head.hash),
             Some((row, _)) => {
                 let is_before_gap =
-                    self.history.gaps().after(row.number).iter().any(|gap| gap.unsigned_from <= row.number);
+                    self.audit_log.gaps().after(row.number).iter().any(|gap| gap.unsigned_from <= row.number);
                 (row.number, rows.len() >= SEGMENT_ROWS_MAX && !is_before_gap)
             }
             None => (0, false),
@@ -127,7 +127,7 @@ impl AuditSignatureError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuditCheck {
     /// The result of verifying the hash chain.
-    pub chain: HistoryCheck,
+    pub chain: ChainCheck,
     /// Number of valid signatures in the verified rows.
     pub seals: u64,
     /// The last row covered by a signature, or 0.
@@ -140,27 +140,27 @@ pub struct AuditCheck {
 
 impl Node {
     /// Verifies the hash chain and signatures of up to `limit` local rows, starting at `from`.
-    pub async fn verify_audit(&self, from: u64, limit: usize) -> Result<AuditCheck, HistoryError> {
-        let chain = self.store().verify_history(from, limit).await?;
-        let (history, key) = (self.store().history(), self.audit_key());
-        let check = move || check_seals(&history, key.as_ref(), from, chain);
-        tokio::task::spawn_blocking(check).await.unwrap_or(Err(HistoryError::Closed))
+    pub async fn verify_audit(&self, from: u64, limit: usize) -> Result<AuditCheck, AuditLogError> {
+        let chain = self.store().verify_chain(from, limit).await?;
+        let (audit_log, key) = (self.store().audit_log(), self.audit_key());
+        let check = move || check_seals(&audit_log, key.as_ref(), from, chain);
+        tokio::task::spawn_blocking(check).await.unwrap_or(Err(AuditLogError::Closed))
     }
 }
 
 fn check_seals(
-    history: &HistoryReader,
+    audit_log: &RowReader,
     key: Option<&PublicKey>,
     from: u64,
-    chain: HistoryCheck,
-) -> Result<AuditCheck, HistoryError> {
-    let gaps = history.gaps().after(chain.anchor.number).to_vec();
+    chain: ChainCheck,
+) -> Result<AuditCheck, AuditLogError> {
+    let gaps = audit_log.gaps().after(chain.anchor.number).to_vec();
     let forged = gaps.iter().find(|gap| !key.is_some_and(|key| key.verify_gap(gap)));
     let error = forged.map(|gap| AuditSignatureError::ForgedGap(gap.first));
     let mut check = AuditCheck { chain, seals: 0, signed: 0, error, gaps };
     let mut next = from.max(chain.anchor.number.saturating_add(1));
     while next <= chain.verified.number {
-        let rows = history.range(next, chain.verified.number, READ_BATCH_ROWS)?;
+        let rows = audit_log.range(next, chain.verified.number, READ_BATCH_ROWS)?;
         let Some(last) = rows.last() else { break };
         next = last.number.saturating_add(1);
         for row in &rows {
@@ -174,7 +174,7 @@ fn check_seals(
             }
             // The signed row may have been pruned in the meantime.
             let removed = seal.number < chain.anchor.number;
-            if !removed && history.hash(seal.number)? != Some(seal.hash) {
+            if !removed && audit_log.hash(seal.number)? != Some(seal.hash) {
                 check.error = Some(AuditSignatureError::RowMismatch(row.number));
                 return Ok(check);
             }

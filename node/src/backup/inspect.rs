@@ -168,7 +168,7 @@ const fn record_label(key: &Key) -> &'static str {
         Key::ClusterSecret(_) => "cluster secrets",
         Key::Reply(_) => "kept replies",
         Key::AuditGaps => "audit log gaps",
-        Key::HistoryAnchor => "audit trail anchors",
+        Key::AuditAnchor => "audit trail anchors",
         Key::FormatLevel => "format levels",
         Key::Nodes => "lists of nodes",
         Key::Policy(_) => "policies",

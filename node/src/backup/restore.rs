@@ -98,10 +98,10 @@ fn decide_restore(
     key_rotation::sync_keyring(state, &mut ring).map_err(|error| error.to_string())?;
     let caller =
         Caller { action: "restore".to_owned(), server: config.node.name.clone(), ..Caller::default() };
-    let history = hex(&header.history_hash);
+    let chain_hash = hex(&header.audit_hash);
     let origin = format!(
-        "restored from revision {} of cluster {}, whose audit log had {} rows with the chain hash {history}",
-        header.revision, header.cluster, header.history_number
+        "restored from revision {} of cluster {}, whose audit log had {} rows with the chain hash {chain_hash}",
+        header.revision, header.cluster, header.last_audit_row
     );
     let request = Restore { origin, otps_to_skip: options.otps_to_skip };
     decide_offline(state, &ring, &caller, options.now, &request)

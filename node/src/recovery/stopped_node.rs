@@ -9,7 +9,7 @@ use tessera_core::decide::cluster::key_rotation;
 use tessera_core::secret::Keyring;
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
-use tessera_raft::audit_log::HistoryError;
+use tessera_raft::audit_log::AuditLogError;
 use tessera_raft::recovery::backup_archive;
 use tessera_raft::recovery::restore::RestoreError;
 use tessera_raft::recovery::stopped_store::{LockedDir, ReadError, StoppedStore};
@@ -48,7 +48,7 @@ pub enum StoppedNodeError {
     #[error("failed to switch to the owner of the data directory; run the command as that user")]
     SwitchUser(#[source] std::io::Error),
     #[error(transparent)]
-    History(#[from] HistoryError),
+    AuditLog(#[from] AuditLogError),
     #[error("failed to write the export")]
     Export(#[source] std::io::Error),
     #[error("failed to recover the cluster; nothing is lost, so fix the cause and run the command again")]

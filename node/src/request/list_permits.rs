@@ -14,7 +14,7 @@ const CONCURRENT_TOKEN_LISTS_MAX: usize = 1;
 /// blocked by one slow client.
 const MAX_USER_LISTS: usize = 2;
 /// Maximum number of large audit or report lists that may be built at the same time.
-const MAX_HISTORY_LISTS: usize = 1;
+const MAX_AUDIT_LOG_LISTS: usize = 1;
 /// How long a user list may keep its permit when all permits are taken. Token and audit lists have no time limit,
 /// because the help desk does not depend on them.
 const USER_LIST_TIMEOUT: Duration = Duration::from_secs(300);
@@ -28,7 +28,7 @@ pub(crate) struct NoPermit;
 pub(crate) struct ListLimiter {
     tokens: Arc<Semaphore>,
     users: Arc<Semaphore>,
-    history: Arc<Semaphore>,
+    audit_log: Arc<Semaphore>,
     acquire_timeout: Duration,
 }
 
@@ -38,7 +38,7 @@ impl Default for ListLimiter {
         Self {
             tokens: permits(CONCURRENT_TOKEN_LISTS_MAX),
             users: permits(MAX_USER_LISTS),
-            history: permits(MAX_HISTORY_LISTS),
+            audit_log: permits(MAX_AUDIT_LOG_LISTS),
             acquire_timeout: ACQUIRE_TIMEOUT,
         }
     }
@@ -49,7 +49,7 @@ impl Default for ListLimiter {
 pub struct ListPermits {
     tokens: Option<OwnedSemaphorePermit>,
     pub(crate) users: Option<OwnedSemaphorePermit>,
-    history: Option<OwnedSemaphorePermit>,
+    audit_log: Option<OwnedSemaphorePermit>,
     /// When the `users` permit expires.
     users_deadline: Option<Instant>,
 }
@@ -75,7 +75,7 @@ impl ListPermits {
     }
 
     pub(crate) const fn holds_any(&self) -> bool {
-        self.tokens.is_some() || self.users.is_some() || self.history.is_some()
+        self.tokens.is_some() || self.users.is_some() || self.audit_log.is_some()
     }
 }
 
@@ -85,7 +85,7 @@ impl ListLimiter {
         let (slot, semaphore) = match list {
             LongList::Tokens => (&mut permits.tokens, &self.tokens),
             LongList::Users => (&mut permits.users, &self.users),
-            LongList::History => (&mut permits.history, &self.history),
+            LongList::AuditLog => (&mut permits.audit_log, &self.audit_log),
         };
         if slot.is_none() {
             let Ok(Ok(permit)) = timeout(self.acquire_timeout, Arc::clone(semaphore).acquire_owned()).await

@@ -309,7 +309,7 @@ async fn resolver_timeout_is_audited_as_unavailable() {
         runner.connectors.unresponsive = true;
         runner.run(&Probe, Caller::default()).await.unwrap().unwrap();
         let sent = runner.store.committed.lock().unwrap();
-        let tessera_core::audit::HistoryRow::Audit(row) = &sent[0].history[0] else { panic!() };
+        let tessera_core::audit::AuditLogRow::Audit(row) = &sent[0].audit_rows[0] else { panic!() };
         assert!(row.info.contains("timed out after"), "{}", row.info);
         assert_eq!(&*row.server, "otp1");
     }
@@ -428,7 +428,7 @@ async fn oversized_change_is_explained_and_audited_only_for_an_administrator() {
     let node = runner(MockStore::new([too_large(), committed()]));
     assert_eq!(node.run(&Probe, admin.clone()).await.unwrap(), Err(Refusal::too_large()));
     let audited = node.store.committed.lock().unwrap().pop().unwrap();
-    assert!(format!("{:?}", audited.history).contains("too large"));
+    assert!(format!("{:?}", audited.audit_rows).contains("too large"));
 
     for (caller, second) in [(Caller::default(), committed()), (admin, too_large())] {
         let result = runner(MockStore::new([too_large(), second])).run(&Probe, caller).await;

@@ -149,7 +149,7 @@ async fn restore_and_verify(backup: &GoldenBackup) -> (Node, tempfile::TempDir) 
 #[tokio::test(flavor = "multi_thread")]
 async fn restores_format_level_1_backup() {
     let (node, _dir) = restore_and_verify(&LEVEL_1).await;
-    let restore_row = node.store().history().range(1, 1, 1).unwrap();
+    let restore_row = node.store().audit_log().range(1, 1, 1).unwrap();
     let text = String::from_utf8_lossy(&restore_row[0].bytes).into_owned();
     assert!(
         text.contains("4c687883-7865-426f-827e-fdb6437b1555"),

@@ -107,7 +107,7 @@ async fn migrates_version_0_1_data_without_other_changes() {
     let audit_log = node.audit_log().await.unwrap();
     let mut audited = Vec::new();
     for (_, row) in audit_log.rows_with_hashes(1, 1000).await.unwrap() {
-        if let tessera_core::audit::HistoryRow::Audit(row) = row
+        if let tessera_core::audit::AuditLogRow::Audit(row) = row
             && &*row.action == "upgrade"
         {
             assert!(row.success && row.action_detail.starts_with("removed from realms"), "{row:?}");

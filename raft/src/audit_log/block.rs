@@ -7,7 +7,7 @@
 //! A block needs more than one part only if it consists of a single oversized row. The key is
 //! `first row number u64 | part u16`, big-endian. The value of part 0 is prefixed with `part count u16`.
 
-use super::{ChainedRow, HistoryError};
+use super::{AuditLogError, ChainedRow};
 
 const PART_BYTES: usize = 3 * 1024;
 
@@ -29,9 +29,9 @@ pub(super) fn read_block(
     first_key: &[u8],
     value: &[u8],
     parts: &mut sled::Iter,
-) -> Result<Vec<ChainedRow>, HistoryError> {
-    let number = row_number(first_key).ok_or(HistoryError::CorruptRow(0))?;
-    let corrupt = || HistoryError::CorruptRow(number);
+) -> Result<Vec<ChainedRow>, AuditLogError> {
+    let number = row_number(first_key).ok_or(AuditLogError::CorruptRow(0))?;
+    let corrupt = || AuditLogError::CorruptRow(number);
     let (count, bytes) =
         value.split_first_chunk::<2>().filter(|_| first_key == key(number, 0)).ok_or_else(corrupt)?;
     let mut block = bytes.to_vec();
@@ -62,13 +62,13 @@ fn split_block(first: u64, block: &[u8]) -> Option<Vec<ChainedRow>> {
 }
 
 /// Packs rows into blocks of consecutive rows.
-pub(super) fn put_blocks(batch: &mut sled::Batch, mut rows: Vec<&ChainedRow>) -> Result<(), HistoryError> {
+pub(super) fn put_blocks(batch: &mut sled::Batch, mut rows: Vec<&ChainedRow>) -> Result<(), AuditLogError> {
     rows.sort_by_key(|row| row.number);
     let mut block = Vec::new();
     let mut first = 0;
     let mut next = 0;
     for row in &rows {
-        let length = u32::try_from(row.bytes.len()).map_err(|_| HistoryError::CorruptRow(row.number))?;
+        let length = u32::try_from(row.bytes.len()).map_err(|_| AuditLogError::CorruptRow(row.number))?;
         let full = block.len() + row.hash.len() + 4 + row.bytes.len() > PART_BYTES;
         if !block.is_empty() && (full || row.number != next) {
             put_parts(batch, first, &block)?;
@@ -85,10 +85,10 @@ pub(super) fn put_blocks(batch: &mut sled::Batch, mut rows: Vec<&ChainedRow>) ->
     if block.is_empty() { Ok(()) } else { put_parts(batch, first, &block) }
 }
 
-fn put_parts(batch: &mut sled::Batch, first: u64, block: &[u8]) -> Result<(), HistoryError> {
+fn put_parts(batch: &mut sled::Batch, first: u64, block: &[u8]) -> Result<(), AuditLogError> {
     let (head, rest) = block.split_at_checked(PART_BYTES).unwrap_or((block, &[]));
     let count = 1 + rest.len().div_ceil(PART_BYTES);
-    let count = u16::try_from(count).map_err(|_| HistoryError::CorruptRow(first))?;
+    let count = u16::try_from(count).map_err(|_| AuditLogError::CorruptRow(first))?;
     let mut value = count.to_be_bytes().to_vec();
     value.extend_from_slice(head);
     batch.insert(&key(first, 0), value);

@@ -7,7 +7,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::{HistoryError, catch_sled_panic};
+use super::{AuditLogError, catch_sled_panic};
 use crate::storage::disk::io_error;
 use crate::storage::wal::sync_dir;
 
@@ -25,7 +25,7 @@ pub(super) struct Database {
 
 impl Database {
     /// Opens the database and syncs it, because a killed process may have left rows only in the page cache.
-    pub(super) fn open(dir: &Path) -> Result<Self, HistoryError> {
+    pub(super) fn open(dir: &Path) -> Result<Self, AuditLogError> {
         catch_sled_panic(|| {
             let db = sled::Config::new().path(dir).flush_every_ms(None).cache_capacity(CACHE_BYTES).open()?;
             let (rows, meta) = (db.open_tree("rows")?, db.open_tree("meta")?);
@@ -36,7 +36,7 @@ impl Database {
     }
 
     /// Makes all writes so far survive a power cut.
-    pub(super) fn sync(&self) -> Result<(), HistoryError> {
+    pub(super) fn sync(&self) -> Result<(), AuditLogError> {
         catch_sled_panic(|| Ok(self.db.flush()?))?;
         let synced = sync_contents(&self.dir.join("blobs")).and_then(|()| self.file.sync_data());
         Ok(synced.map_err(io_error("sync", &self.dir))?)

@@ -15,14 +15,14 @@ use tessera_core::time::UnixMillis;
 
 use super::login_rollup::decode_column;
 use super::search_index::{Segment, kind_code, segment_of};
-use super::{HistoryError, HistoryReader};
+use super::{AuditLogError, RowReader};
 
 /// Applies separately to accepted logins and to the others, so that an attack cannot displace real logins.
 const LOGINS_MAX: usize = if cfg!(test) { 8 } else { 100_000 };
 
-impl HistoryReader {
+impl RowReader {
     /// Returns the distinct logins since a time, newest first. Omits attempts with unknown user names or keys.
-    pub fn distinct_logins(&self, since: UnixMillis) -> Result<DistinctLogins, HistoryError> {
+    pub fn distinct_logins(&self, since: UnixMillis) -> Result<DistinctLogins, AuditLogError> {
         let head = self.status().contiguous_up_to;
         self.index.catch_up(self)?;
         let first_row = self.anchor().number.saturating_add(1);
@@ -145,20 +145,20 @@ impl<'a> SharedIds<'a> {
 
 #[cfg(test)]
 mod tests {
-    use tessera_core::audit::{AuditRowV1, HistoryRow};
+    use tessera_core::audit::{AuditLogRow, AuditRowV1};
 
     use super::*;
-    use crate::audit_log::{ChainedRow, History, chain_row};
+    use crate::audit_log::{AuditLog, ChainedRow, chain_row};
     use crate::format::codec;
 
     /// Scans 200 rows, whose times are their numbers. `login` returns a row's user and success.
     fn scan(since: u64, login: fn(u64) -> (String, bool)) -> DistinctLogins {
         let dir = tempfile::tempdir().unwrap();
-        let history = History::open(&dir.path().join("history")).unwrap();
-        let mut hash = history.reader().tail().unwrap().hash;
+        let audit_log = AuditLog::open(&dir.path().join("history")).unwrap();
+        let mut hash = audit_log.reader().tail().unwrap().hash;
         let rows = (1..=200).map(|number| {
             let (user, success) = login(number);
-            let row = HistoryRow::Audit(AuditRowV1 {
+            let row = AuditLogRow::Audit(AuditRowV1 {
                 at: UnixMillis(number),
                 action: "validate/radius".into(),
                 success,
@@ -170,9 +170,9 @@ mod tests {
             hash = chain_row(&hash, number, &row).unwrap();
             ChainedRow { number, bytes: codec::encode_plain(&row).unwrap(), hash }
         });
-        history.append(rows.collect()).unwrap();
-        history.drain().unwrap();
-        history.reader().distinct_logins(UnixMillis(since)).unwrap()
+        audit_log.append(rows.collect()).unwrap();
+        audit_log.drain().unwrap();
+        audit_log.reader().distinct_logins(UnixMillis(since)).unwrap()
     }
 
     #[test]

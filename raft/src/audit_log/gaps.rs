@@ -7,7 +7,7 @@ use std::sync::Arc;
 use tessera_core::record::AuditGapV1;
 use tessera_core::state::txn::Revision;
 
-use super::{ChainHash, ChainedRow, History, HistoryReader, next_chain_hash};
+use super::{AuditLog, ChainHash, ChainedRow, RowReader, next_chain_hash};
 use crate::concurrency::mutex::locked;
 
 #[derive(Clone, Debug, Default)]
@@ -44,14 +44,14 @@ impl ChainedRow {
     }
 }
 
-impl HistoryReader {
+impl RowReader {
     #[must_use]
     pub fn gaps(&self) -> Gaps {
         locked(&self.counters.gaps).clone()
     }
 }
 
-impl History {
+impl AuditLog {
     /// Adopts the gaps of the replicated state, unless newer ones are known.
     pub fn set_gaps(&self, gaps: Gaps) {
         {

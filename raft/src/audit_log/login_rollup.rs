@@ -16,7 +16,7 @@ use tessera_core::audit::search::{Column, RowKind};
 use tessera_core::time::UnixMillis;
 
 use super::search_index::{Segment, kind_code, row_range, segment_of};
-use super::{HistoryError, HistoryReader};
+use super::{AuditLogError, RowReader};
 use crate::concurrency::mutex::locked;
 
 const HOUR_MS: u64 = 3_600_000;
@@ -56,10 +56,10 @@ impl RollupCache {
     }
 }
 
-impl HistoryReader {
+impl RowReader {
     /// Returns the counts for the hours that start at or after `since`, in no particular order. An hour that spans
     /// several segments has separate entries for each.
-    pub fn hourly_logins(&self, since: UnixMillis) -> Result<Vec<HourlyLogins>, HistoryError> {
+    pub fn hourly_logins(&self, since: UnixMillis) -> Result<Vec<HourlyLogins>, AuditLogError> {
         let head = self.status().contiguous_up_to;
         self.index.catch_up(self)?;
         let rows = self.anchor().number.saturating_add(1)..=head;
@@ -78,7 +78,7 @@ impl HistoryReader {
     }
 
     /// Rolls up the recent full segments and drops the roll-ups of older ones.
-    pub(super) fn maintain_rollups(&self) -> Result<(), HistoryError> {
+    pub(super) fn maintain_rollups(&self) -> Result<(), AuditLogError> {
         let rows = self.anchor().number.saturating_add(1)..=u64::MAX;
         let (mut oldest, mut newest_row_at) = (segment_of(*rows.start()), 0);
         for number in (oldest..self.index.active_segment()).rev() {
@@ -94,7 +94,7 @@ impl HistoryReader {
     }
 
     /// Returns the roll-up of the part of `rows` that lies in segment `number`. The rows must already be indexed.
-    fn rollup(&self, number: u64, rows: &RangeInclusive<u64>) -> Result<Arc<Rollup>, HistoryError> {
+    fn rollup(&self, number: u64, rows: &RangeInclusive<u64>) -> Result<Arc<Rollup>, AuditLogError> {
         let (first, last) = row_range(number).into_inner();
         let rows = first.max(*rows.start())..=last.min(*rows.end());
         if let Some(cached) = locked(&self.rollups.0).get(&number).filter(|cached| cached.rows == rows) {
@@ -160,17 +160,17 @@ fn count_logins(segment: &Segment, rows: &RangeInclusive<u64>) -> Option<Vec<Hou
 #[cfg(test)]
 mod tests {
     use tessera_core::audit::reason::FailureReason;
-    use tessera_core::audit::{AuditRowV1, HistoryRow};
+    use tessera_core::audit::{AuditLogRow, AuditRowV1};
     use tessera_core::record::AuditGapV1;
     use tessera_core::state::txn::Revision;
 
     use super::*;
-    use crate::audit_log::{ChainedRow, Gaps, History, HistoryHead, chain_row};
+    use crate::audit_log::{AuditLog, AuditLogHead, ChainedRow, Gaps, chain_row};
     use crate::format::codec;
 
     /// Appends rows at a rate of 100 per hour. Every five rows hold two accepted logins and one rejected login.
-    fn append(history: &History, count: u64, realm: fn(u64) -> String) {
-        let HistoryHead { number: last, mut hash } = history.reader().tail().unwrap();
+    fn append(audit_log: &AuditLog, count: u64, realm: fn(u64) -> String) {
+        let AuditLogHead { number: last, mut hash } = audit_log.reader().tail().unwrap();
         let rows = (last..last + count).map(|position| {
             let (action, success, detail) = match position % 5 {
                 0 => ("validate/check", true, ""),
@@ -179,7 +179,7 @@ mod tests {
                 3 => ("validate/check", false, "challenge created"),
                 _ => ("validate/check_status", true, ""),
             };
-            let row = HistoryRow::Audit(AuditRowV1 {
+            let row = AuditLogRow::Audit(AuditRowV1 {
                 at: UnixMillis(position * 36_000),
                 action: action.into(),
                 success,
@@ -190,59 +190,61 @@ mod tests {
             hash = chain_row(&hash, position + 1, &row).unwrap();
             ChainedRow { number: position + 1, bytes: codec::encode_plain(&row).unwrap(), hash }
         });
-        history.append(rows.collect()).unwrap();
-        history.drain().unwrap();
+        audit_log.append(rows.collect()).unwrap();
+        audit_log.drain().unwrap();
     }
 
     /// Returns the accepted and rejected logins of the first three hours.
-    fn counts(history: &History, since: u64) -> [[u64; 2]; 3] {
+    fn counts(audit_log: &AuditLog, since: u64) -> [[u64; 2]; 3] {
         let mut hours = [[0; 2]; 3];
         let outcomes = [LoginOutcome::Accepted, LoginOutcome::Rejected(Some(FailureReason::WrongOtp))];
-        for entry in history.reader().hourly_logins(UnixMillis(since)).unwrap() {
+        for entry in audit_log.reader().hourly_logins(UnixMillis(since)).unwrap() {
             let column = outcomes.iter().position(|outcome| *outcome == entry.outcome).unwrap();
             hours[usize::try_from(entry.hour.0 / HOUR_MS).unwrap()][column] += entry.count;
         }
-        history.reader().maintain_rollups().unwrap();
+        audit_log.reader().maintain_rollups().unwrap();
         hours
     }
 
     #[test]
     fn counts_follow_appends_restarts_and_retention() {
         let dir = tempfile::tempdir().unwrap();
-        let open = || History::open(&dir.path().join("history")).unwrap();
-        let history = open();
-        assert_eq!(counts(&history, 0), [[0, 0]; 3]);
-        append(&history, 150, |_| "corp".to_owned());
-        assert_eq!(counts(&history, 0), [[40, 20], [20, 10], [0, 0]]);
-        append(&history, 150, |_| "corp".to_owned());
-        assert_eq!(counts(&history, 0), [[40, 20]; 3]);
-        assert_eq!(counts(&history, 2 * HOUR_MS), [[0, 0], [0, 0], [40, 20]]);
+        let open = || AuditLog::open(&dir.path().join("history")).unwrap();
+        let audit_log = open();
+        assert_eq!(counts(&audit_log, 0), [[0, 0]; 3]);
+        append(&audit_log, 150, |_| "corp".to_owned());
+        assert_eq!(counts(&audit_log, 0), [[40, 20], [20, 10], [0, 0]]);
+        append(&audit_log, 150, |_| "corp".to_owned());
+        assert_eq!(counts(&audit_log, 0), [[40, 20]; 3]);
+        assert_eq!(counts(&audit_log, 2 * HOUR_MS), [[0, 0], [0, 0], [40, 20]]);
 
-        drop(history);
-        let history = open();
-        assert_eq!(counts(&history, 0), [[40, 20]; 3]);
-        history.trim(HistoryHead { number: 75, hash: history.reader().hash(75).unwrap().unwrap() }).unwrap();
-        assert_eq!(counts(&history, 0), [[10, 5], [40, 20], [40, 20]]);
+        drop(audit_log);
+        let audit_log = open();
+        assert_eq!(counts(&audit_log, 0), [[40, 20]; 3]);
+        audit_log
+            .trim(AuditLogHead { number: 75, hash: audit_log.reader().hash(75).unwrap().unwrap() })
+            .unwrap();
+        assert_eq!(counts(&audit_log, 0), [[10, 5], [40, 20], [40, 20]]);
     }
 
     #[test]
     fn counts_pass_over_a_gap_of_several_segments() {
         let dir = tempfile::tempdir().unwrap();
-        let history = History::open(&dir.path().join("history")).unwrap();
-        append(&history, 300, |_| "corp".to_owned());
-        assert_eq!(counts(&history, 0), [[40, 20]; 3]);
+        let audit_log = AuditLog::open(&dir.path().join("history")).unwrap();
+        append(&audit_log, 300, |_| "corp".to_owned());
+        assert_eq!(counts(&audit_log, 0), [[40, 20]; 3]);
         let gap = AuditGapV1 { first: 111, last: 275, ..AuditGapV1::default() };
-        history.set_gaps(Gaps { revision: Revision(1), list: Arc::new(vec![gap]) });
-        assert_eq!(counts(&history, HOUR_MS), [[0, 0], [4, 2], [10, 5]]);
+        audit_log.set_gaps(Gaps { revision: Revision(1), list: Arc::new(vec![gap]) });
+        assert_eq!(counts(&audit_log, HOUR_MS), [[0, 0], [4, 2], [10, 5]]);
     }
 
     #[test]
     fn invented_realms_are_counted_without_growing_the_rollup() {
         let dir = tempfile::tempdir().unwrap();
-        let history = History::open(&dir.path().join("history")).unwrap();
-        append(&history, 60, |row| if row < 50 { format!("invented{row}") } else { "corp".to_owned() });
-        assert_eq!(counts(&history, 0)[0], [24, 12]);
-        let logins = history.reader().hourly_logins(UnixMillis(0)).unwrap();
+        let audit_log = AuditLog::open(&dir.path().join("history")).unwrap();
+        append(&audit_log, 60, |row| if row < 50 { format!("invented{row}") } else { "corp".to_owned() });
+        assert_eq!(counts(&audit_log, 0)[0], [24, 12]);
+        let logins = audit_log.reader().hourly_logins(UnixMillis(0)).unwrap();
         assert!(logins.len() <= 2 * (REALMS_MAX + 1));
         let in_corp = logins.iter().filter(|entry| &*entry.realms == "corp");
         assert_eq!(in_corp.map(|entry| entry.count).sum::<u64>(), 6);

@@ -1,4 +1,4 @@
-//! Opens the history database and compacts it to reclaim the space of removed rows.
+//! Opens the audit log database and compacts it to reclaim the space of removed rows.
 
 use std::fs;
 use std::io;
@@ -11,7 +11,7 @@ use super::database::Database;
 use super::salvage::copy_readable_rows;
 use super::search_index::Index;
 use super::{
-    ANCHOR_KEY, BATCH_ROWS, CONTIGUOUS_KEY, Counters, HistoryError, HistoryHead, HistoryReader,
+    ANCHOR_KEY, AuditLogError, AuditLogHead, BATCH_ROWS, CONTIGUOUS_KEY, Counters, RowReader,
     catch_sled_panic, key, read_anchor, row_number,
 };
 use crate::diagnostics::error_chain::format_with_source;
@@ -28,7 +28,7 @@ const COMPACTION_MIN_ROWS: u64 = if cfg!(test) { 1000 } else { 100_000 };
 
 /// Opens the database in `dir`. If it is known or found to be corrupt, it is moved aside and replaced with a copy of
 /// its readable rows.
-pub(super) fn open(dir: &Path, is_corrupt: bool) -> Result<HistoryReader, HistoryError> {
+pub(super) fn open(dir: &Path, is_corrupt: bool) -> Result<RowReader, AuditLogError> {
     recover_compaction(dir)?;
     let opened = open_or_recover(dir)?;
     let tail = match scan(&opened) {
@@ -53,7 +53,7 @@ pub(super) fn open(dir: &Path, is_corrupt: bool) -> Result<HistoryReader, Histor
 }
 
 /// Finds the last contiguous row, and returns the last stored one.
-fn scan(reader: &HistoryReader) -> Result<HistoryHead, HistoryError> {
+fn scan(reader: &RowReader) -> Result<AuditLogHead, AuditLogError> {
     let (stored, anchor) = (reader.status().contiguous_up_to, reader.anchor().number);
     // If the most recent rows were lost, the stored row number is too high, so restart from the anchor.
     let mut last = if reader.hash(stored)?.is_some() { stored } else { anchor };
@@ -64,7 +64,7 @@ fn scan(reader: &HistoryReader) -> Result<HistoryHead, HistoryError> {
     reader.tail()
 }
 
-fn open_or_recover(dir: &Path) -> Result<HistoryReader, HistoryError> {
+fn open_or_recover(dir: &Path) -> Result<RowReader, AuditLogError> {
     // Delete half-written sled snapshots. sled would otherwise try to load one as its latest snapshot.
     remove_files(dir, |name| name.ends_with(".generating"))?;
     let error = match open_when_unlocked(dir) {
@@ -81,7 +81,7 @@ fn open_or_recover(dir: &Path) -> Result<HistoryReader, HistoryError> {
     start_empty(dir, &error)
 }
 
-fn start_empty(dir: &Path, error: &HistoryError) -> Result<HistoryReader, HistoryError> {
+fn start_empty(dir: &Path, error: &AuditLogError) -> Result<RowReader, AuditLogError> {
     let moved_to = move_aside(dir)?;
     tracing::error!(
         path = %moved_to.display(),
@@ -92,7 +92,7 @@ fn start_empty(dir: &Path, error: &HistoryError) -> Result<HistoryReader, Histor
 }
 
 /// Deletes the files whose names match. Returns true if there were any.
-fn remove_files(dir: &Path, is_match: impl Fn(&str) -> bool) -> Result<bool, HistoryError> {
+fn remove_files(dir: &Path, is_match: impl Fn(&str) -> bool) -> Result<bool, AuditLogError> {
     let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
@@ -110,13 +110,13 @@ fn remove_files(dir: &Path, is_match: impl Fn(&str) -> bool) -> Result<bool, His
 }
 
 #[expect(clippy::disallowed_methods, reason = "runs on a blocking thread")]
-fn open_when_unlocked(dir: &Path) -> Result<HistoryReader, HistoryError> {
+fn open_when_unlocked(dir: &Path) -> Result<RowReader, AuditLogError> {
     let started = Instant::now();
     loop {
         match try_open(dir) {
             // sled reports a database lock that is already held as `ErrorKind::Other`. Unrelated errors of that kind
             // are also retried, and are returned once the timeout expires.
-            Err(HistoryError::Store(sled::Error::Io(error)))
+            Err(AuditLogError::Store(sled::Error::Io(error)))
                 if error.kind() == io::ErrorKind::Other && started.elapsed() < LOCK_TIMEOUT =>
             {
                 std::thread::sleep(LOCK_POLL_INTERVAL);
@@ -126,7 +126,7 @@ fn open_when_unlocked(dir: &Path) -> Result<HistoryReader, HistoryError> {
     }
 }
 
-fn try_open(dir: &Path) -> Result<HistoryReader, HistoryError> {
+fn try_open(dir: &Path) -> Result<RowReader, AuditLogError> {
     catch_sled_panic(|| {
         let database = Database::open(dir)?;
         let stored = database.meta.get(CONTIGUOUS_KEY)?.and_then(|value| row_number(&value)).unwrap_or(0);
@@ -136,7 +136,7 @@ fn try_open(dir: &Path) -> Result<HistoryReader, HistoryError> {
             last_contiguous_row: AtomicU64::new(stored),
             ..Counters::default()
         };
-        Ok(HistoryReader {
+        Ok(RowReader {
             database: Arc::new(Mutex::new(Some(Arc::new(database)))),
             counters: Arc::new(counters),
             index: Arc::new(Index::new(dir.with_extension("index"))),
@@ -146,7 +146,7 @@ fn try_open(dir: &Path) -> Result<HistoryReader, HistoryError> {
 }
 
 /// Moves a corrupt directory out of the way, under a name that is not yet taken.
-fn move_aside(dir: &Path) -> Result<PathBuf, HistoryError> {
+fn move_aside(dir: &Path) -> Result<PathBuf, AuditLogError> {
     let name = dir.file_stem().unwrap_or_default().to_string_lossy().into_owned();
     let free =
         (1u32..).map(|n| dir.with_file_name(format!("{name}.damaged-{n}"))).find(|path| !path.exists());
@@ -157,7 +157,7 @@ fn move_aside(dir: &Path) -> Result<PathBuf, HistoryError> {
 
 /// Returns true if removed rows outnumber live ones. sled reuses freed space but never releases it, so compaction
 /// copies the live rows to a new database.
-fn should_compact(reader: &HistoryReader) -> Result<bool, HistoryError> {
+fn should_compact(reader: &RowReader) -> Result<bool, AuditLogError> {
     let removed = reader.anchor().number;
     let before =
         reader.database()?.meta.get(COMPACTED_KEY)?.and_then(|value| row_number(&value)).unwrap_or(0);
@@ -171,7 +171,7 @@ fn compaction_paths(dir: &Path) -> (PathBuf, PathBuf) {
 }
 
 /// Recovers from a crash while switching to a compacted database. The old one is kept until the new one opens.
-fn recover_compaction(dir: &Path) -> Result<(), HistoryError> {
+fn recover_compaction(dir: &Path) -> Result<(), AuditLogError> {
     let (new, old) = compaction_paths(dir);
     if old.exists() {
         if dir.exists() && open_when_unlocked(dir).is_err() {
@@ -186,7 +186,7 @@ fn recover_compaction(dir: &Path) -> Result<(), HistoryError> {
 }
 
 /// Deletes the old database. Renames it first, so that the `.old` path never holds a partially deleted database.
-fn discard(old: &Path, new: &Path) -> Result<(), HistoryError> {
+fn discard(old: &Path, new: &Path) -> Result<(), AuditLogError> {
     if old.exists() {
         remove(new)?;
         rename(old, new)?;
@@ -194,14 +194,14 @@ fn discard(old: &Path, new: &Path) -> Result<(), HistoryError> {
     remove(new)
 }
 
-fn remove(path: &Path) -> Result<(), HistoryError> {
+fn remove(path: &Path) -> Result<(), AuditLogError> {
     match fs::remove_dir_all(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(io_error("remove", path)(error).into()),
         Ok(()) | Err(_) => Ok(()),
     }
 }
 
-fn rename(from: &Path, to: &Path) -> Result<(), HistoryError> {
+fn rename(from: &Path, to: &Path) -> Result<(), AuditLogError> {
     fs::rename(from, to).map_err(io_error("rename", from))?;
     match to.parent() {
         Some(parent) => Ok(sync_dir(parent).map_err(io_error("write", parent))?),
@@ -212,9 +212,9 @@ fn rename(from: &Path, to: &Path) -> Result<(), HistoryError> {
 /// Creates the new database, fills it and syncs it.
 fn write_copy(
     dir: &Path,
-    source: &HistoryReader,
-    fill: fn(&HistoryReader, &Database) -> Result<(), HistoryError>,
-) -> Result<(), HistoryError> {
+    source: &RowReader,
+    fill: fn(&RowReader, &Database) -> Result<(), AuditLogError>,
+) -> Result<(), AuditLogError> {
     let size = source.size_on_disk()?;
     if DiskSpace::for_path(dir).is_ok_and(|space| space.free_bytes < size) {
         return Err(io_error("copy", dir)(io::ErrorKind::StorageFull.into()).into());
@@ -227,7 +227,7 @@ fn write_copy(
     })
 }
 
-fn copy_live_rows(source: &HistoryReader, target: &Database) -> Result<(), HistoryError> {
+fn copy_live_rows(source: &RowReader, target: &Database) -> Result<(), AuditLogError> {
     let database = source.database()?;
     // The first live row may be in the middle of a block, so copy from the start of that block.
     let first = key(source.anchor().number.saturating_add(1), u16::MAX);
@@ -237,7 +237,7 @@ fn copy_live_rows(source: &HistoryReader, target: &Database) -> Result<(), Histo
     copy(database.meta.iter(), &target.meta)
 }
 
-fn copy(from: sled::Iter, to: &sled::Tree) -> Result<(), HistoryError> {
+fn copy(from: sled::Iter, to: &sled::Tree) -> Result<(), AuditLogError> {
     let mut batch = sled::Batch::default();
     for (count, entry) in (1..).zip(from) {
         let (key, value) = entry?;
@@ -251,7 +251,7 @@ fn copy(from: sled::Iter, to: &sled::Tree) -> Result<(), HistoryError> {
 
 /// Switches to the new database. Rolls back if it cannot be opened or its last row does not match `tail`. Without a
 /// `tail`, the old database is corrupt and is kept as evidence.
-fn switch_to_copy(dir: &Path, tail: Option<HistoryHead>) -> Result<HistoryReader, HistoryError> {
+fn switch_to_copy(dir: &Path, tail: Option<AuditLogHead>) -> Result<RowReader, AuditLogError> {
     let (new, old) = compaction_paths(dir);
     rename(dir, &old)?;
     rename(&new, dir)?;

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use super::block::{key, put_blocks};
 use super::{
-    ANCHOR_KEY, CONTIGUOUS_KEY, ChainHash, ChainedRow, HistoryError, HistoryHead, HistoryReader,
+    ANCHOR_KEY, AuditLogError, AuditLogHead, CONTIGUOUS_KEY, ChainHash, ChainedRow, RowReader,
     catch_sled_panic, encode_anchor, next_chain_hash,
 };
 use crate::concurrency::mutex::locked;
@@ -16,10 +16,10 @@ const DELETE_BATCH_KEYS: usize = 256;
 const SCAN_BATCHES: usize = 10;
 
 pub(super) struct RowStore {
-    reader: HistoryReader,
+    reader: RowReader,
     has_unsynced_writes: bool,
     /// The last stored row. A row that directly follows it can be appended without any database lookups.
-    tail: HistoryHead,
+    tail: AuditLogHead,
     /// Blocks that start before this row are pending deletion.
     remove_below: u64,
     /// Whether more rows may directly follow the last one that is known to be contiguous.
@@ -29,7 +29,7 @@ pub(super) struct RowStore {
 }
 
 impl RowStore {
-    pub(super) fn new(reader: HistoryReader) -> Result<Self, HistoryError> {
+    pub(super) fn new(reader: RowReader) -> Result<Self, AuditLogError> {
         Ok(Self {
             tail: reader.tail()?,
             remove_below: reader.anchor().number.saturating_add(1),
@@ -44,7 +44,7 @@ impl RowStore {
         self.is_scanning || self.remove_below > 0
     }
 
-    pub(super) fn background_step(&mut self) -> Result<(), HistoryError> {
+    pub(super) fn background_step(&mut self) -> Result<(), AuditLogError> {
         if self.is_scanning {
             self.scan_after(u64::MAX)?;
         }
@@ -52,7 +52,7 @@ impl RowStore {
     }
 
     /// Looks for the last contiguous row, trusting the current one only up to row `trusted`.
-    pub(super) fn scan_after(&mut self, trusted: u64) -> Result<(), HistoryError> {
+    pub(super) fn scan_after(&mut self, trusted: u64) -> Result<(), AuditLogError> {
         let contiguous = &self.reader.counters.last_contiguous_row;
         let mut last = contiguous.load(Ordering::Acquire).min(trusted).max(self.reader.anchor().number);
         for _ in 0..SCAN_BATCHES {
@@ -67,7 +67,7 @@ impl RowStore {
 
     /// Verifies rows against the chain and stores the valid ones. If `strict`, one invalid or unverifiable row fails
     /// the whole batch.
-    pub(super) fn store(&mut self, rows: &[ChainedRow], strict: bool) -> Result<(), HistoryError> {
+    pub(super) fn store(&mut self, rows: &[ChainedRow], strict: bool) -> Result<(), AuditLogError> {
         let mut batch = sled::Batch::default();
         let mut hashes: BTreeMap<u64, ChainHash> = BTreeMap::new();
         let mut accepted = Vec::with_capacity(rows.len());
@@ -75,7 +75,7 @@ impl RowStore {
             match self.check(row, &hashes, strict) {
                 Ok(RowStatus::New) => {}
                 Ok(RowStatus::Stored) => continue,
-                Err(HistoryError::ChainMismatch(number)) if !strict => {
+                Err(AuditLogError::ChainMismatch(number)) if !strict => {
                     self.reader.counters.chain_mismatches.fetch_add(1, Ordering::Relaxed);
                     tracing::error!(history.number = number, "audit log row does not match the hash chain");
                     continue;
@@ -97,7 +97,7 @@ impl RowStore {
         if let Some((number, hash)) = hashes.last_key_value()
             && *number > self.tail.number
         {
-            self.tail = HistoryHead { number: *number, hash: *hash };
+            self.tail = AuditLogHead { number: *number, hash: *hash };
         }
         // Fast path: the new rows extend a contiguous tail, so no scan for gaps is needed.
         let count = u64::try_from(hashes.len()).unwrap_or(u64::MAX);
@@ -125,13 +125,13 @@ impl RowStore {
         row: &ChainedRow,
         pending: &BTreeMap<u64, ChainHash>,
         strict: bool,
-    ) -> Result<RowStatus, HistoryError> {
+    ) -> Result<RowStatus, AuditLogError> {
         let hash_of = |number: u64| match pending.get(&number) {
             Some(hash) => Ok(Some(*hash)),
             None => self.reader.hash(number),
         };
         let number = row.number;
-        let mismatch = || HistoryError::ChainMismatch(number);
+        let mismatch = || AuditLogError::ChainMismatch(number);
         if number == 0 {
             return Err(mismatch());
         }
@@ -164,7 +164,7 @@ impl RowStore {
             Some(previous) if next_chain_hash(&previous, number, &row.bytes) != row.hash => {
                 return Err(mismatch());
             }
-            None if strict && gap.is_none() => return Err(HistoryError::Unverifiable(number)),
+            None if strict && gap.is_none() => return Err(AuditLogError::Unverifiable(number)),
             _ => {}
         }
         if let Some(hash) = hash_of(number)? {
@@ -179,9 +179,9 @@ impl RowStore {
         Ok(RowStatus::New)
     }
 
-    /// Advances the anchor, which marks the end of the trimmed part of the history. The rows up to the anchor are
+    /// Advances the anchor, which marks the end of the trimmed part of the audit log. The rows up to the anchor are
     /// deleted later.
-    pub(super) fn trim(&mut self, anchor: HistoryHead) -> Result<(), HistoryError> {
+    pub(super) fn trim(&mut self, anchor: AuditLogHead) -> Result<(), AuditLogError> {
         if anchor.number <= self.reader.anchor().number {
             return Ok(());
         }
@@ -190,11 +190,11 @@ impl RowStore {
                 self.rejected_anchor = anchor.number;
                 self.reader.counters.chain_mismatches.fetch_add(1, Ordering::Relaxed);
                 tracing::error!(
-                    history.number = anchor.number,
+                    audit_log.number = anchor.number,
                     "skipping retention because the local audit log differs from the cluster's"
                 );
             }
-            return Err(HistoryError::ChainMismatch(anchor.number));
+            return Err(AuditLogError::ChainMismatch(anchor.number));
         }
         // Persist the anchor before deleting rows. Otherwise a crash would leave a gap that no peer can fill.
         let database = self.reader.database()?;
@@ -209,7 +209,7 @@ impl RowStore {
     }
 
     /// Deletes one batch of rows before the anchor, rewriting the block that straddles it.
-    fn delete_batch(&mut self) -> Result<(), HistoryError> {
+    fn delete_batch(&mut self) -> Result<(), AuditLogError> {
         let first_kept = self.remove_below;
         let boundary_block =
             catch_sled_panic(|| self.reader.block_at_or_before(first_kept))?.unwrap_or_default();
@@ -241,7 +241,7 @@ impl RowStore {
         self.sync()
     }
 
-    pub(super) fn sync(&mut self) -> Result<(), HistoryError> {
+    pub(super) fn sync(&mut self) -> Result<(), AuditLogError> {
         if !self.has_unsynced_writes {
             return Ok(());
         }

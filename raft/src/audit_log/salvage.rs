@@ -2,7 +2,7 @@
 
 use super::block::{key, put_blocks, read_block};
 use super::database::Database;
-use super::{ANCHOR_KEY, ChainedRow, HistoryError, HistoryReader, catch_sled_panic, encode_anchor};
+use super::{ANCHOR_KEY, AuditLogError, ChainedRow, RowReader, catch_sled_panic, encode_anchor};
 
 /// More rows than fit into a block.
 const BLOCK_ROWS_MAX: u64 = 100;
@@ -11,7 +11,7 @@ const LEAF_ROWS_MAX: u64 = 2048;
 /// How far beyond the last known row to look for readable ones.
 const SEARCH_ROWS: u64 = 1 << 20;
 
-pub(super) fn copy_readable_rows(source: &HistoryReader, target: &Database) -> Result<(), HistoryError> {
+pub(super) fn copy_readable_rows(source: &RowReader, target: &Database) -> Result<(), AuditLogError> {
     let (database, anchor) = (source.database()?, source.anchor());
     target.meta.insert(ANCHOR_KEY, encode_anchor(anchor))?;
     let known = source.tail().unwrap_or(anchor).number.max(source.status().contiguous_up_to);
@@ -35,7 +35,7 @@ pub(super) fn copy_readable_rows(source: &HistoryReader, target: &Database) -> R
     Ok(())
 }
 
-fn block_at_or_after(database: &Database, number: u64) -> Result<Vec<ChainedRow>, HistoryError> {
+fn block_at_or_after(database: &Database, number: u64) -> Result<Vec<ChainedRow>, AuditLogError> {
     catch_sled_panic(|| {
         let mut parts = database.rows.range(key(number, 0)..);
         let Some((first_key, value)) = parts.next().transpose()? else { return Ok(Vec::new()) };

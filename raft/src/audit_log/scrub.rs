@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use super::{History, HistoryError, SALVAGE_INTERVAL};
+use super::{AuditLog, AuditLogError, SALVAGE_INTERVAL};
 
 const PASS_INTERVAL: Duration = Duration::from_secs(86_400);
 /// Together, these limit a pass to 40,000 rows a second.
@@ -16,7 +16,7 @@ const STEPS_PER_CHECK: usize = 4;
 const CHECK_PAUSE: Duration = Duration::from_millis(100);
 const IDLE_PAUSE: Duration = Duration::from_secs(1);
 
-impl History {
+impl AuditLog {
     pub(crate) async fn scrub_periodically(self: Arc<Self>) {
         let counters = &self.reader.counters;
         let (mut position, mut pass_started, mut salvaged_at) = (Some(0), Instant::now(), None::<Instant>);
@@ -29,7 +29,7 @@ impl History {
             }
             suspect = suspect.or_else(|| counters.suspect_row.swap(0, Ordering::Relaxed).checked_sub(1));
             let Some(after) = suspect.or(position) else { continue };
-            match self.run_blocking(move |history| history.check_after(after)).await {
+            match self.run_blocking(move |audit_log| audit_log.check_after(after)).await {
                 Ok(next) => {
                     counters.is_unreadable.store(false, Ordering::Relaxed);
                     if suspect.take().is_none() {
@@ -46,7 +46,7 @@ impl History {
                     if error.is_corruption() && salvaged_at.is_none_or(|at| at.elapsed() >= SALVAGE_INTERVAL)
                     {
                         // The writer rewrites the database when it meets such an error, and returns that error.
-                        let _ = self.run_blocking(|history| history.write(|_| Err(error))).await;
+                        let _ = self.run_blocking(|audit_log| audit_log.write(|_| Err(error))).await;
                         salvaged_at = Some(Instant::now());
                     }
                 }
@@ -55,7 +55,7 @@ impl History {
     }
 
     /// Reads some rows after row `last`. Returns the last of them, or `None` at the end of the contiguous rows.
-    fn check_after(&self, mut last: u64) -> Result<Option<u64>, HistoryError> {
+    fn check_after(&self, mut last: u64) -> Result<Option<u64>, AuditLogError> {
         self.reader.check_writable()?;
         for _ in 0..STEPS_PER_CHECK {
             if last >= self.reader.status().contiguous_up_to {

@@ -1,4 +1,4 @@
-//! Indexed search over the history.
+//! Indexed search over the audit log.
 
 use std::cmp::Ordering;
 use std::ops::RangeInclusive;
@@ -9,7 +9,7 @@ use tessera_core::audit::search::{
 use tessera_core::time::UnixMillis;
 
 use super::search_index::{Segment, kind_code, segment_of};
-use super::{HistoryError, HistoryReader};
+use super::{AuditLogError, RowReader};
 
 /// Limit on page offset plus page size when sorting by a text column.
 pub const MAX_SORTED_ROWS: u64 = 100_000;
@@ -134,9 +134,9 @@ fn select(segment: &Segment, query: &Query, numbers: &RangeInclusive<u64>) -> Ve
     offsets
 }
 
-impl HistoryReader {
+impl RowReader {
     /// Searches the rows up to `head`, which must all be stored.
-    pub fn search(&self, query: &Query, head: u64) -> Result<SearchResult, HistoryError> {
+    pub fn search(&self, query: &Query, head: u64) -> Result<SearchResult, AuditLogError> {
         self.index.catch_up(self)?;
         let numbers = self.anchor().number.saturating_add(1)..=head.min(self.status().contiguous_up_to);
         if numbers.is_empty() {
@@ -168,7 +168,7 @@ impl HistoryReader {
         query: &Query,
         segments: RangeInclusive<u64>,
         numbers: &RangeInclusive<u64>,
-    ) -> Result<SearchResult, HistoryError> {
+    ) -> Result<SearchResult, AuditLogError> {
         let limit = query.skip.saturating_add(query.take);
         let mut total = 0;
         let mut best: Vec<(Box<str>, u64)> = Vec::new();
@@ -181,7 +181,7 @@ impl HistoryReader {
             total += count;
             best.append(&mut rows);
             if total.min(limit) > MAX_SORTED_ROWS {
-                return Err(HistoryError::TooManyToSort);
+                return Err(AuditLogError::TooManyToSort);
             }
             keep_top(&mut best, query, limit);
         }

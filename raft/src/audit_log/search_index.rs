@@ -1,4 +1,4 @@
-//! Columnar search index for the history.
+//! Columnar search index for the audit log.
 //!
 //! Rows are grouped into segments of 65,536, and every text column is dictionary-encoded. A search matches its pattern
 //! against a segment's distinct values once, then only compares IDs.
@@ -16,11 +16,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde::{Deserialize, Serialize};
-use tessera_core::audit::GenericHistoryRow;
+use tessera_core::audit::GenericAuditLogRow;
 use tessera_core::audit::search::{Column, Condition, RowKind, TEXT_COLUMNS, text_columns};
 use tessera_core::time::UnixMillis;
 
-use super::{ChainHash, ChainedRow, HistoryError, HistoryReader, consecutive};
+use super::{AuditLogError, ChainHash, ChainedRow, RowReader, consecutive};
 use crate::concurrency::mutex::locked;
 use crate::format::codec;
 use crate::format::codec::zero_copy::Reader;
@@ -138,7 +138,7 @@ impl SegmentBuilder {
 
     /// Adds the next row. An undecodable row is indexed with empty values, so that it stays visible in the audit log.
     fn add(&mut self, row: &ChainedRow) {
-        let decoded = Reader::new(&row.bytes).decode_exact::<GenericHistoryRow<&[u8]>>().ok();
+        let decoded = Reader::new(&row.bytes).decode_exact::<GenericAuditLogRow<&[u8]>>().ok();
         let mut count = String::new();
         let (at, values) = match &decoded {
             Some(row) => text_columns(row, &mut count),
@@ -235,16 +235,16 @@ impl Index {
         locked(&self.segments)
     }
 
-    fn check_stopped(&self) -> Result<(), HistoryError> {
-        if self.stopping.load(Ordering::Relaxed) { Err(HistoryError::Closed) } else { Ok(()) }
+    fn check_stopped(&self) -> Result<(), AuditLogError> {
+        if self.stopping.load(Ordering::Relaxed) { Err(AuditLogError::Closed) } else { Ok(()) }
     }
 
     /// Indexes the rows added since the last call.
-    pub(super) fn catch_up(&self, history: &HistoryReader) -> Result<(), HistoryError> {
+    pub(super) fn catch_up(&self, audit_log: &RowReader) -> Result<(), AuditLogError> {
         loop {
             self.check_stopped()?;
-            let complete = history.status().contiguous_up_to;
-            let first_kept = history.anchor().number.saturating_add(1);
+            let complete = audit_log.status().contiguous_up_to;
+            let first_kept = audit_log.anchor().number.saturating_add(1);
             let mut segments = self.lock();
             let next = segments.active.as_ref().map(|active| active.segment.next_row());
             let next = match next.filter(|next| *next >= first_kept) {
@@ -261,7 +261,7 @@ impl Index {
             }
             let last = complete.min(*row_range(segment_of(next)).end());
             let Some(active) = &mut segments.active else { return Ok(()) };
-            add_rows(active, history, last)?;
+            add_rows(active, audit_log, last)?;
             if active.segment.next_row() > *row_range(segment_of(next)).end() {
                 let full = SegmentBuilder::new(active.segment.next_row());
                 let full = Arc::new(std::mem::replace(active, full).segment);
@@ -277,12 +277,12 @@ impl Index {
     }
 
     /// Builds missing segment files and deletes fully expired ones.
-    pub(super) fn maintain_files(&self, history: &HistoryReader) -> Result<(), HistoryError> {
-        let first = segment_of(history.anchor().number.saturating_add(1));
+    pub(super) fn maintain_files(&self, audit_log: &RowReader) -> Result<(), AuditLogError> {
+        let first = segment_of(audit_log.anchor().number.saturating_add(1));
         for number in first..self.active_segment() {
             self.check_stopped()?;
             if !self.path(number).exists() {
-                self.full_segment(number, history)?;
+                self.full_segment(number, audit_log)?;
             }
         }
         let Ok(files) = fs::read_dir(&self.dir) else { return Ok(()) };
@@ -301,9 +301,9 @@ impl Index {
     pub(super) fn with_segment<T>(
         &self,
         number: u64,
-        history: &HistoryReader,
+        audit_log: &RowReader,
         f: impl FnOnce(&Segment) -> T,
-    ) -> Result<T, HistoryError> {
+    ) -> Result<T, AuditLogError> {
         {
             let segments = self.lock();
             if let Some(active) = &segments.active
@@ -312,33 +312,33 @@ impl Index {
                 return Ok(f(&active.segment));
             }
         }
-        Ok(f(&*self.full_segment(number, history)?))
+        Ok(f(&*self.full_segment(number, audit_log)?))
     }
 
     /// Like [`Self::with_segment`], but does not keep a segment file in memory after reading it.
     pub(super) fn with_segment_uncached<T>(
         &self,
         number: u64,
-        history: &HistoryReader,
+        audit_log: &RowReader,
         f: impl FnOnce(&Segment) -> T,
-    ) -> Result<T, HistoryError> {
+    ) -> Result<T, AuditLogError> {
         self.check_stopped()?;
         let is_in_memory = number >= self.active_segment() || self.lock().full_segments.contains_key(&number);
-        if !is_in_memory && let Some(segment) = self.read(number, history) {
+        if !is_in_memory && let Some(segment) = self.read(number, audit_log) {
             return Ok(f(&segment));
         }
-        self.with_segment(number, history, f)
+        self.with_segment(number, audit_log, f)
     }
 
     /// Returns a full segment from the cache or its file, or rebuilds it from the rows.
-    fn full_segment(&self, number: u64, history: &HistoryReader) -> Result<Arc<Segment>, HistoryError> {
+    fn full_segment(&self, number: u64, audit_log: &RowReader) -> Result<Arc<Segment>, AuditLogError> {
         if let Some(cached) = self.lock().full_segments.get(&number) {
             return Ok(cached.clone());
         }
-        let segment = match self.read(number, history) {
+        let segment = match self.read(number, audit_log) {
             Some(segment) => Arc::new(segment),
             None => {
-                let new_segment = Arc::new(self.build(number, history)?);
+                let new_segment = Arc::new(self.build(number, audit_log)?);
                 self.write(number, &new_segment);
                 new_segment
             }
@@ -347,12 +347,12 @@ impl Index {
         Ok(segment)
     }
 
-    fn build(&self, number: u64, history: &HistoryReader) -> Result<Segment, HistoryError> {
+    fn build(&self, number: u64, audit_log: &RowReader) -> Result<Segment, AuditLogError> {
         let (start, end) = row_range(number).into_inner();
-        let mut builder = SegmentBuilder::new(start.max(history.anchor().number.saturating_add(1)));
+        let mut builder = SegmentBuilder::new(start.max(audit_log.anchor().number.saturating_add(1)));
         while builder.segment.next_row() <= end {
             self.check_stopped()?;
-            add_rows(&mut builder, history, end)?;
+            add_rows(&mut builder, audit_log, end)?;
         }
         Ok(builder.segment)
     }
@@ -362,7 +362,7 @@ impl Index {
     }
 
     /// Reads a segment file. Returns `None` if it is missing, corrupt or does not match the stored rows.
-    fn read(&self, number: u64, history: &HistoryReader) -> Option<Segment> {
+    fn read(&self, number: u64, audit_log: &RowReader) -> Option<Segment> {
         let bytes = fs::read(self.path(number)).ok()?;
         let (magic, rest) = bytes.split_first_chunk::<8>()?;
         let (crc, packed) = rest.split_first_chunk::<4>()?;
@@ -378,13 +378,13 @@ impl Index {
         let last = *row_range(number).end();
         let valid = segment.next_row() == last.saturating_add(1)
             && segment.columns.len() == TEXT_COLUMNS.len()
-            && segment.first <= history.anchor().number.saturating_add(1).max(*row_range(number).start());
-        let gaps = history.gaps();
+            && segment.first <= audit_log.anchor().number.saturating_add(1).max(*row_range(number).start());
+        let gaps = audit_log.gaps();
         let has_same_gaps = (segment.first..)
             .zip(&segment.kinds)
             .all(|(row, kind)| (*kind == LOST_KIND) == gaps.containing(row).is_some());
         let last = gaps.containing(last).map_or(last, |gap| gap.first - 1);
-        (valid && has_same_gaps && (last < segment.first || history.hash(last).ok()? == Some(segment.hash)))
+        (valid && has_same_gaps && (last < segment.first || audit_log.hash(last).ok()? == Some(segment.hash)))
             .then_some(segment)
     }
 
@@ -395,8 +395,8 @@ impl Index {
         }
     }
 
-    fn try_write(&self, number: u64, segment: &Segment) -> Result<(), HistoryError> {
-        let plain = codec::encode_plain(segment).map_err(|_| HistoryError::CorruptRow(segment.first))?;
+    fn try_write(&self, number: u64, segment: &Segment) -> Result<(), AuditLogError> {
+        let plain = codec::encode_plain(segment).map_err(|_| AuditLogError::CorruptRow(segment.first))?;
         let compressed = zstd::encode_all(&*plain, ZSTD_LEVEL).map_err(io_error("compress", &self.dir))?;
         let mut bytes = MAGIC.to_vec();
         bytes.extend_from_slice(&crc32fast::hash(&compressed).to_le_bytes());
@@ -409,16 +409,16 @@ impl Index {
 }
 
 /// Adds the next batch of rows up to `last`. They must be stored or recorded as lost.
-fn add_rows(builder: &mut SegmentBuilder, history: &HistoryReader, last: u64) -> Result<(), HistoryError> {
+fn add_rows(builder: &mut SegmentBuilder, audit_log: &RowReader, last: u64) -> Result<(), AuditLogError> {
     let next = builder.segment.next_row();
-    if let Some(gap) = history.gaps().containing(next) {
+    if let Some(gap) = audit_log.gaps().containing(next) {
         (next..=gap.last.min(last)).for_each(|number| builder.add_lost(number));
         return Ok(());
     }
-    let rows = history.range(next, last, ROWS_PER_READ)?;
+    let rows = audit_log.range(next, last, ROWS_PER_READ)?;
     let rows = consecutive(&rows, next);
     rows.iter().for_each(|row| builder.add(row));
-    if rows.is_empty() { Err(HistoryError::CorruptRow(next)) } else { Ok(()) }
+    if rows.is_empty() { Err(AuditLogError::CorruptRow(next)) } else { Ok(()) }
 }
 
 #[cfg(test)]

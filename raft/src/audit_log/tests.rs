@@ -20,12 +20,12 @@ fn rows(count: u64) -> Vec<ChainedRow> {
         .collect()
 }
 
-fn history_with_rows(count: u64) -> (tempfile::TempDir, History) {
+fn audit_log_with_rows(count: u64) -> (tempfile::TempDir, AuditLog) {
     let dir = tempfile::tempdir().unwrap();
-    let history = History::open(&dir.path().join("history")).unwrap();
-    history.append(rows(count)).unwrap();
-    history.flush().unwrap();
-    (dir, history)
+    let audit_log = AuditLog::open(&dir.path().join("history")).unwrap();
+    audit_log.append(rows(count)).unwrap();
+    audit_log.flush().unwrap();
+    (dir, audit_log)
 }
 
 /// The expected hash was computed with `(head -c 39 /dev/zero; printf '\001row 1') | openssl dgst -sha256`.
@@ -38,31 +38,31 @@ fn first_hash_matches_openssl() {
 
 #[test]
 fn rows_survive_reopening_and_are_appended_once() {
-    let (dir, history) = history_with_rows(20);
-    history.append(rows(25)).unwrap();
-    drop(history);
-    let history = History::open(&dir.path().join("history")).unwrap();
-    let reader = history.reader();
+    let (dir, audit_log) = audit_log_with_rows(20);
+    audit_log.append(rows(25)).unwrap();
+    drop(audit_log);
+    let audit_log = AuditLog::open(&dir.path().join("history")).unwrap();
+    let reader = audit_log.reader();
     assert_eq!(reader.range(1, u64::MAX, 100).unwrap(), rows(25));
     assert_eq!(reader.range(3, 9, 2).unwrap(), rows(4)[2..]);
-    assert_eq!(reader.tail().unwrap(), HistoryHead { number: 25, hash: rows(25)[24].hash });
+    assert_eq!(reader.tail().unwrap(), AuditLogHead { number: 25, hash: rows(25)[24].hash });
     assert_eq!(reader.verify(1, 99, 99).unwrap().last, head_at(25));
     assert_eq!(reader.first_gap(25).unwrap(), None);
     assert_eq!(reader.first_gap(30).unwrap(), Some(26..=30));
-    assert_eq!(reader.status(), HistoryStatus { contiguous_up_to: 25, ..HistoryStatus::default() });
+    assert_eq!(reader.status(), AuditLogStatus { contiguous_up_to: 25, ..AuditLogStatus::default() });
 }
 
 #[test]
 fn chain_mismatch_is_reported_and_not_stored() {
-    let (_dir, history) = history_with_rows(5);
+    let (_dir, audit_log) = audit_log_with_rows(5);
     let mut other = rows(6);
     other[4].bytes = b"changed".to_vec();
-    history.append(vec![other[4].clone()]).unwrap();
+    audit_log.append(vec![other[4].clone()]).unwrap();
     let mut wrong_hash = other[5].clone();
     wrong_hash.hash[0] ^= 1;
-    history.append(vec![wrong_hash]).unwrap();
-    history.flush().unwrap();
-    let reader = history.reader();
+    audit_log.append(vec![wrong_hash]).unwrap();
+    audit_log.flush().unwrap();
+    let reader = audit_log.reader();
     assert_eq!(reader.range(1, 9, 9).unwrap(), rows(5));
     let status = reader.status();
     assert_eq!((status.chain_mismatches, status.failures), (2, 0));
@@ -70,30 +70,30 @@ fn chain_mismatch_is_reported_and_not_stored() {
 
 #[test]
 fn gaps_are_filled_only_with_valid_rows() {
-    let (_dir, history) = history_with_rows(0);
+    let (_dir, audit_log) = audit_log_with_rows(0);
     let all = rows(30);
-    history.append(all[..10].to_vec()).unwrap();
-    history.append(all[15..20].to_vec()).unwrap();
-    history.flush().unwrap();
-    let reader = history.reader();
+    audit_log.append(all[..10].to_vec()).unwrap();
+    audit_log.append(all[15..20].to_vec()).unwrap();
+    audit_log.flush().unwrap();
+    let reader = audit_log.reader();
     assert_eq!(reader.first_gap(30).unwrap(), Some(11..=15));
     assert_eq!(reader.verify(1, 99, 99).unwrap().last, head_at(10));
 
-    let error = history.insert_verified(all[12..15].to_vec()).unwrap_err();
-    assert!(matches!(error, HistoryError::Unverifiable(13)), "{error}");
+    let error = audit_log.insert_verified(all[12..15].to_vec()).unwrap_err();
+    assert!(matches!(error, AuditLogError::Unverifiable(13)), "{error}");
 
     // A forged row with a recomputed hash still chains correctly to the previous row, but the next row no longer chains
     // to it.
     let mut forged = all[10..15].to_vec();
     forged[4].bytes = b"forged".to_vec();
     forged[4].hash = next_chain_hash(&forged[3].hash, 15, &forged[4].bytes);
-    let error = history.insert_verified(forged).unwrap_err();
-    assert!(matches!(error, HistoryError::ChainMismatch(15)), "{error}");
+    let error = audit_log.insert_verified(forged).unwrap_err();
+    assert!(matches!(error, AuditLogError::ChainMismatch(15)), "{error}");
     assert_eq!(reader.first_gap(30).unwrap(), Some(11..=15), "no row of a rejected batch may be stored");
 
-    history.insert_verified(all[10..15].to_vec()).unwrap();
+    audit_log.insert_verified(all[10..15].to_vec()).unwrap();
     assert_eq!(reader.first_gap(30).unwrap(), Some(21..=30));
-    history.insert_verified(all[20..].to_vec()).unwrap();
+    audit_log.insert_verified(all[20..].to_vec()).unwrap();
     assert_eq!(reader.first_gap(30).unwrap(), None);
     assert_eq!(reader.verify(1, 99, 99).unwrap().last, head_at(30));
 }
@@ -102,7 +102,7 @@ fn gaps_are_filled_only_with_valid_rows() {
 fn long_rows_are_split_to_avoid_blob_files() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("history");
-    let history = History::open(&path).unwrap();
+    let audit_log = AuditLog::open(&path).unwrap();
     let mut previous = [0; 32];
     let long: Vec<ChainedRow> = (1..=64u64)
         .map(|number| {
@@ -112,30 +112,30 @@ fn long_rows_are_split_to_avoid_blob_files() {
             ChainedRow { number, bytes, hash: previous }
         })
         .collect();
-    history.append(long.clone()).unwrap();
-    drop(history);
-    let history = History::open(&path).unwrap();
-    assert_eq!(history.reader().range(1, 64, 100).unwrap(), long);
+    audit_log.append(long.clone()).unwrap();
+    drop(audit_log);
+    let audit_log = AuditLog::open(&path).unwrap();
+    assert_eq!(audit_log.reader().range(1, 64, 100).unwrap(), long);
     assert_eq!(fs::read_dir(path.join("blobs")).unwrap().count(), 0);
 }
 
 #[test]
 fn open_waits_for_directory_lock() {
-    let (dir, history) = history_with_rows(3);
+    let (dir, audit_log) = audit_log_with_rows(3);
     let path = dir.path().join("history");
     let lock_thread = std::thread::spawn(move || {
         std::thread::park_timeout(Duration::from_millis(200));
-        drop(history);
+        drop(audit_log);
     });
-    let reopened = History::open(&path).unwrap();
+    let reopened = AuditLog::open(&path).unwrap();
     assert_eq!(reopened.reader().range(1, 9, 9).unwrap(), rows(3));
     lock_thread.join().unwrap();
 }
 
 #[test]
 fn corrupt_row_fails_hash_check() {
-    let (_dir, history) = history_with_rows(9);
-    let reader = history.reader();
+    let (_dir, audit_log) = audit_log_with_rows(9);
+    let reader = audit_log.reader();
     // All rows are in one block, whose last byte belongs to the last row.
     let mut value = reader.database().unwrap().rows.get(key(1, 0)).unwrap().unwrap().to_vec();
     *value.last_mut().unwrap() ^= 1;
@@ -145,8 +145,8 @@ fn corrupt_row_fails_hash_check() {
 
 #[test]
 fn packed_rows_are_readable_individually() {
-    let (_dir, history) = history_with_rows(2000);
-    let (reader, all) = (history.reader(), rows(2000));
+    let (_dir, audit_log) = audit_log_with_rows(2000);
+    let (reader, all) = (audit_log.reader(), rows(2000));
     assert!(reader.database().unwrap().rows.len() < 100, "{} keys", reader.database().unwrap().rows.len());
     for number in [1, 2, 70, 71, 999, 1000, 1001, 1999, 2000] {
         let at = usize::try_from(number).unwrap() - 1;
@@ -159,28 +159,28 @@ fn packed_rows_are_readable_individually() {
 
 #[test]
 fn corrupt_database_is_moved_aside() {
-    let (dir, history) = history_with_rows(9);
-    drop(history);
+    let (dir, audit_log) = audit_log_with_rows(9);
+    drop(audit_log);
     let path = dir.path().join("history");
     fs::write(path.join("conf"), b"not sled's configuration").unwrap();
-    let history = History::open(&path).unwrap();
-    assert_eq!(history.reader().first_gap(9).unwrap(), Some(1..=9));
+    let audit_log = AuditLog::open(&path).unwrap();
+    assert_eq!(audit_log.reader().first_gap(9).unwrap(), Some(1..=9));
     assert!(path.with_extension("damaged-1").join("conf").exists());
-    history.insert_verified(rows(9)).unwrap();
-    assert_eq!(history.reader().verify(1, 99, 99).unwrap().last, head_at(9));
+    audit_log.insert_verified(rows(9)).unwrap();
+    assert_eq!(audit_log.reader().verify(1, 99, 99).unwrap().last, head_at(9));
 }
 
 /// sled writes a snapshot on every open. A full disk leaves that file empty, and a power failure truncates it.
 #[test]
 fn truncated_sled_snapshot_loses_no_rows() {
-    let (dir, history) = history_with_rows(2000);
-    drop(history);
+    let (dir, audit_log) = audit_log_with_rows(2000);
+    drop(audit_log);
     let path = dir.path().join("history");
     for corrupt_file in ["snap.7FFFFFFFFFFFFFFF.generating", "snap.7FFFFFFFFFFFFFFF"] {
         fs::write(path.join(corrupt_file), b"").unwrap();
-        let history = History::open(&path).unwrap();
+        let audit_log = AuditLog::open(&path).unwrap();
         assert!(!path.with_extension("damaged-1").exists(), "{corrupt_file}");
-        let rows = history.reader().range(1, u64::MAX, 3000).unwrap();
+        let rows = audit_log.reader().range(1, u64::MAX, 3000).unwrap();
         assert_eq!(rows.len(), 2000, "{corrupt_file}");
         assert!(!path.join(corrupt_file).exists());
     }
@@ -198,7 +198,7 @@ fn size_on_disk(path: &Path) -> u64 {
 fn restart_reclaims_space_of_removed_rows() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("history");
-    let history = History::open(&path).unwrap();
+    let audit_log = AuditLog::open(&path).unwrap();
     let (mut all, mut hash) = (Vec::new(), ChainHash::default());
     for number in 1..=6000 {
         let bytes = Sha256::digest(hash).repeat(64);
@@ -206,29 +206,29 @@ fn restart_reclaims_space_of_removed_rows() {
         all.push(ChainedRow { number, bytes, hash });
     }
     for rows in all.chunks(1000) {
-        history.insert_verified(rows.to_vec()).unwrap();
+        audit_log.insert_verified(rows.to_vec()).unwrap();
     }
     let last = all[5499].clone();
-    history.trim(HistoryHead { number: last.number, hash: last.hash }).unwrap();
-    history.flush().unwrap();
-    drop(history);
+    audit_log.trim(AuditLogHead { number: last.number, hash: last.hash }).unwrap();
+    audit_log.flush().unwrap();
+    drop(audit_log);
     let before = size_on_disk(&path);
-    let history = History::open(&path).unwrap();
-    let left = history.reader().range(1, u64::MAX, 6000).unwrap();
+    let audit_log = AuditLog::open(&path).unwrap();
+    let left = audit_log.reader().range(1, u64::MAX, 6000).unwrap();
     assert_eq!(left, all[5500..]);
-    assert_eq!(history.reader().verify(1, 6000, 9000).unwrap().error, None);
-    drop(history);
+    assert_eq!(audit_log.reader().verify(1, 6000, 9000).unwrap().error, None);
+    drop(audit_log);
     assert!(size_on_disk(&path) < before / 2, "{} of {before} bytes", size_on_disk(&path));
     assert!(!dir.path().join("history.new").exists() && !dir.path().join("history.old").exists());
     // Simulate a crash during the swap.
     fs::rename(&path, dir.path().join("history.old")).unwrap();
     fs::create_dir(dir.path().join("history.new")).unwrap();
-    let history = History::open(&path).unwrap();
-    assert_eq!(history.reader().range(1, u64::MAX, 6000).unwrap(), all[5500..]);
+    let audit_log = AuditLog::open(&path).unwrap();
+    assert_eq!(audit_log.reader().range(1, u64::MAX, 6000).unwrap(), all[5500..]);
 }
 
-fn head_at(number: u64) -> HistoryHead {
-    HistoryHead { number, hash: rows(number).last().unwrap().hash }
+fn head_at(number: u64) -> AuditLogHead {
+    AuditLogHead { number, hash: rows(number).last().unwrap().hash }
 }
 
 fn wait_for(description: &str, mut condition: impl FnMut() -> bool) {
@@ -240,11 +240,11 @@ fn wait_for(description: &str, mut condition: impl FnMut() -> bool) {
 }
 
 #[test]
-fn trimmed_history_verifies_from_anchor() {
-    let (dir, history) = history_with_rows(2000);
+fn trimmed_audit_log_verifies_from_anchor() {
+    let (dir, audit_log) = audit_log_with_rows(2000);
     let all = rows(2000);
-    history.trim(head_at(1234)).unwrap();
-    let reader = history.reader();
+    audit_log.trim(head_at(1234)).unwrap();
+    let reader = audit_log.reader();
     assert_eq!(reader.anchor(), head_at(1234));
     assert_eq!(reader.range(1, u64::MAX, 3000).unwrap(), all[1234..]);
     assert_eq!(reader.first_gap(2000).unwrap(), None);
@@ -253,56 +253,56 @@ fn trimmed_history_verifies_from_anchor() {
         reader.database().unwrap().rows.iter().keys().all(|key| row_number(&key.unwrap()).unwrap() > 1234)
     });
     // Simulate log replay: removed rows stay removed, and the rest are skipped as duplicates.
-    history.append(all).unwrap();
-    history.append(rows(2001)[2000..].to_vec()).unwrap();
-    // Trimming the history to an earlier position than before has no effect.
-    history.trim(head_at(50)).unwrap();
-    drop((history, reader));
-    let history = History::open(&dir.path().join("history")).unwrap();
-    let reader = history.reader();
+    audit_log.append(all).unwrap();
+    audit_log.append(rows(2001)[2000..].to_vec()).unwrap();
+    // Trimming the audit log to an earlier position than before has no effect.
+    audit_log.trim(head_at(50)).unwrap();
+    drop((audit_log, reader));
+    let audit_log = AuditLog::open(&dir.path().join("history")).unwrap();
+    let reader = audit_log.reader();
     assert_eq!((reader.anchor(), reader.tail().unwrap()), (head_at(1234), head_at(2001)));
     assert_eq!(reader.range(1, u64::MAX, 3000).unwrap(), rows(2001)[1234..]);
-    assert_eq!(reader.status(), HistoryStatus { contiguous_up_to: 2001, ..HistoryStatus::default() });
+    assert_eq!(reader.status(), AuditLogStatus { contiguous_up_to: 2001, ..AuditLogStatus::default() });
 }
 
 #[test]
-fn empty_history_resumes_chain_at_anchor() {
-    let (_dir, history) = history_with_rows(0);
+fn empty_audit_log_resumes_chain_at_anchor() {
+    let (_dir, audit_log) = audit_log_with_rows(0);
     let all = rows(30);
-    history.trim(head_at(20)).unwrap();
-    assert_eq!(history.reader().tail().unwrap(), head_at(20));
-    assert_eq!(history.reader().first_gap(30).unwrap(), Some(21..=30));
-    let error = history.insert_verified(all[24..].to_vec()).unwrap_err();
-    assert!(matches!(error, HistoryError::Unverifiable(25)), "{error}");
-    history.insert_verified(all[18..].to_vec()).unwrap();
-    assert_eq!(history.reader().range(1, 99, 99).unwrap(), all[20..]);
-    assert_eq!(history.reader().verify(1, 99, 99).unwrap().last, head_at(30));
+    audit_log.trim(head_at(20)).unwrap();
+    assert_eq!(audit_log.reader().tail().unwrap(), head_at(20));
+    assert_eq!(audit_log.reader().first_gap(30).unwrap(), Some(21..=30));
+    let error = audit_log.insert_verified(all[24..].to_vec()).unwrap_err();
+    assert!(matches!(error, AuditLogError::Unverifiable(25)), "{error}");
+    audit_log.insert_verified(all[18..].to_vec()).unwrap();
+    assert_eq!(audit_log.reader().range(1, 99, 99).unwrap(), all[20..]);
+    assert_eq!(audit_log.reader().verify(1, 99, 99).unwrap().last, head_at(30));
     // Trim all rows.
-    history.trim(head_at(30)).unwrap();
-    assert_eq!(history.reader().range(1, 99, 99).unwrap(), []);
-    history.append(rows(31)[30..].to_vec()).unwrap();
-    history.flush().unwrap();
-    assert_eq!(history.reader().verify(1, 99, 99).unwrap().last, head_at(31));
+    audit_log.trim(head_at(30)).unwrap();
+    assert_eq!(audit_log.reader().range(1, 99, 99).unwrap(), []);
+    audit_log.append(rows(31)[30..].to_vec()).unwrap();
+    audit_log.flush().unwrap();
+    assert_eq!(audit_log.reader().verify(1, 99, 99).unwrap().last, head_at(31));
 }
 
 #[test]
 fn mismatched_anchor_removes_nothing() {
-    let (_dir, history) = history_with_rows(9);
-    let wrong = HistoryHead { number: 5, hash: [1; 32] };
+    let (_dir, audit_log) = audit_log_with_rows(9);
+    let wrong = AuditLogHead { number: 5, hash: [1; 32] };
     for _ in 0..2 {
-        let error = history.trim(wrong).unwrap_err();
-        assert!(matches!(error, HistoryError::ChainMismatch(5)), "{error}");
+        let error = audit_log.trim(wrong).unwrap_err();
+        assert!(matches!(error, AuditLogError::ChainMismatch(5)), "{error}");
     }
-    let reader = history.reader();
+    let reader = audit_log.reader();
     assert_eq!(reader.range(1, 9, 9).unwrap(), rows(9));
     assert_eq!(reader.status().chain_mismatches, 1);
 }
 
 #[test]
 fn verification_reports_first_bad_row() {
-    let (_dir, history) = history_with_rows(2000);
-    let reader = history.reader();
-    let verify_error = |reader: &HistoryReader| reader.verify(1, 2000, 5000).unwrap().error;
+    let (_dir, audit_log) = audit_log_with_rows(2000);
+    let reader = audit_log.reader();
+    let verify_error = |reader: &RowReader| reader.verify(1, 2000, 5000).unwrap().error;
     assert_eq!(verify_error(&reader), None);
     let block_of = |number: u64| {
         let key =
@@ -360,38 +360,38 @@ fn break_storage(dir: &Path) -> std::path::PathBuf {
 
 #[test]
 fn rows_that_could_not_be_written_are_stored_once_the_disk_works() {
-    let (dir, history) = history_with_rows(10);
-    let (reader, all, synced) = (history.reader(), rows(30), dir.path().join("synced"));
+    let (dir, audit_log) = audit_log_with_rows(10);
+    let (reader, all, synced) = (audit_log.reader(), rows(30), dir.path().join("synced"));
     fs::copy(dir.path().join("history/db"), &synced).unwrap();
     let obstacle = break_storage(dir.path());
-    history.append(all[10..20].to_vec()).unwrap();
-    assert!(history.flush().is_err());
-    history.append(all[20..].to_vec()).unwrap();
-    assert!(matches!(history.flush(), Err(HistoryError::Unwritable(_))));
+    audit_log.append(all[10..20].to_vec()).unwrap();
+    assert!(audit_log.flush().is_err());
+    audit_log.append(all[20..].to_vec()).unwrap();
+    assert!(matches!(audit_log.flush(), Err(AuditLogError::Unwritable(_))));
     // Whatever was not synced is gone.
     fs::rename(synced, dir.path().join("history/db")).unwrap();
     fs::remove_file(obstacle).unwrap();
-    wait_for("the writer recovers", || history.flush().is_ok());
+    wait_for("the writer recovers", || audit_log.flush().is_ok());
     assert_eq!((reader.range(1, 99, 99).unwrap(), reader.status().contiguous_up_to), (all, 30));
 }
 
 #[test]
 fn writer_gives_up_before_unwritten_rows_exhaust_memory() {
-    let (dir, history) = history_with_rows(1);
+    let (dir, audit_log) = audit_log_with_rows(1);
     break_storage(dir.path());
-    history.append(rows(20_000)).unwrap();
-    wait_for("the writer exits", || !history.is_running());
-    assert!(matches!(history.flush(), Err(HistoryError::Closed)));
+    audit_log.append(rows(20_000)).unwrap();
+    wait_for("the writer exits", || !audit_log.is_running());
+    assert!(matches!(audit_log.flush(), Err(AuditLogError::Closed)));
 }
 
 #[test]
 fn no_snapshot_is_built_or_received_while_rows_are_not_durable() {
     use crate::snapshot::SnapshotDir;
-    let (dir, history) = history_with_rows(1);
-    let history = Arc::new(history);
+    let (dir, audit_log) = audit_log_with_rows(1);
+    let audit_log = Arc::new(audit_log);
     let snapshots =
         SnapshotDir::open(&dir.path().join("snapshots"), crate::format::ids::ClusterId(7)).unwrap();
-    let snapshots = snapshots.waiting_for(&history);
+    let snapshots = snapshots.waiting_for(&audit_log);
     let build =
         || crate::snapshot::state_snapshot::store(&snapshots, &Default::default(), None, &Default::default());
     let (file, mut receiver) = (build().unwrap().path, snapshots.receive().unwrap());
@@ -399,7 +399,7 @@ fn no_snapshot_is_built_or_received_while_rows_are_not_durable() {
     fs::remove_file(file).unwrap();
 
     let obstacle = break_storage(dir.path());
-    history.append(rows(2)).unwrap();
+    audit_log.append(rows(2)).unwrap();
     assert!(build().unwrap_err().is_transient());
     assert!(receiver.finish().unwrap_err().is_transient());
     assert_eq!(snapshots.list().unwrap(), []);
@@ -432,62 +432,62 @@ fn recorded_gap_hides_no_change_next_to_it() {
         ),
     ];
     for (change, expected) in cases {
-        let (_dir, history) = history_with_rows(0);
+        let (_dir, audit_log) = audit_log_with_rows(0);
         let mut stored = [&rows(10), &rows(30)[20..]].concat();
         change(&mut stored);
-        history.append(stored).unwrap();
-        history.drain().unwrap();
-        history.set_gaps(recorded_gap());
-        assert_eq!(history.reader().verify(1, 30, 99).unwrap().error, expected);
-        assert_eq!(history.reader().range(11, 20, 99).unwrap(), []);
+        audit_log.append(stored).unwrap();
+        audit_log.drain().unwrap();
+        audit_log.set_gaps(recorded_gap());
+        assert_eq!(audit_log.reader().verify(1, 30, 99).unwrap().error, expected);
+        assert_eq!(audit_log.reader().range(11, 20, 99).unwrap(), []);
     }
 }
 
 #[test]
 fn only_the_pinned_row_can_be_fetched_after_a_gap() {
-    let (_dir, history) = history_with_rows(10);
-    history.set_gaps(recorded_gap());
-    assert_eq!(history.reader().first_gap(30).unwrap(), Some(21..=30));
+    let (_dir, audit_log) = audit_log_with_rows(10);
+    audit_log.set_gaps(recorded_gap());
+    assert_eq!(audit_log.reader().first_gap(30).unwrap(), Some(21..=30));
     let mut forged = rows(30).split_off(20);
     forged[0].bytes.push(0);
-    assert!(matches!(history.insert_verified(forged), Err(HistoryError::ChainMismatch(21))));
-    history.insert_verified(rows(30).split_off(20)).unwrap();
-    assert_eq!(history.reader().status().contiguous_up_to, 30);
+    assert!(matches!(audit_log.insert_verified(forged), Err(AuditLogError::ChainMismatch(21))));
+    audit_log.insert_verified(rows(30).split_off(20)).unwrap();
+    assert_eq!(audit_log.reader().status().contiguous_up_to, 30);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn corrupt_page_is_noticed_and_costs_only_its_own_rows() {
-    let (dir, history) = history_with_rows(0);
+    let (dir, audit_log) = audit_log_with_rows(0);
     let (path, all) = (dir.path().join("history"), rows(20_000));
-    all.chunks(500).for_each(|rows| history.insert_verified(rows.to_vec()).unwrap());
-    drop(history);
+    all.chunks(500).for_each(|rows| audit_log.insert_verified(rows.to_vec()).unwrap());
+    drop(audit_log);
     // sled checks only what was written since it was last opened.
-    drop(History::open(&path).unwrap());
+    drop(AuditLog::open(&path).unwrap());
     let mut bytes = fs::read(path.join("db")).unwrap();
     let copies: Vec<_> = (0..bytes.len()).filter(|at| bytes[*at..].starts_with(b"row 5000")).collect();
     copies.into_iter().for_each(|at| bytes[at] ^= 1);
     fs::write(path.join("db"), bytes).unwrap();
 
-    let history = Arc::new(History::open(&path).unwrap());
-    let reader = history.reader();
+    let audit_log = Arc::new(AuditLog::open(&path).unwrap());
+    let reader = audit_log.reader();
     let error = reader.verify(1, 20_000, usize::MAX).unwrap().error;
     assert!(matches!(error, Some(ChainError::Unreadable(3500..=5000))), "{error:?}");
-    tokio::spawn(history.clone().scrub_periodically());
+    tokio::spawn(audit_log.clone().scrub_periodically());
     wait_for("the database is rewritten", || {
         path.with_extension("damaged-1").exists() && reader.problem().is_none()
     });
     let missing = reader.first_gap(20_000).unwrap().unwrap();
     assert!(missing.contains(&5000) && missing.end() - missing.start() < 2000, "{missing:?}");
-    history.insert_verified(all.into_iter().filter(|row| missing.contains(&row.number)).collect()).unwrap();
+    audit_log.insert_verified(all.into_iter().filter(|row| missing.contains(&row.number)).collect()).unwrap();
     wait_for("all rows are back", || reader.status().contiguous_up_to == 20_000);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn rows_that_disappear_are_reported_as_missing() {
-    let (_dir, history) = history_with_rows(2000);
-    let reader = history.reader();
+    let (_dir, audit_log) = audit_log_with_rows(2000);
+    let reader = audit_log.reader();
     reader.database().unwrap().rows.remove(key(1, 0)).unwrap();
-    tokio::spawn(Arc::new(history).scrub_periodically());
+    tokio::spawn(Arc::new(audit_log).scrub_periodically());
     wait_for("the rows are missed", || reader.first_gap(2000).unwrap().is_some());
     assert_eq!(reader.status().chain_mismatches, 1);
 }

@@ -1,6 +1,6 @@
 //! Hash chain verification.
 
-use super::{BATCH_ROWS, HistoryError, HistoryHead, HistoryReader, consecutive, next_chain_hash};
+use super::{AuditLogError, AuditLogHead, BATCH_ROWS, RowReader, consecutive, next_chain_hash};
 
 /// A verification failure and the row at which it occurred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -49,26 +49,26 @@ impl ChainError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VerifyResult {
     /// The last valid row, or the starting position if the first row is invalid.
-    pub last: HistoryHead,
+    pub last: AuditLogHead,
     /// The error that stopped verification, if any.
     pub error: Option<ChainError>,
 }
 
-impl HistoryReader {
+impl RowReader {
     /// Verifies up to `limit` rows of `from..=to`. The hash of the preceding row, or of the anchor, is trusted.
     /// Passes over recorded gaps, which the caller must report.
-    pub fn verify(&self, from: u64, to: u64, limit: usize) -> Result<VerifyResult, HistoryError> {
+    pub fn verify(&self, from: u64, to: u64, limit: usize) -> Result<VerifyResult, AuditLogError> {
         let (anchor, gaps) = (self.anchor(), self.gaps());
         let mut last = if from <= anchor.number.saturating_add(1) {
             anchor
         } else if let Some(gap) = gaps.containing(from - 1) {
-            HistoryHead { number: gap.first - 1, hash: gap.previous_hash }
+            AuditLogHead { number: gap.first - 1, hash: gap.previous_hash }
         } else {
             match self.hash(from - 1) {
-                Ok(Some(hash)) => HistoryHead { number: from - 1, hash },
-                Ok(None) => return failed_at(HistoryHead::default(), ChainError::Missing(from - 1)),
-                Err(HistoryError::CorruptRow(row)) => {
-                    return failed_at(HistoryHead::default(), ChainError::Unreadable(row));
+                Ok(Some(hash)) => AuditLogHead { number: from - 1, hash },
+                Ok(None) => return failed_at(AuditLogHead::default(), ChainError::Missing(from - 1)),
+                Err(AuditLogError::CorruptRow(row)) => {
+                    return failed_at(AuditLogHead::default(), ChainError::Unreadable(row));
                 }
                 Err(error) => return Err(error),
             }
@@ -84,7 +84,7 @@ impl HistoryReader {
             }
             let rows = match self.range(next, to, remaining.min(batch_rows)) {
                 Ok(rows) => rows,
-                Err(HistoryError::CorruptRow(row)) => return failed_at(last, ChainError::Unreadable(row)),
+                Err(AuditLogError::CorruptRow(row)) => return failed_at(last, ChainError::Unreadable(row)),
                 Err(error) if !error.is_corruption() => return Err(error),
                 Err(_) if batch_rows == 1 => return failed_at(last, ChainError::Unreadable(next)),
                 // sled does not say which rows are on the corrupt page.
@@ -106,7 +106,7 @@ impl HistoryReader {
                 if !is_linked {
                     return failed_at(last, ChainError::Modified(row.number));
                 }
-                last = HistoryHead { number: row.number, hash: row.hash };
+                last = AuditLogHead { number: row.number, hash: row.hash };
             }
         }
         Ok(VerifyResult { last, error: None })
@@ -114,6 +114,6 @@ impl HistoryReader {
 }
 
 #[expect(clippy::unnecessary_wraps, reason = "matches the caller's return type")]
-const fn failed_at(last: HistoryHead, error: ChainError) -> Result<VerifyResult, HistoryError> {
+const fn failed_at(last: AuditLogHead, error: ChainError) -> Result<VerifyResult, AuditLogError> {
     Ok(VerifyResult { last, error: Some(error) })
 }

@@ -1,4 +1,4 @@
-//! The thread that writes the history, and recovers from failed writes.
+//! The thread that writes the audit log, and recovers from failed writes.
 //!
 //! Applied rows stay in memory until they are synced. sled never forgets an error, so after a failure the database is
 //! reopened and those rows are written again. Meanwhile `Flush` fails, which keeps their entries in the Raft log.
@@ -10,7 +10,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use super::row_store::RowStore;
-use super::{BATCH_ROWS, ChainedRow, HistoryError, HistoryReader, Request, SALVAGE_INTERVAL, open};
+use super::{AuditLogError, BATCH_ROWS, ChainedRow, Request, RowReader, SALVAGE_INTERVAL, open};
 use crate::concurrency::mutex::locked;
 use crate::diagnostics::error_chain::{format_with_source, root_cause};
 use crate::storage::disk::{DiskSpace, MIN_FREE_BYTES, io_error, is_fd_exhaustion};
@@ -32,12 +32,12 @@ enum Recovery {
         is_corrupt: bool,
     },
     /// Opening a large database is slow, so another thread does it while this one keeps accepting rows.
-    Reopening(JoinHandle<Result<HistoryReader, HistoryError>>),
+    Reopening(JoinHandle<Result<RowReader, AuditLogError>>),
 }
 
 pub(super) struct Writer {
     dir: PathBuf,
-    reader: HistoryReader,
+    reader: RowReader,
     store: RowStore,
     requests: Receiver<Request>,
     unsynced: Vec<ChainedRow>,
@@ -51,9 +51,9 @@ pub(super) struct Writer {
 impl Writer {
     pub(super) fn new(
         dir: PathBuf,
-        reader: HistoryReader,
+        reader: RowReader,
         requests: Receiver<Request>,
-    ) -> Result<Self, HistoryError> {
+    ) -> Result<Self, AuditLogError> {
         Ok(Self {
             store: RowStore::new(reader.clone())?,
             dir,
@@ -92,7 +92,7 @@ impl Writer {
         }
         let _ = self.sync();
         if let Some(Recovery::Reopening(thread)) = self.recovery {
-            // The directory must be free when the history is closed.
+            // The directory must be free when the audit log is closed.
             drop(thread.join());
         }
     }
@@ -141,7 +141,7 @@ impl Writer {
         deferred
     }
 
-    fn sync(&mut self) -> Result<(), HistoryError> {
+    fn sync(&mut self) -> Result<(), AuditLogError> {
         self.write(RowStore::sync)?;
         (self.unsynced, self.unsynced_bytes, self.synced_at) = (Vec::new(), 0, Instant::now());
         Ok(())
@@ -150,25 +150,25 @@ impl Writer {
     /// Runs `action` unless the writer is recovering, and starts to recover if the storage fails.
     fn write(
         &mut self,
-        action: impl FnOnce(&mut RowStore) -> Result<(), HistoryError>,
-    ) -> Result<(), HistoryError> {
+        action: impl FnOnce(&mut RowStore) -> Result<(), AuditLogError>,
+    ) -> Result<(), AuditLogError> {
         self.reader.check_writable()?;
         self.check_space().and_then(|()| action(&mut self.store)).inspect_err(|error| {
-            if !matches!(error, HistoryError::ChainMismatch(_) | HistoryError::Unverifiable(_)) {
+            if !matches!(error, AuditLogError::ChainMismatch(_) | AuditLogError::Unverifiable(_)) {
                 self.fail(error);
             }
         })
     }
 
     /// Keeps sled away from a full disk, so that it usually stays readable and need not be reopened.
-    fn check_space(&self) -> Result<(), HistoryError> {
+    fn check_space(&self) -> Result<(), AuditLogError> {
         let is_full = DiskSpace::for_path(&self.dir).is_ok_and(|space| space.free_bytes < MIN_FREE_BYTES / 2);
-        if is_full { Err(HistoryError::DiskFull) } else { Ok(()) }
+        if is_full { Err(AuditLogError::DiskFull) } else { Ok(()) }
     }
 
-    fn fail(&mut self, error: &HistoryError) {
-        let is_shortage = matches!(error, HistoryError::DiskFull)
-            || matches!(error, HistoryError::Io(error) if is_fd_exhaustion(&error.source));
+    fn fail(&mut self, error: &AuditLogError) {
+        let is_shortage = matches!(error, AuditLogError::DiskFull)
+            || matches!(error, AuditLogError::Io(error) if is_fd_exhaustion(&error.source));
         if is_shortage {
             self.recovery.get_or_insert(Recovery::Wait);
         } else {
@@ -185,7 +185,7 @@ impl Writer {
     }
 
     /// Takes the next step towards writing again.
-    fn recover(&mut self) -> Result<(), HistoryError> {
+    fn recover(&mut self) -> Result<(), AuditLogError> {
         self.check_space()?;
         let Some(recovery) = &mut self.recovery else { return Ok(()) };
         if matches!(recovery, Recovery::Reopening(thread) if !thread.is_finished()) {
@@ -195,7 +195,7 @@ impl Writer {
             Recovery::Wait => {}
             Recovery::Reopen { is_corrupt } => return self.reopen(is_corrupt),
             Recovery::Reopening(thread) => {
-                self.adopt(&thread.join().map_err(|_| HistoryError::Panicked)??)?;
+                self.adopt(&thread.join().map_err(|_| AuditLogError::Panicked)??)?;
             }
         }
         self.recovery = None;
@@ -208,7 +208,7 @@ impl Writer {
         Ok(())
     }
 
-    fn reopen(&mut self, is_corrupt: bool) -> Result<(), HistoryError> {
+    fn reopen(&mut self, is_corrupt: bool) -> Result<(), AuditLogError> {
         let salvage = is_corrupt && self.salvaged_at.is_none_or(|at| at.elapsed() >= SALVAGE_INTERVAL);
         if salvage {
             self.salvaged_at = Some(Instant::now());
@@ -223,7 +223,7 @@ impl Writer {
     }
 
     /// Switches all readers to the reopened database.
-    fn adopt(&mut self, opened: &HistoryReader) -> Result<(), HistoryError> {
+    fn adopt(&mut self, opened: &RowReader) -> Result<(), AuditLogError> {
         let counters = &self.reader.counters;
         counters.last_contiguous_row.store(opened.status().contiguous_up_to, Ordering::Release);
         *locked(&counters.anchor) = opened.anchor();

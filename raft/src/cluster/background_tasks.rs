@@ -38,7 +38,7 @@ const SNAPSHOT_STAGGER: Duration = Duration::from_secs(20);
 pub(super) fn start(context: &Arc<NodeContext>) {
     spawn_job(context, "audit log repair", audit_log_repair::run);
     spawn_job(context, "audit log scrub", audit_log_repair::scrub);
-    spawn_job(context, "audit log writer", stop_without_history_writer);
+    spawn_job(context, "audit log writer", stop_without_audit_log_writer);
     // Right after boot, all clocks may be wrong until NTP corrects them, so do not move cluster time backwards yet.
     let no_rewind_until = Instant::now() + context.config.clock_grace_period;
     spawn_critical(&context.raft, clock_loop(context.clone(), no_rewind_until));
@@ -66,9 +66,9 @@ where
     tokio::spawn(supervise(name, move || job(context.clone())));
 }
 
-/// Stops the node if the history's writer gives up, because the log could never be purged again.
-async fn stop_without_history_writer(context: Arc<NodeContext>) {
-    while context.history.is_running() {
+/// Stops the node if the audit log's writer gives up, because the log could never be purged again.
+async fn stop_without_audit_log_writer(context: Arc<NodeContext>) {
+    while context.audit_log.is_running() {
         sleep(WRITER_CHECK_INTERVAL).await;
     }
     tracing::error!(

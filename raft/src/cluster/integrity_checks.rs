@@ -1,27 +1,27 @@
-//! On-demand integrity checks: state comparison across nodes, and verification of the history hash chain.
+//! On-demand integrity checks: state comparison across nodes, and verification of the audit log hash chain.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::{ChainError, CommitError, ComparedState, HistoryError, HistoryHead, StateCheckpoint, Store};
-use crate::audit_log::{History, VerifyResult};
+use super::{AuditLogError, AuditLogHead, ChainError, CommitError, ComparedState, StateCheckpoint, Store};
+use crate::audit_log::{AuditLog, VerifyResult};
 use crate::integrity::audit_log_repair::{self, LostRows};
 
-/// The result of verifying the local history hash chain.
+/// The result of verifying the local audit log hash chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct HistoryCheck {
+pub struct ChainCheck {
     /// The last row removed by retention. Verification starts after it.
-    pub anchor: HistoryHead,
+    pub anchor: AuditLogHead,
     /// The latest row according to the replicated state.
-    pub head: HistoryHead,
+    pub head: AuditLogHead,
     /// The last row that passed verification.
-    pub verified: HistoryHead,
+    pub verified: AuditLogHead,
     /// The error that stopped verification, if any.
     pub error: Option<ChainError>,
 }
 
-impl HistoryCheck {
+impl ChainCheck {
     /// Returns true if verification reached the latest row or found an error.
     #[must_use]
     pub const fn is_complete(&self) -> bool {
@@ -52,57 +52,57 @@ impl Store {
         (lowest > self.status().format_level).then_some(lowest)
     }
 
-    /// Waits until all locally applied history rows are readable and durable.
-    pub async fn flush_history(&self) -> Result<(), HistoryError> {
-        self.inner.history.run_blocking(History::flush).await
+    /// Waits until all locally applied audit log rows are readable and durable.
+    pub async fn flush_audit_log(&self) -> Result<(), AuditLogError> {
+        self.inner.audit_log.run_blocking(AuditLog::flush).await
     }
 
-    /// Waits until all locally applied history rows are readable, without flushing them.
-    pub async fn wait_for_history(&self) -> Result<(), HistoryError> {
-        let gaps = self.view().history_gaps();
+    /// Waits until all locally applied audit log rows are readable, without flushing them.
+    pub async fn wait_for_audit_log(&self) -> Result<(), AuditLogError> {
+        let gaps = self.view().audit_gaps();
         self.inner
-            .history
-            .run_blocking(|history| {
-                history.set_gaps(gaps);
-                history.drain()
+            .audit_log
+            .run_blocking(|audit_log| {
+                audit_log.set_gaps(gaps);
+                audit_log.drain()
             })
             .await
     }
 
-    /// Returns the first range of history rows that every member, including each learner, has confirmed it lacks.
+    /// Returns the first range of audit log rows that every member, including each learner, has confirmed it lacks.
     /// Returns `None` if there is none, if that is unknown, or if no row follows the range yet.
-    pub async fn find_lost_rows(&self) -> Result<Option<LostRows>, HistoryError> {
+    pub async fn find_lost_rows(&self) -> Result<Option<LostRows>, AuditLogError> {
         let task = self.runtime.handle.spawn(audit_log_repair::find_lost_rows(self.inner.clone()));
-        task.await.unwrap_or(Err(HistoryError::Closed))
+        task.await.unwrap_or(Err(AuditLogError::Closed))
     }
 
     /// Verifies up to `limit` rows of the local hash chain, starting at `from`. Earlier rows are trusted. The hash of
     /// the latest row must match the replicated state.
-    pub async fn verify_history(&self, from: u64, limit: usize) -> Result<HistoryCheck, HistoryError> {
+    pub async fn verify_chain(&self, from: u64, limit: usize) -> Result<ChainCheck, AuditLogError> {
         let state = self.view();
-        let (anchor, head, gaps) = (state.history_anchor(), state.history(), state.history_gaps());
+        let (anchor, head, gaps) = (state.audit_anchor(), state.audit_head(), state.audit_gaps());
         drop(state);
-        let verified = self.inner.history.run_blocking(move |history| {
+        let verified = self.inner.audit_log.run_blocking(move |audit_log| {
             // Recently applied rows may not have been written yet.
-            history.flush()?;
-            history.set_gaps(gaps);
-            if anchor.number > history.reader().anchor().number {
-                match history.trim(anchor) {
-                    Err(HistoryError::ChainMismatch(row)) => {
+            audit_log.flush()?;
+            audit_log.set_gaps(gaps);
+            if anchor.number > audit_log.reader().anchor().number {
+                match audit_log.trim(anchor) {
+                    Err(AuditLogError::ChainMismatch(row)) => {
                         let (last, error) =
-                            (history.reader().anchor(), Some(ChainError::AnchorMismatch(row)));
+                            (audit_log.reader().anchor(), Some(ChainError::AnchorMismatch(row)));
                         return Ok(VerifyResult { last, error });
                     }
                     other => other?,
                 }
             }
-            history.reader().verify(from, head.number, limit)
+            audit_log.reader().verify(from, head.number, limit)
         });
         let verified = verified.await?;
         let mut error = verified.error;
         if error.is_none() && verified.last.number == head.number && verified.last.hash != head.hash {
             error = Some(ChainError::HeadMismatch(head.number));
         }
-        Ok(HistoryCheck { anchor, head, verified: verified.last, error })
+        Ok(ChainCheck { anchor, head, verified: verified.last, error })
     }
 }

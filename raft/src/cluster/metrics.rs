@@ -16,7 +16,7 @@ impl Store {
         let state = self.view();
         let log = inner.log.stats();
         let checkpoints = &inner.divergence.checkpoints;
-        let (snapshots, history) = (&inner.published_state.snapshots, inner.history.reader().status());
+        let (snapshots, audit_log) = (&inner.published_state.snapshots, inner.audit_log.reader().status());
         let data = inner.raft.current_metrics();
         StoreMetrics {
             batches: sizes.count,
@@ -39,7 +39,7 @@ impl Store {
             applied_index: data.last_applied.map_or(0, |id| id.index),
             snapshot_index: data.snapshot.map_or(0, |id| id.index),
             records: to_u64(state.len()),
-            history_rows: state.history().number,
+            audit_rows: state.audit_head().number,
             duplicates: read(&inner.counters.duplicates),
             forwarded: read(&inner.forwarder.counters.answered),
             forward_refused: read(&inner.forwarder.counters.refused),
@@ -48,10 +48,10 @@ impl Store {
             snapshots_received: read(&snapshots.received),
             snapshot_micros: read(&snapshots.last_duration_micros),
             snapshot_bytes: read(&snapshots.last_bytes),
-            history_anchor: state.history_anchor().number,
-            history_contiguous_up_to: history.contiguous_up_to,
-            history_chain_mismatches: history.chain_mismatches,
-            history_failures: history.failures,
+            audit_anchor: state.audit_anchor().number,
+            audit_contiguous_up_to: audit_log.contiguous_up_to,
+            audit_chain_mismatches: audit_log.chain_mismatches,
+            audit_failures: audit_log.failures,
             checkpoint_index: checkpoints.newest().map_or(0, |checkpoint| checkpoint.index),
             digest_micros: read(&checkpoints.digest_micros),
             diverged_nodes: to_u64(checkpoints.diverged_nodes().len()),

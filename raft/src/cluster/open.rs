@@ -12,7 +12,7 @@ use tokio::net::TcpListener;
 use tokio::task::spawn_blocking;
 
 use super::{RaftRuntime, Store, background_tasks};
-use crate::audit_log::{History, HistoryError};
+use crate::audit_log::{AuditLog, AuditLogError};
 use crate::config::{InvalidConfig, StoreConfig};
 use crate::consensus::client_sessions::Sessions;
 use crate::consensus::context::{CommitCounters, NodeContext};
@@ -27,7 +27,7 @@ use crate::replica::batcher::Batcher;
 use crate::replica::cluster_time::Clock;
 use crate::replica::raft_handle::Raft;
 use crate::replica::readiness::Health;
-use crate::replica::state_machine::{HistorySink, StateMachine};
+use crate::replica::state_machine::{RowSink, StateMachine};
 use crate::replica::supervisor::spawn_critical;
 use crate::server;
 use crate::snapshot::{SnapshotDir, SnapshotError};
@@ -64,7 +64,7 @@ pub enum OpenError {
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
     #[error(transparent)]
-    History(#[from] HistoryError),
+    AuditLog(#[from] AuditLogError),
     /// Entries between the newest readable snapshot and the log are missing.
     #[error(
         "the log begins after entry {purged_index}, but the newest readable snapshot ends at entry {snapshot}: entries are \
@@ -89,7 +89,7 @@ struct Storage {
     log: LogStore,
     snapshots: SnapshotDir,
     state: StateMachine,
-    history: Arc<History>,
+    audit_log: Arc<AuditLog>,
 }
 
 fn open_storage(config: &StoreConfig, cluster: ClusterId) -> Result<Storage, OpenError> {
@@ -101,11 +101,11 @@ fn open_storage(config: &StoreConfig, cluster: ClusterId) -> Result<Storage, Ope
     let identity = NodeIdentity::open(&config.data_dir, cluster, config.node_id)?;
     let log = LogStore::open(WalConfig::new(&config.data_dir, cluster, config.node_id))?;
     let snapshots = SnapshotDir::open(&config.data_dir.join("snapshots"), cluster)?;
-    let history = Arc::new(History::open(&config.data_dir.join("history"))?);
-    let snapshots = snapshots.waiting_for(&history);
-    let state = StateMachine::open(snapshots.clone(), history_sink(history.clone()), config.format_level)?;
-    history.set_gaps(state.published_state().state().history_gaps());
-    Ok(Storage { identity, log, snapshots, state, history })
+    let audit_log = Arc::new(AuditLog::open(&config.data_dir.join("history"))?);
+    let snapshots = snapshots.waiting_for(&audit_log);
+    let state = StateMachine::open(snapshots.clone(), row_sink(audit_log.clone()), config.format_level)?;
+    audit_log.set_gaps(state.published_state().state().audit_gaps());
+    Ok(Storage { identity, log, snapshots, state, audit_log })
 }
 
 /// Checks that there is no gap between the latest snapshot and the log, and removes entries that contradict it.
@@ -120,11 +120,11 @@ async fn ensure_continuity(storage: &mut Storage) -> Result<(), OpenError> {
     }
 }
 
-fn history_sink(history: Arc<History>) -> HistorySink {
+fn row_sink(audit_log: Arc<AuditLog>) -> RowSink {
     Box::new(move |rows| {
         // This fails only if the writer has given up. Then no snapshot can be stored, so the log keeps the rows, and
         // the node is about to stop.
-        let _ = history.append(rows);
+        let _ = audit_log.append(rows);
     })
 }
 
@@ -194,7 +194,7 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
         counters: CommitCounters::default(),
         announcement: ArcSwap::default(),
         identity: disk.identity,
-        history: disk.history,
+        audit_log: disk.audit_log,
         snapshots: disk.snapshots,
         node,
         cluster,
@@ -218,7 +218,7 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
     Ok(context)
 }
 
-/// Starts the election, history repair and maintenance tasks.
+/// Starts the election, audit log repair and maintenance tasks.
 fn start_tasks(context: &Arc<NodeContext>) {
     let NodeContext { raft, peers, health, config, .. } = &**context;
     let driver = ElectionDriver {

@@ -153,7 +153,7 @@ pub struct StoreMetrics {
     /// Index of the last entry in the newest snapshot.
     pub snapshot_index: u64,
     pub records: u64,
-    pub history_rows: u64,
+    pub audit_rows: u64,
     /// Retried commits that were answered from the session's outcome cache.
     pub duplicates: u64,
     /// Forwarded commands for which the leader returned a result.
@@ -167,14 +167,14 @@ pub struct StoreMetrics {
     pub snapshot_micros: u64,
     /// Size of the last locally built snapshot.
     pub snapshot_bytes: u64,
-    /// The last history row removed by retention.
-    pub history_anchor: u64,
-    /// Number of the last history row before the first gap.
-    pub history_contiguous_up_to: u64,
-    /// History rows rejected because they did not match the hash chain.
-    pub history_chain_mismatches: u64,
-    /// Failed history writes. They are retried.
-    pub history_failures: u64,
+    /// The last audit log row removed by retention.
+    pub audit_anchor: u64,
+    /// Number of the last audit log row before the first gap.
+    pub audit_contiguous_up_to: u64,
+    /// Audit log rows rejected because they did not match the hash chain.
+    pub audit_chain_mismatches: u64,
+    /// Failed audit log writes. They are retried.
+    pub audit_failures: u64,
     /// Index of the newest checkpoint for which this node has a digest.
     pub checkpoint_index: u64,
     /// Time taken to compute the last digest, including pauses.

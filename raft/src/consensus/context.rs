@@ -13,7 +13,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tonic::Status;
 
-use crate::audit_log::History;
+use crate::audit_log::AuditLog;
 use crate::config::StoreConfig;
 use crate::consensus::client_sessions::Sessions;
 use crate::consensus::divergence_check::DivergenceChecker;
@@ -54,7 +54,7 @@ pub(crate) struct NodeContext {
     pub(crate) raft: Raft,
     pub(crate) peers: Arc<Peers>,
     pub(crate) published_state: Arc<PublishedState>,
-    pub(crate) history: Arc<History>,
+    pub(crate) audit_log: Arc<AuditLog>,
     pub(crate) snapshots: SnapshotDir,
     pub(crate) log: LogReader,
     pub(crate) wal_metrics: Arc<WalMetrics>,

@@ -7,7 +7,7 @@ use std::fmt;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use tessera_core::audit::GenericHistoryRow;
+use tessera_core::audit::GenericAuditLogRow;
 use tessera_core::state::txn::{Outcome, Txn, TxnId};
 use tessera_core::time::UnixMillis;
 
@@ -76,19 +76,19 @@ pub fn encode_command(command: &Command) -> Result<Bytes, CodecError> {
     Ok(bytes.into())
 }
 
-/// Decodes a command, including its history rows.
+/// Decodes a command, including its audit log rows.
 pub fn decode_command(bytes: &[u8]) -> Result<Command, CodecError> {
     let ParsedCommand { mut command, rows } = ParsedCommand::read(bytes)?;
     if let Command::Txn { txn, .. } = &mut command {
-        txn.history = rows.into_iter().map(codec::decode_plain).collect::<Result<_, _>>()?;
+        txn.audit_rows = rows.into_iter().map(codec::decode_plain).collect::<Result<_, _>>()?;
     }
     Ok(command)
 }
 
-/// A command ready to be applied. History rows stay encoded, because they are hashed and stored as bytes.
+/// A command ready to be applied. Audit log rows stay encoded, because they are hashed and stored as bytes.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct ParsedCommand<'a> {
-    /// The command without its history rows.
+    /// The command without its audit log rows.
     pub(crate) command: Command,
     pub(crate) rows: Vec<&'a [u8]>,
 }
@@ -118,9 +118,9 @@ impl<'a> ParsedCommand<'a> {
         let mut reader = Reader::new(fields);
         let (id, acked_below, now, expects, writes, count): (_, _, _, _, _, u64) = reader.next()?;
         let rows =
-            (0..count).map(|_| reader.next_raw::<GenericHistoryRow<Text>>()).collect::<Result<_, _>>()?;
+            (0..count).map(|_| reader.next_raw::<GenericAuditLogRow<Text>>()).collect::<Result<_, _>>()?;
         reader.decode_exact::<()>()?;
-        let txn = Txn { now, expects, writes, history: Vec::new() };
+        let txn = Txn { now, expects, writes, audit_rows: Vec::new() };
         Ok(Self { command: Command::Txn { id, acked_below, txn }, rows })
     }
 }

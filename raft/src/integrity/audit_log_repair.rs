@@ -1,4 +1,4 @@
-//! Fetches missing history rows from peers after a crash, a snapshot install or corruption.
+//! Fetches missing audit log rows from peers after a crash, a snapshot install or corruption.
 //!
 //! The head of the hash chain is replicated, so the missing rows are known exactly. Fetched rows are verified before
 //! they are stored. A peer leaves out the first requested row only if it is certain that it lacks it, so the same
@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 use tonic::{Status, Streaming};
 
-use crate::audit_log::{ChainHash, ChainedRow, HistoryError, consecutive};
+use crate::audit_log::{AuditLogError, ChainHash, ChainedRow, consecutive};
 use crate::consensus::context::NodeContext;
 use crate::format::type_config::NodeId;
 use crate::proto;
@@ -32,17 +32,17 @@ pub struct LostRows {
     pub next: ChainedRow,
 }
 
-/// Periodically checks the history for gaps and fills them from peers.
+/// Periodically checks the audit log for gaps and fills them from peers.
 pub(crate) async fn run(context: Arc<NodeContext>) {
     let mut applied = context.published_state.applied();
-    // The head of the history is unknown until the first log entry has been applied.
+    // The head of the audit log is unknown until the first log entry has been applied.
     if !wait_until(&mut applied, |applied| applied.log_id.is_some()).await {
         return;
     }
     let mut ticks = tokio::time::interval(INTERVAL);
     loop {
         ticks.tick().await;
-        if context.history.reader().check_writable().is_ok()
+        if context.audit_log.reader().check_writable().is_ok()
             && let Err(error) = repair(&context).await
         {
             tracing::warn!(error = %error, "failed to repair the audit log");
@@ -58,14 +58,14 @@ pub(crate) async fn scrub(context: Arc<NodeContext>) {
     }
     // The repair task reports errors.
     let _ = first_missing(&context).await;
-    context.history.clone().scrub_periodically().await;
+    context.audit_log.clone().scrub_periodically().await;
 }
 
-async fn repair(context: &NodeContext) -> Result<(), HistoryError> {
+async fn repair(context: &NodeContext) -> Result<(), AuditLogError> {
     while let Some(missing) = first_missing(context).await? {
         if !fetch_missing_rows(context, &missing).await {
             let (first, last) = missing.into_inner();
-            if context.history.reader().mark_unavailable(first) {
+            if context.audit_log.reader().mark_unavailable(first) {
                 tracing::warn!(first, last, "audit log rows are missing and no peer could provide them");
             }
             break;
@@ -74,17 +74,17 @@ async fn repair(context: &NodeContext) -> Result<(), HistoryError> {
     Ok(())
 }
 
-/// Brings the history up to date with the replicated state, and returns the first rows that it lacks.
-async fn first_missing(context: &NodeContext) -> Result<Option<RangeInclusive<u64>>, HistoryError> {
+/// Brings the audit log up to date with the replicated state, and returns the first rows that it lacks.
+async fn first_missing(context: &NodeContext) -> Result<Option<RangeInclusive<u64>>, AuditLogError> {
     let (anchor, head, gaps) = {
         let state = context.published_state.state();
-        (state.history_anchor(), state.history().number, state.history_gaps())
+        (state.audit_anchor(), state.audit_head().number, state.audit_gaps())
     };
-    let missing = context.history.run_blocking(move |history| {
-        history.set_gaps(gaps);
+    let missing = context.audit_log.run_blocking(move |audit_log| {
+        audit_log.set_gaps(gaps);
         // This also waits for the queued rows, and fails if they could not be written.
-        history.trim(anchor)?;
-        history.reader().first_gap(head)
+        audit_log.trim(anchor)?;
+        audit_log.reader().first_gap(head)
     });
     missing.await
 }
@@ -125,20 +125,20 @@ async fn fetch_from(
         let Some(last) = rows.last() else { return Ok(next - missing.start()) };
         next = last.number.saturating_add(1);
         context
-            .history
-            .run_blocking(move |history| history.insert_verified(rows))
+            .audit_log
+            .run_blocking(move |audit_log| audit_log.insert_verified(rows))
             .await
             .map_err(|error| Status::data_loss(error.to_string()))?;
     }
 }
 
 /// See [`crate::cluster::Store::find_lost_rows`]. The answers of nodes below format level 6 are not reliable.
-pub(crate) async fn find_lost_rows(context: Arc<NodeContext>) -> Result<Option<LostRows>, HistoryError> {
+pub(crate) async fn find_lost_rows(context: Arc<NodeContext>) -> Result<Option<LostRows>, AuditLogError> {
     let Some(missing) = first_missing(&context).await? else { return Ok(None) };
     let (first, last) = (*missing.start(), missing.end().saturating_add(1));
-    let own = context.history.run_blocking(move |history| {
-        history.flush()?;
-        history.reader().range(first, last, 1)
+    let own = context.audit_log.run_blocking(move |audit_log| {
+        audit_log.flush()?;
+        audit_log.reader().range(first, last, 1)
     });
     // The first row that each member has from `first` on.
     let mut found = own.await?;
@@ -156,7 +156,7 @@ pub(crate) async fn find_lost_rows(context: Arc<NodeContext>) -> Result<Option<L
     }
     let Some(next) = found.iter().min_by_key(|row| row.number) else { return Ok(None) };
     if found.iter().any(|row| row.number == next.number && row != next) {
-        return Err(HistoryError::ChainMismatch(next.number));
+        return Err(AuditLogError::ChainMismatch(next.number));
     }
     let is_lost = next.number > first && members == other_members(&context);
     Ok(is_lost.then(|| LostRows { first, next: next.clone() }))
@@ -196,18 +196,18 @@ pub(crate) fn serve(context: &NodeContext, first: u64, last: u64, sender: &RowSe
 }
 
 fn send_rows(context: &NodeContext, first: u64, last: u64, sender: &RowSender) -> Result<(), Status> {
-    let (history, failed) =
-        (context.history.reader(), |error: HistoryError| Status::internal(error.to_string()));
-    if history.range(first, first, 1).map_err(failed)?.is_empty() {
+    let (audit_log, failed) =
+        (context.audit_log.reader(), |error: AuditLogError| Status::internal(error.to_string()));
+    if audit_log.range(first, first, 1).map_err(failed)?.is_empty() {
         // The rows may still be in this node's Raft log, or waiting to be written.
-        if context.published_state.state().history().number < last {
+        if context.published_state.state().audit_head().number < last {
             return Err(Status::unavailable("this node has not applied these rows yet"));
         }
-        context.history.flush().map_err(failed)?;
+        context.audit_log.flush().map_err(failed)?;
     }
     let mut next = first;
     loop {
-        let rows = history.range(next, last, ROWS_PER_MESSAGE).map_err(failed)?;
+        let rows = audit_log.range(next, last, ROWS_PER_MESSAGE).map_err(failed)?;
         let Some(end) = rows.last() else { return Ok(()) };
         next = end.number.saturating_add(1);
         let message = proto::HistoryRows { rows: rows.into_iter().map(row_to_proto).collect() };

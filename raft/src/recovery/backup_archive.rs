@@ -21,7 +21,7 @@ use thiserror::Error;
 
 use crate::format::codec::{self, CodecError, ENVELOPE_LEN, EnvelopeKind, check_record_count, first_record};
 use crate::format::format_level::{FORMAT_LEVEL, VERSION};
-use crate::state::{Counters, EncodedRecord, HistoryHead, State};
+use crate::state::{AuditLogHead, Counters, EncodedRecord, State};
 
 /// Target block size before compression.
 const BLOCK_BYTES: usize = 256 * 1024;
@@ -61,9 +61,9 @@ pub struct ArchiveHeader {
     /// Number of sessions ever opened.
     pub sessions: u64,
     /// Number of the last audit log row. The rows themselves are not archived.
-    pub history_number: u64,
-    /// Hash of the audit chain up to and including row `history_number`.
-    pub history_hash: [u8; 32],
+    pub last_audit_row: u64,
+    /// Hash of the audit chain up to and including row `last_audit_row`.
+    pub audit_hash: [u8; 32],
     /// Keys required to decrypt the records.
     pub keys: Vec<ArchiveKey>,
 }
@@ -131,8 +131,8 @@ pub fn header(
         records: u64::try_from(state.len()).unwrap_or(u64::MAX),
         created: counters.created,
         sessions: counters.sessions,
-        history_number: state.history().number,
-        history_hash: state.history().hash,
+        last_audit_row: state.audit_head().number,
+        audit_hash: state.audit_head().hash,
         keys,
     }
 }
@@ -313,7 +313,7 @@ impl<R: Read> ArchiveReader<R> {
         }
     }
 
-    /// Loads all records into a state with no sessions or history. Every index gets the state's revision.
+    /// Loads all records into a state with no sessions or audit log. Every index gets the state's revision.
     pub(crate) fn into_state(mut self) -> Result<State, ArchiveError> {
         let counters = Counters {
             revision: self.header.revision,
@@ -321,7 +321,7 @@ impl<R: Read> ArchiveReader<R> {
             sessions: self.header.sessions,
             time: self.header.taken_at,
         };
-        let mut state = State::restore(counters, HistoryHead::default());
+        let mut state = State::restore(counters, AuditLogHead::default());
         while let Some((key, slot)) = self.next_record()? {
             state.restore_record(&key, &slot);
         }

@@ -21,7 +21,7 @@ use tessera_core::state::StateRead as _;
 use tessera_core::state::txn::{Outcome, Txn};
 use tessera_core::time::UnixMillis;
 
-use crate::audit_log::{ChainHash, ChainedRow, History, HistoryError};
+use crate::audit_log::{AuditLog, AuditLogError, ChainHash, ChainedRow};
 use crate::format::codec;
 use crate::format::ids::parse_cluster_id;
 use crate::recovery::restore::{FIRST_ENTRY, RestoreError, RestoreTarget};
@@ -82,11 +82,11 @@ impl StoppedStore {
         let cluster =
             parse_cluster_id(&target.cluster_id).ok_or(RestoreError::InvalidTarget("not a UUID"))?;
         let Self { dir, identity, mut state, mut rows, .. } = self;
-        let history = dir.open_history()?;
-        check_history(&history, &state, &rows)?;
-        let stored = history.reader().status().contiguous_up_to;
+        let audit_log = dir.open_audit_log()?;
+        check_audit_log(&audit_log, &state, &rows)?;
+        let stored = audit_log.reader().status().contiguous_up_to;
         rows.retain(|row| row.number > stored);
-        history.flush()?;
+        audit_log.flush()?;
         let last_entry_at = state.time();
         if !matches!(state.apply_during_restore(txn, &mut rows), Outcome::Committed(_)) {
             return Err(RestoreError::InvalidState(
@@ -107,15 +107,15 @@ impl StoppedStore {
         write(&staging.join(LAST_ENTRY_FILE), last_entry_at.0.to_string().as_bytes())?;
         identity.write_recovered(&new, cluster)?;
         rename(&staging, &dir.path.join(UNFINISHED_RECOVERY))?;
-        dir.switch_files(history)?;
+        dir.switch_files(audit_log)?;
         Ok(state)
     }
 }
 
 /// Fails if the stored audit log is not a part of the state's, so that it could not be continued.
-fn check_history(history: &History, state: &State, rows: &[ChainedRow]) -> Result<(), RestoreError> {
-    let tail = history.reader().tail()?;
-    if tail.number > state.history().number
+fn check_audit_log(audit_log: &AuditLog, state: &State, rows: &[ChainedRow]) -> Result<(), RestoreError> {
+    let tail = audit_log.reader().tail()?;
+    if tail.number > state.audit_head().number
         || rows.iter().any(|row| row.number == tail.number && row.hash != tail.hash)
     {
         return Err(RestoreError::InvalidState(format!(
@@ -133,18 +133,18 @@ impl LockedDir {
         if !is_unfinished(&self.path) {
             return Ok(false);
         }
-        self.switch_files(self.open_history()?).map(|()| true)
+        self.switch_files(self.open_audit_log()?).map(|()| true)
     }
 
-    fn switch_files(&self, history: History) -> Result<(), RestoreError> {
+    fn switch_files(&self, audit_log: AuditLog) -> Result<(), RestoreError> {
         let old = self.path.join(UNFINISHED_RECOVERY);
         let new = old.join(NEW_DIR);
         // The identity leaves first and arrives last, which also keeps earlier versions from starting.
         if exists(&new.join(IDENTITY_FILE))? {
             self.move_aside(IDENTITY_FILE, &old)?;
-            append_rows(&history, &new.join(ROWS_FILE))?;
+            append_rows(&audit_log, &new.join(ROWS_FILE))?;
         }
-        drop(history);
+        drop(audit_log);
         for name in ["wal", "wal.mark", "snapshots", IDENTITY_FILE] {
             if exists(&new.join(name))? {
                 self.move_aside(name, &old)?;
@@ -162,18 +162,18 @@ impl LockedDir {
     }
 }
 
-fn append_rows(history: &History, path: &Path) -> Result<(), RestoreError> {
+fn append_rows(audit_log: &AuditLog, path: &Path) -> Result<(), RestoreError> {
     let decode = |bytes: Vec<u8>| codec::decode_plain(&bytes).map_err(io::Error::other);
     let rows: StoredRows = fs::read(path).and_then(decode).map_err(io_error("read", path))?;
     for chunk in rows.chunks(ROWS_PER_APPEND) {
-        history.append(
+        audit_log.append(
             chunk.iter().cloned().map(|(number, bytes, hash)| ChainedRow { number, bytes, hash }).collect(),
         )?;
     }
-    history.flush()?;
+    audit_log.flush()?;
     match rows.last() {
-        Some((number, _, hash)) if history.reader().hash(*number)? != Some(*hash) => {
-            Err(HistoryError::ChainMismatch(*number).into())
+        Some((number, _, hash)) if audit_log.reader().hash(*number)? != Some(*hash) => {
+            Err(AuditLogError::ChainMismatch(*number).into())
         }
         _ => Ok(()),
     }

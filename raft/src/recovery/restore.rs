@@ -15,7 +15,7 @@ use std::sync::mpsc::sync_channel;
 use tessera_core::state::txn::{Outcome, Txn};
 use thiserror::Error;
 
-use crate::audit_log::{ChainedRow, History, HistoryError};
+use crate::audit_log::{AuditLog, AuditLogError, ChainedRow};
 use crate::format::ids::parse_cluster_id;
 use crate::format::type_config::{ClusterId, LogId, Member, Membership, StoredMembership, membership};
 use crate::recovery::backup_archive::{ArchiveError, ArchiveHeader, ArchiveReader};
@@ -62,7 +62,7 @@ pub enum RestoreError {
     #[error(transparent)]
     LogWrite(#[from] WalFailure),
     #[error(transparent)]
-    History(#[from] HistoryError),
+    AuditLog(#[from] AuditLogError),
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
     /// The state in the backup cannot be used.
@@ -114,9 +114,9 @@ impl RestoreTarget {
     /// Writes everything except the identity file.
     fn write(&self, cluster: ClusterId, state: &State, rows: Vec<ChainedRow>) -> Result<(), RestoreError> {
         self.write_log_and_snapshot(cluster, state)?;
-        let history = History::open(&self.data_dir.join("history"))?;
-        history.append(rows)?;
-        history.flush()?;
+        let audit_log = AuditLog::open(&self.data_dir.join("history"))?;
+        audit_log.append(rows)?;
+        audit_log.flush()?;
         Ok(())
     }
 

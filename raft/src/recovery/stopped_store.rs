@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use openraft::EntryPayload;
 use thiserror::Error;
 
-use crate::audit_log::{ChainedRow, History, HistoryError};
+use crate::audit_log::{AuditLog, AuditLogError, ChainedRow};
 use crate::format::batch::{Batch, ParsedCommand};
 use crate::format::codec::CodecError;
 use crate::format::format_level::FORMAT_LEVEL;
@@ -113,8 +113,8 @@ impl LockedDir {
         Ok(store)
     }
 
-    pub(crate) fn open_history(&self) -> Result<History, HistoryError> {
-        History::open(&self.path.join("history"))
+    pub(crate) fn open_audit_log(&self) -> Result<AuditLog, AuditLogError> {
+        AuditLog::open(&self.path.join("history"))
     }
 }
 
@@ -191,13 +191,13 @@ impl StoppedStore {
         self.membership.voter_ids().count()
     }
 
-    /// Returns the audit rows after the snapshot. The stored history may have any number of them.
+    /// Returns the audit rows after the snapshot. The stored audit log may have any number of them.
     #[must_use]
     pub fn rows_in_log(&self) -> &[ChainedRow] {
         &self.rows
     }
 
-    pub fn open_history(&self) -> Result<History, HistoryError> {
-        self.dir.open_history()
+    pub fn open_audit_log(&self) -> Result<AuditLog, AuditLogError> {
+        self.dir.open_audit_log()
     }
 }

@@ -34,8 +34,8 @@ const SNAPSHOT_RETRY_DELAY: Duration = Duration::from_secs(5);
 
 pub(crate) type Snapshot = SnapshotOf<TypeConfig, SnapshotFile>;
 
-/// Receives the history rows of applied transactions, in order; called again with the same rows after a restart.
-pub type HistorySink = Box<dyn Fn(Vec<ChainedRow>) + Send + Sync>;
+/// Receives the audit log rows of applied transactions, in order; called again with the same rows after a restart.
+pub type RowSink = Box<dyn Fn(Vec<ChainedRow>) + Send + Sync>;
 
 /// The state machine's position in the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -104,7 +104,7 @@ pub struct StateMachine {
     membership: StoredMembership,
     published: Arc<PublishedState>,
     snapshots: SnapshotDir,
-    history: HistorySink,
+    row_sink: RowSink,
     supported_level: u32,
 }
 
@@ -121,7 +121,7 @@ impl StateMachine {
     /// error, both here and when applying entries.
     pub fn open(
         snapshots: SnapshotDir,
-        history: HistorySink,
+        row_sink: RowSink,
         supported_level: u32,
     ) -> Result<Self, SnapshotError> {
         let snapshot = snapshots.newest()?;
@@ -137,7 +137,7 @@ impl StateMachine {
             snapshot: Mutex::new(snapshot),
             checkpoint: CheckpointSlot::default(),
         });
-        Ok(Self { state, last_applied, membership, published, snapshots, history, supported_level })
+        Ok(Self { state, last_applied, membership, published, snapshots, row_sink, supported_level })
     }
 
     #[must_use]
@@ -172,7 +172,7 @@ impl StateMachine {
             self.last_applied = Some(log_id);
         }
         if !rows.is_empty() {
-            (self.history)(rows);
+            (self.row_sink)(rows);
         }
         self.publish();
         Ok(replies)

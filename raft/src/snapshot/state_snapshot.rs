@@ -42,7 +42,7 @@ pub(crate) fn store(
         let bytes = bytes.map_err(SnapshotError::Record)?;
         writer.push(section, &bytes)
     };
-    push(COUNTERS_SECTION, codec::encode_plain(&(state.counters(), state.history())))?;
+    push(COUNTERS_SECTION, codec::encode_plain(&(state.counters(), state.audit_head())))?;
     for record in state.records() {
         let mut bytes = Vec::with_capacity(256);
         push(RECORDS_SECTION, record.write(&mut bytes).map(|()| bytes))?;
@@ -88,8 +88,8 @@ fn load_record(
 ) -> Result<(), codec::CodecError> {
     match section {
         COUNTERS_SECTION => {
-            let (counters, history) = codec::decode_plain(bytes)?;
-            *state = State::restore(counters, history);
+            let (counters, audit_head) = codec::decode_plain(bytes)?;
+            *state = State::restore(counters, audit_head);
         }
         RECORDS_SECTION => records.add_record(bytes)?,
         INDEX_REVISIONS_SECTION => {

@@ -69,7 +69,7 @@ impl State {
             }
         }
         let Counters { revision, created, sessions, time } = self.counters;
-        let counters = (revision, created, sessions, time, self.history.number, self.history.hash);
+        let counters = (revision, created, sessions, time, self.audit_head.number, self.audit_head.hash);
         builder.add(|to| codec::write_plain(&counters, to))
     }
 }

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use proptest::prelude::*;
-use tessera_core::audit::{AuditRowV1, HistoryRow};
+use tessera_core::audit::{AuditLogRow, AuditRowV1};
 use tessera_core::record::{
     ChallengeV1, Pin, RealmV1, SettingV1, SettingValue, TokenHead, TokenType, TokenV1, UsageV1,
 };
@@ -143,12 +143,12 @@ fn propose(decision: &Decision, state: &State, at: u64) -> Command {
             now: UnixMillis(at),
             expects,
             writes: decision.writes.clone(),
-            history: vec![HistoryRow::Audit(row)],
+            audit_rows: vec![AuditLogRow::Audit(row)],
         },
     }
 }
 
-/// Applies the decisions in order. Returns every state version, the commands with their replies, and the history rows.
+/// Applies the decisions in order. Returns every state version, the commands with their replies, and the audit log rows.
 pub(crate) fn run(decisions: &[Decision]) -> (Vec<State>, Vec<(Command, CommandReply)>, Vec<ChainedRow>) {
     let mut versions = vec![state_with_sessions()];
     let mut log = Vec::new();
@@ -216,17 +216,17 @@ proptest! {
                             prop_assert_eq!(after.record(key).unwrap().revision, *revision);
                         }
                     }
-                    prop_assert_eq!(after.history().number, before.history().number + 1);
+                    prop_assert_eq!(after.audit_head().number, before.audit_head().number + 1);
                 }
                 CommandReply::Txn(Outcome::Conflict(dependency, current)) => {
                     prop_assert!(is_stale);
                     prop_assert_eq!(before.revision_of(dependency), *current);
                     prop_assert_eq!(all_records(before), all_records(after));
-                    prop_assert_eq!(before.history(), after.history());
+                    prop_assert_eq!(before.audit_head(), after.audit_head());
                 }
                 CommandReply::Txn(Outcome::Duplicate(_)) => {
                     prop_assert_eq!(all_records(before), all_records(after));
-                    prop_assert_eq!(before.history(), after.history());
+                    prop_assert_eq!(before.audit_head(), after.audit_head());
                 }
                 CommandReply::Txn(Outcome::UnknownSession)
                 | CommandReply::Session(_)

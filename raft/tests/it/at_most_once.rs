@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 use tessera_core::state::txn::Outcome;
 use tessera_raft::cluster::{CommitError, Store};
 use tessera_raft::format::codec;
@@ -23,7 +23,7 @@ struct ClientResults {
     unknown_outcomes: BTreeSet<String>,
 }
 
-/// Commits in a loop. Each transaction writes a uniquely named history row.
+/// Commits in a loop. Each transaction writes a uniquely named audit log row.
 async fn write(store: Store, client: u64, stop: Arc<AtomicBool>, done: Arc<AtomicU64>) -> ClientResults {
     let mut results = ClientResults::default();
     let mut number = 0;
@@ -40,7 +40,7 @@ async fn write(store: Store, client: u64, stop: Arc<AtomicBool>, done: Arc<Atomi
             Err(CommitError::OutcomeUnknown | CommitError::Stopping) => {
                 results.unknown_outcomes.insert(row);
             }
-            // The transaction was not applied; the test verifies this against the history.
+            // The transaction was not applied; the test verifies this against the audit log.
             Err(CommitError::Unavailable | CommitError::Busy) => {}
             Err(error @ CommitError::TooLarge) => panic!("{error}"),
         }
@@ -76,12 +76,12 @@ async fn transactions_are_applied_once_while_leaders_are_killed() {
         results.unknown_outcomes.extend(more.unknown_outcomes);
     }
     let state = nodes.converged_state().await;
-    let head = state.history().number;
+    let head = state.audit_head().number;
     for store in nodes.all() {
-        wait_until("the history is complete", || store.history().status().contiguous_up_to >= head).await;
+        wait_until("the audit log is complete", || store.audit_log().status().contiguous_up_to >= head).await;
         let mut applied: BTreeMap<String, u32> = BTreeMap::new();
-        for row in store.history().range(1, head, usize::MAX).unwrap() {
-            let HistoryRow::Audit(row) = codec::decode_plain(&row.bytes).unwrap() else { panic!() };
+        for row in store.audit_log().range(1, head, usize::MAX).unwrap() {
+            let AuditLogRow::Audit(row) = codec::decode_plain(&row.bytes).unwrap() else { panic!() };
             *applied.entry(row.info.into()).or_default() += 1;
         }
         assert!(applied.values().all(|times| *times == 1), "a transaction was applied twice");

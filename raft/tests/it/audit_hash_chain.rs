@@ -2,11 +2,11 @@
 
 use std::{path::Path, time::Duration};
 
-use tessera_core::record::{AuditGapV1, HistoryAnchorV1, Key, Record};
+use tessera_core::record::{AuditAnchorV1, AuditGapV1, Key, Record};
 use tessera_core::state::txn::Txn;
 use tessera_core::time::UnixMillis;
-use tessera_raft::audit_log::{History, next_chain_hash};
-use tessera_raft::cluster::{ChainError, HistoryHead, Store};
+use tessera_raft::audit_log::{AuditLog, next_chain_hash};
+use tessera_raft::cluster::{AuditLogHead, ChainError, Store};
 
 use crate::support::{
     TestCluster, assert_committed, commit_each, commit_with_retry, set, short_log_policy, wait_until,
@@ -15,7 +15,7 @@ use crate::support::{
 /// Size of a row's hash and length. A block starts with a `u16` part count, followed by the rows.
 const ROW_HEADER_LEN: usize = 36;
 
-/// Opens the history of a stopped node as an attacker would, and passes every block to `change`.
+/// Opens the audit log of a stopped node as an attacker would, and passes every block to `change`.
 fn tamper(data_dir: &Path, mut change: impl FnMut(u64, &mut Vec<u8>)) {
     let deadline = std::time::Instant::now() + crate::support::TEST_TIMEOUT;
     let database = loop {
@@ -53,15 +53,15 @@ async fn cluster_with_rows(count: u64) -> TestCluster {
     commit_each(&nodes.get(1), "t", 1..=count).await;
     nodes.converged_state().await;
     for store in nodes.all() {
-        let check = store.verify_history(1, 1000).await.unwrap();
-        assert_eq!((check.error, check.verified), (None, store.view().history()));
+        let check = store.verify_chain(1, 1000).await.unwrap();
+        assert_eq!((check.error, check.verified), (None, store.view().audit_head()));
         assert!(check.is_complete());
     }
     nodes
 }
 
 async fn chain_error(store: &Store) -> Option<ChainError> {
-    store.verify_history(1, 1000).await.unwrap().error
+    store.verify_chain(1, 1000).await.unwrap().error
 }
 
 #[tokio::test]
@@ -79,12 +79,12 @@ async fn modified_row_is_reported() {
     assert_eq!(chain_error(&store).await, Some(ChainError::Modified(17)));
     let other = nodes.get(nodes.leader().await);
     assert_eq!(chain_error(&other).await, None);
-    // Apply the documented fix: delete the node's history, so that it fetches all rows from its peers.
+    // Apply the documented fix: delete the node's audit log, so that it fetches all rows from its peers.
     nodes.kill(victim).await;
-    let history = nodes.data_dir(victim).join("history");
-    std::fs::rename(&history, history.with_file_name("history.bad")).unwrap();
+    let audit_log = nodes.data_dir(victim).join("history");
+    std::fs::rename(&audit_log, audit_log.with_file_name("history.bad")).unwrap();
     let store = nodes.start(victim).await;
-    wait_until("the rows are fetched from the others", || store.history().status().contiguous_up_to == 30)
+    wait_until("the rows are fetched from the others", || store.audit_log().status().contiguous_up_to == 30)
         .await;
     assert_eq!(chain_error(&store).await, None);
 }
@@ -95,7 +95,7 @@ async fn rewritten_chain_does_not_match_replicated_head() {
     let victim = nodes.any_follower().await;
     nodes.get(victim).snapshot().await.unwrap();
     wait_until("the snapshot covers all rows", || nodes.get(victim).status().snapshot_index >= 30).await;
-    let original_hash = nodes.get(victim).history().hash(10).unwrap().unwrap();
+    let original_hash = nodes.get(victim).audit_log().hash(10).unwrap().unwrap();
     nodes.kill(victim).await;
     let mut previous = [0; 32];
     tamper(&nodes.data_dir(victim), |first, block| {
@@ -109,14 +109,14 @@ async fn rewritten_chain_does_not_match_replicated_head() {
     });
     let store = nodes.start(victim).await;
     nodes.leader().await;
-    assert_eq!(store.history().hash(10).unwrap(), Some(original_hash), "earlier rows must be unchanged");
+    assert_eq!(store.audit_log().hash(10).unwrap(), Some(original_hash), "earlier rows must be unchanged");
     assert_eq!(chain_error(&store).await, Some(ChainError::HeadMismatch(30)));
 }
 
-fn trim(to: HistoryHead) -> Txn {
-    let anchor = HistoryAnchorV1 { number: to.number, hash: to.hash, at: UnixMillis(1) };
+fn trim(to: AuditLogHead) -> Txn {
+    let anchor = AuditAnchorV1 { number: to.number, hash: to.hash, at: UnixMillis(1) };
     let mut txn = set("trimmed", to.number);
-    txn.writes.push((Key::HistoryAnchor, Some(Record::HistoryAnchor(anchor))));
+    txn.writes.push((Key::AuditAnchor, Some(Record::AuditAnchor(anchor))));
     txn
 }
 
@@ -125,38 +125,38 @@ async fn retention_applies_to_all_nodes_including_offline_ones() {
     let mut nodes = cluster_with_rows(30).await;
     let offline = nodes.kill_follower().await;
     let leader = nodes.get(nodes.leader().await);
-    let hash = leader.history().hash(20).unwrap().unwrap();
-    let anchor = HistoryHead { number: 20, hash };
+    let hash = leader.audit_log().hash(20).unwrap().unwrap();
+    let anchor = AuditLogHead { number: 20, hash };
     assert_committed(leader.commit(trim(anchor)).await);
     commit_each(&leader, "t", 31..=40).await;
     wait_until("both nodes have removed the rows", || {
-        nodes.all().iter().all(|store| store.history().anchor() == anchor)
+        nodes.all().iter().all(|store| store.audit_log().anchor() == anchor)
     })
     .await;
-    assert_eq!(leader.history().range(1, 99, 99).unwrap()[0].number, 21);
-    let check = leader.verify_history(1, 1000).await.unwrap();
+    assert_eq!(leader.audit_log().range(1, 99, 99).unwrap()[0].number, 21);
+    let check = leader.verify_chain(1, 1000).await.unwrap();
     assert_eq!((check.error, check.anchor, check.verified.number), (None, anchor, 41));
 
-    // The offline node has also lost its history, and must fetch only the retained rows.
-    let history = nodes.data_dir(offline).join("history");
-    std::fs::rename(&history, history.with_file_name("history.bad")).unwrap();
+    // The offline node has also lost its audit log, and must fetch only the retained rows.
+    let audit_log = nodes.data_dir(offline).join("history");
+    std::fs::rename(&audit_log, audit_log.with_file_name("history.bad")).unwrap();
     leader.snapshot().await.unwrap();
     wait_until("the log is purged", || leader.metrics().log_entries < 20).await;
     let restarted = nodes.start(offline).await;
     nodes.converged_state().await;
     wait_until("the rows are fetched from the others", || {
-        restarted.history().status().contiguous_up_to == 41
+        restarted.audit_log().status().contiguous_up_to == 41
     })
     .await;
-    let check = restarted.verify_history(1, 1000).await.unwrap();
-    assert_eq!((check.error, check.anchor, check.verified), (None, anchor, restarted.view().history()));
-    assert_eq!(restarted.history().range(1, 99, 99).unwrap()[0].number, 21);
+    let check = restarted.verify_chain(1, 1000).await.unwrap();
+    assert_eq!((check.error, check.anchor, check.verified), (None, anchor, restarted.view().audit_head()));
+    assert_eq!(restarted.audit_log().range(1, 99, 99).unwrap()[0].number, 21);
 }
 
 #[tokio::test]
 async fn rows_are_lost_only_when_every_member_has_said_that_it_lacks_them() {
     let mut nodes = cluster_with_rows(30).await;
-    let rows = nodes.get(1).history().range(1, 30, 30).unwrap();
+    let rows = nodes.get(1).audit_log().range(1, 30, 30).unwrap();
     for store in nodes.all() {
         let applied = store.status().applied_index;
         store.snapshot().await.unwrap();
@@ -167,12 +167,12 @@ async fn rows_are_lost_only_when_every_member_has_said_that_it_lacks_them() {
         let path = nodes.data_dir(node).join("history");
         std::fs::rename(&path, path.with_extension("bad")).unwrap();
         let kept = rows.iter().filter(|row| !missing.contains(&row.number));
-        History::open(&path).unwrap().append(kept.cloned().collect()).unwrap();
+        AuditLog::open(&path).unwrap().append(kept.cloned().collect()).unwrap();
     }
     let store = nodes.start(1).await;
     nodes.start(2).await;
     let is_stuck_at =
-        |row| store.history().status().contiguous_up_to == row && store.history().has_unavailable_rows();
+        |row| store.audit_log().status().contiguous_up_to == row && store.audit_log().has_unavailable_rows();
     wait_until("node 2 has provided what it has", || is_stuck_at(7)).await;
     assert_eq!(store.find_lost_rows().await.unwrap(), None, "node 3 may have the rows");
 
@@ -186,7 +186,7 @@ async fn rows_are_lost_only_when_every_member_has_said_that_it_lacks_them() {
     let writes = vec![(Key::AuditGaps, Some(Record::AuditGaps(vec![gap].into())))];
     commit_with_retry(&store, &Txn { writes, ..Txn::default() }).await;
     for store in nodes.all() {
-        wait_until("the later rows are fetched", || store.history().status().contiguous_up_to == 30).await;
-        assert_eq!((chain_error(&store).await, store.history().problem()), (None, None));
+        wait_until("the later rows are fetched", || store.audit_log().status().contiguous_up_to == 30).await;
+        assert_eq!((chain_error(&store).await, store.audit_log().problem()), (None, None));
     }
 }

@@ -106,10 +106,10 @@ async fn assert_catches_up(transactions: u64, concurrency: u64) {
         assert_eq!(counter(&*restarted.view(), &writer.to_string()), transactions / concurrency);
     }
     wait_until("the node has received a snapshot", || restarted.metrics().snapshots_received > 0).await;
-    let rows = state.history().number;
-    let history = restarted.history();
+    let rows = state.audit_head().number;
+    let audit_log = restarted.audit_log();
     wait_until("the missing audit log rows are fetched", || {
-        history.tail().unwrap().number >= rows && history.first_gap(rows).unwrap().is_none()
+        audit_log.tail().unwrap().number >= rows && audit_log.first_gap(rows).unwrap().is_none()
     })
     .await;
 }

@@ -24,7 +24,7 @@ async fn commit_from_any_node_reaches_every_node() {
             assert_eq!(state.record(&usage_key(&name)).unwrap().revision, revision);
         }
     }
-    assert_eq!(nodes.converged_state().await.history().number, 3);
+    assert_eq!(nodes.converged_state().await.audit_head().number, 3);
 }
 
 #[tokio::test]
@@ -92,7 +92,7 @@ async fn state_survives_full_cluster_restart() {
     }
     let state = nodes.get(2).barrier().await.unwrap();
     assert_eq!(counter(&*state, "t"), 20);
-    assert_eq!((state.revision(), state.history()), (before.revision(), before.history()));
+    assert_eq!((state.revision(), state.audit_head()), (before.revision(), before.audit_head()));
     assert_committed(nodes.get(3).commit(set("t", 21)).await);
 }
 
@@ -154,7 +154,7 @@ async fn node_from_another_cluster_is_rejected() {
 }
 
 #[tokio::test]
-async fn lagging_node_receives_snapshot_and_history() {
+async fn lagging_node_receives_snapshot_and_audit_log() {
     let mut nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log_policy()).await;
     assert_committed(nodes.get(1).commit(set("t", 0)).await);
     nodes.converged_state().await;
@@ -176,9 +176,9 @@ async fn lagging_node_receives_snapshot_and_history() {
     let state = nodes.converged_state().await;
     assert_eq!(counter(&*state, "t"), 50);
     wait_until("the node has installed a snapshot", || restarted.status().snapshot_index >= 50).await;
-    wait_until("the history is complete", || restarted.history().status().contiguous_up_to == 51).await;
-    assert_eq!(restarted.history().verify(1, u64::MAX, usize::MAX).unwrap().last, state.history());
-    assert_eq!(state.history().number, 51);
+    wait_until("the audit log is complete", || restarted.audit_log().status().contiguous_up_to == 51).await;
+    assert_eq!(restarted.audit_log().verify(1, u64::MAX, usize::MAX).unwrap().last, state.audit_head());
+    assert_eq!(state.audit_head().number, 51);
 }
 
 #[tokio::test]

@@ -40,7 +40,7 @@ async fn leadership_transfer_loses_no_commits() {
     write_task.await.unwrap();
     let state = nodes.converged_state().await;
     assert_eq!(counter(&*state, "t"), 200);
-    assert_eq!(state.history().number, 200, "nothing was applied twice");
+    assert_eq!(state.audit_head().number, 200, "nothing was applied twice");
 }
 
 #[tokio::test]

@@ -21,11 +21,11 @@ use std::{collections::BTreeMap, fmt::Debug, path::Path, sync::Arc};
 
 use serde::{Serialize, de::DeserializeOwned};
 use tessera_core::record::{
-    AdminV1, ApiKeyV1, AutoResync, CachedLoginV1, ChallengeAttributeV1, ChallengeV1, Channel,
-    ClusterSecretV1, HistoryAnchorV1, IndexKey, InfoValue, InvitationV1, IssuedChallengeV1, Key, MessageV1,
-    NodeEntry, NodeMemberV1, NodesV1, OtpSkipV1, Parameter, Pin, PolicyV1, ProviderV1, RadiusClientV1,
-    RadiusCredential, RealmV1, Record, ReplyV1, ReportFloorsV1, ResolverKind, ResolverV1, RevocationV1,
-    SessionStage, SessionV1, SettingV1, SettingValue, TokenType, TokenV1, UpgradesV1, UsageV1, UsedOtpsV1,
+    AdminV1, ApiKeyV1, AuditAnchorV1, AutoResync, CachedLoginV1, ChallengeAttributeV1, ChallengeV1, Channel,
+    ClusterSecretV1, IndexKey, InfoValue, InvitationV1, IssuedChallengeV1, Key, MessageV1, NodeEntry,
+    NodeMemberV1, NodesV1, OtpSkipV1, Parameter, Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential,
+    RealmV1, Record, ReplyV1, ReportFloorsV1, ResolverKind, ResolverV1, RevocationV1, SessionStage,
+    SessionV1, SettingV1, SettingValue, TokenType, TokenV1, UpgradesV1, UsageV1, UsedOtpsV1,
 };
 use tessera_core::secret::{KeyId, PinHash, Sealed};
 use tessera_core::time::UnixMillis;
@@ -302,7 +302,7 @@ fn keys_match_golden_bytes() {
             ("revocation", Key::Revocation("jti".into())),
             ("cluster_secret", Key::ClusterSecret("jwt".into())),
             ("reply", Key::Reply("5f0c".into())),
-            ("history_anchor", Key::HistoryAnchor),
+            ("history_anchor", Key::AuditAnchor),
             ("format_level", Key::FormatLevel),
             ("nodes", Key::Nodes),
             ("policy", Key::Policy("otp_pin".into())),
@@ -394,7 +394,7 @@ fn records_match_golden_bytes() {
         readonly: false,
     };
     let realm = RealmV1 { resolvers: vec!["r.one".into(), "r.two".into()] };
-    let anchor = HistoryAnchorV1 { number: 300, hash: [9; 32], at: NOW };
+    let anchor = AuditAnchorV1 { number: 300, hash: [9; 32], at: NOW };
     let upgrades = UpgradesV1 { done: ["realms".into(), "rights".into()].into() };
     let floors = ReportFloorsV1 { deleted: BTreeMap::from([(("corp".into(), "total".into()), 300)]) };
     check_enum(
@@ -413,7 +413,7 @@ fn records_match_golden_bytes() {
             ("cluster_secret", Record::ClusterSecret(Arc::new(ClusterSecretV1 { secret: sealed() }))),
             ("reply", Record::Reply(Arc::new(reply()))),
             ("refusal", Record::Reply(Arc::new(refusal()))),
-            ("history_anchor", Record::HistoryAnchor(anchor)),
+            ("history_anchor", Record::AuditAnchor(anchor)),
             ("format_level", Record::FormatLevel(2)),
             ("nodes", Record::Nodes(Arc::new(nodes()))),
             ("api_key", Record::ApiKey(Arc::new(api_key()))),

@@ -65,8 +65,8 @@ async fn archive_restores_into_three_node_cluster() {
     nodes.leader().await;
     let state = nodes.converged_state().await;
     assert_eq!((counter(&*state, "a"), counter(&*state, "restored")), (7, 1));
-    assert_eq!(state.history().number, 1, "the audit log restarts with one row");
-    assert_eq!(nodes.get(1).history().range(1, 10, 10).unwrap().len(), 1);
+    assert_eq!(state.audit_head().number, 1, "the audit log restarts with one row");
+    assert_eq!(nodes.get(1).audit_log().range(1, 10, 10).unwrap().len(), 1);
     for store in nodes.all() {
         let txn = increment(&*store.barrier().await.unwrap(), "a");
         assert_committed(store.commit(txn).await);

@@ -10,7 +10,7 @@ use std::{
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use tempfile::TempDir;
-use tessera_core::audit::{AuditRowV1, HistoryRow};
+use tessera_core::audit::{AuditLogRow, AuditRowV1};
 use tessera_core::record::{Key, Record, UsageV1};
 use tessera_core::state::StateRead;
 use tessera_core::state::txn::{Dependency, Expectation, Outcome, Revision, Txn};
@@ -50,7 +50,7 @@ pub(crate) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
             Err(
                 OpenError::Listen { .. }
                 | OpenError::Log(LogOpenError::Wal(wal::OpenError::InUse { .. }))
-                | OpenError::History(_),
+                | OpenError::AuditLog(_),
             ) if Instant::now() < deadline => {
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
@@ -304,13 +304,13 @@ pub(crate) fn counter(state: &dyn StateRead, name: &str) -> u64 {
     }
 }
 
-/// Builds a transaction that sets a counter unconditionally and appends a history row.
+/// Builds a transaction that sets a counter unconditionally and appends an audit log row.
 pub(crate) fn set(name: &str, value: u64) -> Txn {
     let record = Record::Usage(Arc::new(UsageV1 { next_counter: value, ..UsageV1::default() }));
     let row = AuditRowV1 { info: format!("{name}={value}").into(), ..AuditRowV1::default() };
     Txn {
         writes: vec![(usage_key(name), Some(record))],
-        history: vec![HistoryRow::Audit(row)],
+        audit_rows: vec![AuditLogRow::Audit(row)],
         ..Txn::default()
     }
 }

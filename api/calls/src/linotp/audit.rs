@@ -16,7 +16,7 @@ use tessera_api_http::reply::{ChunkSender, ChunkedBody, Reply};
 use tessera_api_ops::audit::search_failure;
 use tessera_core::audit::search::Column;
 use tessera_node::ListPermits;
-use tessera_node::audit::{AuditLogReader, AuditLogRow};
+use tessera_node::audit::{AuditLogReader, CheckedAuditRow};
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
@@ -53,11 +53,11 @@ struct RowFormat {
     prefix: String,
     separator: &'static str,
     suffix: String,
-    row: fn(&AuditLogRow) -> Vec<u8>,
+    row: fn(&CheckedAuditRow) -> Vec<u8>,
 }
 
 impl RowFormat {
-    fn json(prefix: String, row: fn(&AuditLogRow) -> Vec<u8>, suffix: String) -> Self {
+    fn json(prefix: String, row: fn(&CheckedAuditRow) -> Vec<u8>, suffix: String) -> Self {
         Self {
             content_type: HeaderValue::from_static("application/json"),
             prefix,
@@ -67,7 +67,7 @@ impl RowFormat {
         }
     }
 
-    fn encode_rows(&self, rows: &[AuditLogRow], first: bool) -> Vec<u8> {
+    fn encode_rows(&self, rows: &[CheckedAuditRow], first: bool) -> Vec<u8> {
         let mut text = Vec::new();
         for (count, row) in rows.iter().enumerate() {
             if count > 0 || !first {

@@ -14,7 +14,7 @@ use tessera_api_http::reply::{self, Members, Reply};
 use tessera_api_ops::reporting::{DAY_MS, date_param, remove, visible_reports};
 use tessera_core::audit::ReportRowV1;
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::reports::count_history::ReportedStatuses;
+use tessera_core::decide::reports::recorded_counts::ReportedStatuses;
 use tessera_core::decide::reports::token_counts::TokenStatus;
 use tessera_core::decide::system::monitoring::parse_statuses;
 use tessera_core::decision::Refusal;

@@ -1,9 +1,9 @@
 //! `/userservice`: the API behind LinOTP's self-service application and custom portals.
 
+mod activity;
 mod change;
 mod context;
 mod enroll;
-mod history;
 mod login;
 mod response;
 pub(crate) mod routes;

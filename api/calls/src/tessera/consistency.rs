@@ -123,8 +123,7 @@ struct ChainErrorReport {
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "AuditVerification")]
-struct History {
+struct AuditVerification {
     node: u64,
     /// The last row removed by retention.
     anchor: ChainPosition,
@@ -153,24 +152,26 @@ struct Row {
     hash: Option<String>,
 }
 
-pub(crate) const HISTORY: Doc =
-    Doc::new("Verifies a batch of rows in this node's audit log.", &[value::<History>(), value::<Row>()])
-        .with_params(&[&[
-            optional("from", Number, "first row to verify"),
-            optional("row", Number, "only return the hash of this row"),
-        ]])
-        .notes(
-            "Checks the hash chain and the signatures of up to 20,000 rows. `fault` is null if they are \
+pub(crate) const CHECK_AUDIT_LOG: Doc = Doc::new(
+    "Verifies a batch of rows in this node's audit log.",
+    &[value::<AuditVerification>(), value::<Row>()],
+)
+.with_params(&[&[
+    optional("from", Number, "first row to verify"),
+    optional("row", Number, "only return the hash of this row"),
+]])
+.notes(
+    "Checks the hash chain and the signatures of up to 20,000 rows. `fault` is null if they are \
              intact.",
-        );
+);
 
 /// Recomputes a batch of this node's audit log hash chain, starting at row `from`. With `row`, returns that row's hash
 /// instead. Works without quorum.
-pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn check_audit_log(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
     let node = store.status().node_id;
     if let Some(row) = number_param(&call, "row")? {
-        let hash = store.history().hash(row).map_err(|error| read_failure(&error))?;
+        let hash = store.audit_log().hash(row).map_err(|error| read_failure(&error))?;
         return Ok(reply::value(Row { node, row, hash: hash.map(|hash| HEXLOWER.encode(&hash)) }));
     }
     let from = number_param(&call, "from")?.unwrap_or(1);
@@ -182,7 +183,7 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
         audit.error.map(|cause| ChainErrorReport { row: cause.row(), text: cause.to_string() });
     let complete = check.is_complete() || signature_error.is_some();
     let gap = audit.gaps.first().filter(|_| complete && broken.is_none() && signature_error.is_none());
-    Ok(reply::value(History {
+    Ok(reply::value(AuditVerification {
         node,
         anchor: position(check.anchor.number, &check.anchor.hash),
         head: position(check.head.number, &check.head.hash),
@@ -211,7 +212,7 @@ pub(crate) async fn sign_audit_log(call: Call) -> Result<Reply, Failure> {
     match node.sign_audit_head().await {
         Ok(_) => {}
         Err(SignAuditError::Run(error)) => return Err(error.into()),
-        Err(error @ (SignAuditError::Key | SignAuditError::History(_) | SignAuditError::Refused(_))) => {
+        Err(error @ (SignAuditError::Key | SignAuditError::AuditLog(_) | SignAuditError::Refused(_))) => {
             return Err(Refusal::Unavailable(format!("failed to sign the audit log: {error}")).into());
         }
     }

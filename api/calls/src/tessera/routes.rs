@@ -103,7 +103,7 @@ fn add_cluster_routes(table: RouteTable) -> RouteTable {
         Post "/cluster/snapshot", requires_action(&cluster::MAINTENANCE) => snapshot::{snapshot, SNAPSHOT};
         Get "/cluster/states", requires_action_local(&cluster::READ) => consistency::{get_state_digests, STATES};
         Post "/cluster/compare", requires_action(&cluster::MAINTENANCE) => consistency::{compare, COMPARE};
-        Get "/cluster/history", requires_action_local(&cluster::READ) => consistency::{history, HISTORY};
+        Get "/cluster/history", requires_action_local(&cluster::READ) => consistency::{check_audit_log, CHECK_AUDIT_LOG};
         Post "/cluster/history/sign", requires_action(&cluster::READ) => consistency::{sign_audit_log, SIGN};
         Post "/cluster/backup", requires_action(&cluster::BACKUP) => backup::{backup, BACKUP};
         Post "/cluster/backup/verified", requires_action(&cluster::BACKUP) => backup::{mark_verified, MARK_VERIFIED_DOC};

@@ -8,7 +8,7 @@ use tessera_core::decide::admins::audit_access::VisibleLogins;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::ApplicationName;
 use tessera_node::Node;
-use tessera_node::audit::{AuditLogRow, SearchError};
+use tessera_node::audit::{CheckedAuditRow, SearchError};
 
 use crate::audit::recent::{Unread, newest_rows};
 
@@ -21,7 +21,7 @@ const WEEK_MS: u64 = 7 * 24 * 3_600_000;
 pub async fn recent_logins(
     call: &Call,
     name: &ApplicationName,
-) -> Result<Result<Vec<AuditLogRow>, Unread>, Failure> {
+) -> Result<Result<Vec<CheckedAuditRow>, Unread>, Failure> {
     let realm = call.shared.node.configuration().applications.get(name).map(|one| one.record.realm.clone());
     let visible = call.run(VisibleLogins { realm }).await?;
     let filter =
@@ -74,7 +74,7 @@ async fn find_callers(node: &Node, visible: Filter) -> Result<OtherCallers, Sear
             previous.logins = previous.logins.saturating_sub(rest.total);
         }
         let newest = audit_log.rows(rest.row_numbers).await?.pop().filter(|_| callers.len() < CALLERS_MAX);
-        let Some(AuditLogRow { row, .. }) = newest else {
+        let Some(CheckedAuditRow { row, .. }) = newest else {
             return Ok(OtherCallers { callers, is_truncated: rest.total > 0 });
         };
         filters.push(Filter::negate(Filter::matching(Column::Client, vec![Pattern::verbatim(&row.client)])));

@@ -2,7 +2,7 @@
 
 use tessera_core::audit::search::{Filter, Query};
 use tessera_node::Node;
-use tessera_node::audit::AuditLogRow;
+use tessera_node::audit::CheckedAuditRow;
 
 /// Why it is unknown what the audit log says.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,7 +17,7 @@ pub async fn newest_rows(
     node: &Node,
     visible: Option<Filter>,
     count: u64,
-) -> Result<Vec<AuditLogRow>, Unread> {
+) -> Result<Vec<CheckedAuditRow>, Unread> {
     let query =
         Query { filter: visible.ok_or(Unread::Denied)?, descending: true, take: count, ..Query::default() };
     let read = async {

@@ -30,7 +30,7 @@ pub struct Reports {
 fn read_failure(error: SearchError) -> Failure {
     match error {
         SearchError::Run(_) | SearchError::Incomplete | SearchError::Unwritable => search_failure(error),
-        SearchError::History(error) => {
+        SearchError::AuditLog(error) => {
             Refusal::Unavailable(format!("failed to read the reports: {error}")).into()
         }
     }

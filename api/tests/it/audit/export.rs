@@ -4,19 +4,19 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::signature::SealV1;
 use tessera_node::audit::signing::PublicKey;
 use tessera_node::audit::{ExportVerifier, ExportVerifyError};
-use tessera_node::store::HistoryHead;
+use tessera_node::store::AuditLogHead;
 
 use crate::server::Server;
 use crate::tools::require_program;
 
-fn chain_position(value: &Value) -> HistoryHead {
+fn chain_position(value: &Value) -> AuditLogHead {
     let hex = value["hash"].as_str().unwrap();
     let bytes = (0..32).map(|at| u8::from_str_radix(&hex[2 * at..2 * at + 2], 16).unwrap());
-    HistoryHead {
+    AuditLogHead {
         number: value["number"].as_u64().unwrap(),
         hash: bytes.collect::<Vec<_>>().try_into().unwrap(),
     }
@@ -26,7 +26,7 @@ fn chain_position(value: &Value) -> HistoryHead {
 fn check(lines: &[Value], key: PublicKey) -> Result<u64, ExportVerifyError> {
     let mut check = ExportVerifier::new(chain_position(&lines[0]["before"]), key);
     for line in &lines[1..] {
-        let row: HistoryRow = serde_json::from_value(line["row"].clone()).unwrap();
+        let row: AuditLogRow = serde_json::from_value(line["row"].clone()).unwrap();
         let position = chain_position(line);
         check.add(position.number, &row, &position.hash)?;
     }

@@ -1,7 +1,7 @@
 //! Tests which calls are written to the audit log.
 
 use serde_json::Value;
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 
 use crate::server::Server;
 
@@ -42,8 +42,8 @@ pub(super) async fn every_call_writes_one_row(server: &Server) {
     let document = server.get("/openapi.json").await.json();
     let mut admin = server.admin().await;
     let head = async || {
-        let head = server.node.store().barrier().await.unwrap().history().number;
-        server.node.store().wait_for_history().await.unwrap();
+        let head = server.node.store().barrier().await.unwrap().audit_head().number;
+        server.node.store().wait_for_audit_log().await.unwrap();
         head
     };
     let mut call_count = 0;
@@ -62,8 +62,8 @@ pub(super) async fn every_call_writes_one_row(server: &Server) {
             let answer = if method == "get" { admin.get(&url).await } else { admin.post(&url, "").await };
             assert!(answer.status.as_u16() < 500, "{method} {url}: {}", answer.status);
             let rows: Vec<(String, Value)> = (before + 1..=head().await)
-                .filter_map(|number| match server.node.store().history().row(number).unwrap() {
-                    Some(HistoryRow::Audit(row)) => Some((row.action.to_string(), row.success.into())),
+                .filter_map(|number| match server.node.store().audit_log().row(number).unwrap() {
+                    Some(AuditLogRow::Audit(row)) => Some((row.action.to_string(), row.success.into())),
                     _ => None,
                 })
                 // One of the calls starts the leavers job, which reports later.

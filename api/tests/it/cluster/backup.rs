@@ -23,7 +23,7 @@ async fn backup_is_streamed_and_audited() {
     let server = Server::start().await;
     let admin = server.admin().await;
     admin.enroll("H1", "pin=1234").await;
-    let rows = server.node.store().view().history().number;
+    let rows = server.node.store().view().audit_head().number;
     let answer = admin.post("/cluster/backup", "").await;
     assert_eq!(answer.status, StatusCode::OK);
     assert_eq!(answer.headers["content-type"], "application/vnd.tessera.archive");
@@ -32,7 +32,7 @@ async fn backup_is_streamed_and_audited() {
     let deadline = Instant::now() + TEST_TIMEOUT;
     let text = loop {
         // Rows are written a moment after they are committed.
-        let audited = server.node.store().history().range(rows + 1, rows + 1, 1).unwrap();
+        let audited = server.node.store().audit_log().range(rows + 1, rows + 1, 1).unwrap();
         if let Some(row) = audited.first() {
             break String::from_utf8_lossy(&row.bytes).into_owned();
         }

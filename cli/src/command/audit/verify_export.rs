@@ -6,12 +6,12 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::record::AuditGapV1;
 use tessera_node::audit::ExportVerifier;
 use tessera_node::audit::signing::PublicKey;
-use tessera_node::store::HistoryHead;
+use tessera_node::store::AuditLogHead;
 
 use crate::command::prompt;
 use crate::exit::CheckFailed;
@@ -43,7 +43,7 @@ struct ExportHeader {
 struct ExportedRow {
     #[serde(flatten)]
     position: ChainPosition,
-    row: HistoryRow,
+    row: AuditLogRow,
 }
 
 #[derive(Serialize)]
@@ -62,12 +62,12 @@ struct Verification {
 }
 
 impl ChainPosition {
-    fn read(&self) -> anyhow::Result<HistoryHead> {
+    fn read(&self) -> anyhow::Result<AuditLogHead> {
         let byte = |at: usize| u8::from_str_radix(self.hash.get(at * 2..at * 2 + 2)?, 16).ok();
         let bytes: Option<Vec<u8>> = (0..32).map(byte).collect();
         let hash = bytes.and_then(|bytes| bytes.try_into().ok()).filter(|_| self.hash.len() == 64);
         let hash = hash.with_context(|| format!("row {} has no SHA-256 hash", self.number))?;
-        Ok(HistoryHead { number: self.number, hash })
+        Ok(AuditLogHead { number: self.number, hash })
     }
 }
 
@@ -103,7 +103,7 @@ pub(super) fn verify(
             error = Some(violation.to_string());
             break;
         }
-        if !matches!(line.row, HistoryRow::Seal(_)) {
+        if !matches!(line.row, AuditLogRow::Seal(_)) {
             last_event = position.number;
         }
     }

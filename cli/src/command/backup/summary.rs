@@ -43,7 +43,7 @@ fn as_json(path: &Path, content: &BackupContents) -> Value {
         "revision": header.revision,
         "records": header.records,
         "counts": content.counts,
-        "audit_rows_not_included": header.history_number,
+        "audit_rows_not_included": header.last_audit_row,
         "keys": keys,
         "key_wrap": content.wrap_method.map(WrapMethod::name),
         "included_keys": content.included_keys.as_ref().map(|ids| ids.iter().map(|id| id.0).collect::<Vec<_>>()),
@@ -64,7 +64,7 @@ fn as_text(path: &Path, content: &BackupContents) -> Vec<String> {
     ];
     let counts: Vec<String> = content.counts.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
     lines.push(format!("content   {} records: {}", header.records, counts.join(", ")));
-    lines.push(format!("excludes  {} audit log rows", header.history_number));
+    lines.push(format!("excludes  {} audit log rows", header.last_audit_row));
     lines.extend(required_key_lines(&content.keys, content.secrets_checked));
     lines.push(match &content.included_keys {
         None => "includes  no cluster key".to_owned(),

@@ -18,7 +18,7 @@ const NOT_COMPARED: [&str; 3] = ["users", "secrets in the configuration", "login
 pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyhow::Result<()> {
     let (_, mut plan) = source.read().await?;
     plan.report.keep_only(Kind::Token);
-    let history = conflicts::resolve_references(client, &mut plan).await?;
+    let earlier_runs = conflicts::resolve_references(client, &mut plan).await?;
     let results =
         batches::send_all("comparing", &plan.tokens, async |batch| client.compare_tokens(batch).await)
             .await?;
@@ -36,7 +36,7 @@ pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyh
         errors.insert(result.serial, problem);
     }
     for token in stale_tokens::find(client, &plan.tokens).await? {
-        if let Some(reason) = stale_tokens::why_not_updated(&token, &history) {
+        if let Some(reason) = stale_tokens::why_not_updated(&token, &earlier_runs) {
             errors.insert(token.serial, reason);
         } else if token.active || !token.single_use {
             errors.insert(token.serial, "deleted or unreadable on the old server".to_owned());
@@ -59,7 +59,7 @@ pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyh
         (behind > 0)
             .then(|| "run `tessera migrate sync` again to advance the tokens that are behind".to_owned()),
     );
-    let pending = transfer::compare_configuration(client, &mut plan, &history).await;
+    let pending = transfer::compare_configuration(client, &mut plan, &earlier_runs).await;
     lines.extend(pending.lines());
     output::print_results(
         format,

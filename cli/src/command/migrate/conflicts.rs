@@ -14,26 +14,30 @@ use tessera_migrate::plan::{KEY_PAIR_FINGERPRINT, ResolverDefinition, Setting, i
 use tessera_migrate::report::{Direction, Kind, Logins, Report};
 
 use super::configuration::{import_users, report_difference};
-use super::history::History;
+use super::earlier_runs::EarlierRuns;
 use crate::output::to_plain_text;
 
 const SECRETS_NOT_COMPARED: &str = "already exists in Tessera; any secrets are neither compared nor updated";
 
 /// Removes the items that were deleted in Tessera from the plan, and all references to missing items.
-pub(super) async fn resolve_references(client: &Client, plan: &mut Plan) -> anyhow::Result<History> {
-    let history = History::skip_deleted(client, plan).await?;
+pub(super) async fn resolve_references(client: &Client, plan: &mut Plan) -> anyhow::Result<EarlierRuns> {
+    let earlier_runs = EarlierRuns::skip_deleted(client, plan).await?;
     plan.drop_dangling_references(
         client.list_resolvers().await?.into_iter().map(|resolver| resolver.name).collect(),
     );
-    Ok(history)
+    Ok(earlier_runs)
 }
 
 /// Removes from the plan any items that the cluster already has, and reports those that differ.
-pub(super) async fn skip_existing(client: &Client, plan: &mut Plan, history: &History) -> anyhow::Result<()> {
+pub(super) async fn skip_existing(
+    client: &Client,
+    plan: &mut Plan,
+    earlier_runs: &EarlierRuns,
+) -> anyhow::Result<()> {
     // The configuration is written before the first token, so existing tokens mean that this is a repeat run. In that
     // case, the operator's changes take precedence.
     let is_repeat = client.migration_status().await?.tokens > 0;
-    skip_resolvers(client, plan, history).await?;
+    skip_resolvers(client, plan, earlier_runs).await?;
     for realm in client.list_realms().await?.into_iter().filter(|realm| !realm.is_admin) {
         let planned = plan.realms.remove(&realm.name);
         if realm.is_default
@@ -77,7 +81,7 @@ pub(super) async fn skip_existing(client: &Client, plan: &mut Plan, history: &Hi
     Ok(())
 }
 
-async fn skip_resolvers(client: &Client, plan: &mut Plan, history: &History) -> anyhow::Result<()> {
+async fn skip_resolvers(client: &Client, plan: &mut Plan, earlier_runs: &EarlierRuns) -> anyhow::Result<()> {
     let existing = client.list_resolvers().await?;
     for planned in std::mem::take(&mut plan.resolvers) {
         let Some(stored) = existing.iter().find(|stored| stored.name == planned.name) else {
@@ -88,7 +92,7 @@ async fn skip_resolvers(client: &Client, plan: &mut Plan, history: &History) -> 
             ResolverDefinition::Managed(users) if stored.readonly => {
                 let changes = import_users(client, &planned.name, users, true).await?;
                 let revives_users = !changes.created.is_empty()
-                    && changes.unchanged.len() < history.user_count(&planned.name);
+                    && changes.unchanged.len() < earlier_runs.user_count(&planned.name);
                 let keeps_users = changes.modified.is_empty() && changes.deleted.is_empty() && !revives_users;
                 if keeps_users && !changes.created.is_empty() {
                     plan.resolvers.push(planned);

@@ -7,7 +7,7 @@ use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_migrate::Plan;
 use tessera_migrate::report::{Kind, Outcome, Report};
 
-use super::history::{History, item};
+use super::earlier_runs::{EarlierRuns, item};
 
 #[derive(Default)]
 pub(super) struct Pending {
@@ -25,7 +25,12 @@ impl Pending {
     }
 
     /// Takes what a dry run has left in `plan`, and the policies and administrators that it would have written.
-    pub(super) fn new(plan: &mut Plan, history: &History, policies: &[String], admins: &[String]) -> Self {
+    pub(super) fn new(
+        plan: &mut Plan,
+        earlier_runs: &EarlierRuns,
+        policies: &[String],
+        admins: &[String],
+    ) -> Self {
         let mut items = Vec::new();
         items.extend(plan.resolvers.iter().map(|resolver| (Kind::Resolver, resolver.old_name.clone())));
         items.extend(
@@ -37,7 +42,7 @@ impl Pending {
         items.extend(plan.settings.keys().map(|key| (Kind::Setting, key.clone())));
         items.retain(|(kind, name)| plan.report.entry(*kind, name).outcome != Outcome::LeftOut);
         items.extend(plan.default_realm.iter().map(|_| (Kind::Setting, "DefaultRealm".to_owned())));
-        items.extend(history.extends_admin_realm(plan).then(|| (Kind::Realm, ADMIN_REALM.to_owned())));
+        items.extend(earlier_runs.extends_admin_realm(plan).then(|| (Kind::Realm, ADMIN_REALM.to_owned())));
         items.extend(policies.iter().map(|name| (Kind::Policy, plan.policies.origin(name).to_owned())));
         items.extend(admins.iter().map(|login| (Kind::Administrator, login.clone())));
         Self { needs_run: items.iter().map(|(kind, name)| item(*kind, name)).collect(), ..Self::default() }

@@ -8,7 +8,7 @@ use tessera_migrate::Plan;
 use tessera_migrate::report::{Direction, Kind, Logins};
 
 use super::batches::for_each_change;
-use super::history::History;
+use super::earlier_runs::EarlierRuns;
 use super::removed::Removed;
 
 /// Returns the migrated tokens that are no longer among the old server's `tokens`.
@@ -28,9 +28,9 @@ pub(super) async fn find(client: &Client, tokens: &[MigratedToken]) -> Result<Ve
 }
 
 /// Explains why a token that the old server still has is not in the plan. Returns `None` if it is gone.
-pub(super) fn why_not_updated(token: &TokenChange, history: &History) -> Option<String> {
-    history.old_serials.contains(&token.serial).then(|| {
-        let removed = history.removed.iter().find(|removed| removed.contains(token));
+pub(super) fn why_not_updated(token: &TokenChange, earlier_runs: &EarlierRuns) -> Option<String> {
+    earlier_runs.old_serials.contains(&token.serial).then(|| {
+        let removed = earlier_runs.removed.iter().find(|removed| removed.contains(token));
         let cause =
             removed.map_or_else(|| "Tessera cannot take the old server's version".to_owned(), Removed::cause);
         format!("the copy is not updated, because {cause}")
@@ -45,13 +45,17 @@ pub(super) struct Stale {
 }
 
 /// Reports the copies that the plan does not update.
-pub(super) async fn report(client: &Client, plan: &mut Plan, history: &History) -> anyhow::Result<Stale> {
+pub(super) async fn report(
+    client: &Client,
+    plan: &mut Plan,
+    earlier_runs: &EarlierRuns,
+) -> anyhow::Result<Stale> {
     let mut used_up = Vec::new();
     let tokens = find(client, &plan.tokens).await?;
-    let problems = history.removed.iter().filter_map(|removed| removed.token_problem(&tokens)).collect();
+    let problems = earlier_runs.removed.iter().filter_map(|removed| removed.token_problem(&tokens)).collect();
     for token in tokens {
         let entry = plan.report.entry(Kind::Token, &token.serial);
-        if let Some(reason) = why_not_updated(&token, history) {
+        if let Some(reason) = why_not_updated(&token, earlier_runs) {
             entry.mark_left_out(reason).affect(Direction::MayAccept, Logins::with_token(&token.serial, None));
         } else if !token.single_use {
             let reason = "deleted or unusable on the old server, but Tessera still has its copy; see `tessera token remove`";

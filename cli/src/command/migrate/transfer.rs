@@ -13,7 +13,7 @@ use tessera_core::record::CREDENTIAL_ID;
 use tessera_migrate::report::{Acceptance, Direction, Entry, Kind, Logins};
 use tessera_migrate::{Plan, export_audit_log};
 
-use super::history::History;
+use super::earlier_runs::EarlierRuns;
 use super::pending::Pending;
 use super::preflight::{self, Blockers};
 use super::source::Source;
@@ -63,9 +63,9 @@ impl Transfer {
 
     pub(super) async fn check(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (_, mut plan) = self.source.read().await?;
-        let history = conflicts::resolve_references(client, &mut plan).await?;
+        let earlier_runs = conflicts::resolve_references(client, &mut plan).await?;
         let resolvers = resolver_names(&plan);
-        let (pending, blockers, _) = dry_run(client, &mut plan, &history, &resolvers).await?;
+        let (pending, blockers, _) = dry_run(client, &mut plan, &earlier_runs, &resolvers).await?;
         self.finish_check(&mut plan, &blockers, &pending, format)
     }
 
@@ -93,13 +93,13 @@ impl Transfer {
             "no token has been migrated; use `tessera migrate run` first"
         );
         plan.report.keep_only(Kind::Token);
-        let history = conflicts::resolve_references(client, &mut plan).await?;
+        let earlier_runs = conflicts::resolve_references(client, &mut plan).await?;
         let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
-        let stale = stale_tokens::report(client, &mut plan, &history).await?;
+        let stale = stale_tokens::report(client, &mut plan, &earlier_runs).await?;
         stale_tokens::disable(client, stale.used_up).await?;
         // This needs the settings that the comparison removes from the plan.
         plan.report_tokenless_owners();
-        let pending = compare_configuration(client, &mut plan, &history).await;
+        let pending = compare_configuration(client, &mut plan, &earlier_runs).await;
         plan.report.keep_only(Kind::Token);
         self.show_report(&mut plan, &written, &pending, format)?;
         anyhow::ensure!(
@@ -146,9 +146,9 @@ impl Run {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let transfer = &self.transfer;
         let (location, mut plan) = transfer.source.read().await?;
-        let mut history = conflicts::resolve_references(client, &mut plan).await?;
+        let mut earlier_runs = conflicts::resolve_references(client, &mut plan).await?;
         let resolvers = if self.no_resolver_test { Vec::new() } else { resolver_names(&plan) };
-        let (pending, blockers, used_up) = dry_run(client, &mut plan, &history, &resolvers).await?;
+        let (pending, blockers, used_up) = dry_run(client, &mut plan, &earlier_runs, &resolvers).await?;
         if !blockers.is_empty() {
             transfer.show_report(&mut plan, &TokenCounts::new(), &pending, format)?;
         }
@@ -169,7 +169,7 @@ impl Run {
         configuration::write_resolvers(client, &plan).await?;
         configuration::write_realms(client, &plan).await?;
         configuration::write_providers_and_settings(client, &mut plan).await?;
-        history.save(client, &plan).await?;
+        earlier_runs.save(client, &plan).await?;
         let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
         stale_tokens::disable(client, used_up).await?;
         if let Some(advice) = transfer.missing_acceptance(&plan) {
@@ -181,7 +181,7 @@ impl Run {
         send_policies(client, &mut plan, MigrationMode::Run).await?;
         send_admins(client, &mut plan, MigrationMode::Run).await?;
         configuration::extend_admin_realm(client, &plan).await?;
-        history.save(client, &plan).await?;
+        earlier_runs.save(client, &plan).await?;
         if !self.no_resolver_test {
             report_unknown_owners(client, &mut plan).await;
         }
@@ -197,20 +197,24 @@ fn resolver_names(plan: &Plan) -> Vec<(String, String)> {
 async fn dry_run(
     client: &Client,
     plan: &mut Plan,
-    history: &History,
+    earlier_runs: &EarlierRuns,
     resolvers: &[(String, String)],
 ) -> anyhow::Result<(Pending, Blockers, Vec<String>)> {
-    let (pending, mut blockers) = Box::pin(try_configuration(client, plan, history, resolvers)).await?;
+    let (pending, mut blockers) = Box::pin(try_configuration(client, plan, earlier_runs, resolvers)).await?;
     send_tokens(client, plan, MigrationMode::Check).await?;
-    let stale = stale_tokens::report(client, plan, history).await?;
+    let stale = stale_tokens::report(client, plan, earlier_runs).await?;
     blockers.missing_names.extend(stale.problems);
     Ok((pending, blockers, stale.used_up))
 }
 
 /// For the commands about tokens, which must work even if this fails. The caller first clears the translation's
 /// losses from the report, so that only differences from the cluster remain.
-pub(super) async fn compare_configuration(client: &Client, plan: &mut Plan, history: &History) -> Pending {
-    match Box::pin(try_configuration(client, plan, history, &[])).await {
+pub(super) async fn compare_configuration(
+    client: &Client,
+    plan: &mut Plan,
+    earlier_runs: &EarlierRuns,
+) -> Pending {
+    match Box::pin(try_configuration(client, plan, earlier_runs, &[])).await {
         Ok((pending, _)) => pending.with_losses(&plan.report),
         Err(error) => Pending::unknown(format!("{error:#}")),
     }
@@ -219,10 +223,10 @@ pub(super) async fn compare_configuration(client: &Client, plan: &mut Plan, hist
 async fn try_configuration(
     client: &Client,
     plan: &mut Plan,
-    history: &History,
+    earlier_runs: &EarlierRuns,
     resolvers: &[(String, String)],
 ) -> anyhow::Result<(Pending, Blockers)> {
-    conflicts::skip_existing(client, plan, history).await?;
+    conflicts::skip_existing(client, plan, earlier_runs).await?;
     let operator =
         client.session().context("a migration requires an administrator's login, not an API key")?.user;
     let policies = client.list_policies(&PolicyFilter::default()).await?;
@@ -235,9 +239,9 @@ async fn try_configuration(
     for policy in plan.policies.to_request().iter().filter(|policy| changed.contains(&policy.name)) {
         blockers
             .missing_names
-            .extend(history.removed.iter().filter_map(|removed| removed.policy_problem(policy)));
+            .extend(earlier_runs.removed.iter().filter_map(|removed| removed.policy_problem(policy)));
     }
-    Ok((Pending::new(plan, history, &changed, &admins), blockers))
+    Ok((Pending::new(plan, earlier_runs, &changed, &admins), blockers))
 }
 
 fn name_if_written(result: &MigrationResult) -> Option<String> {

@@ -26,8 +26,8 @@ impl Request for RecordGap {
             Some(Record::AuditGaps(gaps)) => gaps.to_vec(),
             _ => Vec::new(),
         };
-        let anchor = match cx.view.get(&Key::HistoryAnchor) {
-            Some(Record::HistoryAnchor(anchor)) => anchor.number,
+        let anchor = match cx.view.get(&Key::AuditAnchor) {
+            Some(Record::AuditAnchor(anchor)) => anchor.number,
             _ => 0,
         };
         gaps.retain(|old| !(new.contains(old.first) && new.contains(old.last) && old.rows() < new.rows()));

@@ -2,7 +2,7 @@
 
 use zeroize::Zeroizing;
 
-use crate::audit::HistoryRow;
+use crate::audit::AuditLogRow;
 use crate::audit::signature::SealV1;
 use crate::context::{Context, Request};
 use crate::decide::admins::session::cluster_secret;
@@ -42,7 +42,7 @@ impl Request for AppendSignature {
         if cx.view.get(&Key::ClusterSecret(SECRET_NAME.into())).is_none() {
             return Err(Refusal::Conflict("the audit log has no signing key".to_owned()).into());
         }
-        cx.history.push(HistoryRow::Seal(self.0.clone()));
+        cx.extra_rows.push(AuditLogRow::Seal(self.0.clone()));
         Ok(())
     }
 }
@@ -61,6 +61,6 @@ mod tests {
         state.run(&Bootstrap::default()).unwrap();
         assert_eq!(signing_secret(&state, &state.keyring).unwrap().map(|secret| secret.len()), Some(32));
         let txn = state.decide(&AppendSignature(seal.clone())).txn;
-        assert_eq!((txn.history, txn.writes), (vec![HistoryRow::Seal(seal)], Vec::new()));
+        assert_eq!((txn.audit_rows, txn.writes), (vec![AuditLogRow::Seal(seal)], Vec::new()));
     }
 }

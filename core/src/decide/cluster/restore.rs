@@ -62,7 +62,7 @@ impl Request for Restore {
                 key,
                 Key::Nodes
                     | Key::SetupTokens
-                    | Key::HistoryAnchor
+                    | Key::AuditAnchor
                     | Key::AuditGaps
                     | Key::ReportFloors
                     | Key::SinkCursor(_)
@@ -140,7 +140,7 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::Reply(_)
         | Key::Nodes
         | Key::SetupTokens
-        | Key::HistoryAnchor
+        | Key::AuditAnchor
         | Key::AuditGaps
         | Key::SinkCursor(_)
         | Key::Message(_)

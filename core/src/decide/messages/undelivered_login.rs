@@ -3,7 +3,7 @@
 
 use super::compose::NOT_SENT;
 use crate::audit::login_outcome::LoginResult;
-use crate::audit::{AuditRowV1, HistoryRow};
+use crate::audit::{AuditLogRow, AuditRowV1};
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::record::Key;
@@ -19,7 +19,7 @@ pub struct ChallengedLogin {
 impl ChallengedLogin {
     #[must_use]
     pub fn from_txn(txn: &Txn) -> Option<Self> {
-        let HistoryRow::Audit(row) = txn.history.first()? else { return None };
+        let AuditLogRow::Audit(row) = txn.audit_rows.first()? else { return None };
         let challenges = txn.writes.iter().filter_map(|write| match write {
             (Key::Challenge(id), Some(_)) => Some(id.clone()),
             _ => None,

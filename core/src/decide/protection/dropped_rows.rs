@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use crate::audit::{AuditRowV1, HistoryRow};
+use crate::audit::{AuditLogRow, AuditRowV1};
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 
@@ -36,7 +36,7 @@ impl Request for SummarizeDroppedRows {
         for (Sender { client, source }, count) in counts {
             let from =
                 source.or(client).map_or_else(|| "other addresses".to_owned(), |from| from.to_string());
-            cx.history.push(HistoryRow::Audit(AuditRowV1 {
+            cx.extra_rows.push(AuditLogRow::Audit(AuditRowV1 {
                 at: cx.facts.now,
                 action: ACTION.into(),
                 success: true,

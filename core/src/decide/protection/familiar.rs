@@ -47,7 +47,7 @@ pub(super) fn look_up(cx: &mut Context<'_>, owner: &Owner) -> Option<Familiarity
     } else {
         // Only a miss needs a precondition: this node may not have applied the user's last login yet.
         cx.view.read(&key(owner));
-        if networks.is_empty() { Familiarity::NoHistory } else { Familiarity::Unfamiliar }
+        if networks.is_empty() { Familiarity::NoFamiliarNetwork } else { Familiarity::Unfamiliar }
     };
     cx.login.user = Some((owner.clone(), familiarity));
     Some(familiarity)

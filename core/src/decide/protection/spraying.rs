@@ -9,7 +9,7 @@ use std::sync::Arc;
 use sha2::{Digest as _, Sha256};
 
 use crate::audit::reason::FailureReason;
-use crate::audit::{AuditRowV1, HistoryRow};
+use crate::audit::{AuditLogRow, AuditRowV1};
 use crate::context::Context;
 use crate::context::login_origin::Source;
 use crate::record::{IndexKey, Key, Record, SourceBlockV1, SourceFailuresV1, WatchedSourceV1};
@@ -100,7 +100,7 @@ fn block(cx: &mut Context<'_>, address: IpAddr, block: SourceBlockV1) {
     cx.view.depend_on(IndexKey::SourceBlocks);
     cx.view.put(block_key(source), Record::SourceBlock(block));
     let until = block.expires_at.format("%F %T UTC");
-    cx.history.push(HistoryRow::Audit(AuditRowV1 {
+    cx.extra_rows.push(AuditLogRow::Audit(AuditRowV1 {
         at: cx.facts.now,
         action: BLOCK_ACTION.into(),
         success: true,

@@ -63,7 +63,7 @@ impl Request for CheckMethod {
         cx.view.discard_writes();
         cx.effects.clear();
         cx.rows.clear();
-        cx.history.clear();
+        cx.extra_rows.clear();
         problem
     }
 }

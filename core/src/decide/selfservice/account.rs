@@ -237,9 +237,9 @@ impl SelfServiceAction for ListTokens {
 
 /// `userservice/history`: returns the user whose audit rows the session may view.
 #[derive(Clone, Copy, Debug)]
-pub struct AuthorizeHistoryView;
+pub struct AuthorizeActivityView;
 
-impl SelfServiceAction for AuthorizeHistoryView {
+impl SelfServiceAction for AuthorizeActivityView {
     type Reply = (Filter, Accounts);
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Self::Reply, Stop> {

@@ -1,27 +1,27 @@
-//! Cluster maintenance: history retention, format level and log levels.
+//! Cluster maintenance: audit log retention, format level and log levels.
 
 use crate::context::{Context, Request, format_level};
 use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
 use crate::decision::{Refusal, Stop};
-use crate::record::{HistoryAnchorV1, Key, Record};
+use crate::record::{AuditAnchorV1, Key, Record};
 
-/// Removes history rows up to the given one on every node. The leader has verified the hash chain up to that row.
+/// Removes audit log rows up to the given one on every node. The leader has verified the hash chain up to that row.
 ///
 /// That row's number and hash are kept, so that the rest of the chain can still be verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TrimHistory {
+pub struct TrimAuditLog {
     /// Number of the last row to remove.
     pub number: u64,
     pub hash: [u8; 32],
 }
 
-impl Request for TrimHistory {
+impl Request for TrimAuditLog {
     /// Whether any rows were removed.
     type Reply = bool;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let trimmed_to = match cx.view.get(&Key::HistoryAnchor) {
-            Some(Record::HistoryAnchor(anchor)) => anchor.number,
+        let trimmed_to = match cx.view.get(&Key::AuditAnchor) {
+            Some(Record::AuditAnchor(anchor)) => anchor.number,
             _ => 0,
         };
         cx.audit.success = true;
@@ -29,8 +29,8 @@ impl Request for TrimHistory {
             cx.note("nothing to remove");
             return Ok(false);
         }
-        let anchor = HistoryAnchorV1 { number: self.number, hash: self.hash, at: cx.facts.now };
-        cx.view.put(Key::HistoryAnchor, Record::HistoryAnchor(anchor));
+        let anchor = AuditAnchorV1 { number: self.number, hash: self.hash, at: cx.facts.now };
+        cx.view.put(Key::AuditAnchor, Record::AuditAnchor(anchor));
         cx.note(&format!("rows {} to {} removed", trimmed_to + 1, self.number));
         Ok(true)
     }
@@ -111,14 +111,14 @@ mod tests {
     }
 
     #[test]
-    fn history_trimming_is_monotonic_and_audited() {
+    fn audit_log_trimming_is_monotonic_and_audited() {
         let mut state = TestState::new();
-        assert_eq!(state.run(&TrimHistory { number: 9, hash: [9; 32] }), Ok(true));
-        assert_eq!(state.run(&TrimHistory { number: 9, hash: [8; 32] }), Ok(false));
-        assert_eq!(state.run(&TrimHistory { number: 5, hash: [5; 32] }), Ok(false));
-        let Some(Record::HistoryAnchor(anchor)) = record(&state, &Key::HistoryAnchor) else { panic!() };
+        assert_eq!(state.run(&TrimAuditLog { number: 9, hash: [9; 32] }), Ok(true));
+        assert_eq!(state.run(&TrimAuditLog { number: 9, hash: [8; 32] }), Ok(false));
+        assert_eq!(state.run(&TrimAuditLog { number: 5, hash: [5; 32] }), Ok(false));
+        let Some(Record::AuditAnchor(anchor)) = record(&state, &Key::AuditAnchor) else { panic!() };
         assert_eq!((anchor.number, anchor.hash, anchor.at), (9, [9; 32], state.now));
-        assert_eq!(state.run(&TrimHistory { number: 12, hash: [1; 32] }), Ok(true));
+        assert_eq!(state.run(&TrimAuditLog { number: 12, hash: [1; 32] }), Ok(true));
         let messages: Vec<&str> = state.audit.iter().map(|row| &*row.info).collect();
         assert_eq!(
             messages,

@@ -40,7 +40,7 @@ impl Request for ListSinks {
         let state = cx.view.untracked_state();
         let status = |(name, sink): (&SinkName, &Arc<SinkV1>)| {
             let cursor = cursor::read(state, name);
-            let lag = state.last_history_row().saturating_sub(cursor.position);
+            let lag = state.last_audit_row().saturating_sub(cursor.position);
             let is_syslog = Destination::parse(&sink.url).is_ok_and(|destination| !destination.is_webhook);
             let framing_in_use = is_syslog.then(|| cursor::framing(state, name, sink));
             let sink = SinkV1 { url: mask(&sink.url, Syntax::Endpoint).into(), ..SinkV1::clone(sink) };

@@ -22,7 +22,7 @@ use crate::audit::account::account_of;
 use crate::audit::detail::format_token_count;
 use crate::context::{Context, CounterRule, Request};
 use crate::decide::directory::user::UserParams;
-use crate::decide::reports::count_history::token_count;
+use crate::decide::reports::recorded_counts::token_count;
 use crate::decide::rights::device_routes::ForwardTokens;
 use crate::decide::rights::reach::{Reach, is_placeholder};
 use crate::decide::rights::token_effects::affected_realms;

@@ -2,7 +2,7 @@
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::Check;
-use tessera_core::decide::selfservice::account::AuthorizeHistoryView;
+use tessera_core::decide::selfservice::account::AuthorizeActivityView;
 use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::SessionCredential;
 use tessera_core::decide::stored::sessions::SessionKind;
@@ -118,7 +118,7 @@ cases! {
         let (session, new) = follow_link(&mut site, created.link.expose()).unwrap();
         assert_eq!(site.finish(&scanner, &new, None), Err(Refusal::NoSession));
         assert_eq!(site.finish(&session, &scanned, None), Ok(false));
-        assert_eq!(site.run_action(&session, AuthorizeHistoryView), Err(Refusal::NoSession));
+        assert_eq!(site.run_action(&session, AuthorizeActivityView), Err(Refusal::NoSession));
         assert_eq!(site.begin(&session, "totp", None), Err(Refusal::NoSession));
         assert_eq!(site.finish(&session, &new, None), Ok(true));
         assert_eq!(site.finish(&session, &new, None), Err(Refusal::NoSession));
@@ -135,7 +135,7 @@ cases! {
         let (session, new) = follow_link(&mut site, created.link.expose()).unwrap();
         assert_eq!(site.begin(&session, "tan", None), Err(Refusal::NoSession));
         assert_eq!(site.finish(&session, &new, None), Ok(true));
-        assert_eq!(site.run_action(&session, AuthorizeHistoryView), Err(Refusal::NoSession));
+        assert_eq!(site.run_action(&session, AuthorizeActivityView), Err(Refusal::NoSession));
         assert_eq!(site.begin(&session, "totp", None), Err(Refusal::NoSession));
         let codes = site.begin(&session, "tan", None).unwrap();
         assert_eq!(site.begin(&session, "tan", None), Err(Refusal::NoSession));

@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use tessera_connectors::error_chain;
 use tessera_connectors::sink::SinkError;
-use tessera_core::audit::GenericHistoryRow;
+use tessera_core::audit::GenericAuditLogRow;
 use tessera_core::audit::event::Event;
 use tessera_core::decide::system::sinks::cursor::{self, AdvanceCursor};
 use tessera_core::record::{SinkFraming, SinkV1};
 use tessera_core::user::SinkName;
-use tessera_raft::audit_log::{ChainedRow, HistoryError, consecutive};
+use tessera_raft::audit_log::{AuditLogError, ChainedRow, consecutive};
 use tokio::task::{spawn_blocking, yield_now};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -36,7 +36,7 @@ enum DeliveryError {
     #[error(transparent)]
     Sink(#[from] SinkError),
     #[error(transparent)]
-    History(#[from] HistoryError),
+    AuditLog(#[from] AuditLogError),
     #[error("the leader lacks audit log row {0} and has failed to fetch it from the other nodes")]
     MissingRow(u64),
 }
@@ -113,9 +113,12 @@ impl Delivery {
         }
         let mut sent = self.confirmed;
         while self.end.is_none_or(|end| sent < end) {
-            let history = node.store().history();
-            let gone =
-                history.gaps().containing(sent + 1).map_or(0, |gap| gap.last).max(history.anchor().number);
+            let audit_log = node.store().audit_log();
+            let gone = audit_log
+                .gaps()
+                .containing(sent + 1)
+                .map_or(0, |gap| gap.last)
+                .max(audit_log.anchor().number);
             if sent < gone {
                 let now = node.store().now();
                 client
@@ -141,8 +144,8 @@ impl Delivery {
             }
             // With nothing in flight, the cursor also passes the rows that the filter has dropped.
             self.confirm(if client.is_idle() { sent } else { client.confirmed() }).await;
-            if rows.is_empty() && client.is_idle() && sent < node.store().view().history().number {
-                history.check_writable()?;
+            if rows.is_empty() && client.is_idle() && sent < node.store().view().audit_head().number {
+                audit_log.check_writable()?;
                 if self.waits_for_lost_row(sent).await? {
                     return Err(DeliveryError::MissingRow(sent + 1));
                 }
@@ -155,28 +158,29 @@ impl Delivery {
     }
 
     /// The cursor can be anywhere inside the range that no peer has provided.
-    async fn waits_for_lost_row(&self, position: u64) -> Result<bool, HistoryError> {
-        let (history, head) = (self.node.store().history(), self.node.store().view().history().number);
-        if !history.has_unavailable_rows() {
+    async fn waits_for_lost_row(&self, position: u64) -> Result<bool, AuditLogError> {
+        let (audit_log, head) = (self.node.store().audit_log(), self.node.store().view().audit_head().number);
+        if !audit_log.has_unavailable_rows() {
             return Ok(false);
         }
         let missing =
-            spawn_blocking(move || history.first_gap(head)).await.map_err(|_| HistoryError::Closed)??;
+            spawn_blocking(move || audit_log.first_gap(head)).await.map_err(|_| AuditLogError::Closed)??;
         Ok(missing.is_some_and(|rows| rows.contains(&(position + 1))))
     }
 
     /// Returns the consecutive rows after `position`. Stops at a row that this node has yet to fetch from a peer.
-    async fn read_after(&mut self, position: u64) -> Result<Vec<ChainedRow>, HistoryError> {
+    async fn read_after(&mut self, position: u64) -> Result<Vec<ChainedRow>, AuditLogError> {
         let store = self.node.store();
         if self.end.is_none() && !is_current(&self.node, &self.name, &self.sink) {
-            self.end = Some(store.view().history().number);
+            self.end = Some(store.view().audit_head().number);
         }
-        let (history, last) = (store.history(), self.end.unwrap_or_else(|| store.view().history().number));
+        let (audit_log, last) =
+            (store.audit_log(), self.end.unwrap_or_else(|| store.view().audit_head().number));
         if position >= last {
             return Ok(Vec::new());
         }
-        let read = spawn_blocking(move || history.range(position + 1, last, READ_ROWS_MAX));
-        let mut rows = read.await.map_err(|_| HistoryError::Closed)??;
+        let read = spawn_blocking(move || audit_log.range(position + 1, last, READ_ROWS_MAX));
+        let mut rows = read.await.map_err(|_| AuditLogError::Closed)??;
         rows.truncate(consecutive(&rows, position + 1).len());
         Ok(rows)
     }
@@ -185,10 +189,10 @@ impl Delivery {
         &self,
         cluster: &'a str,
         rows: &'a [ChainedRow],
-    ) -> Result<Vec<Event<'a>>, HistoryError> {
+    ) -> Result<Vec<Event<'a>>, AuditLogError> {
         let mut events = Vec::with_capacity(rows.len());
         for row in rows {
-            if let GenericHistoryRow::Audit(audit) = row.decode_borrowed()? {
+            if let GenericAuditLogRow::Audit(audit) = row.decode_borrowed()? {
                 let event = Event::from_row(cluster, row.number, audit);
                 events.extend(self.sink.filter.matches(&event).then_some(event));
             }

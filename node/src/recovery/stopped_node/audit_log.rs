@@ -3,11 +3,11 @@
 use std::io;
 use std::ops::RangeInclusive;
 
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::record::AuditGapV1;
 use tessera_core::time::UnixMillis;
-use tessera_raft::audit_log::{ChainedRow, HistoryError, HistoryHead, HistoryReader};
+use tessera_raft::audit_log::{AuditLogError, AuditLogHead, ChainedRow, RowReader};
 
 use super::{StoppedNode, StoppedNodeError, as_owner};
 use crate::audit::signing::{PublicKey, SigningKey};
@@ -18,11 +18,11 @@ const BATCH_ROWS: usize = 1000;
 pub enum ExportLine<'a> {
     /// The position before the first row, the signature of the last, and the recorded gaps between them.
     Header {
-        before: HistoryHead,
+        before: AuditLogHead,
         end: Option<&'a SealV1>,
         gaps: &'a [AuditGapV1],
     },
-    Row(HistoryHead, &'a HistoryRow),
+    Row(AuditLogHead, &'a AuditLogRow),
 }
 
 impl StoppedNode<'_> {
@@ -38,13 +38,13 @@ impl StoppedNode<'_> {
         now: UnixMillis,
         mut write: impl FnMut(ExportLine<'_>) -> io::Result<()> + Send,
     ) -> Result<Vec<RangeInclusive<u64>>, StoppedNodeError> {
-        let head = self.store.state().history();
+        let head = self.store.state().audit_head();
         let end = SigningKey::load(self.store.state(), &self.keyring).map(|key| key.seal(now, head));
         as_owner(&self.config.node.data_dir, || {
-            let history = self.store.open_history()?;
-            let gaps = self.store.state().history_gaps();
-            history.set_gaps(gaps.clone());
-            let reader = history.reader();
+            let audit_log = self.store.open_audit_log()?;
+            let gaps = self.store.state().audit_gaps();
+            audit_log.set_gaps(gaps.clone());
+            let reader = audit_log.reader();
             let before = self.position_before(&reader, from)?;
             write(ExportLine::Header { before, end: end.as_ref(), gaps: gaps.after(before.number) })
                 .map_err(StoppedNodeError::Export)?;
@@ -53,7 +53,7 @@ impl StoppedNode<'_> {
                 for row in rows {
                     next = gaps.skip(next);
                     missing.extend((next < row.number).then(|| next..=row.number - 1));
-                    let position = HistoryHead { number: row.number, hash: row.hash };
+                    let position = AuditLogHead { number: row.number, hash: row.hash };
                     write(ExportLine::Row(position, &row.decode()?)).map_err(StoppedNodeError::Export)?;
                     next = row.number + 1;
                 }
@@ -66,32 +66,32 @@ impl StoppedNode<'_> {
     /// Returns the first range that this node lacks, except recorded gaps.
     pub fn first_missing_rows(&self) -> Result<Option<RangeInclusive<u64>>, StoppedNodeError> {
         as_owner(&self.config.node.data_dir, || {
-            let history = self.store.open_history()?;
-            history.set_gaps(self.store.state().history_gaps());
-            let missing = history.reader().first_gap(self.last_row_before_log())?;
+            let audit_log = self.store.open_audit_log()?;
+            audit_log.set_gaps(self.store.state().audit_gaps());
+            let missing = audit_log.reader().first_gap(self.last_row_before_log())?;
             Ok::<_, StoppedNodeError>(
-                missing.filter(|rows| *rows.end() > self.store.state().history_anchor().number),
+                missing.filter(|rows| *rows.end() > self.store.state().audit_anchor().number),
             )
         })
     }
 
     fn last_row_before_log(&self) -> u64 {
-        self.store.rows_in_log().first().map_or(self.store.state().history().number, |row| row.number - 1)
+        self.store.rows_in_log().first().map_or(self.store.state().audit_head().number, |row| row.number - 1)
     }
 
-    fn position_before(&self, reader: &HistoryReader, from: u64) -> Result<HistoryHead, HistoryError> {
+    fn position_before(&self, reader: &RowReader, from: u64) -> Result<AuditLogHead, AuditLogError> {
         let state = self.store.state();
-        let number = from.saturating_sub(1).min(state.history().number);
-        let number = state.history_gaps().containing(number).map_or(number, |gap| gap.first - 1);
-        if number <= state.history_anchor().number {
-            return Ok(state.history_anchor());
+        let number = from.saturating_sub(1).min(state.audit_head().number);
+        let number = state.audit_gaps().containing(number).map_or(number, |gap| gap.first - 1);
+        if number <= state.audit_anchor().number {
+            return Ok(state.audit_anchor());
         }
         let row = self.rows_from(reader, number)?.into_iter().find(|row| row.number == number);
-        Ok(HistoryHead { number, hash: row.ok_or(HistoryError::Unverifiable(from))?.hash })
+        Ok(AuditLogHead { number, hash: row.ok_or(AuditLogError::Unverifiable(from))?.hash })
     }
 
     /// Returns the next batch of rows, which is empty at the end.
-    fn rows_from(&self, reader: &HistoryReader, first: u64) -> Result<Vec<ChainedRow>, HistoryError> {
+    fn rows_from(&self, reader: &RowReader, first: u64) -> Result<Vec<ChainedRow>, AuditLogError> {
         let in_log = self.store.rows_in_log();
         let stored = reader.range(first, self.last_row_before_log(), BATCH_ROWS)?;
         if !stored.is_empty() {

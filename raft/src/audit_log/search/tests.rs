@@ -3,10 +3,10 @@
 use std::{fs, ops::Range, path::Path};
 
 use tessera_core::audit::search::{Pattern, RowKind, timestamp};
-use tessera_core::audit::{AuditRowV1, HistoryRow, ReportRowV1};
+use tessera_core::audit::{AuditLogRow, AuditRowV1, ReportRowV1};
 
 use super::*;
-use crate::audit_log::{ChainedRow, History, HistoryHead, chain_row};
+use crate::audit_log::{AuditLog, AuditLogHead, ChainedRow, chain_row};
 use crate::format::codec;
 
 const ROWS: u64 = 500;
@@ -24,17 +24,17 @@ fn sample_audit_row(number: u64) -> AuditRowV1 {
     }
 }
 
-fn row(number: u64) -> HistoryRow {
+fn row(number: u64) -> AuditLogRow {
     if number.is_multiple_of(50) {
         let at = sample_audit_row(number).at;
-        HistoryRow::Report(ReportRowV1 {
+        AuditLogRow::Report(ReportRowV1 {
             at,
             status: "total".into(),
             count: number,
             ..ReportRowV1::default()
         })
     } else {
-        HistoryRow::Audit(sample_audit_row(number))
+        AuditLogRow::Audit(sample_audit_row(number))
     }
 }
 
@@ -47,15 +47,15 @@ fn rows(numbers: Range<u64>) -> Vec<ChainedRow> {
     all.skip_while(|row| row.number < numbers.start).collect()
 }
 
-fn open(dir: &Path) -> History {
-    History::open(&dir.join("history")).unwrap()
+fn open(dir: &Path) -> AuditLog {
+    AuditLog::open(&dir.join("history")).unwrap()
 }
 
-fn populated_history(dir: &Path) -> History {
-    let history = open(dir);
-    history.append(rows(1..ROWS + 1)).unwrap();
-    history.drain().unwrap();
-    history
+fn populated_audit_log(dir: &Path) -> AuditLog {
+    let audit_log = open(dir);
+    audit_log.append(rows(1..ROWS + 1)).unwrap();
+    audit_log.drain().unwrap();
+    audit_log
 }
 
 fn like(column: Column, pattern: &str) -> Condition {
@@ -71,7 +71,7 @@ fn expected_rows(first: u64, predicate: impl Fn(u64, &AuditRowV1) -> bool) -> Ve
 
 /// Checks a set of searches against a full scan.
 #[track_caller]
-fn check(history: &History, first: u64) {
+fn check(audit_log: &AuditLog, first: u64) {
     type Predicate = fn(u64, &AuditRowV1) -> bool;
     let cases: [(Vec<Condition>, bool, Predicate); 8] = [
         (vec![], false, |_, _| true),
@@ -94,37 +94,40 @@ fn check(history: &History, first: u64) {
         let query = Query { conditions, match_any: any, ..Query::default() };
         let numbers = expected_rows(first, predicate);
         let total = u64::try_from(numbers.len()).unwrap();
-        let found = history.reader().search(&query, ROWS).unwrap();
+        let found = audit_log.reader().search(&query, ROWS).unwrap();
         assert_eq!(found, SearchResult { total, row_numbers: numbers.clone() }, "{:?}", query.conditions);
         let page = Query { descending: true, skip: 3, take: 5, ..query };
         let last = numbers.into_iter().rev().skip(3).take(5).collect();
-        assert_eq!(history.reader().search(&page, ROWS).unwrap(), SearchResult { total, row_numbers: last });
+        assert_eq!(
+            audit_log.reader().search(&page, ROWS).unwrap(),
+            SearchResult { total, row_numbers: last }
+        );
     }
 }
 
 #[test]
 fn search_matches_full_scan() {
     let dir = tempfile::tempdir().unwrap();
-    let history = populated_history(dir.path());
-    check(&history, 1);
+    let audit_log = populated_audit_log(dir.path());
+    check(&audit_log, 1);
     // Simulate log replay.
-    history.append(rows(200..ROWS + 1)).unwrap();
-    history.drain().unwrap();
-    check(&history, 1);
+    audit_log.append(rows(200..ROWS + 1)).unwrap();
+    audit_log.drain().unwrap();
+    check(&audit_log, 1);
     let reports = Query { kind: RowKind::Report, ..Query::default() };
     assert_eq!(
-        history.reader().search(&reports, 120).unwrap(),
+        audit_log.reader().search(&reports, 120).unwrap(),
         SearchResult { total: 2, row_numbers: vec![50, 100] }
     );
     let written = sample_audit_row(10).at..sample_audit_row(13).at;
-    let found = history.reader().search(&Query { time_range: written, ..Query::default() }, ROWS).unwrap();
+    let found = audit_log.reader().search(&Query { time_range: written, ..Query::default() }, ROWS).unwrap();
     assert_eq!(found.row_numbers, [10, 11, 12]);
 }
 
 #[test]
 fn filter_combines_with_conditions() {
     let dir = tempfile::tempdir().unwrap();
-    let history = populated_history(dir.path());
+    let audit_log = populated_audit_log(dir.path());
     let is = |column, pattern| Filter::Is(like(column, pattern));
     // The filter matches user1 and user2, and the conditions match user1 and user3, so only user1 remains.
     let filter = Filter::All(vec![
@@ -134,15 +137,15 @@ fn filter_combines_with_conditions() {
     let conditions = vec![like(Column::User, "user1"), like(Column::User, "user3")];
     let query = Query { conditions, match_any: true, filter, ..Query::default() };
     let numbers = expected_rows(1, |_, row| &*row.user == "user1" && &*row.info != "info 3");
-    assert_eq!(history.reader().search(&query, ROWS).unwrap().row_numbers, numbers);
+    assert_eq!(audit_log.reader().search(&query, ROWS).unwrap().row_numbers, numbers);
     let none = Query { filter: Filter::Any(Vec::new()), ..Query::default() };
-    assert_eq!(history.reader().search(&none, ROWS).unwrap(), SearchResult::default());
+    assert_eq!(audit_log.reader().search(&none, ROWS).unwrap(), SearchResult::default());
 }
 
 #[test]
 fn sorts_by_text_column() {
     let dir = tempfile::tempdir().unwrap();
-    let history = populated_history(dir.path());
+    let audit_log = populated_audit_log(dir.path());
     let mut all = expected_rows(1, |_, _| true);
     all.sort_by_key(|number| (sample_audit_row(*number).user, *number));
     for (skip, take) in [(0, 10), (120, 7), (0, u64::MAX), (1000, 5)] {
@@ -150,10 +153,10 @@ fn sorts_by_text_column() {
         let page = |all: &mut dyn Iterator<Item = u64>| -> Vec<u64> {
             all.skip(usize::try_from(skip).unwrap()).take(usize::try_from(take).unwrap()).collect()
         };
-        let found = history.reader().search(&query, ROWS).unwrap();
+        let found = audit_log.reader().search(&query, ROWS).unwrap();
         assert_eq!(found.row_numbers, page(&mut all.iter().copied()));
         let query = Query { descending: true, ..query };
-        let found = history.reader().search(&query, ROWS).unwrap();
+        let found = audit_log.reader().search(&query, ROWS).unwrap();
         assert_eq!(found.row_numbers, page(&mut all.iter().rev().copied()));
     }
 }
@@ -161,12 +164,12 @@ fn sorts_by_text_column() {
 #[test]
 fn index_respects_retention_and_survives_corruption() {
     let dir = tempfile::tempdir().unwrap();
-    let history = populated_history(dir.path());
-    check(&history, 1);
-    let hash = history.reader().hash(230).unwrap().unwrap();
-    history.trim(HistoryHead { number: 230, hash }).unwrap();
-    check(&history, 231);
-    drop(history);
+    let audit_log = populated_audit_log(dir.path());
+    check(&audit_log, 1);
+    let hash = audit_log.reader().hash(230).unwrap().unwrap();
+    audit_log.trim(AuditLogHead { number: 230, hash }).unwrap();
+    check(&audit_log, 231);
+    drop(audit_log);
     let index = dir.path().join("history.index");
     let files = || {
         let mut files: Vec<_> = fs::read_dir(&index).unwrap().map(|file| file.unwrap().path()).collect();

@@ -1,7 +1,7 @@
 use std::cell::Cell;
 use std::sync::mpsc::channel;
 
-use tessera_core::audit::{AuditRowV1, HistoryRow};
+use tessera_core::audit::{AuditLogRow, AuditRowV1};
 use tessera_core::record::{Key, Record, RevocationV1};
 use tessera_core::state::txn::TxnId;
 
@@ -27,8 +27,8 @@ pub(super) fn interrupt() -> io::Result<()> {
 
 fn txn(name: &str) -> Txn {
     let record = Record::Revocation(RevocationV1 { expires_at: UnixMillis(9000) });
-    let history = vec![HistoryRow::Audit(AuditRowV1 { action: name.into(), ..AuditRowV1::default() })];
-    Txn { writes: vec![(Key::Revocation(name.into()), Some(record))], history, ..Txn::default() }
+    let audit_rows = vec![AuditLogRow::Audit(AuditRowV1 { action: name.into(), ..AuditRowV1::default() })];
+    Txn { writes: vec![(Key::Revocation(name.into()), Some(record))], audit_rows, ..Txn::default() }
 }
 
 /// Creates a node whose only transaction is not known to be committed.
@@ -69,7 +69,7 @@ fn run(target: &RestoreTarget) -> Result<(), RestoreError> {
 /// Returns the number of records and of stored audit rows.
 fn contents(dir: &Path) -> (usize, u64) {
     let store = load(dir);
-    (store.state.len(), store.open_history().unwrap().reader().status().contiguous_up_to)
+    (store.state.len(), store.open_audit_log().unwrap().reader().status().contiguous_up_to)
 }
 
 #[test]

@@ -1,10 +1,10 @@
-//! Golden tests for log contents: transactions, history rows, commands, batches and replies.
+//! Golden tests for log contents: transactions, audit log rows, commands, batches and replies.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use tessera_core::audit::signature::SealV1;
-use tessera_core::audit::{AuditRowV1, HistoryRow, ReportRowV1};
+use tessera_core::audit::{AuditLogRow, AuditRowV1, ReportRowV1};
 use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::state::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 use tessera_raft::format::batch::{Batch, Command, CommandReply, decode_command, encode_command};
@@ -44,7 +44,7 @@ fn txn() -> Txn {
             (usage_key, Some(Record::Usage(Arc::new(usage())))),
             (Key::Challenge("77.01".into()), None),
         ],
-        history: vec![HistoryRow::Audit(audit())],
+        audit_rows: vec![AuditLogRow::Audit(audit())],
     }
 }
 
@@ -84,10 +84,13 @@ fn transactions_and_outcomes_match_golden_bytes() {
     check_enum(
         "history_row",
         vec![
-            ("audit", HistoryRow::Audit(audit())),
-            ("report", HistoryRow::Report(report)),
-            ("seal", HistoryRow::Seal(seal)),
-            ("audit_with_account", HistoryRow::Audit(AuditRowV1 { account: "staff:1001".into(), ..audit() })),
+            ("audit", AuditLogRow::Audit(audit())),
+            ("report", AuditLogRow::Report(report)),
+            ("seal", AuditLogRow::Seal(seal)),
+            (
+                "audit_with_account",
+                AuditLogRow::Audit(AuditRowV1 { account: "staff:1001".into(), ..audit() }),
+            ),
         ],
     );
     let committed = Outcome::Committed(Revision(9));
@@ -131,10 +134,13 @@ fn commands_and_batches_match_golden_bytes() {
 /// Rows inside commands use a separate decoder, and an undecodable command would stop the node.
 #[test]
 fn every_row_kind_decodes_inside_a_command() {
-    let history =
+    let audit_rows =
         read_golden_file("history_row").values().map(|row| codec::decode_plain(row).unwrap()).collect();
-    let command =
-        Command::Txn { id: TxnId { session: 1, sequence: 2 }, acked_below: 1, txn: Txn { history, ..txn() } };
+    let command = Command::Txn {
+        id: TxnId { session: 1, sequence: 2 },
+        acked_below: 1,
+        txn: Txn { audit_rows, ..txn() },
+    };
     assert_eq!(decode_command(&encode_command(&command).unwrap()).unwrap(), command);
 }
 

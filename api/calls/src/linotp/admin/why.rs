@@ -18,7 +18,7 @@ use tessera_core::decide::login::diagnosis::{
     Diagnose, DiagnoseApplications, DiagnosedToken, Diagnosis, DiagnosisReason,
 };
 use tessera_core::decide::protection::status::UnfamiliarAttempts;
-use tessera_node::audit::AuditLogRow;
+use tessera_node::audit::CheckedAuditRow;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "LoginDiagnosis")]
@@ -221,7 +221,7 @@ impl From<Unread> for UnknownLastLogin {
 }
 
 impl LastLogin {
-    fn new(AuditLogRow { row, .. }: AuditLogRow, accounts: &Accounts) -> Self {
+    fn new(CheckedAuditRow { row, .. }: CheckedAuditRow, accounts: &Accounts) -> Self {
         Self {
             time: timestamp(row.at),
             uncertain: accounts.is_uncertain(&row).then_some(true),

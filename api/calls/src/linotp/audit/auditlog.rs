@@ -11,7 +11,7 @@ use tessera_api_ops::audit::{find, patterns};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
 use tessera_core::decision::Refusal;
-use tessera_node::audit::AuditLogRow;
+use tessera_node::audit::CheckedAuditRow;
 
 use super::{COLUMNS, RowFormat, quote_administrator};
 
@@ -127,7 +127,7 @@ fn parse_query(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> 
     })
 }
 
-fn encode_record(AuditLogRow { number, row, integrity_verified: proven }: &AuditLogRow) -> Vec<u8> {
+fn encode_record(CheckedAuditRow { number, row, integrity_verified: proven }: &CheckedAuditRow) -> Vec<u8> {
     fn non_empty(text: &str) -> Option<&str> {
         Some(text).filter(|text| !text.is_empty())
     }

@@ -14,7 +14,7 @@ use tessera_api_ops::audit::{filter, find, patterns};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
 use tessera_core::decision::Refusal;
-use tessera_node::audit::AuditLogRow;
+use tessera_node::audit::CheckedAuditRow;
 
 use super::{COLUMNS, RowFormat, quote_administrator};
 
@@ -145,7 +145,7 @@ pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
         return format.reply(audit_log, found.row_numbers, permits).await;
     }
     let prefix = if with_names { csv_line(&CELL_NAMES.map(Value::from)) } else { String::new() };
-    let row = |row: &AuditLogRow| csv_line(&cells(row)).into_bytes();
+    let row = |row: &CheckedAuditRow| csv_line(&cells(row)).into_bytes();
     let format = RowFormat { content_type: CSV, prefix, separator: "", suffix: "\n".to_owned(), row };
     Ok(format.reply(audit_log, found.row_numbers, permits).await?.header(CONTENT_DISPOSITION, ATTACHMENT))
 }
@@ -207,7 +207,7 @@ fn unknown_column(parameter: &str, name: &str) -> Refusal {
     invalid_param(parameter, &format!("'{name}' is not one of {}", names.join(", ")))
 }
 
-fn cells(AuditLogRow { number, row, integrity_verified: proven }: &AuditLogRow) -> Vec<Value> {
+fn cells(CheckedAuditRow { number, row, integrity_verified: proven }: &CheckedAuditRow) -> Vec<Value> {
     vec![
         json!(number),
         json!(timestamp(row.at)),
@@ -229,7 +229,7 @@ fn cells(AuditLogRow { number, row, integrity_verified: proven }: &AuditLogRow) 
     ]
 }
 
-fn json_row(row: &AuditLogRow, with_names: bool) -> Vec<u8> {
+fn json_row(row: &CheckedAuditRow, with_names: bool) -> Vec<u8> {
     let reason = row.row.failure_reason().map(FailureReason::code);
     to_single_line_json(&Row {
         id: row.number,

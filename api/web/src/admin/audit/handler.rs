@@ -8,7 +8,7 @@ use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::action::ActionClass;
 use tessera_core::audit::search::Query;
 use tessera_core::time::UnixMillis;
-use tessera_node::audit::AuditLogRow;
+use tessera_node::audit::CheckedAuditRow;
 
 use super::view::{AuditPage, Row};
 use super::{login_filter, recent_events};
@@ -61,10 +61,10 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     Ok(ctx.page_with_flash(&call, title, &content.render(ctx.language)))
 }
 
-fn to_row(call: &Call, AuditLogRow { number, row, integrity_verified: proven }: AuditLogRow) -> Row {
+fn to_row(call: &Call, CheckedAuditRow { number, row, integrity_verified: proven }: CheckedAuditRow) -> Row {
     let event = recent_events::event(
         call,
-        AuditLogRow { number, row: row.clone(), integrity_verified: proven },
+        CheckedAuditRow { number, row: row.clone(), integrity_verified: proven },
         None,
     );
     let (actor, target) = actor_and_target(&row, &event.kind);

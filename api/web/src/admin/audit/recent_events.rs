@@ -8,7 +8,7 @@ use tessera_core::audit::action::ActionClass;
 use tessera_core::audit::detail::Detail;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::search::Filter;
-use tessera_node::audit::AuditLogRow;
+use tessera_node::audit::CheckedAuditRow;
 
 use crate::admin::context::AdminContext;
 use crate::components::audit_event::{Event, EventKind, RecentEvents};
@@ -31,8 +31,8 @@ pub(crate) async fn newest_events(
 }
 
 /// `user` is the person whose history shows the event, if any.
-pub(crate) fn event(call: &Call, row: AuditLogRow, user: Option<&Accounts>) -> Event {
-    let AuditLogRow { row, .. } = row;
+pub(crate) fn event(call: &Call, row: CheckedAuditRow, user: Option<&Accounts>) -> Event {
+    let CheckedAuditRow { row, .. } = row;
     Event {
         timestamp: local_time::format_timestamp(call, row.at),
         client: client_label(&row),

@@ -9,7 +9,7 @@ use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::reporting::trend::{TrendPeriod, delete_old_reports, trends};
 use tessera_api_ops::user_status;
-use tessera_core::decide::reports::count_history::ReportedStatuses;
+use tessera_core::decide::reports::recorded_counts::ReportedStatuses;
 use tessera_core::decide::reports::token_counts::{Counts, TokenStatus};
 use tessera_core::decide::rollout::user_list::RealmCoverage;
 use tessera_core::decide::system::monitoring::{CountTokens, CountUsers};
@@ -56,23 +56,23 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         Ok(period) => (period, None),
         Err(refusal) => (TrendPeriod::last_30_days(ctx.now), Some(problem_text(&refusal))),
     };
-    let history = match ctx.has_right("reporting.access/period") {
+    let trend = match ctx.has_right("reporting.access/period") {
         true => Some(TrendData::find(&call, &ctx, period).await?),
         false => None,
     };
-    if rows.is_none() && history.is_none() {
+    if rows.is_none() && trend.is_none() {
         ctx.require_permission("monitoring/tokens")?;
     }
     let cutoff = iso_date(UnixMillis(ctx.now.0.saturating_sub(DEFAULT_RETENTION_DAYS * DAY_MS)));
     let purge_before =
         Some(cutoff.as_str()).filter(|_| has_dialog && ctx.has_right("reporting.access/delete_before"));
-    let history = history.as_ref().map(|history| history.to_view(&ctx, purge_before));
+    let trend = trend.as_ref().map(|trend| trend.to_view(&ctx, purge_before));
     let problem = problem.or(period_error);
     let page = Reports {
         today: rows.as_deref(),
         totals: all.unwrap_or_default(),
         may_count_users: ctx.has_right("monitoring/userinfo"),
-        history: history.as_ref(),
+        trend: trend.as_ref(),
         problem: problem.as_deref(),
         csrf: &ctx.csrf,
     };

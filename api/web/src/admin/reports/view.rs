@@ -68,7 +68,7 @@ pub(crate) struct Reports<'a> {
     /// Totals. A token in several realms counts once.
     pub(crate) totals: RealmCounts,
     pub(crate) may_count_users: bool,
-    pub(crate) history: Option<&'a TrendSection<'a>>,
+    pub(crate) trend: Option<&'a TrendSection<'a>>,
     pub(crate) problem: Option<&'a str>,
     pub(crate) csrf: &'a str,
 }
@@ -99,13 +99,13 @@ impl Reports<'_> {
             div.work.person.settings.reports {
                 div.head {
                     h1 { (language.say("Reports", "Berichte")) }
-                    @if let Some(past) = self.history.filter(|past| past.may_export) {
+                    @if let Some(past) = self.trend.filter(|past| past.may_export) {
                         (button("", &format!("/reporting/show?outform=csv&status=*&date={}", url_encode(past.from)), None, language.say("Export CSV", "CSV exportieren")))
                     }
                 }
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
                 @if let Some(rows) = self.today { (self.current_counts_section(language, rows)) }
-                @if let Some(past) = self.history { (past.render(language, self.csrf)) }
+                @if let Some(past) = self.trend { (past.render(language, self.csrf)) }
             }
         }
     }
@@ -363,7 +363,7 @@ mod tests {
         let page = |today| {
             let all =
                 RealmCounts { tokens: 3, enabled: 2, assigned: 1, owner_count: 1, ..RealmCounts::default() };
-            Reports { today, totals: all, may_count_users: false, history: None, problem: None, csrf: "" }
+            Reports { today, totals: all, may_count_users: false, trend: None, problem: None, csrf: "" }
                 .render(Language::English)
                 .into_string()
         };

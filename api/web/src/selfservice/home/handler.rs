@@ -24,7 +24,7 @@ pub(crate) async fn home(call: Call) -> Result<Reply, Failure> {
         phones: &portal.replaceable_app_tokens(&call),
         may_resync: portal.may_resync(),
         may_set_pin: account.pin_rule.is_some() && !methods.is_empty(),
-        has_history: account.is_permitted(&HISTORY),
+        shows_activity: account.is_permitted(&HISTORY),
     };
     Ok(portal.page(&call, &page.render(portal.viewer())))
 }

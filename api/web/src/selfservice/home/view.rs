@@ -23,7 +23,7 @@ pub(crate) struct Home<'a> {
     pub(crate) phones: &'a [TokenCard],
     pub(crate) may_resync: bool,
     pub(crate) may_set_pin: bool,
-    pub(crate) has_history: bool,
+    pub(crate) shows_activity: bool,
 }
 
 impl Home<'_> {
@@ -118,7 +118,7 @@ impl Home<'_> {
             ["Change my PIN", "Meine PIN ändern"],
             ["The PIN you enter before the code", "Wird vor dem Code eingegeben"],
         );
-        let history = label(
+        let activity = label(
             ["Recent activity", "Letzte Aktivitäten"],
             ["Review your sign-ins and changes", "Ihre letzten Anmeldungen"],
         );
@@ -131,7 +131,7 @@ impl Home<'_> {
             }
             @if self.may_resync { (viewer.menu_item("/selfservice/refused", None, Icon::Warning, refused)) }
             @if self.may_set_pin { (viewer.menu_item("/selfservice/pin", None, Icon::Lock, pin)) }
-            @if self.has_history { (viewer.menu_item("/selfservice/history", None, Icon::Lines, history)) }
+            @if self.shows_activity { (viewer.menu_item("/selfservice/history", None, Icon::Lines, activity)) }
         }
     }
 }

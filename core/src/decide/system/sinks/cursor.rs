@@ -37,7 +37,7 @@ pub(crate) fn follow_sink_writes(cx: &mut Context<'_>) {
         if cx.view.get(&sink).is_none() {
             cx.view.delete(cursor);
         } else if cx.view.read(&sink).is_none() {
-            let position = cx.view.untracked_state().last_history_row();
+            let position = cx.view.untracked_state().last_audit_row();
             cx.view.put(cursor, Record::SinkCursor(Arc::new(SinkCursorV1 { position, failure: None })));
         }
     }

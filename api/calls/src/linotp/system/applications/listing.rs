@@ -16,7 +16,7 @@ use tessera_core::decide::system::applications::{
     ApplicationEntry, ApplicationWarning, CheckApplications, ListApplications, format_last_day, key_id,
     with_current_names,
 };
-use tessera_node::audit::AuditLogRow;
+use tessera_node::audit::CheckedAuditRow;
 
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Application {
@@ -149,8 +149,8 @@ struct ApplicationLogin {
     reason: Option<&'static str>,
 }
 
-impl From<AuditLogRow> for ApplicationLogin {
-    fn from(AuditLogRow { row, .. }: AuditLogRow) -> Self {
+impl From<CheckedAuditRow> for ApplicationLogin {
+    fn from(CheckedAuditRow { row, .. }: CheckedAuditRow) -> Self {
         Self {
             time: row.at.seconds(),
             user: row.user.to_string(),
@@ -209,15 +209,15 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let name = call.params.get_owned("name");
     let list = call.run(ListApplications { name: name.clone() }).await?;
     let mut statuses = call.run(CheckApplications { name: name.clone() }).await?;
-    let history = match name.and(list.applications.first()) {
+    let logins = match name.and(list.applications.first()) {
         Some(entry) => recent_logins(&call, &entry.application.name).await?.map(|rows| (Some(rows), None)),
         None => other_callers(&call).await?.map(|callers| (None, Some(callers))),
     };
-    let logins_unavailable = history.as_ref().err().map(|unread| match unread {
+    let logins_unavailable = logins.as_ref().err().map(|unread| match unread {
         Unread::Denied => "you do not have permission to view logins".to_owned(),
         Unread::Unavailable(cause) => cause.clone(),
     });
-    let (mut rows, others) = history.unwrap_or_default();
+    let (mut rows, others) = logins.unwrap_or_default();
     let applications = list.applications.iter().map(|entry| {
         let status = statuses.remove(&entry.application.name).unwrap_or_default();
         ListedApplication {

@@ -8,7 +8,7 @@ use tessera_api_ops::audit::recent::Unread;
 use tessera_core::decide::login::dry_run::overview::Narrowing;
 use tessera_core::decide::system::applications::{ApplicationEntry, ApplicationStatus, with_current_names};
 use tessera_core::record::ApplicationKind;
-use tessera_node::audit::AuditLogRow;
+use tessera_node::audit::CheckedAuditRow;
 
 use crate::admin::applications::connection::Connection;
 use crate::admin::applications::labels::{badge, enrollment_gaps, enrollment_text, rules, warning, warnings};
@@ -29,7 +29,7 @@ pub(super) struct DetailPage<'a> {
     pub(super) ctx: &'a AdminContext,
     pub(super) entry: &'a ApplicationEntry,
     pub(super) statuses: Loaded<Statuses>,
-    pub(super) logins: Loaded<Result<Vec<AuditLogRow>, Unread>>,
+    pub(super) logins: Loaded<Result<Vec<CheckedAuditRow>, Unread>>,
 }
 
 impl DetailPage<'_> {
@@ -149,7 +149,7 @@ impl DetailPage<'_> {
         }
     }
 
-    fn login_table(&self, language: Language, rows: &[AuditLogRow]) -> Markup {
+    fn login_table(&self, language: Language, rows: &[CheckedAuditRow]) -> Markup {
         if rows.is_empty() {
             return html! { p.soft { (language.say("None in the audit log.", "Keine im Audit-Log.")) } };
         }

@@ -26,14 +26,14 @@ pub(crate) async fn load_integrity_panel(
         last_backup: call.shared.node.last_backup().await.map(|at| ctx.timestamp(call, at)),
         key: current_key(&*state).map(|(key, _)| key.0),
         audit_gaps: state
-            .history_gaps()
-            .after(state.history_anchor().number)
+            .audit_gaps()
+            .after(state.audit_anchor().number)
             .iter()
             .map(|gap| (gap.first, gap.last))
             .collect(),
         audit_log: match call.params.number("check")? {
             Some(from) => verify_audit_log(call, from).await?,
-            None => AuditIntegrity::Complete(call.shared.node.store().history().status().contiguous_up_to),
+            None => AuditIntegrity::Complete(call.shared.node.store().audit_log().status().contiguous_up_to),
         },
     })
 }

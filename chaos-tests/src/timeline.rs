@@ -1,4 +1,4 @@
-//! The history of a run: every request with its node, timing and outcome.
+//! The timeline of a run: every request with its node, timing and outcome.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -62,7 +62,7 @@ pub struct Attempt {
     pub sent: SentOtp,
     /// The target node, or `None` if the client picked one itself.
     pub node: Option<u64>,
-    /// When the request was sent, relative to the start of the history.
+    /// When the request was sent, relative to the start of the timeline.
     pub started: Duration,
     /// When the request completed or failed.
     pub ended_at: Duration,
@@ -184,26 +184,26 @@ impl Record {
     }
 }
 
-/// The history being recorded, shared by all clients and fault injectors.
+/// The timeline being recorded, shared by all clients and fault injectors.
 #[derive(Debug)]
-pub struct History {
+pub struct Timeline {
     start: Instant,
     record: Mutex<Record>,
 }
 
-impl Default for History {
+impl Default for Timeline {
     fn default() -> Self {
         Self { start: Instant::now(), record: Mutex::new(Record::default()) }
     }
 }
 
-impl History {
-    /// Returns the time since the start of the history.
+impl Timeline {
+    /// Returns the time since the start of the timeline.
     pub fn now(&self) -> Duration {
         self.start.elapsed()
     }
 
-    /// Returns a snapshot of the history.
+    /// Returns a snapshot of the timeline.
     pub fn record(&self) -> Record {
         self.lock().clone()
     }
@@ -287,9 +287,9 @@ mod tests {
             attempt(1_000, 1_900, 1, SentOtp::Valid(2), Outcome::Rejected),
             attempt(1_100, 2_500, 1, SentOtp::Valid(3), Outcome::Accepted),
         ];
-        let history = record(&logins);
-        assert_eq!(history.longest_gap(Duration::from_millis(900)), Duration::from_millis(1_500));
-        assert_eq!(history.slowest_login(Duration::from_millis(900)), Duration::from_millis(1_400));
+        let timeline = record(&logins);
+        assert_eq!(timeline.longest_gap(Duration::from_millis(900)), Duration::from_millis(1_500));
+        assert_eq!(timeline.slowest_login(Duration::from_millis(900)), Duration::from_millis(1_400));
         assert_eq!(record(&[]).longest_gap(Duration::ZERO), Duration::MAX);
     }
 }

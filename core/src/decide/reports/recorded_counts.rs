@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::enrollment::{awaits_setup, stored_awaits_setup};
 use super::token_counts::{Counts, TokenCounter, TokenStatus, for_each_token_in_realm, is_in_realm};
 use crate::audit::detail::format_token_count;
-use crate::audit::{HistoryRow, ReportRowV1};
+use crate::audit::{AuditLogRow, ReportRowV1};
 use crate::context::view::TokenChange;
 use crate::context::{Context, Request};
 use crate::decide::policy_lookup::local_time;
@@ -50,7 +50,7 @@ pub(crate) fn record_count_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
             continue;
         }
         for (status, count) in count(cx, &realm, &statuses, &changes) {
-            cx.history.push(HistoryRow::Report(ReportRowV1 {
+            cx.extra_rows.push(AuditLogRow::Report(ReportRowV1 {
                 at: cx.facts.now,
                 event: format!("token_{method}").into(),
                 realm: realm.as_str().into(),
@@ -222,7 +222,7 @@ fn deletion_watermarks(cx: &mut Context<'_>) -> DeletionWatermarks {
 
 /// `reporting/delete_all`, `reporting/delete_before`.
 ///
-/// The history is append-only, so deleted rows are only hidden. Audit log retention removes them eventually.
+/// The audit log is append-only, so deleted rows are only hidden. Audit log retention removes them eventually.
 #[derive(Clone, Debug)]
 pub struct DeleteReports {
     /// The required permission, in scope `reporting.access`.

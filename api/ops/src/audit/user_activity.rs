@@ -4,8 +4,8 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::audit::account::Accounts;
 use tessera_core::audit::search::{Filter, Query};
-use tessera_core::decide::selfservice::account::AuthorizeHistoryView;
-use tessera_node::audit::AuditLogRow;
+use tessera_core::decide::selfservice::account::AuthorizeActivityView;
+use tessera_node::audit::CheckedAuditRow;
 
 use super::search_failure;
 
@@ -16,8 +16,8 @@ const ROWS_MAX: u64 = 500;
 pub async fn rows_of_session_user(
     call: &Call,
     query: Query,
-) -> Result<(Vec<AuditLogRow>, u64, Accounts), Failure> {
-    let (own, accounts) = call.run_in_session("history", AuthorizeHistoryView).await?;
+) -> Result<(Vec<CheckedAuditRow>, u64, Accounts), Failure> {
+    let (own, accounts) = call.run_in_session("history", AuthorizeActivityView).await?;
     let filter = Filter::All(vec![own, query.filter]);
     let audit_log = call.shared.node.audit_log().await.map_err(search_failure)?;
     let found = audit_log

@@ -14,10 +14,10 @@ use tessera_migrate::report::{Kind, Report};
 use super::configuration::report_difference;
 use super::removed::Removed;
 
-/// The setting that stores [`History::migrated`] as JSON.
+/// The setting that stores [`EarlierRuns::migrated`] as JSON.
 const SETTING: &str = "MigratedConfiguration";
 
-pub(super) struct History {
+pub(super) struct EarlierRuns {
     /// The items of earlier runs. The value is the number of users for a managed resolver, and otherwise 0.
     migrated: BTreeMap<String, usize>,
     /// The items of this run.
@@ -29,8 +29,8 @@ pub(super) struct History {
     pub(super) old_serials: BTreeSet<String>,
 }
 
-impl History {
-    /// Loads the history, and removes the items that were migrated and then deleted from the plan.
+impl EarlierRuns {
+    /// Loads the record of earlier runs, and removes the items that were migrated and then deleted from the plan.
     pub(super) async fn skip_deleted(client: &Client, plan: &mut Plan) -> anyhow::Result<Self> {
         let stored = client.config().await?.remove(SETTING);
         let migrated: BTreeMap<String, usize> = serde_json::from_str(stored.as_deref().unwrap_or("{}"))

@@ -6,9 +6,9 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, bare_json, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::audit::user_history::rows_of_session_user;
+use tessera_api_ops::audit::user_activity::rows_of_session_user;
 use tessera_core::audit::search::timestamp;
-use tessera_node::audit::AuditLogRow;
+use tessera_node::audit::CheckedAuditRow;
 
 use super::SESSION;
 use crate::linotp::audit::search;
@@ -32,7 +32,7 @@ struct Row {
     uncertain: Option<bool>,
 }
 
-pub(crate) const HISTORY: Doc =
+pub(crate) const ACTIVITY: Doc =
     Doc::new("Lists the user's audit log entries, at most 500 at a time.", &[bare_json::<Grid>()])
         .with_params(&[
             SESSION,
@@ -41,10 +41,10 @@ pub(crate) const HISTORY: Doc =
         .extra_params("same parameters as `/audit/search`")
         .differs_from_linotp("The limit of 500 rows is Tessera's own.");
 
-pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn activity(call: Call) -> Result<Reply, Failure> {
     let (query, page) = search::parse_query(&call.params)?;
     let (rows, total, accounts) = rows_of_session_user(&call, query).await?;
-    let row = |AuditLogRow { number, row, .. }: AuditLogRow| {
+    let row = |CheckedAuditRow { number, row, .. }: CheckedAuditRow| {
         let date = timestamp(row.at).replace('T', " ").replace("+00:00", "000");
         let success = if row.success { "1" } else { "0" };
         let cell = [

@@ -3,7 +3,7 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::audit::user_history;
+use tessera_api_ops::audit::user_activity;
 use tessera_core::audit::action::ActionClass;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
@@ -13,7 +13,7 @@ use crate::admin::audit::recent_events;
 use crate::components::audit_event::Event;
 use crate::selfservice::context::PortalContext;
 
-const MAX_HISTORY_ROWS: u64 = 40;
+const MAX_ROWS: u64 = 40;
 
 /// The changes to sign-in methods that are listed along with logins and sign-ins.
 const CHANGES: [&str; 14] = [
@@ -40,9 +40,9 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         ActionClass::filter(&[ActionClass::PortalSignIn]),
         Filter::matching(Column::Action, CHANGES.map(Pattern::glob).to_vec()),
     ]);
-    let (rows, _, accounts) = user_history::rows_of_session_user(
+    let (rows, _, accounts) = user_activity::rows_of_session_user(
         &call,
-        Query { filter, descending: true, take: MAX_HISTORY_ROWS, ..Query::default() },
+        Query { filter, descending: true, take: MAX_ROWS, ..Query::default() },
     )
     .await?;
     let event = |row| {
