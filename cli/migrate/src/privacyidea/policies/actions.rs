@@ -6,7 +6,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tessera_core::policy::Scope;
 use tessera_core::policy::condition::pattern::UnanchoredRegex;
 
-use super::conditions::{is_pattern, list_matches};
+use super::name_lists::{is_pattern, list_matches};
 use crate::privacyidea::servers::Servers;
 use crate::privacyidea::token_types::{TYPES, policy_type, tessera_type};
 

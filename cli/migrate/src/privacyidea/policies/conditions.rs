@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use regex::Regex;
 use tessera_core::record::PolicyV1;
 
 use super::attributes::Filter;
-use super::source::{OldServer, Version};
+use super::name_lists::{is_unrestricted, list_matches};
+use super::old_server::{OldServer, Version};
 use super::users::{self, CaseFlags};
 use crate::database::Row;
 use crate::names::split_list;
@@ -137,31 +137,6 @@ fn admin_resolvers<'a>(
         return Err("the admin realm is not in SUPERUSER_REALM; pass pi.cfg with --config".to_owned());
     }
     Ok(realms.map(|realms| members(Some(&realms), old)))
-}
-
-pub(super) fn is_unrestricted(list: &str) -> bool {
-    split_list(list).all(|item| item == "*")
-}
-
-/// Evaluates a list of names, regular expressions and exclusions as privacyIDEA does.
-pub(super) fn list_matches<'a, L: IntoIterator<Item = &'a str>>(list: L, name: &str) -> bool {
-    let mut found = false;
-    for item in list {
-        match item.strip_prefix(['!', '-']) {
-            Some(excluded) if excluded == name => return false,
-            Some(_) => {}
-            None if item == "*" || item == name => found = true,
-            None if is_pattern(item) => {
-                found |= Regex::new(&format!("^{item}$")).is_ok_and(|regex| regex.is_match(name));
-            }
-            None => {}
-        }
-    }
-    found
-}
-
-pub(super) fn is_pattern(item: &str) -> bool {
-    item.contains(['*', '.', '+', '?', '[', '(', '|', '\\', '^', '$', '{'])
 }
 
 /// Returns the names that a list matches, or `None` if the list matches any name.

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use tessera_client::migration::MigratedToken;
 
-use super::conditions::is_unrestricted;
-use super::source::{OldServer, SourcePolicy};
+use super::name_lists::is_unrestricted;
+use super::old_server::OldServer;
+use super::source::SourcePolicy;
 use crate::report::{Direction, Entry, Logins};
 
 /// The realms in which no user could log in with a token type.

@@ -8,8 +8,8 @@ use tessera_core::policy::catalogue;
 use tessera_core::policy::catalogue::authorization::PRIORITY;
 use tessera_core::policy::combination::list_separator;
 
-use super::conditions::is_pattern;
 use super::losses::is_protective;
+use super::name_lists::is_pattern;
 use super::rules::Rule;
 use crate::report::{Direction, Entry, Kind, Logins, Report};
 

@@ -9,7 +9,7 @@ use tessera_core::policy::{self, Identity, PolicySet, Subject};
 use tessera_core::user::UserEntry;
 
 use super::attributes::Attributes;
-use super::source::Version;
+use super::old_server::Version;
 use super::*;
 
 /// Login, realm, department and group.

@@ -4,7 +4,7 @@ use tessera_core::policy::condition::user::UserCondition;
 
 use super::actions::{self, Actions};
 use super::attributes::Filter;
-use super::conditions::is_unrestricted;
+use super::name_lists::is_unrestricted;
 use crate::database::Row;
 use crate::names::{resolver_name, split_list};
 

@@ -3,8 +3,8 @@
 use super::Translator;
 use crate::names::split_list;
 use crate::privacyidea::policies::actions::PUSH_WAIT_MAX;
-use crate::privacyidea::policies::conditions::is_unrestricted;
-use crate::privacyidea::policies::source::Version;
+use crate::privacyidea::policies::name_lists::is_unrestricted;
+use crate::privacyidea::policies::old_server::Version;
 use crate::privacyidea::token_types::{policy_type, tessera_type};
 use crate::report::{Direction, Entry, Logins};
 
