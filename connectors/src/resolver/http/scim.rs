@@ -6,6 +6,7 @@
 mod completeness;
 mod filter;
 mod groups;
+mod listing;
 mod server;
 
 use std::collections::BTreeMap;
