@@ -51,9 +51,9 @@ pub use push::parse_push_prompt;
 pub use remote::with_sealed_server;
 pub(crate) use remote::{autoassignment_query, is_accepted, mask as mask_server};
 pub use rule_types::{
-    AnsweredChallenge, Attempt, Cooldown, DeclineReason, InfoUpdate, LoginModes, NewChallenge, OtpPair,
-    PhoneStatus, Proof, ResponseMode, RestoreWindow, ResyncUpdate, TokenDraft, TokenError, UpcomingOtps,
-    UriNames, Verification,
+    AnsweredChallenge, Attempt, Attribute, Cooldown, DeclineReason, InfoUpdate, LoginModes, NewChallenge,
+    OtpPair, PhoneStatus, Proof, ResponseMode, RestoreWindow, ResyncUpdate, TokenDraft, TokenError,
+    UpcomingOtps, UriNames, Verification,
 };
 pub use yubico::verdict as yubico_verdict;
 

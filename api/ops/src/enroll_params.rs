@@ -7,8 +7,9 @@ use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
-use tessera_core::token::init::{CardPins, EnrollmentDetail, Init, OcraParams, SeedSource, UpstreamParams};
-use tessera_core::token::ocra2::callback::CallbackParams;
+use tessera_core::token::init::{
+    CallbackParams, CardPins, EnrollmentDetail, Init, OcraParams, SeedSource, UpstreamParams,
+};
 
 /// Flattens the enrollment details into name-value pairs.
 pub fn detail_pairs(enrolled: &EnrolledToken) -> Vec<(String, String)> {

@@ -9,7 +9,8 @@ use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderName, HeaderValue, LOCATIO
 use reqwest::redirect::Policy;
 use reqwest::{Client, Proxy, Request, RequestBuilder, Response, StatusCode, Url};
 use serde_json::Value;
-use tessera_core::configuration::fields::proxy::{PROXY_KEYS, ProxyError, Scheme, select};
+use tessera_core::configuration::fields::provider::PROXY_KEYS;
+use tessera_core::configuration::fields::proxy::{ProxyError, Scheme, select};
 use tessera_core::secret::SecretText;
 
 use super::settings::{Settings, as_text};

@@ -12,7 +12,8 @@ use crate::decide::directory::user::KnownUser;
 use crate::record::{ChallengeV1, IndexKey, Key, Record, TokenType, TokenV1, transaction_root};
 use crate::settings::Settings;
 use crate::time::UnixMillis;
-use crate::token::challenge::{Attribute, validity_seconds};
+use crate::token::Attribute;
+use crate::token::challenge::validity_seconds;
 use crate::user::{Serial, TransactionId};
 
 /// A challenge that has not expired.

@@ -8,6 +8,7 @@ pub mod monitoring;
 pub mod policy;
 pub mod provider;
 pub mod radius_clients;
+mod sealed_display;
 pub mod self_enrollment;
 pub mod settings;
 pub mod setup_checklist;

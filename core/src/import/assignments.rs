@@ -1,7 +1,8 @@
 //! Token assignment lists: `serial, login, PIN`, or named columns in any order.
 
+use super::columns::{OWNER_COLUMN_HEADERS, PIN_HEADERS, SERIAL_HEADERS};
 use super::csv_reader::{self, column_name, strip_apostrophe};
-use super::normalize::{self, OWNER_COLUMN_HEADERS, PIN_HEADERS, SERIAL_HEADERS};
+use super::normalize;
 use super::notes::ImportNotes;
 use super::{ImportError, TOKENS_MAX};
 use crate::secret::SecretText;

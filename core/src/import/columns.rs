@@ -5,7 +5,26 @@ use std::collections::BTreeMap;
 use std::str::FromStr;
 
 use super::csv_reader::column_name;
-use super::normalize;
+
+pub(super) const SERIAL_HEADERS: [&str; 7] =
+    ["serial", "serialnumber", "serialno", "serialnr", "tokenserial", "tokenserialnumber", "seriennummer"];
+
+pub(super) const OWNER_COLUMN_HEADERS: [&str; 12] = [
+    "upn",
+    "userprincipalname",
+    "user",
+    "username",
+    "login",
+    "loginname",
+    "owner",
+    "assignedto",
+    "samaccountname",
+    "benutzer",
+    "benutzername",
+    "besitzer",
+];
+
+pub(super) const PIN_HEADERS: [&str; 3] = ["pin", "otppin", "tokenpin"];
 
 const MAPPED_COLUMNS_MAX: usize = 100;
 
@@ -75,7 +94,7 @@ impl Field {
 
     const fn headers(self) -> &'static [&'static str] {
         match self {
-            Self::Serial => &normalize::SERIAL_HEADERS,
+            Self::Serial => &SERIAL_HEADERS,
             Self::Key => {
                 &["key", "secret", "secretkey", "seed", "otpkey", "tokenseed", "secretkeybase32", "schlüssel"]
             }
@@ -94,8 +113,8 @@ impl Field {
             ],
             Self::Hash => &["hash", "hashlib", "hashfunction", "hashalgorithm"],
             Self::Counter => &["counter", "count", "movingfactor", "eventcounter"],
-            Self::User => &normalize::OWNER_COLUMN_HEADERS,
-            Self::Pin => &normalize::PIN_HEADERS,
+            Self::User => &OWNER_COLUMN_HEADERS,
+            Self::Pin => &PIN_HEADERS,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Normalization of column names and values, whose notation varies between vendors.
+//! Normalization of column values, whose notation varies between vendors.
 
 use std::sync::LazyLock;
 
@@ -8,26 +8,6 @@ use zeroize::Zeroizing;
 use super::csv_reader::{column_name, is_spreadsheet_error, strip_apostrophe};
 use super::problem::ImportProblem;
 use crate::secret::SecretText;
-
-pub(super) const SERIAL_HEADERS: [&str; 7] =
-    ["serial", "serialnumber", "serialno", "serialnr", "tokenserial", "tokenserialnumber", "seriennummer"];
-
-pub(super) const OWNER_COLUMN_HEADERS: [&str; 12] = [
-    "upn",
-    "userprincipalname",
-    "user",
-    "username",
-    "login",
-    "loginname",
-    "owner",
-    "assignedto",
-    "samaccountname",
-    "benutzer",
-    "benutzername",
-    "besitzer",
-];
-
-pub(super) const PIN_HEADERS: [&str; 3] = ["pin", "otppin", "tokenpin"];
 
 /// Unpadded base32 that ignores trailing bits, because some vendors generate seeds by picking random base32 characters.
 static BASE32: LazyLock<Encoding> = LazyLock::new(|| {

@@ -2,7 +2,6 @@
 
 use crate::context::Context;
 use crate::record::{ChallengeV1, Key, Record, TokenV1};
-use crate::secret::SecretText;
 use crate::settings::Settings;
 use crate::time::UnixMillis;
 use crate::token::{NewChallenge, token_info};
@@ -52,16 +51,4 @@ pub(crate) fn store(
         valid: false,
     };
     cx.view.put(Key::Challenge(id.clone()), Record::Challenge(Arc::new(record)));
-}
-
-/// An additional field in a challenge reply.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Attribute {
-    Text(String),
-    /// A string that is also rendered as a QR code, in an object with `value` and `img`.
-    Code(String),
-    /// Any other JSON value, as JSON text.
-    Json(String),
-    /// Like [`Self::Code`], but contains a seed and is never stored.
-    Seed(SecretText),
 }

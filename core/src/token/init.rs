@@ -1,8 +1,9 @@
 //! Enrollment request parameters and reply fields.
 
+use std::collections::BTreeMap;
+
 use crate::decide::directory::user::UserParams;
 use crate::secret::SecretText;
-use crate::token::ocra2::callback::CallbackParams;
 
 /// The seed parameters. This is not an enum because a request can set both, although most token types reject that.
 #[derive(Clone, Debug, Default)]
@@ -137,4 +138,29 @@ pub struct CardPins {
     pub user: Option<SecretText>,
     /// `sopin`: the security officer PIN, which can reset the user PIN.
     pub security_officer_pin: Option<SecretText>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct CallbackParams {
+    /// Whether the request disabled the callback with `no_callback`.
+    pub callback_disabled: bool,
+    /// `callback.id`: selects one of several configured URLs.
+    pub id: Option<String>,
+    /// `callback.user`, for the placeholder `<user>`.
+    pub user: Option<String>,
+    /// `callback.password`, for the placeholder `<password>`.
+    pub password: Option<SecretText>,
+}
+
+impl CallbackParams {
+    #[must_use]
+    pub fn from_options(options: &BTreeMap<String, String>) -> Self {
+        let option = |name: &str| options.get(name).filter(|text| !text.is_empty());
+        Self {
+            callback_disabled: options.contains_key("no_callback"),
+            id: option("callback.id").cloned(),
+            user: option("callback.user").cloned(),
+            password: option("callback.password").map(|text| SecretText::from(text.as_str())),
+        }
+    }
 }

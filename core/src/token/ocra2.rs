@@ -1,6 +1,6 @@
 //! `ocra2`: challenge-response with OCRA, RFC 6287.
 
-pub mod callback;
+mod callback;
 mod challenge_builder;
 mod rollout;
 
@@ -12,7 +12,6 @@ use data_encoding::HEXLOWER;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
-use self::callback::CallbackParams;
 use super::hmac::parse_seed;
 use super::{
     Attempt, LoginModes, NewChallenge, OtpPair, Profile, Proof, ResponseMode, RestoreWindow, ResyncUpdate,
@@ -27,8 +26,8 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::QRTANURL;
 use crate::record::{AutoResync, InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::settings::Settings;
-use crate::token::challenge::Attribute;
-use crate::token::init::Init;
+use crate::token::Attribute;
+use crate::token::init::{CallbackParams, Init};
 use crate::token::token_info::{self, InvalidTokenInfo};
 use crate::user::Serial;
 

@@ -9,7 +9,6 @@ use crate::decision::facts::{Answer, Caller, Facts};
 use crate::record::{AutoResync, InfoValue, TokenV1, UsageV1};
 use crate::secret::{Keyring, SealError, SecretText};
 use crate::settings::Settings;
-use crate::token::challenge::Attribute;
 use crate::token::init::EnrollmentDetail;
 use crate::token::token_info::InvalidTokenInfo;
 use crate::user::Serial;
@@ -320,4 +319,16 @@ pub enum DeclineReason {
     NotInitiatedByUser,
     /// The user pressed a different button from the one shown at login.
     WrongButton,
+}
+
+/// An additional field in a challenge reply.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Attribute {
+    Text(String),
+    /// A string that is also rendered as a QR code, in an object with `value` and `img`.
+    Code(String),
+    /// Any other JSON value, as JSON text.
+    Json(String),
+    /// Like [`Self::Code`], but contains a seed and is never stored.
+    Seed(SecretText),
 }

@@ -21,9 +21,8 @@ use crate::message::template::MessageBody;
 use crate::record::{Channel, InfoValue, TokenV1};
 use crate::secret::SecretText;
 use crate::settings::Settings;
-use crate::token::challenge::Attribute;
 use crate::token::init::Init;
-use crate::token::token_info;
+use crate::token::{Attribute, token_info};
 use crate::user::{Serial, TransactionId};
 
 pub(super) struct Sms;

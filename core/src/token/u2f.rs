@@ -23,10 +23,10 @@ use crate::policy::value::OtpPinMode;
 use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::settings::Settings;
 use crate::text::base64url;
-use crate::token::challenge::{Attribute, validity_seconds};
+use crate::token::challenge::validity_seconds;
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token::token_info;
 use crate::token::token_info::set_text;
+use crate::token::{Attribute, token_info};
 use crate::user::RealmName;
 
 pub(super) struct U2f;

@@ -10,11 +10,9 @@ use std::sync::Arc;
 
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::api_key::{CreateApiKey, RevokeApiKey, VerifiedApiKey};
-use tessera_core::decide::admins::local_accounts::{AddAdmin, RemoveAdmin};
+use tessera_core::decide::admins::local_accounts::{AddAdmin, AddAdminWithRole, RemoveAdmin};
 use tessera_core::decide::admins::own_permissions::{AdminView, GetOwnRights};
-use tessera_core::decide::admins::roles::{
-    AddAdminWithRole, ListRoles, RemoveRole, RoleEntry, RoleParams, SetRole,
-};
+use tessera_core::decide::admins::roles::{ListRoles, RemoveRole, RoleEntry, RoleParams, SetRole};
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::cluster::bootstrap::Bootstrap;
 use tessera_core::decide::cluster::setup_token::IssueSetupToken;

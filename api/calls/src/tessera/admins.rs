@@ -11,8 +11,9 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Param, Secret, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::admins::local_accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
-use tessera_core::decide::admins::roles::AddAdminWithRole;
+use tessera_core::decide::admins::local_accounts::{
+    AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
+};
 
 const USERNAME_PARAM: Param = required("username", Text, "username");
 const PASSWORD: Param = required("password", Secret, "new password, at least 8 characters");

@@ -4,8 +4,9 @@ use std::fmt;
 
 use serde_json::Value;
 
-use super::provider::{DEFAULT_COUNTRY_CODE, MAX_CONNECTIONS, OAUTH_URL, fields, supported_fields};
-use super::proxy::PROXY_KEYS;
+use super::provider::{
+    DEFAULT_COUNTRY_CODE, MAX_CONNECTIONS, OAUTH_URL, PROXY_KEYS, fields, supported_fields,
+};
 use super::{Field, FieldType, Role, by_role};
 use crate::message::phone_number::DefaultCountry;
 use crate::message::provider_class::ProviderClass;

@@ -6,6 +6,9 @@ use super::FieldType::{Choice, Json, Mapping, Multiline, Number, Secret, Switch,
 use super::{Field, Role};
 use crate::message::provider_class::ProviderClass;
 
+/// The settings that can hold the proxy for a gateway. The first one that is not empty applies.
+pub const PROXY_KEYS: [&str; 2] = ["PROXY", "proxy"];
+
 #[must_use]
 pub const fn fields(class: ProviderClass) -> &'static [Field] {
     match class {

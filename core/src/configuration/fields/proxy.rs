@@ -5,12 +5,9 @@ use std::fmt;
 use serde_json::{Map, Value};
 
 use super::ignored_settings::is_set;
-use super::provider::{OAUTH_PROXY, OAUTH_URL, fields, supported_fields};
+use super::provider::{OAUTH_PROXY, OAUTH_URL, PROXY_KEYS, fields, supported_fields};
 use super::{Role, by_role};
 use crate::message::provider_class::ProviderClass;
-
-/// The settings that can hold the proxy for a gateway. The first one that is not empty applies.
-pub const PROXY_KEYS: [&str; 2] = ["PROXY", "proxy"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scheme {

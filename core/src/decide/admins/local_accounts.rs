@@ -1,7 +1,7 @@
 //! Local administrators. They can log in even when every resolver is down, so at least one must always exist.
 
 use super::common_passwords::is_common_password;
-use super::roles;
+use super::roles::{self, HolderParams, RoleParams, SetRole};
 use crate::context::{Context, Request, SESSIONS_FORMAT_LEVEL, TokenIntent, format_level};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::facts::{Administrator, Question};
@@ -219,6 +219,34 @@ pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText
     let password = cx.seal(Purpose::Administrator, login, hash.expose().as_bytes())?;
     cx.view.put(Key::Admin(AdminLogin::from(login)), Record::Admin(Arc::new(AdminV1 { password })));
     Ok(())
+}
+
+/// Creates a local administrator together with their role, so that the account never exists without the role's
+/// restrictions.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AddAdminWithRole {
+    pub account: AddAdmin,
+    pub role: RoleParams,
+}
+
+impl Request for AddAdminWithRole {
+    type Reply = ();
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        self.account.decide(cx)?;
+        let configuration = cx.view.configuration();
+        if self.role != RoleParams::default() {
+            let holder = HolderParams { username: self.account.login.clone(), ..HolderParams::default() };
+            SetRole { holder, role: self.role.clone() }.decide(cx)?;
+        } else if configuration.settings.has_strict_admin_accounts()
+            && configuration.policies.open_permission_scopes().next().is_some()
+        {
+            let problem = "choose a role; without one, the account would have every permission that no policy restricts";
+            return Err(Refusal::Invalid(problem.to_owned()).about("role").into());
+        }
+        Ok(())
+    }
 }
 
 #[cfg(test)]

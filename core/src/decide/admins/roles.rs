@@ -9,7 +9,6 @@ pub(crate) mod store;
 
 use std::sync::Arc;
 
-use super::local_accounts::AddAdmin;
 use crate::context::{Context, Request};
 use crate::decide::directory::{UserLookup, user_by_login};
 use crate::decide::rights::grants::local_admins;
@@ -35,14 +34,6 @@ pub struct SetRole {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RemoveRole(pub HolderParams);
-
-/// Creates a local administrator together with their role, so that the account never exists without the role's
-/// restrictions.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct AddAdminWithRole {
-    pub account: AddAdmin,
-    pub role: RoleParams,
-}
 
 impl Request for SetRole {
     type Reply = RoleEntry;
@@ -81,26 +72,6 @@ impl Request for RemoveRole {
             cx.audit.success |= store::remove(cx, &name)?;
         }
         Ok(cx.audit.success)
-    }
-}
-
-impl Request for AddAdminWithRole {
-    type Reply = ();
-    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        self.account.decide(cx)?;
-        let configuration = cx.view.configuration();
-        if self.role != RoleParams::default() {
-            let holder = HolderParams { username: self.account.login.clone(), ..HolderParams::default() };
-            SetRole { holder, role: self.role.clone() }.decide(cx)?;
-        } else if configuration.settings.has_strict_admin_accounts()
-            && configuration.policies.open_permission_scopes().next().is_some()
-        {
-            let problem = "choose a role; without one, the account would have every permission that no policy restricts";
-            return Err(Refusal::Invalid(problem.to_owned()).about("role").into());
-        }
-        Ok(())
     }
 }
 

@@ -12,8 +12,8 @@ use crate::decide::messages::outbox::Trigger;
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
 use crate::record::{IndexKey, Key, Record, TokenV1, transaction_root};
-use crate::token::challenge::{Attribute, store};
-use crate::token::{Cooldown, NewChallenge};
+use crate::token::challenge::store;
+use crate::token::{Attribute, Cooldown, NewChallenge};
 use crate::user::{Serial, TransactionId};
 
 /// Sub-transaction numbers have two digits.

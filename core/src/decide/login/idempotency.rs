@@ -23,7 +23,7 @@ use crate::decide::directory::user::UserParams;
 use crate::decision::{Effect, Refusal, Stop};
 use crate::record::{ChallengeAttributeV1, IssuedChallengeV1, Key, Record, ReplyV1, TokenType};
 use crate::secret::SecretText;
-use crate::token::challenge::Attribute;
+use crate::token::Attribute;
 use crate::user::{Serial, TransactionId};
 
 /// How long a reply is stored. This is just long enough to cover retries, because anyone who captured the request could

@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use self::conditional_update::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
-pub(crate) use self::flat_table::{ciphertext, flat_config, setting_syntax};
 use self::flat_table::{display_value, value};
+pub(crate) use self::flat_table::{flat_config, setting_syntax};
 pub(crate) use self::warnings::write_warnings;
 use super::provider::{LegacyProviderKey, config_warnings};
 use crate::context::{APPLICATIONS_LEVEL, Context, Request, format_level};

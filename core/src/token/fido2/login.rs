@@ -21,9 +21,10 @@ use crate::policy::value::WordList;
 use crate::record::{InfoValue, TokenV1, transaction_root};
 use crate::secret::hmac_sha256;
 use crate::text::base64url;
-use crate::token::challenge::{Attribute, validity_seconds};
+use crate::token::challenge::validity_seconds;
 use crate::token::{
-    AnsweredChallenge, Attempt, InfoUpdate, NewChallenge, Proof, TokenError, Verification, token_info,
+    AnsweredChallenge, Attempt, Attribute, InfoUpdate, NewChallenge, Proof, TokenError, Verification,
+    token_info,
 };
 
 /// The user verification requirement when a passkey is the only factor.

@@ -1,7 +1,5 @@
 //! Callback URLs for OCRA2 apps: `qrtanurl` for challenge responses and `qrtanurl_init` for the rollout.
 
-use std::collections::BTreeMap;
-
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 use crate::context::Context;
@@ -10,32 +8,8 @@ use crate::decision::Stop;
 use crate::policy::catalogue::Action;
 use crate::record::TokenV1;
 use crate::secret::SecretText;
+use crate::token::init::CallbackParams;
 use crate::user::Serial;
-
-#[derive(Clone, Debug, Default)]
-pub struct CallbackParams {
-    /// Whether the request disabled the callback with `no_callback`.
-    pub callback_disabled: bool,
-    /// `callback.id`: selects one of several configured URLs.
-    pub id: Option<String>,
-    /// `callback.user`, for the placeholder `<user>`.
-    pub user: Option<String>,
-    /// `callback.password`, for the placeholder `<password>`.
-    pub password: Option<SecretText>,
-}
-
-impl CallbackParams {
-    #[must_use]
-    pub fn from_options(options: &BTreeMap<String, String>) -> Self {
-        let option = |name: &str| options.get(name).filter(|text| !text.is_empty());
-        Self {
-            callback_disabled: options.contains_key("no_callback"),
-            id: option("callback.id").cloned(),
-            user: option("callback.user").cloned(),
-            password: option("callback.password").map(|text| SecretText::from(text.as_str())),
-        }
-    }
-}
 
 /// Returns the token's callback URL, if a policy sets one. Fails if the token's realms have different URLs.
 pub(crate) fn url(

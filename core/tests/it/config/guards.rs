@@ -1,7 +1,7 @@
 //! Files and rollbacks allow no more than the single calls do.
 
-use tessera_core::decide::admins::local_accounts::AddAdmin;
-use tessera_core::decide::admins::roles::{AddAdminWithRole, RoleParams};
+use tessera_core::decide::admins::local_accounts::{AddAdmin, AddAdminWithRole};
+use tessera_core::decide::admins::roles::RoleParams;
 use tessera_core::decide::config::DiffConfig;
 use tessera_core::decide::system::policy::GetPolicy;
 

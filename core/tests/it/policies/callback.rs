@@ -3,9 +3,8 @@
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::{Check, CheckSerial, Verdict};
 use tessera_core::decision::Refusal;
-use tessera_core::token::challenge::Attribute;
-use tessera_core::token::init::{EnrollmentDetail, Init, OcraParams, SeedSource};
-use tessera_core::token::ocra2::callback::CallbackParams;
+use tessera_core::token::Attribute;
+use tessera_core::token::init::{CallbackParams, EnrollmentDetail, Init, OcraParams, SeedSource};
 use tessera_core::user::RealmName;
 
 use super::cases;

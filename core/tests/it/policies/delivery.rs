@@ -7,7 +7,7 @@ use tessera_core::decision::Effect;
 use tessera_core::message::template::MessageBody;
 use tessera_core::record::{IndexKey, TokenType};
 use tessera_core::state::StateRead as _;
-use tessera_core::token::challenge::Attribute;
+use tessera_core::token::Attribute;
 use tessera_core::token::init::Init;
 
 use super::cases;

@@ -10,7 +10,7 @@ use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decide::tokens::enrollment_link::{Invitation, Invite};
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, Record};
-use tessera_core::token::challenge::Attribute;
+use tessera_core::token::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use super::cases;

@@ -6,7 +6,7 @@ use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyVerdict};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
-use tessera_core::token::challenge::Attribute;
+use tessera_core::token::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use crate::authenticator::{Authenticator, base64url};

@@ -5,7 +5,7 @@ use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, TokenType};
-use tessera_core::token::challenge::Attribute;
+use tessera_core::token::Attribute;
 use tessera_core::token::init::{Init, OcraParams, SeedSource};
 
 use super::{enroll_err, init_for, login};

@@ -13,7 +13,7 @@ use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::SecretText;
-use tessera_core::token::challenge::Attribute;
+use tessera_core::token::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init, OcraParams, SeedSource};
 
 use super::{enroll_err, init_for};

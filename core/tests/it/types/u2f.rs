@@ -5,7 +5,7 @@ use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::record::InfoValue;
-use tessera_core::token::challenge::Attribute;
+use tessera_core::token::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
 use crate::state::TestState;

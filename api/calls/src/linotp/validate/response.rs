@@ -11,7 +11,7 @@ use tessera_api_http::reply::{
 use tessera_core::decide::challenge::{ChallengeReply, ChallengedToken};
 use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::validate::Verdict;
-use tessera_core::token::challenge::Attribute;
+use tessera_core::token::Attribute;
 
 use super::detail;
 

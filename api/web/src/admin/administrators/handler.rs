@@ -6,10 +6,12 @@ use tessera_api_http::auth::session;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_core::decide::admins::local_accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
+use tessera_core::decide::admins::local_accounts::{
+    AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
+};
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 use tessera_core::decide::admins::own_permissions::AdminView;
-use tessera_core::decide::admins::roles::{AddAdminWithRole, ListRoles, RemoveRole, SetRole};
+use tessera_core::decide::admins::roles::{ListRoles, RemoveRole, SetRole};
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};

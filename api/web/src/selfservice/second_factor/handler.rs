@@ -11,7 +11,7 @@ use tessera_core::decide::selfservice::verify_factor::{
 };
 use tessera_core::decide::stored::sessions::IssuedSession;
 use tessera_core::record::TokenType;
-use tessera_core::token::challenge::Attribute;
+use tessera_core::token::Attribute;
 
 use super::view::{FactorForm, FactorInput};
 use crate::selfservice::context::{PortalContext, form_error};

@@ -1,7 +1,7 @@
 //! Combines the per-token results into a verdict and writes the changes.
 
 use super::forward_target::{TargetUpdate, update_target};
-use super::push::is_unconfirmed_push;
+use super::state::is_unconfirmed_push;
 use std::sync::Arc;
 
 use super::{CheckResult, CheckedToken, Context, LoginInput, TokenChecker};

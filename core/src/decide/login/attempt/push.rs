@@ -112,8 +112,3 @@ impl TokenChecker<'_> {
         Ok(Some(Verdict { declined: cx.audit.success, token, ..Verdict::default() }))
     }
 }
-
-/// Returns true if the push is pending or was declined. Neither counts as a wrong answer.
-pub(super) const fn is_unconfirmed_push(result: &CheckResult) -> bool {
-    matches!(result, CheckResult::Undecided(_))
-}

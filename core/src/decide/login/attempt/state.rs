@@ -120,3 +120,8 @@ impl From<Stop> for Interruption {
         }
     }
 }
+
+/// Returns true if the push is pending or was declined. Neither counts as a wrong answer.
+pub(super) const fn is_unconfirmed_push(result: &CheckResult) -> bool {
+    matches!(result, CheckResult::Undecided(_))
+}

@@ -2,7 +2,7 @@
 //! itself. However, a correct OTP in it would have been accepted, so a wrong OTP must count as a failed attempt.
 
 use super::forward_target::{TargetUpdate, update_target};
-use super::push::is_unconfirmed_push;
+use super::state::is_unconfirmed_push;
 use super::{CheckResult, CheckedToken, Context, TokenChecker};
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge;

@@ -25,9 +25,8 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::AUTOENROLLMENT_LINK;
 use crate::record::TokenType;
 use crate::secret::SecretText;
-use crate::token::NewChallenge;
-use crate::token::challenge::Attribute;
 use crate::token::init::{EnrollmentDetail, Init};
+use crate::token::{Attribute, NewChallenge};
 use crate::user::Serial;
 
 const LINK_LIFETIME_HOURS: u64 = 2;

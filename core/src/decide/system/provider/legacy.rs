@@ -11,7 +11,7 @@ use super::validation::check_format_level;
 use super::{DelProvider, ProviderChangeOutcome, ProviderParams, SetProvider, check_class};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
-use crate::decide::system::settings::ciphertext;
+use crate::decide::system::sealed_display::ciphertext;
 use crate::decision::{Refusal, Stop};
 use crate::record::{Channel, Key, ProviderV1, Record, SettingValue};
 use crate::secret::SecretText;

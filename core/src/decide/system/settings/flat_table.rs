@@ -2,15 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use data_encoding::HEXLOWER;
-
 use crate::configuration::Configuration;
 use crate::decide::system::provider::is_legacy_provider;
+use crate::decide::system::sealed_display::ciphertext;
 use crate::decide::users::resolver::{ResolverField, display_parameter};
 use crate::policy::masking::mask_actions;
 use crate::record::SettingValue;
 use crate::resolver::resolver_name::type_name;
-use crate::secret::Sealed;
 use crate::settings::branding::is_branding_key;
 use crate::settings::masking::{Syntax, mask};
 use crate::settings::stored_key;
@@ -39,11 +37,6 @@ pub(super) fn display_value(key: &str, value: &SettingValue) -> String {
         SettingValue::Plain(text) => mask(text, setting_syntax(key)),
         SettingValue::Secret(sealed) => ciphertext(sealed),
     }
-}
-
-/// Formats an encrypted value as `<nonce>:<ciphertext>` in hex, without decrypting it.
-pub(crate) fn ciphertext(sealed: &Sealed) -> String {
-    format!("{}:{}", HEXLOWER.encode(&sealed.nonce), HEXLOWER.encode(&sealed.ciphertext))
 }
 
 /// Returns the whole configuration as LinOTP's flat table: settings, realms, resolvers, providers, policies.
@@ -98,6 +91,8 @@ pub(crate) fn flat_config(configuration: &Configuration) -> BTreeMap<String, Str
 
 #[cfg(test)]
 mod tests {
+    use data_encoding::HEXLOWER;
+
     use super::*;
     use crate::decide::system::provider::{ProviderParams, SetProvider};
     use crate::decide::test_state::TestState;
