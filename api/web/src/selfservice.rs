@@ -16,6 +16,7 @@ pub(crate) mod linotp_app;
 pub(crate) mod login;
 mod pin;
 mod second_factor;
+mod setup_view;
 pub(crate) mod test_login;
 pub(crate) mod token;
 pub(crate) mod troubleshooting;

@@ -2,5 +2,8 @@
 
 pub(crate) mod handler;
 mod role_form;
+mod role_parts;
 mod role_view;
 mod view;
+
+const PAGE: &str = "/manage/administrators";

@@ -9,5 +9,6 @@ mod integrity;
 pub(crate) mod keys;
 mod nodes;
 mod page;
+mod quorum;
 pub mod view;
 mod warning;

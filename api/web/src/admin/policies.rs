@@ -13,3 +13,5 @@ mod model;
 mod realm_warning;
 mod templates;
 pub(crate) mod view;
+
+const NEW_POLICY_PATH: &str = "/manage/policies/new";

@@ -12,10 +12,10 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::init::EnrollmentDetail;
 
 use super::context::{PortalContext, form_action, form_error, redirect_home};
-use super::enroll::view::{ScanPage, recovery_codes};
 use super::layout::{FormError, HOME};
 use super::second_factor::handler::Step;
 use super::second_factor::view::FactorInput;
+use super::setup_view::{ScanPage, recovery_codes};
 use super::{second_factor, troubleshooting};
 use crate::components::token;
 

@@ -3,58 +3,16 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::admins::roles::{HolderParams, HolderStatus, RoleEntry};
+use tessera_core::decide::admins::roles::{HolderStatus, RoleEntry};
 use tessera_core::policy::role::Holder;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
-use super::view::{AdministratorsPage, PAGE};
+use super::PAGE;
+use super::role_parts::{change_role_button, parameters, role_summary};
+use super::view::AdministratorsPage;
 use crate::components::form::url_encode;
-use crate::components::role::{holder_label, role_label};
-use crate::components::status::StatusStyle;
+use crate::components::role::holder_label;
 use crate::components::{Form, Icon, button, hidden_input};
-
-fn parameters(holder: &Holder) -> impl Iterator<Item = (&'static str, String)> {
-    let HolderParams { username, group, resolver, api_key } = holder.into();
-    let all = [("username", username), ("group", group), ("resolver", resolver), ("api_key", api_key)];
-    all.into_iter().filter_map(|(name, value)| Some((name, value?)))
-}
-
-pub(super) fn change_role_button(language: Language, holder: &Holder) -> Markup {
-    let query: Vec<String> =
-        parameters(holder).map(|(name, value)| format!("{name}={}", url_encode(&value))).collect();
-    button(
-        "",
-        &format!("{PAGE}?ask=role&{}", query.join("&")),
-        None,
-        language.say("Change role…", "Rolle ändern…"),
-    )
-}
-
-pub(super) fn role_summary(language: Language, entry: &RoleEntry) -> Markup {
-    let realms: Vec<&str> = entry.realms.iter().map(|realm| realm.as_str()).collect();
-    html! {
-        p {
-            (role_label(language, entry.role))
-            span.soft { " · " @if realms.is_empty() { (language.say("all realms", "alle Realms")) } @else { (realms.join(", ")) } }
-        }
-        @match &entry.status {
-            HolderStatus::Present => {}
-            HolderStatus::Renamed(login) => { p.soft { (say!(language, "Renamed to {login}", "Umbenannt in {login}")) } }
-            HolderStatus::Gone => {
-                p { (StatusStyle::Warn.badge(&language.say("No effect", "Wirkungslos"))) }
-                p.soft { (language.say("The account that had this role is gone.", "Das Konto mit dieser Rolle existiert nicht mehr.")) }
-            }
-            HolderStatus::Unknown => { p { (StatusStyle::Warn.badge(&language.say("Account status unknown", "Kontostatus unbekannt"))) } }
-        }
-        @if entry.is_modified { p { (StatusStyle::Warn.badge(&language.say("Policies edited", "Richtlinien bearbeitet"))) } }
-        @if !entry.other_policies.is_empty() {
-            p { (StatusStyle::Warn.badge(&language.say("Extra permissions", "Weitere Berechtigungen"))) }
-            @for name in &entry.other_policies {
-                p.tick { a.code href={ "/manage/policies?q=" (url_encode(name.as_str())) } { (name) } }
-            }
-        }
-    }
-}
 
 impl AdministratorsPage<'_> {
     pub(super) fn role_of(&self, holder: &Holder) -> Option<&RoleEntry> {

@@ -6,16 +6,15 @@ use tessera_api_http::say;
 use tessera_core::decide::admins::roles::RoleEntry;
 use tessera_core::policy::role::{Holder, Role};
 
+use super::PAGE;
 use super::role_form::RoleForm;
-use super::role_view::{change_role_button, role_summary};
+use super::role_parts::{change_role_button, role_summary};
 use crate::admin::resolvers::view::user_count;
 use crate::admin::settings::view::Tab;
 use crate::components::form::url_encode;
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, button, field, hidden_input};
 use crate::layout::Section;
-
-pub(super) const PAGE: &str = "/manage/administrators";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Dialog {

@@ -13,10 +13,10 @@ use tessera_core::policy::nondefault_otp_parameters::nondefault_otp_actions;
 use super::action_labels::{Sentence, action_sentence};
 use super::condition_labels::{self, condition_labels, is_wildcard, time_window_presets};
 use super::dry_run::DryRun;
-use super::lost_rights;
 use super::model::{FieldError, Policy};
 use super::realm_warning::{condition_warnings, realm_warning};
 use super::view::{self, status_badge, url};
+use super::{NEW_POLICY_PATH, lost_rights};
 use crate::components::form::{dropdown, text, url_encode};
 use crate::components::group_picker::GroupPicker;
 use crate::components::{Icon, Note, Tone, authenticator, button, field, hidden_input, impact};
@@ -85,7 +85,7 @@ pub(crate) struct Editor<'a> {
 
 impl Editor<'_> {
     fn url(&self) -> String {
-        if self.is_new { view::NEW_POLICY_PATH.to_owned() } else { url(&self.policy.name) }
+        if self.is_new { NEW_POLICY_PATH.to_owned() } else { url(&self.policy.name) }
     }
 
     pub(crate) fn render(&self, language: Language) -> Markup {
@@ -386,7 +386,7 @@ impl Editor<'_> {
                 button.button name="action" value="impact" { (language.say("Show impact", "Auswirkung zeigen")) }
                 @if !self.is_new {
                     button.button name="action" value=(switch) { (text) }
-                    (button("", &format!("{}?copy={}", view::NEW_POLICY_PATH, url_encode(name)), None, language.say("Duplicate",
+                    (button("", &format!("{}?copy={}", NEW_POLICY_PATH, url_encode(name)), None, language.say("Duplicate",
                         "Duplizieren")))
                     (button("stop", &format!("{}?ask=remove", self.url()), None, language.say("Delete…", "Löschen…")))
                 }

@@ -3,9 +3,9 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 
+use super::NEW_POLICY_PATH;
 use super::action_labels::action_sentence;
 use super::model::Policy;
-use super::view::NEW_POLICY_PATH;
 use crate::components::form::url_encode;
 
 /// Scope, actions, and optionally a policy name with the English and German title. Without those, the actions provide

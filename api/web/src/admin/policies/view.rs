@@ -11,7 +11,7 @@ use super::action_labels::{self, action_sentence};
 use super::condition_labels;
 use super::lost_rights::{self, scope_label};
 use super::model::Policy;
-use super::templates;
+use super::{NEW_POLICY_PATH, templates};
 use crate::admin::tokens::view::search;
 use crate::components::form::url_encode;
 use crate::components::role::role_label;
@@ -19,7 +19,6 @@ use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Tone, button, hidden_input, impact};
 
 pub(crate) const POLICIES_PATH: &str = "/manage/policies";
-pub(crate) const NEW_POLICY_PATH: &str = "/manage/policies/new";
 pub(super) const IMPORT_PATH: &str = "/manage/policies/import";
 const EXPORT_URL: &str = "/system/getPolicy/policy.cfg?export=true&display_inactive=1";
 

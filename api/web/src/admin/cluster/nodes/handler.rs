@@ -10,7 +10,7 @@ use tessera_node::{HealthWarning, Members, MembershipState, Node};
 
 use super::view::{self, JoiningNode, Menu, NodeRole, Removal, Stage, State};
 use crate::admin::cluster::page::PAGE;
-use crate::admin::cluster::view::QuorumStatus;
+use crate::admin::cluster::quorum::QuorumStatus;
 use crate::admin::cluster::warning::Warning;
 use crate::admin::context::AdminContext;
 
