@@ -37,7 +37,7 @@ pub use audit::retention::RetentionError;
 pub use config::NodeConfig;
 pub use import::passwords::{HashError, PasswordFormatError, check_passwords, has_password};
 pub use import::tokens::{BatchCallback, ImportJob, ImportJobError, TokenFile};
-pub use jobs::key_rotation::KeyStatus;
+pub use jobs::key_rotation::status::KeyStatus;
 pub use membership::autopilot::{ChangeRefused, Members, MembershipState, ZoneWarning};
 pub use membership::discovery::Discovery;
 pub use node::{Fatal, Node, NotReady, PinnedList, StartError};

@@ -6,8 +6,8 @@ use tessera_raft::replica::supervisor::supervise;
 use crate::audit::{self, retention, sinks};
 use crate::config::NodeConfig;
 use crate::jobs::{
-    certificate_renewal, expiry_and_store_monitor, invitation_mailer, key_check, key_rotation, leavers,
-    notice_mailer, outbox_poller,
+    announcer, certificate_renewal, invitation_mailer, key_check, key_file, key_rotation, leavers,
+    notice_mailer, outbox_poller, record_expiry, store_monitor,
 };
 use crate::membership::{autopilot, join_or_create, peer_ip_file, peer_monitor};
 use crate::node::{Node, StartError};
@@ -34,8 +34,8 @@ impl Node {
         self.start_job("peer monitor", peer_monitor::run);
         self.start_job("state comparison", crate::membership::startup_comparison::run);
         self.start_job("key check", key_check::watch_keys);
-        self.start_job("key file", key_rotation::watch_key_file);
-        self.start_job("announcements", key_rotation::announce_periodically);
+        self.start_job("key file", key_file::watch_key_file);
+        self.start_job("announcements", announcer::announce_periodically);
         self.start_job("key rotation", key_rotation::reseal);
         self.start_job("certificate renewal", certificate_renewal::renew_periodically);
         self.start_job("outbox", outbox_poller::deliver);
@@ -44,8 +44,8 @@ impl Node {
         self.start_job("role binding", role_binding::bind_roles);
         self.start_job("administrator recovery", crate::recovery::admin_recovery::serve);
         self.start_job("leavers", leavers::run_when_due);
-        self.start_job("record expiry", expiry_and_store_monitor::remove_expired);
-        self.start_job("disk and clock", expiry_and_store_monitor::watch_store);
+        self.start_job("record expiry", record_expiry::remove_expired);
+        self.start_job("disk and clock", store_monitor::watch_store);
         self.start_job("format level", format_upgrade::raise_format_level);
         self.start_job("audit log retention", retention::enforce_retention);
         self.start_job("audit log signing", audit::signing::sign_periodically);
