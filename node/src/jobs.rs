@@ -1,4 +1,16 @@
 //! Background jobs. `lifecycle.rs` starts them, along with those in `audit`, `membership` and `upgrade`.
+//!
+//! # To add a job
+//!
+//! 1. Write the change as a request in `tessera_core::decide`. Keep its progress in the replicated state and make it
+//!    safe to repeat, because another leader can take over at any time.
+//! 2. In a new file, implement `Default` and [`leader_loop::LeaderJob`]: an interval, and a step that commits one batch
+//!    with `Node::run_internal`. [`record_expiry`] is a short example. A step that writes a new kind of record checks
+//!    the format level first.
+//! 3. Add `leader_loop::run::<YourJob>` to `start_jobs` in `lifecycle.rs`.
+//!
+//! A job for every node, such as [`store_monitor`], is a plain `async fn(Node)` in the same list. Both kinds are
+//! restarted after a panic and cancelled when the node stops.
 
 pub(crate) mod announcer;
 pub(crate) mod background_mail;
@@ -7,6 +19,7 @@ pub(crate) mod invitation_mailer;
 pub(crate) mod key_check;
 pub(crate) mod key_file;
 pub(crate) mod key_rotation;
+pub(crate) mod leader_loop;
 pub(crate) mod leavers;
 pub(crate) mod notice_mailer;
 pub(crate) mod outbox_poller;

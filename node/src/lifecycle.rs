@@ -3,16 +3,16 @@
 use futures::future::BoxFuture;
 use tessera_raft::replica::supervisor::supervise;
 
-use crate::audit::{self, retention, sinks};
+use crate::audit::{self, gaps, retention, signing, sinks};
 use crate::config::NodeConfig;
 use crate::jobs::{
-    announcer, certificate_renewal, invitation_mailer, key_check, key_file, key_rotation, leavers,
-    notice_mailer, outbox_poller, record_expiry, store_monitor,
+    announcer, certificate_renewal, invitation_mailer, key_check, key_file, key_rotation, leader_loop,
+    leavers, notice_mailer, outbox_poller, record_expiry, store_monitor,
 };
 use crate::membership::{autopilot, join_or_create, peer_ip_file, peer_monitor};
 use crate::node::{Node, StartError};
 use crate::telemetry;
-use crate::upgrade::{data_migration, format_upgrade, role_binding};
+use crate::upgrade::{data_migration, format_upgrade, role_binding, trust_backfill};
 
 impl Node {
     /// Starts a node: checks keys and certificates, and opens the store. With an empty data directory, the node then
@@ -29,31 +29,31 @@ impl Node {
         self.spawn(join_or_create::serve_join_requests(self.clone()));
         self.start_job("admission", join_or_create::join_or_bootstrap);
         self.start_job("membership check", join_or_create::watch_membership);
-        self.start_job("members", autopilot::run);
+        self.start_job("members", leader_loop::run::<autopilot::Autopilot>);
         self.start_job("peer addresses", peer_ip_file::persist);
         self.start_job("peer monitor", peer_monitor::run);
         self.start_job("state comparison", crate::membership::startup_comparison::run);
         self.start_job("key check", key_check::watch_keys);
         self.start_job("key file", key_file::watch_key_file);
         self.start_job("announcements", announcer::announce_periodically);
-        self.start_job("key rotation", key_rotation::reseal);
+        self.start_job("key rotation", leader_loop::run::<key_rotation::KeyRotation>);
         self.start_job("certificate renewal", certificate_renewal::renew_periodically);
-        self.start_job("outbox", outbox_poller::deliver);
-        self.start_job("invitations", invitation_mailer::send);
-        self.start_job("notices", notice_mailer::send);
-        self.start_job("role binding", role_binding::bind_roles);
+        self.start_job("outbox", leader_loop::run::<outbox_poller::OutboxPoller>);
+        self.start_job("invitations", leader_loop::run::<invitation_mailer::InvitationMailer>);
+        self.start_job("notices", leader_loop::run::<notice_mailer::NoticeMailer>);
+        self.start_job("role binding", leader_loop::run::<role_binding::RoleBinding>);
         self.start_job("administrator recovery", crate::recovery::admin_recovery::serve);
-        self.start_job("leavers", leavers::run_when_due);
-        self.start_job("record expiry", record_expiry::remove_expired);
+        self.start_job("leavers", leader_loop::run::<leavers::Leavers>);
+        self.start_job("record expiry", leader_loop::run::<record_expiry::RecordExpiry>);
         self.start_job("disk and clock", store_monitor::watch_store);
-        self.start_job("format level", format_upgrade::raise_format_level);
-        self.start_job("audit log retention", retention::enforce_retention);
-        self.start_job("audit log signing", audit::signing::sign_periodically);
-        self.start_job("audit log gaps", audit::gaps::record_lost_rows);
+        self.start_job("format level", leader_loop::run::<format_upgrade::FormatUpgrade>);
+        self.start_job("audit log retention", leader_loop::run::<retention::Retention>);
+        self.start_job("audit log signing", leader_loop::run::<signing::Signer>);
+        self.start_job("audit log gaps", leader_loop::run::<gaps::GapRecorder>);
         self.start_job("dropped audit rows", audit::summary::write_periodically);
-        self.start_job("event sinks", sinks::deliver);
-        self.start_job("upgrade", data_migration::upgrade);
-        self.start_job("trust records", crate::upgrade::trust_backfill::complete_trust_records);
+        self.start_job("event sinks", leader_loop::run::<sinks::SinkTasks>);
+        self.start_job("upgrade", leader_loop::run::<data_migration::DataMigration>);
+        self.start_job("trust records", leader_loop::run::<trust_backfill::TrustBackfill>);
         self.start_job("log levels", |node| {
             telemetry::watch_log_levels(node.config().log.level.clone(), move || node.configuration())
         });

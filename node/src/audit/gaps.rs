@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::decide::cluster::audit_gaps::{AUDIT_GAPS_LEVEL, RecordGap};
 use tessera_core::record::AuditGapV1;
 use tessera_raft::audit_log::RowReader;
@@ -10,28 +11,39 @@ use tokio::task::spawn_blocking;
 
 use super::signing::{PublicKey, SignAuditError};
 use super::verify_rows::parse_seal;
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 use crate::request::RunError;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const READ_BATCH_ROWS: u64 = 1000;
 
-pub(crate) async fn record_lost_rows(node: Node) {
-    let mut last_error = None;
-    loop {
-        tokio::time::sleep(CHECK_INTERVAL).await;
-        let store = node.store();
-        if store.audit_log().has_unavailable_rows()
-            && node.is_leader()
-            && store.view().format_level() >= AUDIT_GAPS_LEVEL
-        {
-            let error =
-                record_first_gap(&node).await.err().map(|error| tessera_connectors::error_chain(&error));
-            if error.is_some() && error != last_error {
-                tracing::warn!(error, "failed to record a gap in the audit log");
+#[derive(Default)]
+pub(crate) struct GapRecorder {
+    last_error: Option<String>,
+}
+
+impl LeaderJob for GapRecorder {
+    fn interval(&self) -> Duration {
+        CHECK_INTERVAL
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(async move {
+            const FAILED: &str = "failed to record a gap in the audit log";
+            let store = node.store();
+            if !store.audit_log().has_unavailable_rows() || store.view().format_level() < AUDIT_GAPS_LEVEL {
+                return Ok(Progress::Idle);
             }
-            last_error = error;
-        }
+            let previous = self.last_error.take();
+            self.last_error =
+                record_first_gap(node).await.err().map(|error| tessera_connectors::error_chain(&error));
+            match &self.last_error {
+                None => Ok(Progress::Idle),
+                Some(error) if self.last_error == previous => Err(Failure::debug(FAILED, error)),
+                Some(error) => Err(Failure::warning(FAILED, error)),
+            }
+        })
     }
 }
 

@@ -10,6 +10,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::decide::system::maintenance::TrimAuditLog;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, Record};
@@ -19,6 +20,7 @@ use tessera_core::time::UnixMillis;
 use tessera_raft::audit_log::RowReader;
 use tessera_raft::cluster::{AuditLogError, AuditLogHead, ChainError, DiskSpace};
 
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 use crate::request::RunError;
 
@@ -49,18 +51,31 @@ pub enum RetentionError {
 }
 
 /// Keeps the audit log within its limits while this node is the leader.
-pub(crate) async fn enforce_retention(node: Node) {
-    let mut limit = None;
-    loop {
-        tokio::time::sleep(CHECK_INTERVAL).await;
-        limit = if node.is_leader() { low_disk_row_limit(&node, limit) } else { None };
-        match trim(&node, limit).await {
-            Ok(_) => {}
-            Err(error @ RetentionError::Corrupt(_)) => {
-                tracing::error!(error = %error, "the audit log cannot be trimmed and will keep growing");
+#[derive(Default)]
+pub(crate) struct Retention {
+    low_disk_limit: Option<u64>,
+}
+
+impl LeaderJob for Retention {
+    fn interval(&self) -> Duration {
+        CHECK_INTERVAL
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(async move {
+            self.low_disk_limit = low_disk_row_limit(node, self.low_disk_limit);
+            match trim(node, self.low_disk_limit).await {
+                Ok(_) => Ok(Progress::Idle),
+                Err(error @ RetentionError::Corrupt(_)) => {
+                    Err(Failure::error("the audit log cannot be trimmed and will keep growing", &error))
+                }
+                Err(error) => Err(Failure::warning("failed to trim the audit log", &error)),
             }
-            Err(error) => tracing::warn!(error = %error, "failed to trim the audit log"),
-        }
+        })
+    }
+
+    fn stand_by(&mut self) {
+        self.low_disk_limit = None;
     }
 }
 

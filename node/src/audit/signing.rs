@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use futures::future::BoxFuture;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
 use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::signature::SealV1;
@@ -20,6 +21,7 @@ use tessera_raft::audit_log::RowReader;
 use tessera_raft::cluster::{AuditLogError, AuditLogHead, State};
 use tokio::task::spawn_blocking;
 
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 use crate::request::RunError;
 
@@ -138,27 +140,38 @@ impl Node {
 }
 
 /// Signs the audit log periodically while this node is the leader.
-pub(crate) async fn sign_periodically(node: Node) {
-    let mut last = None;
-    loop {
-        tokio::time::sleep(HEAD_CHECK_INTERVAL).await;
-        if !node.is_leader() {
-            last = None;
-            continue;
-        }
-        let (head, now, audit_log) =
-            (node.store().view().audit_head().number, node.store().now(), node.store().audit_log());
-        if last.is_none() && node.store().wait_for_audit_log().await.is_ok() {
-            // Continue the count of the previous leader.
-            last = spawn_blocking(move || last_signature(&audit_log, head)).await.ok().flatten();
-        }
-        let (signed, at) = last.unwrap_or_default();
-        if head >= signed + SIGN_AFTER_ROWS || (head > signed && now.0.abs_diff(at.0) >= SIGN_AFTER_MS) {
-            match node.sign_audit_head().await {
-                Ok(_) => last = Some((head, now)),
-                Err(error) => tracing::warn!(error = %error, "failed to sign the audit log"),
+#[derive(Default)]
+pub(crate) struct Signer {
+    /// The row and time of the last signature.
+    last: Option<(u64, UnixMillis)>,
+}
+
+impl LeaderJob for Signer {
+    fn interval(&self) -> Duration {
+        HEAD_CHECK_INTERVAL
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(async move {
+            let (head, now, audit_log) =
+                (node.store().view().audit_head().number, node.store().now(), node.store().audit_log());
+            if self.last.is_none() && node.store().wait_for_audit_log().await.is_ok() {
+                // Continue the count of the previous leader.
+                self.last = spawn_blocking(move || last_signature(&audit_log, head)).await.ok().flatten();
             }
-        }
+            let (signed, at) = self.last.unwrap_or_default();
+            if head >= signed + SIGN_AFTER_ROWS || (head > signed && now.0.abs_diff(at.0) >= SIGN_AFTER_MS) {
+                node.sign_audit_head()
+                    .await
+                    .map_err(|error| Failure::warning("failed to sign the audit log", &error))?;
+                self.last = Some((head, now));
+            }
+            Ok(Progress::Idle)
+        })
+    }
+
+    fn stand_by(&mut self) {
+        self.last = None;
     }
 }
 

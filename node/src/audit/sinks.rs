@@ -8,15 +8,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_connectors::sink::{SinkClient, SinkError};
 use tessera_core::audit::event::Event;
 use tessera_core::decide::system::sinks::cursor;
 use tessera_core::record::SinkV1;
 use tessera_core::user::SinkName;
 use tokio::task::{AbortHandle, JoinSet, spawn_blocking};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use self::delivery::Delivery;
+use crate::jobs::leader_loop::{LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
@@ -24,22 +26,33 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 const TEST_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Keeps one task running for each enabled sink while this node is the leader.
-pub(crate) async fn deliver(node: Node) {
-    // Dropping the set aborts the tasks.
-    let mut tasks = JoinSet::new();
-    let mut running: BTreeMap<SinkName, AbortHandle> = BTreeMap::new();
-    loop {
-        sleep(CHECK_INTERVAL).await;
-        while tasks.try_join_next().is_some() {}
-        running.retain(|_, task| !task.is_finished());
-        if !node.is_leader() {
-            tasks.abort_all();
-            continue;
-        }
-        for (name, sink) in node.configuration().sinks.iter().filter(|(_, sink)| sink.is_enabled) {
-            let start = || tasks.spawn(Delivery::new(node.clone(), name.clone(), sink.clone()).run());
-            running.entry(name.clone()).or_insert_with(start);
-        }
+#[derive(Default)]
+pub(crate) struct SinkTasks {
+    /// Dropping the set aborts the tasks.
+    tasks: JoinSet<()>,
+    running: BTreeMap<SinkName, AbortHandle>,
+}
+
+impl LeaderJob for SinkTasks {
+    fn interval(&self) -> Duration {
+        CHECK_INTERVAL
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(async move {
+            let Self { tasks, running } = self;
+            while tasks.try_join_next().is_some() {}
+            running.retain(|_, task| !task.is_finished());
+            for (name, sink) in node.configuration().sinks.iter().filter(|(_, sink)| sink.is_enabled) {
+                let start = || tasks.spawn(Delivery::new(node.clone(), name.clone(), sink.clone()).run());
+                running.entry(name.clone()).or_insert_with(start);
+            }
+            Ok(Progress::Idle)
+        })
+    }
+
+    fn stand_by(&mut self) {
+        self.tasks.abort_all();
     }
 }
 

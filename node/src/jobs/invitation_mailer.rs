@@ -1,14 +1,16 @@
 //! On the leader, sends the emails for invitation jobs. All progress is replicated, so a new leader can resume each
 //! job.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
-use futures::future::join_all;
+use futures::future::{BoxFuture, join_all};
 use tessera_core::decide::rollout::sending::{Delivery, PrepareBatch, RecordDeliveries, due_jobs};
 use tessera_core::message::Urgency;
 use tokio::time::{Instant, sleep};
 
 use crate::jobs::background_mail::{BATCH_TIME_MAX, deliver};
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::{MAX_BACKGROUND_EMAILS, Node};
 
 const AUDIT_ACTION: &str = "admin/invite";
@@ -17,20 +19,37 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Limit on attempts to commit a batch's results. If all attempts fail, the batch is sent again.
 const COMMIT_ATTEMPTS_MAX: usize = 10;
 
-/// Processes invitation jobs until the node stops.
-pub(crate) async fn send(node: Node) {
-    loop {
-        let jobs =
-            if node.is_leader() { due_jobs(&*node.store().view(), node.store().now()) } else { Vec::new() };
-        if jobs.is_empty() {
-            sleep(POLL_INTERVAL).await;
-        }
-        for job in jobs {
-            if let Err(error) = advance(&node, job).await {
-                tracing::warn!(job, %error, "failed to advance an invitation job, will retry");
-                sleep(RETRY_DELAY).await;
+#[derive(Default)]
+pub(crate) struct InvitationMailer {
+    /// The jobs that are still to get a batch in this round. They take turns, so a failing job blocks no other.
+    waiting: VecDeque<u32>,
+}
+
+impl LeaderJob for InvitationMailer {
+    fn interval(&self) -> Duration {
+        POLL_INTERVAL
+    }
+
+    fn retry_delay(&self) -> Duration {
+        RETRY_DELAY
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(async move {
+            if self.waiting.is_empty() {
+                self.waiting = due_jobs(&*node.store().view(), node.store().now()).into();
             }
-        }
+            let Some(job) = self.waiting.pop_front() else { return Ok(Progress::Idle) };
+            advance(node, job).await.map_err(|error| {
+                let error = format!("job {job}: {error}");
+                Failure::warning("failed to advance an invitation job, will retry", &error)
+            })?;
+            Ok(Progress::More)
+        })
+    }
+
+    fn stand_by(&mut self) {
+        self.waiting.clear();
     }
 }
 

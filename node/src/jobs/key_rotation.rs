@@ -5,6 +5,7 @@ pub(crate) mod status;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::decide::cluster::key_rotation::{Reseal, current_key, stale_records};
 use tessera_core::record::Key;
 use tessera_core::secret::KeyId;
@@ -12,6 +13,7 @@ use tessera_core::state::txn::Revision;
 use tessera_raft::cluster::State;
 use tokio::task::spawn_blocking;
 
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 /// How often the leader checks for secrets to re-encrypt.
@@ -25,29 +27,39 @@ const SCAN_LIMIT: usize = 4096;
 
 /// On the leader, re-encrypts secrets that use an old key. Progress is derived from the state alone, so a new leader
 /// resumes where the previous one stopped.
-pub(crate) async fn reseal(node: Node) {
-    let mut done_revision: Option<Revision> = None;
-    loop {
-        tokio::time::sleep(RESEAL_INTERVAL).await;
-        if !node.is_leader() {
-            continue;
-        }
-        let Some((current, revision)) = current_key(&*node.store().view()) else { continue };
-        if done_revision == Some(revision) {
-            continue;
-        }
-        match reseal_pass(&node, current).await {
-            Some(0) => done_revision = Some(revision),
-            Some(left) => {
-                tracing::warn!(
-                    secrets = left,
-                    "failed to re-encrypt some secrets that use an old cluster key"
-                );
-                tokio::time::sleep(RESEAL_RETRY_DELAY).await;
+#[derive(Default)]
+pub(crate) struct KeyRotation {
+    done_revision: Option<Revision>,
+}
+
+impl LeaderJob for KeyRotation {
+    fn interval(&self) -> Duration {
+        RESEAL_INTERVAL
+    }
+
+    fn retry_delay(&self) -> Duration {
+        RESEAL_INTERVAL + RESEAL_RETRY_DELAY
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(async move {
+            let Some((current, revision)) = current_key(&*node.store().view()) else {
+                return Ok(Progress::Idle);
+            };
+            if self.done_revision == Some(revision) {
+                return Ok(Progress::Idle);
             }
-            // Leadership was lost or the cluster is unavailable. Retry in the next round.
-            None => {}
-        }
+            match reseal_pass(node, current).await {
+                Some(0) => self.done_revision = Some(revision),
+                Some(left) => {
+                    let message = "failed to re-encrypt some secrets that use an old cluster key";
+                    return Err(Failure::warning(message, &format!("{left} cannot be decrypted")));
+                }
+                // Leadership was lost or the cluster is unavailable. Retry in the next round.
+                None => {}
+            }
+            Ok(Progress::Idle)
+        })
     }
 }
 

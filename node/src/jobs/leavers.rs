@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::context::LEAVERS_LEVEL;
 use tessera_core::decide::leavers::apply::ApplyChanges;
 use tessera_core::decide::leavers::plan::{ConfirmCandidates, FindCandidates, Plan};
@@ -10,8 +11,8 @@ use tessera_core::decide::leavers::schedule::{FinishRun, TrackRecording, is_due}
 use tessera_core::decide::usage::idle::job_state;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{LeaversRunV1, LeaversV1, PlanId};
-use tokio::time::sleep;
 
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 use crate::request::RunError;
 
@@ -20,18 +21,35 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Each attempt lists all directories, so it is not repeated quickly.
 const RETRY_DELAY: Duration = Duration::from_secs(30);
 
-pub(crate) async fn run_when_due(node: Node) {
-    loop {
-        sleep(POLL_INTERVAL).await;
+#[derive(Default)]
+pub(crate) struct Leavers;
+
+impl LeaderJob for Leavers {
+    fn interval(&self) -> Duration {
+        POLL_INTERVAL
+    }
+
+    fn retry_delay(&self) -> Duration {
+        POLL_INTERVAL + RETRY_DELAY
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(async move {
+            if node.store().view().format_level() >= LEAVERS_LEVEL {
+                let job = job_state(&*node.store().view());
+                advance(node, &job)
+                    .await
+                    .map_err(|error| Failure::warning("failed to run the leavers job, will retry", &error))?;
+            }
+            Ok(Progress::Idle)
+        })
+    }
+
+    fn observe(&mut self, node: &Node) {
         let job = job_state(&*node.store().view());
         let is_halted = node.configuration().settings.runs_leavers_job()
             && job.last_run.as_ref().is_some_and(LeaversRunV1::needs_attention);
         node.metrics().leavers_halted.set(is_halted.into());
-        let is_responsible = node.is_leader() && node.store().view().format_level() >= LEAVERS_LEVEL;
-        if is_responsible && let Err(error) = advance(&node, &job).await {
-            tracing::warn!(%error, "failed to run the leavers job, will retry");
-            sleep(RETRY_DELAY).await;
-        }
     }
 }
 

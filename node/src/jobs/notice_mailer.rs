@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::decide::messages::notice_queue::{
     FinishNotices, NoticeResult, PrepareNotices, due_notices, queue_len,
 };
@@ -9,25 +10,41 @@ use tessera_core::decide::rollout::sending::Delivery;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::jobs::background_mail::{BATCH_TIME_MAX, deliver};
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 const AUDIT_ACTION: &str = "notice/send";
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 
-pub(crate) async fn send(node: Node) {
-    loop {
+#[derive(Default)]
+pub(crate) struct NoticeMailer;
+
+impl LeaderJob for NoticeMailer {
+    fn interval(&self) -> Duration {
+        POLL_INTERVAL
+    }
+
+    fn retry_delay(&self) -> Duration {
+        RETRY_DELAY
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(async move {
+            let store = node.store();
+            if queue_len(&*store.view()) == 0 || due_notices(&*store.view(), store.now()).is_empty() {
+                return Ok(Progress::Idle);
+            }
+            send_batch(node)
+                .await
+                .map_err(|error| Failure::warning("failed to process queued notices, will retry", &error))?;
+            Ok(Progress::More)
+        })
+    }
+
+    fn observe(&mut self, node: &Node) {
         let queued = queue_len(&*node.store().view());
         node.metrics().notices_queued.set(queued.try_into().unwrap_or(i64::MAX));
-        if queued == 0
-            || !node.is_leader()
-            || due_notices(&*node.store().view(), node.store().now()).is_empty()
-        {
-            sleep(POLL_INTERVAL).await;
-        } else if let Err(error) = send_batch(&node).await {
-            tracing::warn!(%error, "failed to process queued notices, will retry");
-            sleep(RETRY_DELAY).await;
-        }
     }
 }
 

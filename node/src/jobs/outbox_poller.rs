@@ -3,29 +3,37 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::decide::messages::outbox::{ClaimMessage, unclaimed_messages};
 use tessera_core::user::TransactionId;
 use tokio::task::JoinSet;
 
+use crate::jobs::leader_loop::{LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Deliveries run concurrently, so that one unresponsive provider does not block the others.
 const MAX_CONCURRENT_DELIVERIES: usize = 32;
 
-/// Processes the outbox until the node stops.
-pub(crate) async fn deliver(node: Node) {
-    let mut in_flight: JoinSet<()> = JoinSet::new();
-    loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
-        while in_flight.try_join_next().is_some() {}
-        if !node.is_leader() {
-            continue;
-        }
-        let free = MAX_CONCURRENT_DELIVERIES.saturating_sub(in_flight.len());
-        for id in unclaimed_messages(&*node.store().view(), node.store().now()).into_iter().take(free) {
-            in_flight.spawn(claim_and_deliver(node.clone(), id));
-        }
+#[derive(Default)]
+pub(crate) struct OutboxPoller {
+    in_flight: JoinSet<()>,
+}
+
+impl LeaderJob for OutboxPoller {
+    fn interval(&self) -> Duration {
+        POLL_INTERVAL
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(async move {
+            while self.in_flight.try_join_next().is_some() {}
+            let free = MAX_CONCURRENT_DELIVERIES.saturating_sub(self.in_flight.len());
+            for id in unclaimed_messages(&*node.store().view(), node.store().now()).into_iter().take(free) {
+                self.in_flight.spawn(claim_and_deliver(node.clone(), id));
+            }
+            Ok(Progress::Idle)
+        })
     }
 }
 

@@ -2,42 +2,42 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::decide::cluster::expired_records::RemoveExpired;
 
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum number of records to remove in one transaction.
 const EXPIRY_BATCH_SIZE: usize = 256;
 
-/// Removes expired records while this node is the leader.
-pub(crate) async fn remove_expired(node: Node) {
-    loop {
-        tokio::time::sleep(EXPIRY_INTERVAL).await;
-        while node.is_leader() && remove_batch(&node).await {}
+#[derive(Default)]
+pub(crate) struct RecordExpiry;
+
+impl LeaderJob for RecordExpiry {
+    fn interval(&self) -> Duration {
+        EXPIRY_INTERVAL
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(remove_batch(node))
     }
 }
 
-/// Removes one batch of expired records. Returns true if there may be more.
-async fn remove_batch(node: &Node) -> bool {
+async fn remove_batch(node: &Node) -> StepResult {
+    const FAILED: &str = "failed to remove expired records";
     let store = node.store();
     let keys = store.view().expired_keys(store.now(), EXPIRY_BATCH_SIZE);
     if keys.is_empty() {
-        return false;
+        return Ok(Progress::Idle);
     }
     let full = keys.len() >= EXPIRY_BATCH_SIZE;
-    match node.run_internal("janitor", RemoveExpired { keys }).await {
-        Ok(Ok(removed)) => {
-            node.metrics().expired.inc_by(u64::from(removed));
-            full && removed > 0
-        }
-        Ok(Err(refusal)) => {
-            tracing::warn!(error = %refusal, "failed to remove expired records");
-            false
-        }
-        Err(error) => {
-            tracing::debug!(error = %error, "failed to remove expired records");
-            false
-        }
-    }
+    let removed = node
+        .run_internal("janitor", RemoveExpired { keys })
+        .await
+        .map_err(|error| Failure::debug(FAILED, &error))?
+        .map_err(|refusal| Failure::warning(FAILED, &refusal))?;
+    node.metrics().expired.inc_by(u64::from(removed));
+    Ok(if full && removed > 0 { Progress::More } else { Progress::Idle })
 }

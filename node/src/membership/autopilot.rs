@@ -13,11 +13,12 @@ mod zone_warnings;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::decide::cluster::node_registry::{RetireNode, format_id_list, nodes};
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_raft::cluster::{ClusterError, LocalStatus, NodeStatus, Role};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use self::address_probe::AddressProbe;
 use self::member_health::HealthTracker;
@@ -25,6 +26,7 @@ pub use self::plan::ChangeRefused;
 use self::plan::{AutopilotSettings, ClusterView, Step};
 use self::voters_file::DeclaredVoters;
 pub use self::zone_warnings::ZoneWarning;
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 /// How often to compare the actual and desired membership. The comparison is cheap.
@@ -33,40 +35,61 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Manages membership whenever this node is the leader.
-pub(crate) async fn run(node: Node) {
-    let mut tracker = HealthTracker::default();
-    let mut probe = AddressProbe::default();
-    let mut last_poll: Option<Instant> = None;
-    loop {
-        sleep(CHECK_INTERVAL).await;
+#[derive(Default)]
+pub(crate) struct Autopilot {
+    tracker: HealthTracker,
+    probe: AddressProbe,
+    last_poll: Option<Instant>,
+}
+
+impl LeaderJob for Autopilot {
+    fn interval(&self) -> Duration {
+        CHECK_INTERVAL
+    }
+
+    fn retry_delay(&self) -> Duration {
+        CHECK_INTERVAL + POLL_INTERVAL
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(self.reconcile(node))
+    }
+
+    fn stand_by(&mut self) {
+        self.tracker = HealthTracker::default();
+    }
+}
+
+impl Autopilot {
+    async fn reconcile(&mut self, node: &Node) -> StepResult {
         let status = node.store().status();
-        if status.role != Role::Leader || !status.has_quorum || node.store().is_quarantined() {
-            tracker = HealthTracker::default();
-            continue;
+        if status.role != Role::Leader || !status.has_quorum {
+            self.stand_by();
+            return Ok(Progress::Idle);
         }
         // Wait while a membership change is in progress, but keep the health data, which remains valid.
         if status.in_joint_consensus {
-            continue;
+            return Ok(Progress::Idle);
         }
         let record = nodes(&*node.store().view());
-        let due = last_poll.is_none_or(|at| at.elapsed() >= POLL_INTERVAL);
+        let due = self.last_poll.is_none_or(|at| at.elapsed() >= POLL_INTERVAL);
         if *record == NodesV1::default() || !(due || needs_reconciling(&record, &status)) {
-            continue;
+            return Ok(Progress::Idle);
         }
-        last_poll = Some(Instant::now());
+        self.last_poll = Some(Instant::now());
         let answers = node.store().cluster_status().await;
-        tracker.record(&answers, Instant::now(), |id| node.store().lag(id));
-        let zone = leader_zone(&node);
+        self.tracker.record(&answers, Instant::now(), |id| node.store().lag(id));
+        let zone = leader_zone(node);
         let preferred = answers.iter().filter(|member| zone.is_some() && member.zone == zone);
         let preferred = preferred.map(|member| member.id).collect();
         // If the voters file cannot be read, no member is removed, and the cluster status reports the problem.
-        let surplus = DeclaredVoters::read(&node).await.unwrap_or_default().surplus_nodes(&answers);
-        let unconfirmed = probe.unconfirmed(node.store(), &record, &status.members).await;
-        let view = cluster_view(&status, &tracker, preferred, surplus, unconfirmed);
-        if let Some(step) = plan::next_step(&record, &view, &read_settings(&node)) {
+        let surplus = DeclaredVoters::read(node).await.unwrap_or_default().surplus_nodes(&answers);
+        let unconfirmed = self.probe.unconfirmed(node.store(), &record, &status.members).await;
+        let view = cluster_view(&status, &self.tracker, preferred, surplus, unconfirmed);
+        if let Some(step) = plan::next_step(&record, &view, &read_settings(node)) {
             // A leadership transfer pauses logins, so do not retry a failed one every second.
             if let Step::TransferLeadership(target) = step {
-                tracker.reset_health(target);
+                self.tracker.reset_health(target);
             }
             if let Step::Retire(id) = step
                 && let Some(dead) =
@@ -75,11 +98,11 @@ pub(crate) async fn run(node: Node) {
                 tracing::warn!(node = id, address = dead.raft_addr, "removing an unreachable voter");
             }
             tracing::info!(?step, "changing cluster membership");
-            if let Err(error) = execute(&node, step).await {
-                tracing::warn!(error, "failed to change cluster membership, retrying");
-                sleep(POLL_INTERVAL).await;
-            }
+            execute(node, step)
+                .await
+                .map_err(|error| Failure::warning("failed to change cluster membership, retrying", &error))?;
         }
+        Ok(Progress::Idle)
     }
 }
 

@@ -10,6 +10,7 @@ use tessera_core::decision::facts::Caller;
 use tessera_core::record::NodeEntry;
 use tokio::time::sleep;
 
+use crate::jobs::leader_loop;
 use crate::membership::autopilot;
 use crate::node::Node;
 
@@ -28,7 +29,7 @@ impl Node {
             () = self.leave(caller, &mut reason) => return tracing::info!("left the cluster"),
             // Run the autopilot here, because the background jobs have already stopped and this node may still be
             // elected leader.
-            () = autopilot::run(self.clone()) => {}
+            () = leader_loop::run::<autopilot::Autopilot>(self.clone()) => {}
             () = sleep(DEPARTURE_TIMEOUT) => {}
         }
         tracing::error!(reason, "failed to leave the cluster; this node may still count towards the quorum");

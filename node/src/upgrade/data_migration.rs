@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::{TRUST_LEVEL, UPGRADES_LEVEL};
@@ -17,6 +18,7 @@ use tessera_core::decide::rights::lost_access_warnings;
 use tokio::task::{JoinError, spawn_blocking};
 
 use crate::audit::SearchError;
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 use crate::request::RunError;
 
@@ -41,31 +43,50 @@ enum MigrationError {
     NotLeader,
 }
 
-/// Runs pending migrations, and returns when none are left.
-pub(crate) async fn upgrade(node: Node) {
-    let mut warned = false;
-    loop {
-        tokio::time::sleep(INTERVAL).await;
+/// Runs pending migrations, and finishes when none are left.
+#[derive(Default)]
+pub(crate) struct DataMigration {
+    has_warned: bool,
+}
+
+impl LeaderJob for DataMigration {
+    fn interval(&self) -> Duration {
+        INTERVAL
+    }
+
+    fn retry_delay(&self) -> Duration {
+        INTERVAL + RETRY_DELAY
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(async move {
+            if node.store().view().format_level() >= UPGRADES_LEVEL {
+                migrate(node)
+                    .await
+                    .map_err(|error| Failure::warning("failed to migrate stored data, will retry", &error))?;
+            }
+            Ok(Progress::Idle)
+        })
+    }
+
+    fn observe(&mut self, node: &Node) {
         let state = node.store().view();
-        let done = |name| data_migration::is_migration_done(&*state, name);
-        if data_migration::ALL.into_iter().all(done) {
-            return;
-        }
         // Warn without waiting for the other nodes to be upgraded, because this node already enforces the new
         // permissions.
-        if !warned && !done(RIGHTS_MIGRATION) && node.readiness().is_ok() {
+        if !self.has_warned
+            && !data_migration::is_migration_done(&*state, RIGHTS_MIGRATION)
+            && node.readiness().is_ok()
+        {
             for sentence in lost_access_warnings(&Configuration::load(&*state).policies) {
                 tracing::warn!("{sentence}");
             }
-            warned = true;
+            self.has_warned = true;
         }
-        if !node.is_leader() || state.format_level() < UPGRADES_LEVEL {
-            continue;
-        }
-        if let Err(error) = migrate(&node).await {
-            tracing::warn!(%error, "failed to migrate stored data, will retry");
-            tokio::time::sleep(RETRY_DELAY).await;
-        }
+    }
+
+    fn is_finished(&self, node: &Node) -> bool {
+        let state = node.store().view();
+        data_migration::ALL.into_iter().all(|name| data_migration::is_migration_done(&*state, name))
     }
 }
 

@@ -2,24 +2,36 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::decide::system::maintenance::RaiseFormatLevel;
 
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 const FORMAT_LEVEL_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// On the leader, raises the format level as soon as all members support a higher one.
-pub(crate) async fn raise_format_level(node: Node) {
-    loop {
-        tokio::time::sleep(FORMAT_LEVEL_CHECK_INTERVAL).await;
-        if !node.is_leader() {
-            continue;
-        }
-        let Some(level) = node.store().available_format_upgrade().await else { continue };
-        match node.run_internal("format-level", RaiseFormatLevel { level }).await {
-            Ok(Ok(())) => tracing::info!(level, "raised the format level now that all members support it"),
-            Ok(Err(refusal)) => tracing::debug!(error = %refusal, "failed to raise the format level"),
-            Err(error) => tracing::debug!(error = %error, "failed to raise the format level"),
-        }
+#[derive(Default)]
+pub(crate) struct FormatUpgrade;
+
+impl LeaderJob for FormatUpgrade {
+    fn interval(&self) -> Duration {
+        FORMAT_LEVEL_CHECK_INTERVAL
     }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(raise_format_level(node))
+    }
+}
+
+async fn raise_format_level(node: &Node) -> StepResult {
+    const FAILED: &str = "failed to raise the format level";
+    if let Some(level) = node.store().available_format_upgrade().await {
+        node.run_internal("format-level", RaiseFormatLevel { level })
+            .await
+            .map_err(|error| Failure::debug(FAILED, &error))?
+            .map_err(|refusal| Failure::debug(FAILED, &refusal))?;
+        tracing::info!(level, "raised the format level now that all members support it");
+    }
+    Ok(Progress::Idle)
 }

@@ -4,33 +4,50 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::context::TRUST_LEVEL;
 use tessera_core::decide::tokens::trust::backfill::{Backfill, tokens_without_login, unrecorded_tokens};
 use tokio::task::spawn_blocking;
 
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 const INTERVAL: Duration = Duration::from_secs(2);
 const RETRY_DELAY: Duration = Duration::from_secs(60);
 const BATCH_SIZE: usize = 200;
 
-pub(crate) async fn complete_trust_records(node: Node) {
-    // Only an older version stores a token without a record, so one scan is enough.
-    let mut has_scanned = false;
-    loop {
-        tokio::time::sleep(INTERVAL).await;
-        if !node.is_leader() || node.readiness().is_err() || node.store().view().format_level() < TRUST_LEVEL
-        {
-            continue;
-        }
-        let result = backfill(&node, has_scanned).await;
-        has_scanned |= result.is_ok();
-        match result {
-            Ok(true) => continue,
-            Ok(false) => tracing::debug!("failed to look up token owners because a resolver is unavailable"),
-            Err(error) => tracing::warn!(%error, "failed to complete the trust records, will retry"),
-        }
-        tokio::time::sleep(RETRY_DELAY).await;
+#[derive(Default)]
+pub(crate) struct TrustBackfill {
+    /// Only an older version stores a token without a record, so one scan is enough.
+    has_scanned: bool,
+}
+
+impl LeaderJob for TrustBackfill {
+    fn interval(&self) -> Duration {
+        INTERVAL
+    }
+
+    fn retry_delay(&self) -> Duration {
+        INTERVAL + RETRY_DELAY
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
+        Box::pin(async move {
+            if node.readiness().is_err() || node.store().view().format_level() < TRUST_LEVEL {
+                return Ok(Progress::Idle);
+            }
+            let result = backfill(node, self.has_scanned).await;
+            self.has_scanned |= result.is_ok();
+            match result {
+                Ok(true) => Ok(Progress::Idle),
+                Ok(false) => {
+                    Err(Failure::debug("failed to look up token owners", &"a resolver is unavailable"))
+                }
+                Err(error) => {
+                    Err(Failure::warning("failed to complete the trust records, will retry", &error))
+                }
+            }
+        })
     }
 }
 

@@ -1,0 +1,113 @@
+//! The loop that runs each of the leader's jobs. It waits for leadership, polls, and logs and retries failures.
+
+#[cfg(test)]
+mod tests;
+
+use std::fmt::Display;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use tokio::task::yield_now;
+use tokio::time::sleep;
+
+use crate::node::Node;
+
+/// Work that only the leader does. `N` lets the loop be tested without a cluster.
+pub(crate) trait LeaderJob<N = Node>: Send {
+    /// The pause before the first step, after [`Progress::Idle`], and between checks for leadership.
+    fn interval(&self) -> Duration;
+
+    /// The pause after a failed step.
+    fn retry_delay(&self) -> Duration {
+        self.interval()
+    }
+
+    /// Does the work that is due. Losing leadership does not cancel a step, so that it can record what it has done.
+    fn step<'a>(&'a mut self, node: &'a N) -> BoxFuture<'a, StepResult>;
+
+    /// Runs instead of the step on the other nodes. Drops whatever another leader would make stale.
+    fn stand_by(&mut self) {}
+
+    /// Runs on every node before the check for leadership, for example to update a metric.
+    fn observe(&mut self, _node: &N) {}
+
+    /// Ends the job on this node, whether or not it is the leader.
+    fn is_finished(&self, _node: &N) -> bool {
+        false
+    }
+}
+
+pub(crate) type StepResult = Result<Progress, Failure>;
+
+pub(crate) enum Progress {
+    /// Nothing more is due.
+    Idle,
+    /// More work may be due, so the next step follows at once.
+    More,
+}
+
+/// A failed step, as it is logged.
+pub(crate) struct Failure {
+    severity: Severity,
+    message: &'static str,
+    error: String,
+}
+
+enum Severity {
+    Debug,
+    Warning,
+    Error,
+}
+
+impl Failure {
+    /// A failure that is routine, as during an election, or that has already been reported.
+    pub(crate) fn debug(message: &'static str, error: &dyn Display) -> Self {
+        Self { severity: Severity::Debug, message, error: error.to_string() }
+    }
+
+    pub(crate) fn warning(message: &'static str, error: &dyn Display) -> Self {
+        Self { severity: Severity::Warning, message, error: error.to_string() }
+    }
+
+    /// A failure that lasts until an operator acts.
+    pub(crate) fn error(message: &'static str, error: &dyn Display) -> Self {
+        Self { severity: Severity::Error, message, error: error.to_string() }
+    }
+
+    fn log(&self) {
+        let Self { severity, message, error } = self;
+        match severity {
+            Severity::Debug => tracing::debug!(%error, "{message}"),
+            Severity::Warning => tracing::warn!(%error, "{message}"),
+            Severity::Error => tracing::error!(%error, "{message}"),
+        }
+    }
+}
+
+/// Runs a job, starting from its default state, until it is finished.
+pub(crate) fn run<Job: LeaderJob + Default + 'static>(node: Node) -> BoxFuture<'static, ()> {
+    Box::pin(repeat(node, Node::is_leader, Box::new(Job::default())))
+}
+
+/// The job is boxed so that the loop is compiled once for all jobs.
+async fn repeat<N: 'static>(node: N, is_leader: fn(&N) -> bool, mut job: Box<dyn LeaderJob<N>>) {
+    sleep(job.interval()).await;
+    while !job.is_finished(&node) {
+        job.observe(&node);
+        let result = if is_leader(&node) {
+            job.step(&node).await
+        } else {
+            job.stand_by();
+            Ok(Progress::Idle)
+        };
+        match result {
+            Ok(Progress::Idle) => sleep(job.interval()).await,
+            // A job whose steps never wait must still be stoppable.
+            Ok(Progress::More) => yield_now().await,
+            Err(failure) => {
+                failure.log();
+                sleep(job.retry_delay()).await;
+            }
+        }
+    }
+}
