@@ -42,12 +42,12 @@ async fn every_endpoint_is_described() {
 /// The memory test runs only in the soak tier, so check here that it covers new endpoints.
 #[tokio::test(flavor = "multi_thread")]
 async fn memory_test_calls_every_endpoint() {
-    let calls = include_str!("../../../deploy/tests/memory_calls.txt");
+    let calls = include_str!("../../../cli/tests/system/memory_calls.txt");
     let called: Vec<&str> = calls.lines().filter_map(|line| line.split_whitespace().nth(1)).collect();
     let document = Server::start().await.get("/openapi.json").await.json();
     let paths = document["paths"].as_object().unwrap().keys();
     let missing: Vec<_> = paths.filter(|path| !called.contains(&path.as_str())).collect();
-    assert!(missing.is_empty(), "add these paths to deploy/tests/memory_calls.txt: {missing:?}");
+    assert!(missing.is_empty(), "add these paths to cli/tests/system/memory_calls.txt: {missing:?}");
 }
 
 /// Generated clients name their classes after the schemas, so a released name must stay in this list.
