@@ -4,6 +4,7 @@ import json
 import os
 import re
 import signal
+import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from subprocess import CompletedProcess
@@ -115,8 +116,10 @@ class Cluster:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, failure: object, *_: object) -> None:
         for node in self.nodes:
+            if failure and node.log.exists():
+                print(f"--- {node.log}\n{node.log.read_text(errors='replace')[-3000:]}", file=sys.stderr)
             node.kill()
         if self.dev:
             self.dev.stop()
@@ -166,8 +169,11 @@ class Cluster:
     def start(self) -> Self:
         for node in self.nodes:
             node.spawn()
-        wait_for("the nodes to be ready", lambda: sum(node.is_ready() for node in self.nodes) == len(self.nodes))
+        self.wait_until_ready()
         return self
+
+    def wait_until_ready(self) -> None:
+        wait_for("the nodes to be ready", lambda: sum(node.is_ready() for node in self.nodes) == len(self.nodes))
 
     def start_dev(self, *options: object, environment: Mapping[str, str] = LONG_COMMIT_TIMEOUT) -> Self:
         """Lets `tessera dev` run the nodes, over HTTP. It reuses any data in the directory."""

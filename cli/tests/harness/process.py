@@ -7,6 +7,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+from harness.client import is_listening
 from harness.wait import TIMEOUT, wait_for
 
 # The files whose last lines are shown when a test fails.
@@ -63,6 +64,10 @@ class Process(subprocess.Popen[bytes]):
 
     def check_running(self) -> None:
         assert self.poll() is None, f"{self.args!r}: exit code {self.returncode}\n{self.output()[-6000:]}"
+
+    def wait_for_port(self, port: int) -> None:
+        wait_for(f"port {port}", lambda: self.poll() is not None or is_listening(port))
+        self.check_running()
 
     def expect(self, pattern: str, **waiting: float) -> re.Match[str]:
         """Waits until the output matches, and returns the match."""

@@ -1,13 +1,12 @@
 """Migrates paired phones and security keys from a database in LinOTP's format, and logs in with each on every node.
 
-Usage: linotp_devices.py PROGRAM PASSWORD URL...
+Usage: linotp_devices.py PASSWORD URL...
 """
 
 import base64
 import contextlib
 import json
 import sqlite3
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -19,7 +18,9 @@ from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from nacl.bindings import crypto_scalarmult_base
 from nacl.signing import SigningKey
-from phones import ANSWERS, PIN, Cluster, Pairing, PushPhone, read_qr_challenge, sha, start_push_service, text_of
+
+from harness.cluster import Cluster
+from phones import ANSWERS, PIN, Pairing, PushPhone, RotatingClient, read_qr_challenge, sha, start_push_service, text_of
 
 KEY_FILE = bytes(range(96))
 SERVER_KEY, PUSH_KEY, QR_SECRET = SigningKey(sha(b"server")), SigningKey(sha(b"push")), sha(b"qr")
@@ -30,7 +31,7 @@ LAST_COUNTER = 41
 
 
 class MigratedPushPhone(PushPhone):
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: RotatingClient) -> None:
         self.cluster, self.pairing, self.key = cluster, SERVER, PUSH_KEY
 
 
@@ -86,7 +87,7 @@ def write_installation(directory: Path) -> Path:
     return config
 
 
-def log_in_with_key(cluster: Cluster, serial: str, relying_party: str, counter: int) -> bool:
+def log_in_with_key(cluster: RotatingClient, serial: str, relying_party: str, counter: int) -> bool:
     detail = cluster.ask("/validate/check_s", {"serial": serial, "pass": PIN})["detail"]
     client = json.dumps({"type": "webauthn.get", "challenge": detail["signrequest"]["challenge"], "origin": ORIGIN}).encode()
     data = sha(relying_party.encode()) + b"\x01" + counter.to_bytes(4)
@@ -97,13 +98,12 @@ def log_in_with_key(cluster: Cluster, serial: str, relying_party: str, counter: 
     return cluster.answer(serial, detail["transactionid"], json.dumps(assertion)) is True
 
 
-def main(program: str, password: str, *urls: str) -> None:
+def main(password: str, *urls: str) -> None:
     with tempfile.TemporaryDirectory() as directory:
-        environment = {"HOME": directory, "TESSERA_URL": urls[0], "TESSERA_USER": "admin", "TESSERA_PASSWORD": password}
-        command = [program, "migrate", "run", f"--from={write_installation(Path(directory))}", "--accept=all", "--timeout=120"]
-        subprocess.run(command, check=True, cwd=directory, env=environment)
+        nodes = Cluster(Path(directory), urls=urls[:1], password=password)
+        nodes.tessera("migrate", "run", f"--from={write_installation(Path(directory))}", "--accept=all", cwd=directory)
         assert "passkey-origins" in Path(directory, "migration-report.csv").read_text()
-    cluster = Cluster(password, urls)
+    cluster = RotatingClient(password, urls)
     cluster.policy(
         "phones", "authentication", ", ".join(f"{app}token_challenge_callback_url={ANSWERS}" for app in ("qr", "push"))
     )

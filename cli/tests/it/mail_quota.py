@@ -1,22 +1,24 @@
 """Invites users through a mail server with Microsoft 365's limits, with time scaled down.
 
-Usage: mail_quota.py TESSERA FIRST_OF_TWO_FREE_PORTS rollout|quota|budget USERS
+Usage: mail_quota.py FIRST_OF_TWO_FREE_PORTS rollout|quota|budget USERS
 """
 
 import contextlib
-import http.client
 import json
 import re
 import subprocess
 import sys
 import tempfile
 import threading
-import time
 from pathlib import Path
 
-TESSERA, PORT, SCENARIO, USERS = str(Path(sys.argv[1]).resolve()), int(sys.argv[2]), sys.argv[3], int(sys.argv[4])
-MAIL_SERVER = Path(__file__).resolve().parents[3] / "connectors/tests/it/mail_server.py"
-PASSWORD = "correct horse battery"
+from harness.cluster import Cluster
+from harness.paths import REPOSITORY
+from harness.process import Process
+from harness.wait import wait_for
+
+PORT, SCENARIO, USERS = int(sys.argv[1]), sys.argv[2], int(sys.argv[3])
+MAIL_SERVER = REPOSITORY / "connectors/tests/it/mail_server.py"
 ADDRESSES = [f"user{number:05}@example.org" for number in range(USERS)]
 # In seconds. Long enough that a node without a budget would exceed the limit.
 MINUTE = 1 if USERS > 1000 else 3
@@ -27,40 +29,23 @@ INVITE = "user invitations start --realm office --rate 60000"
 cleanup = contextlib.ExitStack()
 
 
-def spawn(*command, **options):
-    process = cleanup.enter_context(subprocess.Popen(command, text=True, **options))
-    cleanup.callback(process.terminate)
-    return process
-
-
-def wait_for(description, condition):
-    deadline = time.monotonic() + 180
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"no {description}\n{Path('dev.log').read_text()[-4000:]}"
-        time.sleep(0.05)
-    return result
-
-
 def tessera(command, *arguments):
-    connection = ["--url", f"http://127.0.0.1:{PORT}", "--user", "admin", "--password", PASSWORD, "--timeout=120", "--json"]
-    result = subprocess.run([TESSERA, *command.split(), *arguments, *connection], capture_output=True, text=True, check=False)
-    assert result.returncode == 0, f"{command}: {result.stdout}{result.stderr}"
-    return json.loads(result.stdout)
+    return cluster.json(*command.split(), *arguments)
 
 
 class Mailbox:
     def __init__(self, name, settings="", **options):
         # Only the system's Python has aiosmtpd.
-        server = spawn("/usr/bin/python3", MAIL_SERVER, json.dumps({"minute": MINUTE, **options}), stdout=subprocess.PIPE)
+        command = ["/usr/bin/python3", MAIL_SERVER, json.dumps({"minute": MINUTE, **options})]
+        server = cleanup.enter_context(Process(*command, log=Path(f"{name}.log"), stdout=subprocess.PIPE, stderr=None))
         port = int(server.stdout.readline())
         self.mails = []
         threading.Thread(target=self.collect, args=[server.stdout], daemon=True).start()
         tessera(f"provider add {name} --type email --plain --server 127.0.0.1:{port} --from otp@example.org {settings}")
 
     def collect(self, lines):
-        with contextlib.suppress(ValueError):  # The cleanup closes the pipe.
-            for line in lines:
-                self.mails.append(json.loads(line))
+        for line in lines:
+            self.mails.append(json.loads(line))
 
     def invited(self):
         return [mail["to"] for mail in self.mails if mail["to"].startswith("user")]
@@ -69,20 +54,12 @@ class Mailbox:
         return [mail["source"] for mail in self.mails if mail["to"].startswith(user)]
 
     def wait_for_invitations(self, count):
-        wait_for(f"{count} invitations", lambda: len(self.invited()) >= count)
-
-
-def start_node():
-    options = f"--data-dir dev --nodes 1 --no-demo --http-port {PORT} --cluster-port {PORT + 1}".split()
-    with Path("dev.log").open("w") as log:
-        node = spawn(TESSERA, "dev", *options, "--admin-password", PASSWORD, stdout=log, stderr=log)
-    wait_for("node", lambda: "Ctrl-C" in Path("dev.log").read_text())
-    return node
+        wait_for(f"{count} invitations", lambda: len(self.invited()) >= count, interval=0.05)
 
 
 def start_site(bad_addresses=()):
     """Anna logs in by email, and Bert gets notices."""
-    node = start_node()
+    cluster.start_dev()
     addresses = ["anna@example.org", "bert@example.org", *bad_addresses, *ADDRESSES]
     rows = [f"{address.split('@')[0]},{number},{address}\n" for number, address in enumerate(addresses, 1)]
     Path("users.csv").write_text("username,userid,email\n" + "".join(rows))
@@ -92,7 +69,6 @@ def start_site(bad_addresses=()):
     tessera("config set EmailBlockingTimeout 0")
     tessera("token init --type email --owner anna --realm office --pin 1234 --email anna@example.org")
     give_bert_a_token()
-    return node
 
 
 def give_bert_a_token():
@@ -100,16 +76,14 @@ def give_bert_a_token():
 
 
 def check(parameters):
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", PORT, timeout=60)) as connection:
-        connection.request("GET", f"/validate/check?user=anna&realm=office&{parameters}")
-        return json.load(connection.getresponse())
+    return json.loads(cluster.nodes[0].client().text(f"/validate/check?user=anna&realm=office&{parameters}"))
 
 
 def log_in(mailbox):
     before = len(mailbox.to("anna"))
     challenge = check("pass=1234")
     assert "transactionid" in challenge.get("detail", {}), challenge
-    [mail] = wait_for("code", lambda: mailbox.to("anna")[before:])
+    [mail] = wait_for("code", lambda: mailbox.to("anna")[before:], interval=0.05)
     code = re.search(r"\d{6}", mail.split("\r\n\r\n", 1)[1])[0]
     reply = check(f"pass={code}&transactionid={challenge['detail']['transactionid']}")
     assert reply["result"]["value"] is True, reply
@@ -164,13 +138,12 @@ def quota():
 
 
 def budget():
-    node = start_site()
+    start_site()
     post = Mailbox("post", "--set BACKGROUND_PER_DAY=10")
     tessera(INVITE)
     expect_pause(1, 9, "BACKGROUND_PER_DAY")
-    node.terminate()
-    node.wait()
-    start_node()
+    cluster.stop()
+    cluster.start_dev()
     give_bert_a_token()
     wait_for("notice from the reserve", lambda: post.to("bert"))
     finish_through_backup(post)
@@ -179,4 +152,5 @@ def budget():
 
 
 with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory), cleanup:
+    cluster = cleanup.enter_context(Cluster(Path("dev"), port=PORT, cluster_port=PORT + 1))
     {"rollout": rollout, "quota": quota, "budget": budget}[SCENARIO]()

@@ -1,16 +1,11 @@
 //! Tests invitations, notices and email logins against a mail server with Microsoft 365's limits.
 
-use std::process::Command;
-
 use tessera_test_ports::free_ports;
 
-use crate::tools::python;
+use crate::script::run_script;
 
 fn run(scenario: &str, users: u32) {
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/mail_quota.py");
-    let arguments =
-        [script, env!("CARGO_BIN_EXE_tessera"), &free_ports(2).to_string(), scenario, &users.to_string()];
-    assert!(Command::new(python()).args(arguments).status().unwrap().success());
+    run_script("mail_quota.py", &[&free_ports(2).to_string(), scenario, &users.to_string()]);
 }
 
 #[test]

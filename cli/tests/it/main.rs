@@ -56,6 +56,7 @@ mod replacement;
 mod resolvers;
 mod restarts;
 mod roles;
+mod script;
 mod sessions;
 mod settings;
 mod sinks;

@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Simulates phones against a cluster: LinOTP's app for QR and push tokens, and the privacyIDEA Authenticator.
 
-Usage: phones.py PASSWORD URL...   with the password of the administrator `admin`, and the address of each node
+Usage: phones.py qr|push|privacyidea PASSWORD URL...   with the password of `admin` and the address of each node
 
 It shares no code with the server: the curves are those of libsodium (PyNaCl), the rest is OpenSSL's (cryptography). Every
 request goes to the next node.
@@ -19,7 +18,6 @@ import sys
 import threading
 import time
 import urllib.parse
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from cryptography.hazmat.primitives import hashes
@@ -35,7 +33,9 @@ from nacl.bindings import (
 )
 from nacl.signing import SigningKey, VerifyKey
 
-from mock_latency import simulate_latency
+from harness.client import Client
+from harness.cluster import ADMIN
+from harness.wait import simulate_latency
 
 PIN = "1234"
 PAIRING = "https://otp.example.com/validate/pair"
@@ -51,29 +51,24 @@ def bytes_of(text):
     return base64.urlsafe_b64decode(text + "=" * (-len(text) % 4))
 
 
-class Cluster:
+class RotatingClient:
     """A client that rotates requests across the nodes."""
 
     def __init__(self, password, urls):
         self.urls = urls
         self.turn = 0
-        reply = self.send("/admin/login", {"username": "admin", "password": password})
-        cookies = [line.split(";")[0] for line in reply.headers.get_all("Set-Cookie")]
-        csrf = next(cookie.split("=", 1)[1] for cookie in cookies if cookie.startswith("csrf_access_token="))
-        self.session = {"Cookie": "; ".join(cookies), "X-CSRF-TOKEN": csrf}
+        self.session = Client(urls[0], ADMIN, password).cookies
 
-    def send(self, path, fields=None, headers=None, url=None):
+    def ask(self, path, fields="", headers=None, url=None, cookies=()):
         self.turn += 1
-        url = url or self.urls[self.turn % len(self.urls)]
-        body = None if fields is None else urllib.parse.urlencode(fields).encode()
-        request = urllib.request.Request(url + path, body, headers or {})
-        return urllib.request.urlopen(request, timeout=120)
-
-    def ask(self, path, fields=None, **options):
-        return json.load(self.send(path, fields, **options))
+        client = Client(url or self.urls[self.turn % len(self.urls)])
+        client.cookies.update(cookies)
+        status, body = client.send("POST" if fields else "GET", path, fields, headers)
+        assert status == 200, (path, status, body)
+        return json.loads(body)
 
     def manage(self, path, fields):
-        reply = self.ask(path, fields, headers=self.session)
+        reply = self.ask(path, fields, cookies=self.session)
         assert reply["result"]["status"], (path, reply)
         return reply
 
@@ -418,8 +413,8 @@ def check_privacyidea_push(cluster):
     assert cluster.answer("PI1", transaction, code)
 
 
-def main():
-    cluster = Cluster(sys.argv[1], sys.argv[2:])
+def main(case, password, *urls):
+    cluster = RotatingClient(password, urls)
     actions = {
         "qrtoken_pairing_callback_url": PAIRING,
         "qrtoken_challenge_callback_url": ANSWERS,
@@ -427,10 +422,8 @@ def main():
         "pushtoken_challenge_callback_url": ANSWERS,
     }
     cluster.policy("phones", "authentication", ", ".join(f"{name}={url}" for name, url in actions.items()))
-    for check in (check_qr, check_push, check_privacyidea_push):
-        check(cluster)
-        print(check.__doc__.strip(), "ok")
+    {"qr": check_qr, "push": check_push, "privacyidea": check_privacyidea_push}[case](cluster)
 
 
 if __name__ == "__main__":
-    main()
+    main(*sys.argv[1:])

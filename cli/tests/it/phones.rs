@@ -1,32 +1,38 @@
 //! Tests pairing, login approval and login denial on three nodes, using an independent simulation of the phone app.
 
-use std::process::Command;
-
 use crate::dev_cluster::{DevCluster, PASSWORD};
+use crate::script::run_script;
 use crate::tools::{python, require_program};
 
-const PHONE_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/phones.py");
-
-#[test]
-#[ignore = "servers: needs Python with PyNaCl and cryptography"]
-fn phones_can_pair_and_answer_challenges_on_any_node() {
+fn run_on_three_nodes(script: &str, arguments: &[&str]) {
     require_program(python(), &["-c", "import nacl, cryptography"]);
     let temp = tempfile::tempdir().unwrap();
     let mut env = DevCluster::start(temp.path(), "phones", 3);
-    let output = Command::new(python()).arg(PHONE_SCRIPT).arg(PASSWORD).args(&env.urls).output().unwrap();
-    let messages = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{}{messages}", String::from_utf8_lossy(&output.stdout));
+    let urls: Vec<&str> = env.urls.iter().map(String::as_str).collect();
+    run_script(script, &[arguments, urls.as_slice()].concat());
     env.stop();
 }
 
 #[test]
 #[ignore = "servers: needs Python with PyNaCl and cryptography"]
+fn a_qr_token_pairs_and_answers_challenges_on_any_node() {
+    run_on_three_nodes("phones.py", &["qr", PASSWORD]);
+}
+
+#[test]
+#[ignore = "servers: needs Python with PyNaCl and cryptography"]
+fn the_linotp_push_app_pairs_and_answers_challenges_on_any_node() {
+    run_on_three_nodes("phones.py", &["push", PASSWORD]);
+}
+
+#[test]
+#[ignore = "servers: needs Python with PyNaCl and cryptography"]
+fn the_privacyidea_app_pairs_and_answers_challenges_on_any_node() {
+    run_on_three_nodes("phones.py", &["privacyidea", PASSWORD]);
+}
+
+#[test]
+#[ignore = "servers: needs Python with PyNaCl and cryptography"]
 fn devices_keep_working_after_a_migration_from_linotp() {
-    require_program(python(), &["-c", "import nacl, cryptography"]);
-    let temp = tempfile::tempdir().unwrap();
-    let mut env = DevCluster::start(temp.path(), "phones", 3);
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/linotp_devices.py");
-    let arguments = ["-B", script, env!("CARGO_BIN_EXE_tessera"), PASSWORD];
-    assert!(Command::new(python()).args(arguments).args(&env.urls).status().unwrap().success());
-    env.stop();
+    run_on_three_nodes("linotp_devices.py", &[PASSWORD]);
 }

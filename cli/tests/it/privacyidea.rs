@@ -4,21 +4,16 @@
 //! list, and on a stale entry; `--no-capture` shows all differences. Other tests can start the real server with
 //! `real_server.py`.
 
-use std::process::Command;
-
 use crate::dev::{Dev, PASSWORD};
+use crate::script::run_script;
 use crate::tools::{python, require_program};
 use tessera_test_ports::free_ports;
-
-const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/privacyidea/compare.py");
 
 /// Consecutive seeds use the three old servers in turn.
 fn compare_verdicts(seeds: impl Iterator<Item = u64>) {
     require_program(python(), &["-c", "import cryptography"]);
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/privacyidea/verdicts.py");
-    let arguments = ["-B", script, env!("CARGO_BIN_EXE_tessera")];
-    let seeds = seeds.map(|seed| seed.to_string());
-    assert!(Command::new(python()).args(arguments).args(seeds).status().unwrap().success());
+    let seeds: Vec<String> = seeds.map(|seed| seed.to_string()).collect();
+    run_script("privacyidea/verdicts.py", &seeds.iter().map(String::as_str).collect::<Vec<_>>());
 }
 
 #[test]
@@ -46,8 +41,7 @@ fn replies_differ_from_privacyidea_only_as_intended() {
     let environment = [("TESSERA_HTTP_COMPATIBILITY", "privacyidea")];
     let (dev, port) = Dev::serve(&temp.path().join("data"), &["--no-demo"], &environment);
     let url = format!("http://127.0.0.1:{port}");
-    let arguments = ["-B", SCRIPT, env!("CARGO_BIN_EXE_tessera"), &url, PASSWORD];
-    assert!(Command::new(python()).args(arguments).status().unwrap().success());
+    run_script("privacyidea/compare.py", &[&url, PASSWORD]);
     dev.stop();
 }
 
@@ -63,26 +57,36 @@ fn devices_keep_working_after_a_migration_from_privacyidea() {
     let environment = [("TESSERA_HTTP_COMPATIBILITY", "privacyidea")];
     let mut dev = Dev::start_with(&temp.path().join("data"), &options, &environment);
     dev.wait_until_ready();
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/privacyidea/migrate.py");
-    let urls = (http..http + 3).map(|port| format!("http://127.0.0.1:{port}"));
-    let arguments = ["-B", script, env!("CARGO_BIN_EXE_tessera"), PASSWORD];
-    assert!(Command::new(python()).args(arguments).args(urls).status().unwrap().success());
+    let [first, second, third] = [http, http + 1, http + 2].map(|port| format!("http://127.0.0.1:{port}"));
+    run_script("privacyidea/migrate.py", &[PASSWORD, &first, &second, &third]);
+    dev.stop();
+}
+
+fn run_side_by_side(product: &str) {
+    require_program(python(), &["-c", "import cryptography"]);
+    let environment = [("TESSERA_HTTP_COMPATIBILITY", "privacyidea")];
+    let (temp, radius_port) = (tempfile::tempdir().unwrap(), free_ports(1).to_string());
+    let options = ["--no-demo", "--radius-port", &radius_port];
+    let (dev, port) = Dev::serve(&temp.path().join("data"), &options, &environment);
+    let (url, radius) = (format!("http://127.0.0.1:{port}"), format!("127.0.0.1:{radius_port}"));
+    run_script("privacyidea/side_by_side.py", &[PASSWORD, &url, &radius, product]);
     dev.stop();
 }
 
 #[test]
-#[ignore = "servers: needs privacyIDEA, eduMFA, oathtool, radclient and Python with cryptography"]
-fn every_plugin_flow_works_side_by_side() {
-    require_program(python(), &["-c", "import cryptography"]);
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/privacyidea/side_by_side.py");
-    let environment = [("TESSERA_HTTP_COMPATIBILITY", "privacyidea")];
-    for product in ["privacyidea", "privacyidea-3.10", "edumfa"] {
-        let (temp, radius_port) = (tempfile::tempdir().unwrap(), free_ports(1).to_string());
-        let options = ["--no-demo", "--radius-port", &radius_port];
-        let (dev, port) = Dev::serve(&temp.path().join("data"), &options, &environment);
-        let (url, radius) = (format!("http://127.0.0.1:{port}"), format!("127.0.0.1:{radius_port}"));
-        let arguments = ["-B", script, env!("CARGO_BIN_EXE_tessera"), PASSWORD, &url, &radius, product];
-        assert!(Command::new(python()).args(arguments).status().unwrap().success(), "{product}");
-        dev.stop();
-    }
+#[ignore = "servers: needs the old server, oathtool, radclient and Python with cryptography"]
+fn every_plugin_flow_works_side_by_side_with_privacyidea() {
+    run_side_by_side("privacyidea");
+}
+
+#[test]
+#[ignore = "servers: needs the old server, oathtool, radclient and Python with cryptography"]
+fn every_plugin_flow_works_side_by_side_with_privacyidea_3_10() {
+    run_side_by_side("privacyidea-3.10");
+}
+
+#[test]
+#[ignore = "servers: needs the old server, oathtool, radclient and Python with cryptography"]
+fn every_plugin_flow_works_side_by_side_with_edumfa() {
+    run_side_by_side("edumfa");
 }

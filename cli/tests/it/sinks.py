@@ -1,6 +1,6 @@
 """Checks that every login reaches rsyslog and a webhook, in order, across five leader kills and a sink outage.
 
-Usage: sinks.py TESSERA FIRST_OF_NINE_FREE_PORTS LOGINS
+Usage: sinks.py FIRST_OF_NINE_FREE_PORTS LOGINS
 """
 
 import contextlib
@@ -8,29 +8,26 @@ import http.client
 import http.server
 import itertools
 import json
-import os
 import re
 import signal
 import ssl
-import subprocess
 import sys
 import tempfile
 import threading
-import time
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from standardwebhooks import Webhook, WebhookVerificationError
 
-from mock_latency import simulate_latency
+from harness.cluster import Cluster
+from harness.process import Process, run
+from harness.wait import simulate_latency, wait_for
 
-TESSERA, PORT, LOGINS = str(Path(sys.argv[1]).resolve()), int(sys.argv[2]), int(sys.argv[3])
-HTTP_PORTS = {node: PORT + node - 1 for node in (1, 2, 3)}
+PORT, LOGINS = map(int, sys.argv[1:])
 CLUSTER_PORT, TCP_PORT, TLS_PORT, WEBHOOK_PORT = PORT + 3, PORT + 6, PORT + 7, PORT + 8
-PASSWORD = "correct horse battery"
 AUTHORIZATION = "Bearer for-the-test"
-KILLS, WORKERS, DEADLINE_SECONDS = 5, 8, 180
+KILLS, WORKERS = 5, 8
 HOSTILE_USER = 'zoë"\\ |outcome=success\n<13>1 forged'
 # Only the RFC 5424 parser is enabled, so a message in another format is not stored.
 RSYSLOG_CONFIG = """
@@ -48,41 +45,17 @@ input(type="imtcp" address="127.0.0.1" port="{tls}" ruleset="json")
 cleanup = contextlib.ExitStack()
 
 
-def spawn(*command):
-    with Path("processes.log").open("a") as log:
-        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
-    cleanup.callback(kill, process)
-    return process
-
-
-def kill(process):
-    process.kill()
-    process.wait()
-
-
-def wait_for(description, condition):
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"no {description}\n{Path('processes.log').read_text()[-4000:]}"
-        time.sleep(0.1)
-    return result
-
-
 def request(node, path, headers=None):
     """Returns the body of a 200 reply, or an empty string."""
     try:
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", HTTP_PORTS[node], timeout=60)) as connection:
-            connection.request("GET", path, headers=headers or {})
-            reply = connection.getresponse()
-            return reply.read().decode() if reply.status == 200 else ""
+        status, body = node.client().send("GET", path, headers=headers)
+        return body if status == 200 else ""
     except (OSError, http.client.HTTPException):
         return ""
 
 
 def tessera(command, *, fails=False):
-    urls = ",".join(f"http://127.0.0.1:{port}" for port in HTTP_PORTS.values())
-    connection = ["--url", urls, "--user", "admin", "--password", PASSWORD, "--timeout=120", "--json"]
-    result = subprocess.run([TESSERA, *command.split(), *connection], capture_output=True, text=True, check=False)
+    result = cluster.attempt(*command.split(), "--json")
     assert (result.returncode != 0) == fails, f"{command}: {result.stdout}{result.stderr}"
     return result.stdout + result.stderr if fails else json.loads(result.stdout)
 
@@ -92,30 +65,14 @@ def make_certificates():
     leaf = "-CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:127.0.0.1"
     for name, options in (("ca", ""), ("server", leaf), ("client", leaf)):
         command = f"{common} -subj /CN={name} -keyout {name}.key -out {name}.pem {options}"
-        subprocess.run(command.split(), check=True, capture_output=True)
+        run(*command.split())
     # As Windows PowerShell saves a file.
     identity = Path("client.pem").read_text() + Path("client.key").read_text()
     Path("identity.pem").write_text(identity, encoding="utf-16", newline="\r\n")
 
 
-class Cluster:
-    def __init__(self):
-        options = f"--data-dir dev --nodes 3 --no-demo --http-port {PORT} --cluster-port {CLUSTER_PORT}".split()
-        dev = spawn(TESSERA, "dev", *options, "--admin-password", PASSWORD)
-        wait_for("new cluster", lambda: "Ctrl-C" in Path("processes.log").read_text())
-        dev.terminate()
-        dev.wait()
-        self.nodes = {node: self.start(node) for node in HTTP_PORTS}
-        self.wait_until_ready()
-
-    def start(self, node):
-        return spawn(TESSERA, "server", "--stop-with-parent", "--config", sorted(Path().glob("dev/*/node.toml"))[node - 1])
-
-    def wait_until_ready(self):
-        wait_for("ready cluster", lambda: all(request(node, "/readyz") for node in HTTP_PORTS))
-
-    def leader(self):
-        return wait_for("leader", lambda: [n for n in HTTP_PORTS if "\ntessera_raft_leader 1" in request(n, "/metrics")])[0]
+def find_leader():
+    return next((node for node in cluster.nodes if "\ntessera_raft_leader 1" in request(node, "/metrics")), None)
 
 
 class Receiver(http.server.BaseHTTPRequestHandler):
@@ -152,10 +109,12 @@ def start_webhook():
     return server
 
 
-def start_rsyslog(run):
+def start_rsyslog(number):
     config = Path("rsyslog.conf").resolve()
-    config.write_text(RSYSLOG_CONFIG.format(dir=Path.cwd(), run=run, tcp=TCP_PORT, tls=TLS_PORT))
-    return spawn("/usr/sbin/rsyslogd", "-n", "-iNONE", "-f", config)
+    config.write_text(RSYSLOG_CONFIG.format(dir=Path.cwd(), run=number, tcp=TCP_PORT, tls=TLS_PORT))
+    rsyslog = Process("/usr/sbin/rsyslogd", "-n", "-iNONE", "-f", config, log=Path("rsyslog.log"), stderr=None)
+    cleanup.callback(rsyslog.stop, signal.SIGKILL)
+    return rsyslog
 
 
 def parse_cef(message):
@@ -204,16 +163,16 @@ def log_in(number, accepted):
         count = next(attempts)
         request_id = f"{number}-{count}"
         path = f"/validate/check_s?serial=T{number % WORKERS}&pass=static-pin"
-        reply = request((number + count) % 3 + 1, path, {"X-Request-Id": request_id})
+        reply = request(cluster.nodes[(number + count) % 3], path, {"X-Request-Id": request_id})
         return reply and json.loads(reply)["result"].get("value") and request_id
 
     accepted.append(wait_for("accepted login", attempt))
 
 
-def run_logins(cluster, rsyslog, webhook):
+def run_logins(rsyslog, webhook):
     accepted = []
     for phase in range(KILLS):
-        leader = cluster.leader()
+        leader = wait_for("a leader", find_leader)
         if phase == 1:
             # The kernel keeps accepting data for the frozen process, and loses that data when it is killed.
             rsyslog.send_signal(signal.SIGSTOP)
@@ -223,12 +182,12 @@ def run_logins(cluster, rsyslog, webhook):
         with ThreadPoolExecutor(WORKERS) as pool:
             results = pool.map(log_in, numbers, itertools.repeat(accepted))
             wait_for("progress", lambda halfway=halfway: len(accepted) >= halfway)
-            kill(cluster.nodes[leader])
+            leader.kill()
             list(results)
-        cluster.nodes[leader] = cluster.start(leader)
+        leader.spawn()
         cluster.wait_until_ready()
         if phase == 1:
-            kill(rsyslog)
+            rsyslog.stop(signal.SIGKILL)
             wait_for("reported outage", lambda: all(sink["error"] and sink["lag"] for sink in tessera("sink list")))
         if phase == 2:
             start_rsyslog(2)
@@ -253,17 +212,17 @@ def check(name, read_events, accepted):
 
 
 def main():
-    os.chdir(cleanup.enter_context(tempfile.TemporaryDirectory()))
-    os.environ["HOME"] = str(Path.cwd())
     make_certificates()
-    rsyslog, webhook, cluster = start_rsyslog(1), start_webhook(), Cluster()
+    rsyslog, webhook = start_rsyslog(1), start_webhook()
+    # With the default timeout, a login that a kill interrupts soon moves on to the next node.
+    cluster.create({"cluster.commit_timeout_ms": None}).start()
     for number in range(WORKERS):
         tessera(f"token init --type spass --serial T{number} --pin static-pin")
     add_sinks(webhook)
-    accepted = run_logins(cluster, rsyslog, webhook)
+    accepted = run_logins(rsyslog, webhook)
     assert len(set(accepted)) == LOGINS
     hostile = f"/validate/check?pass=1&user={urllib.parse.quote(HOSTILE_USER)}"
-    wait_for("last login", lambda: request(1, hostile, {"X-Request-Id": "last"}))
+    wait_for("last login", lambda: request(cluster.nodes[0], hostile, {"X-Request-Id": "last"}))
     sequences = check("webhook", webhook.events.copy, accepted)
     assert check("CEF over TCP", lambda: syslog_events("cef", parse_cef), accepted) == sequences
     assert check("JSON over TLS", lambda: syslog_events("json", json.loads), accepted) == sequences
@@ -273,5 +232,6 @@ def main():
     )
 
 
-with cleanup:
+with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory), cleanup:
+    cluster = cleanup.enter_context(Cluster(Path("nodes"), 3, port=PORT, cluster_port=CLUSTER_PORT))
     main()

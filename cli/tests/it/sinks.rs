@@ -1,15 +1,11 @@
 //! Tests event delivery to rsyslog and an independent webhook receiver, through leader kills and a sink outage.
 
-use std::process::Command;
-
 use tessera_test_ports::free_ports;
 
-use crate::tools::python;
+use crate::script::run_script;
 
 fn deliver(logins: u32) {
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/sinks.py");
-    let arguments = [script, env!("CARGO_BIN_EXE_tessera"), &free_ports(9).to_string(), &logins.to_string()];
-    assert!(Command::new(python()).args(arguments).status().unwrap().success());
+    run_script("sinks.py", &[&free_ports(9).to_string(), &logins.to_string()]);
 }
 
 #[test]

@@ -32,6 +32,7 @@ impl Smsc {
         );
         let port = free_ports(1);
         let mut command = Command::new(&python);
+        command.env("PYTHONPATH", concat!(env!("CARGO_MANIFEST_DIR"), "/../cli/tests"));
         command.args([SMSC_SCRIPT, &port.to_string()]).stdout(Stdio::piped());
         let mut process = ServerProcess::listen(&mut command, port);
         Self { output: process.output(), _process: process, port }

@@ -10,7 +10,7 @@ import time
 
 import smpp34
 
-from mock_latency import simulate_latency
+from harness.wait import simulate_latency
 
 PER_SECOND = 30
 

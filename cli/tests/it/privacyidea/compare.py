@@ -1,8 +1,9 @@
 """Sends the plug-ins' requests to privacyIDEA and to Tessera, and lists every difference between the replies.
 
-Usage: compare.py PROGRAM URL PASSWORD   the tessera binary, a new cluster, and the password of its administrator
+Usage: compare.py URL PASSWORD   a new cluster, and the password of its administrator
 
 Fails on a difference that intended.toml does not list, and on an entry there that matches nothing.
+TESSERA_FLOWS selects flows and guards by name, separated by spaces. Guards build on the flows.
 """
 
 import json
@@ -19,7 +20,7 @@ from flows import FLOWS
 from guards import GUARDS
 from plugins import outcome
 from real_server import PrivacyIdea
-from sites import SERVICE_PASSWORD, PrivacyIdeaSite, TesseraSite
+from sites import SELECTION, SERVICE_PASSWORD, PrivacyIdeaSite, TesseraSite, selected
 
 ABSENT = "absent"
 # Fields with random or time-dependent values. Only their types are compared.
@@ -83,12 +84,14 @@ def report(theirs, ours):
     problems = [f"unintended: {line}, in {' '.join(steps)}" for line, steps in found.pop(None, {}).items()]
     for reason, lines in found.items():
         print(reason, *(f"    {line} ({len(steps)} steps, first {steps[0]})" for line, steps in lines.items()), sep="\n")
+    if SELECTION:
+        return problems
     return problems + [f"stale: {sorted(stale)} of {row['reason']!r}" for row, stale in zip(rows, unused, strict=True) if stale]
 
 
 def run_flows(site, flows):
     """Yields the failures. The other flows still run, so that one run shows all problems."""
-    for flow in flows:
+    for flow in selected(flows):
         site.flow = flow.__name__
         try:
             flow(site)
@@ -96,9 +99,10 @@ def run_flows(site, flows):
             yield f"{site.flow} failed on {type(site).__name__}:\n{traceback.format_exc()}"
 
 
-def main(program, url, password):
+def main(url, password):
+    assert len(selected(FLOWS + GUARDS)) >= len(SELECTION), "TESSERA_FLOWS has an unknown name"
     with tempfile.TemporaryDirectory() as directory, PrivacyIdea.start(Path(directory), service=SERVICE_PASSWORD) as server:
-        theirs, ours = PrivacyIdeaSite(server, Path(directory)), TesseraSite(program, url, password, Path(directory))
+        theirs, ours = PrivacyIdeaSite(server, Path(directory)), TesseraSite(url, password, Path(directory))
         problems = [*run_flows(theirs, FLOWS), *run_flows(ours, FLOWS + GUARDS)]
     problems += report(theirs.replies, ours.replies)
     print(*problems, f"compared {len(theirs.replies)} requests: {len(problems)} problems", sep="\n")

@@ -6,8 +6,9 @@ import re
 import urllib.parse
 
 from devices import RP_ID, WEB_ORIGIN, Phone, SecurityKey, undecoded
+from harness.process import run
 from plugins import PLUGINS, Plugin
-from sites import PASSWORD, PIN, run
+from sites import PASSWORD, PIN
 
 PINS = {
     "symbols": "a!&=#/~",

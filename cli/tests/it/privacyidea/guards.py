@@ -1,11 +1,9 @@
 """Checks of Tessera alone: compatibility with the plug-ins must not weaken a login."""
 
-import urllib.parse
-
 from devices import Phone, SecurityKey, undecoded
 from flows import button
 from plugins import Plugin, outcome
-from real_server import OPENER, TIMEOUT, send
+from real_server import send
 from sites import PASSWORD, PIN
 
 
@@ -49,9 +47,7 @@ def foreign_origins_cannot_register(site):
 
 
 def triggering_by_get_is_a_write(site):
-    form = urllib.parse.urlencode({"username": "admin", "password": site.password}).encode()
-    with OPENER.open(f"{site.root}/admin/login", form, TIMEOUT) as reply:
-        session = {"Cookie": "; ".join(line.split(";")[0] for line in reply.headers.get_all("Set-Cookie"))}
+    session = {"Cookie": "; ".join(map("=".join, site.cli.administrator().cookies.items()))}
     read_only = {"Authorization": "Bearer " + site.cli("admin", "api-key", "create", "reader", "--scope=admin:read").strip()}
     for headers, status in [(session, 401), (read_only, 403)]:
         assert send(f"{site.url}/token/?user=alice", None, headers)[0] == 200

@@ -5,7 +5,6 @@ import contextlib
 import json
 import re
 import sqlite3
-import subprocess
 import sys
 import tempfile
 import time
@@ -16,9 +15,10 @@ from cryptography.hazmat.primitives.asymmetric import padding
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from devices import WEB_ORIGIN, Phone, SecurityKey, undecoded
+from harness.process import attempt, output_of, run
 from plugins import Plugin
-from real_server import TIMEOUT, VENV, PrivacyIdea
-from sites import PIN, PrivacyIdeaSite, Site, run
+from real_server import VENV, PrivacyIdea
+from sites import PIN, Cli, PrivacyIdeaSite, Site
 
 TOTP_SEED = "31323334" * 8
 
@@ -108,20 +108,12 @@ class Push:
         plugin.check("push-replay", "REJECT", **login)
 
 
-class Cli:
-    def __init__(self, program: str, password: str, url: str, directory: Path) -> None:
-        self.program, self.directory = program, directory
-        self.environment = {"HOME": directory, "TESSERA_URL": url, "TESSERA_USER": "admin", "TESSERA_PASSWORD": password}
-
-    def __call__(self, *arguments: str | Path) -> str:
-        return run(self.program, *arguments, f"--timeout={TIMEOUT}", env=self.environment, cwd=self.directory)
-
-
 def check_pskc_export(server: PrivacyIdea, tessera: Cli) -> None:
     """The real export has the seeds that the migration has written."""
     file, environment = tessera.directory / "export.xml", {"PRIVACYIDEA_CONFIGFILE": server.config, "HOME": tessera.directory}
     command = [VENV / "bin/pi-tokenjanitor", "find", "export", "--format=pskc", f"--file={file}"]
-    (key,) = re.findall(r"\b[0-9a-f]{32}\b", run(*command, env=environment, stderr=subprocess.STDOUT))
+    export = attempt(*command, env=environment)
+    (key,) = re.findall(r"\b[0-9a-f]{32}\b", output_of(export) + export.stderr)
     report = json.loads(tessera("token", "import", file, "--preshared-key", key, "--dry-run", "--json"))
     assert report["unchanged"] == 2, report
     assert {token["serial"]: token["hash"] for token in report["first"]} == {"alice1": "sha1", "carla1": "sha256"}
@@ -171,9 +163,9 @@ def check_migration(server: PrivacyIdea, tessera: Cli, urls: tuple[str, ...]) ->
     push.log_in(nodes[0], "/ttype/edupush")
 
 
-def main(program: str, password: str, *urls: str) -> None:
+def main(password: str, *urls: str) -> None:
     with tempfile.TemporaryDirectory() as directory, PrivacyIdea.start(Path(directory)) as server:
-        check_migration(server, Cli(program, password, urls[0], Path(directory)), urls)
+        check_migration(server, Cli(Path(directory), urls=urls[:1], password=password), urls)
 
 
 if __name__ == "__main__":

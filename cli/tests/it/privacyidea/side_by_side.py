@@ -1,13 +1,14 @@
 """Runs each plug-in flow at a real old server, and again through a cluster that forwards to it.
 
-Usage: side_by_side.py PROGRAM PASSWORD URL RADIUS_ADDRESS PRODUCT
+Usage: side_by_side.py PASSWORD URL RADIUS_ADDRESS PRODUCT
+
+TESSERA_FLOWS selects flows by name, separated by spaces.
 """
 
 import contextlib
 import http.client
 import json
 import re
-import subprocess
 import sys
 import tempfile
 import traceback
@@ -16,10 +17,11 @@ from pathlib import Path
 
 from devices import WEB_ORIGIN, Phone, SecurityKey, undecoded
 from flows import PINS, offline_item, verifies_offline
-from migrate import Cli, Passkey, WebAuthn
+from harness.process import attempt
+from migrate import Passkey, WebAuthn
 from plugins import Plugin
 from real_server import OPENER, TIMEOUT, PrivacyIdea
-from sites import PASSWORD, PIN, SERVICE_PASSWORD, PrivacyIdeaSite, Site
+from sites import PASSWORD, PIN, SELECTION, SERVICE_PASSWORD, Cli, PrivacyIdeaSite, Site, selected
 
 RADIUS_SECRET = "the-secret-of-the-gateway"
 
@@ -187,7 +189,7 @@ def radius(old, address):
     def request(password, expected, state=""):
         packet = f'User-Name = carla, User-Password = "{password}", Message-Authenticator = 0x00\n{state}'
         command = ["radclient", "-x", "-t", "60", address, "auth", RADIUS_SECRET]
-        output = subprocess.run(command, input=packet, capture_output=True, text=True, timeout=TIMEOUT, check=False).stdout
+        output = attempt(*command, input=packet, timeout=TIMEOUT).stdout
         assert f"Received Access-{expected}" in output, output
         return output
 
@@ -197,7 +199,7 @@ def radius(old, address):
 
 
 def failures(old, url, *flows):
-    for flow in flows:
+    for flow in selected(flows):
         try:
             flow(old, url)
         except Exception:
@@ -244,10 +246,11 @@ def run_flows(server, tessera, url, radius_address):
     yield from failures(old, plugin_url, challenge, empty_pin)
 
 
-def main(program, password, url, radius_address, product):
+def main(password, url, radius_address, product):
+    assert SELECTION.issubset(globals()), "TESSERA_FLOWS has an unknown name"
     has_failed = False
     with tempfile.TemporaryDirectory() as name, PrivacyIdea.start(Path(name), product, service=SERVICE_PASSWORD) as server:
-        for failure in run_flows(server, Cli(program, password, url, Path(name)), url, radius_address):
+        for failure in run_flows(server, Cli(Path(name), urls=[url], password=password), url, radius_address):
             print(failure)
             has_failed = True
     return has_failed

@@ -2,12 +2,15 @@
 
 import hashlib
 import json
-import subprocess
+import os
 import urllib.parse
 
 from devices import RP_ID, WEB_ORIGIN
-from real_server import TIMEOUT, send
+from harness.cluster import Cluster
+from harness.process import run
+from real_server import send
 
+SELECTION = set(os.environ.get("TESSERA_FLOWS", "").split())
 PIN = "1234"
 PASSWORD = "directory-password"
 SERVICE_PASSWORD = "service+account!"
@@ -17,8 +20,16 @@ USERS = {
 }
 
 
-def run(*command, **options):
-    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, timeout=TIMEOUT, **options).stdout
+def selected(flows):
+    """Returns the flows that TESSERA_FLOWS names, or all of them."""
+    return [flow for flow in flows if not SELECTION or flow.__name__ in SELECTION]
+
+
+class Cli(Cluster):
+    """Runs commands in the cluster's directory, because `migrate` writes its report to the current one."""
+
+    def __call__(self, *arguments):
+        return self.tessera(*arguments, cwd=self.directory)
 
 
 def write_users(directory, realm):
@@ -98,10 +109,9 @@ class PrivacyIdeaSite(Site):
 
 
 class TesseraSite(Site):
-    def __init__(self, program, url, password, directory):
+    def __init__(self, url, password, directory):
         super().__init__(f"{url}/privacyidea")
-        self.program, self.root, self.password = program, url, password
-        self.environment = {"HOME": directory, "TESSERA_URL": url, "TESSERA_USER": "admin", "TESSERA_PASSWORD": password}
+        self.root, self.cli = url, Cli(directory, urls=[url], password=password)
         self.key = self.cli("admin", "api-key", "create", "test", "--scope=admin,system").strip()
         for realm in USERS:
             self.cli("resolver", "add-passwd", f"{realm}-users", write_users(directory, realm))
@@ -114,9 +124,6 @@ class TesseraSite(Site):
             "domain", "enrollment", f"fido2_rp_id={RP_ID}, fido2_origins={WEB_ORIGIN}, fido2_resident_key_requirement=required"
         )
         self.policy("app", "enrollment", "push_app=privacyidea")
-
-    def cli(self, *arguments):
-        return run(self.program, *arguments, f"--timeout={TIMEOUT}", env=self.environment)
 
     def admin(self, path, **fields):
         _, reply = send(f"{self.root}/{path}", urllib.parse.urlencode(fields), {"Authorization": f"Bearer {self.key}"})

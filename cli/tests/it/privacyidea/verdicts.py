@@ -1,8 +1,8 @@
 """Fails if a migrated site gives a login another verdict than the old server did, unless the report has announced that.
 
-    verdicts.py TESSERA SEED...
+    PYTHONPATH=cli/tests verdicts.py SEED...
 
-Each seed is one site, and also selects its server. The program must be named by an absolute path.
+Each seed is one site, and also selects its server.
 """
 
 import collections
@@ -14,7 +14,7 @@ from urllib.request import Request
 from differential.announcements import announcing
 from differential.chance import Chance
 from differential.describe import print_difference, print_site
-from differential.migration import MigrationFailed, Tessera, compare, copy_database
+from differential.migration import MigrationFailed, compare, copy_database, start_tessera
 from differential.services import Services
 from differential.session import SERVICE_ACCOUNT
 from differential.site import Site
@@ -22,14 +22,14 @@ from differential.users import NAMES, Directory
 from real_server import OPENER, PRODUCTS, PrivacyIdea
 
 
-def check_site(program, seed, server, services):
+def check_site(seed, server, services):
     """Returns the counts for the summary."""
     chance, counts = Chance(seed), collections.Counter(sites=1)
     print(f"site {seed} on {server.product}", flush=True)
     with (
         tempfile.TemporaryDirectory() as path,
         Directory(chance).serve(Path(path)) as directory,
-        Tessera.start(program, Path(path)) as tessera,
+        start_tessera(Path(path)) as tessera,
     ):
         site = Site(chance, server, services, directory)
         try:
@@ -61,7 +61,7 @@ def reset(server, empty):
             OPENER.open(request).close()
 
 
-def check_product(program, product, seeds, services):
+def check_product(product, seeds, services):
     counts = collections.Counter()
     with (
         tempfile.TemporaryDirectory() as path,
@@ -71,16 +71,16 @@ def check_product(program, product, seeds, services):
         copy_database(server.database, empty)
         for seed in seeds:
             reset(server, empty)
-            counts.update(check_site(program, seed, server, services))
+            counts.update(check_site(seed, server, services))
     return counts
 
 
-def main(program, *seeds):
+def main(*seeds):
     counts = collections.Counter()
     with Services() as services:
         for index, product in enumerate(PRODUCTS):
             if own := [seed for seed in map(int, seeds) if seed % len(PRODUCTS) == index]:
-                counts.update(check_product(program, product, own, services))
+                counts.update(check_product(product, own, services))
     print(f"{counts['sites']} sites, {counts['aborted']} aborted, {counts['logins']} logins")
     labels = {"accepted": "accepted by the old server", "covered": "within the scope of an announcement"}
     for name in ("accepted", "covered", "differing", "announced", "unannounced"):

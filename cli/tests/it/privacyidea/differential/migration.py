@@ -3,12 +3,11 @@
 import contextlib
 import json
 import sqlite3
-import subprocess
 import urllib.parse
 from dataclasses import dataclass
 
 from devices import WEB_ORIGIN
-from real_server import TIMEOUT
+from harness.cluster import LONG_COMMIT_TIMEOUT, Cluster
 
 from .logins import Login, draw_logins
 from .network import TESSERA, reserved_port
@@ -38,30 +37,19 @@ def copy_database(source, target):
         reader.backup(writer)
 
 
-class Tessera:
-    def __init__(self, program, directory, port):
-        self.program, self.directory, self.url = program, directory, f"http://{TESSERA}:{port}"
+@contextlib.contextmanager
+def start_tessera(directory):
+    with (
+        reserved_port() as port,
+        reserved_port() as cluster_port,
+        Tessera(directory / "nodes", port=port, cluster_port=cluster_port, password=PASSWORD) as tessera,
+    ):
+        yield tessera.start_dev(environment=LONG_COMMIT_TIMEOUT | {"TESSERA_HTTP_COMPATIBILITY": "privacyidea"})
 
-    @classmethod
-    @contextlib.contextmanager
-    def start(cls, program, directory):
-        with reserved_port() as port, reserved_port() as cluster:
-            options = [f"--http-port={port}", f"--cluster-port={cluster}", f"--admin-password={PASSWORD}", "--no-demo"]
-            environment = {"TESSERA_HTTP_COMPATIBILITY": "privacyidea", "TESSERA_CLUSTER_COMMIT_TIMEOUT_MS": "30000"}
-            with subprocess.Popen(
-                [program, "dev", *options], cwd=directory, env=environment, stdout=subprocess.PIPE
-            ) as process:
-                try:
-                    assert any(line.startswith(b"Ctrl-C") for line in process.stdout), "`tessera dev` has exited"
-                    yield cls(program, directory, port)
-                finally:
-                    process.terminate()
-                    process.communicate()
 
+class Tessera(Cluster):
     def __call__(self, *arguments, check=True):
-        environment = {"HOME": self.directory, "TESSERA_URL": self.url, "TESSERA_USER": "admin", "TESSERA_PASSWORD": PASSWORD}
-        command = [self.program, *arguments, f"--timeout={TIMEOUT}"]
-        done = subprocess.run(command, cwd=self.directory, env=environment, capture_output=True, text=True)
+        done = self.attempt(*arguments, cwd=self.directory)
         if check and done.returncode:
             raise MigrationFailed(f"{arguments} failed:\n{done.stdout}{done.stderr}")
         return done.stdout

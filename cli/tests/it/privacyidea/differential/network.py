@@ -4,7 +4,6 @@ import contextlib
 import http.client
 import json
 import socket
-import time
 import urllib.parse
 from dataclasses import dataclass
 
@@ -57,11 +56,3 @@ def reserved_port():
         holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         holder.bind(("127.0.0.1", 0))
         yield holder.getsockname()[1]
-
-
-def wait_for_port(process, port):
-    while True:
-        assert process.poll() is None, f"{process.args[0]} has exited"
-        with contextlib.suppress(ConnectionRefusedError), socket.create_connection(("127.0.0.1", port)):
-            return
-        time.sleep(0.02)

@@ -13,7 +13,7 @@ import socketserver
 import threading
 import urllib.parse
 
-from .mock_latency import simulate_latency
+from harness.wait import simulate_latency
 
 RADIUS_SECRET = "secret-of-the-radius-server"
 YUBICO_KEY = base64.b64encode(b"key of the YubiCloud").decode()

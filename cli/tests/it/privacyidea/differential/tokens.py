@@ -1,7 +1,6 @@
 """Enrolls each token type that can be migrated, and simulates its device."""
 
 import hashlib
-import hmac
 import math
 import re
 import time
@@ -9,6 +8,7 @@ import time
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 
 from devices import WEB_ORIGIN, Phone, SecurityKey, undecoded
+from harness.otp import hotp
 
 MODHEX = str.maketrans("0123456789abcdef", "cbdefghijklnrtuv")
 
@@ -46,8 +46,7 @@ class Hotp(Token):
         self.init(otpkey=self.seed.hex(), otplen=self.digits, hashlib=self.hash, **fields)
 
     def code(self, number):
-        digest = hmac.digest(self.seed, number.to_bytes(8), self.hash)
-        return f"{int.from_bytes(digest[digest[-1] & 15 :][:4]) & 0x7FFFFFFF:010}"[-self.digits :]
+        return hotp(self.seed.hex(), number, self.digits, self.hash)
 
 
 class Totp(Hotp):

@@ -7,10 +7,11 @@ import json
 import os
 import shutil
 import sqlite3
-import subprocess
 from dataclasses import dataclass, field
 
-from .network import reserved_port, wait_for_port
+from harness.process import Process, run
+
+from .network import reserved_port
 
 BASE = "dc=uni,dc=example"
 NAMES = {
@@ -109,17 +110,12 @@ class Directory:
             members = [f"cn=User {user.number},ou={user.store}" for user in self.users if name in user.groups]
             lines = "".join(f"member: {member},{BASE}\n" for member in ["cn=reader", *members])
             entries.append(f"dn: {group_dn(name)}\nobjectClass: groupOfNames\ncn: {name}\n{lines}")
-        subprocess.run([slapd, "-Ta", "-q", "-f", config], input="\n".join(entries), text=True, check=True)
-        with (
-            reserved_port() as port,
-            subprocess.Popen([slapd, "-d0", "-f", config, "-h", f"ldap://127.0.0.1:{port}"]) as process,
-        ):
-            try:
-                wait_for_port(process, port)
-                self.url, self.database = f"ldap://127.0.0.1:{port}", directory / "guests.sqlite"
+        run(slapd, "-Ta", "-q", "-f", config, input="\n".join(entries))
+        with reserved_port() as port:
+            self.url, self.database = f"ldap://127.0.0.1:{port}", directory / "guests.sqlite"
+            with Process(slapd, "-d0", "-f", config, "-h", self.url, log=directory / "slapd.log") as process:
+                process.wait_for_port(port)
                 yield self
-            finally:
-                process.terminate()
 
     def configure(self, admin):
         for name in sorted({name for names in self.realms.values() for name in names}):
