@@ -8,12 +8,11 @@ user, and the audit rows come from real logins. Requires `cargo build --release 
 import argparse
 import tempfile
 import time
-import urllib.parse
 import urllib.request
 from pathlib import Path
 from statistics import median, quantiles
 
-from servers import PASSWORD, RELEASE, Cluster, cluster
+from servers import RELEASE, BenchCluster, cluster
 from sizes import fill
 
 BASELINE = "plain page"
@@ -27,19 +26,12 @@ PAGES = {
 }
 
 
-def add_logins(nodes: Cluster, count: int, seconds: int) -> int:
+def add_logins(nodes: BenchCluster, count: int, seconds: int) -> int:
     """Send at least `count` logins, a fifth of which are rejected. Return the number sent."""
     sent = 0
     while sent < count:
         sent += nodes.load(64, seconds, "--mode=mixed", "--warmup=0", "--users=64")["good"]
     return sent
-
-
-def sign_in(url: str) -> str:
-    """Return the administrator's Cookie header."""
-    form = urllib.parse.urlencode({"username": "admin", "password": PASSWORD}).encode()
-    with urllib.request.urlopen(f"{url}/admin/login", form) as reply:
-        return "; ".join(line.split(";")[0] for line in reply.headers.get_all("Set-Cookie"))
 
 
 def milliseconds(url: str, cookie: str, expected: str) -> float:
@@ -65,7 +57,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as directory, cluster(args.program, Path(directory), args.port) as nodes:
         fill(nodes, args.tokens)
         logins = add_logins(nodes, args.audit_rows, args.seconds)
-        cookie = sign_in(nodes.urls[0])
+        cookie = "; ".join(map("=".join, nodes.administrator().cookies.items()))
         for _ in range(1 + args.rounds):
             for name, (path, expected) in PAGES.items():
                 samples[name].append(milliseconds(nodes.urls[0] + path, cookie, expected))

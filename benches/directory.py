@@ -2,14 +2,13 @@
 
 import base64
 import hashlib
-import socket
-import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from servers import PASSWORD, running, wait_for
+from harness.cluster import PASSWORD
+from harness.process import Process, run
 
 BASE = "dc=example"
 SERVICE_ACCOUNT = f"cn=otp,{BASE}"
@@ -78,11 +77,6 @@ def group_entries(users: list[User]) -> Iterator[str]:
         yield f"dn: {group(name)}\nobjectClass: groupOfNames\n" + "".join(lines)
 
 
-def is_listening(port: int) -> bool:
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
-
-
 @contextmanager
 def openldap(directory: Path, port: int, users: list[User]) -> Iterator[list[str]]:
     """Run the server, and yield the options that `tessera resolver add` needs for it."""
@@ -90,7 +84,7 @@ def openldap(directory: Path, port: int, users: list[User]) -> Iterator[list[str
     certificate, configuration, secret = (directory / name for name in ("tls.crt", "slapd.conf", "secret"))
     request = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=directory"]
     request += ["-addext", "subjectAltName=IP:127.0.0.1", "-addext", "basicConstraints=CA:FALSE"]
-    subprocess.run([*request, "-keyout", directory / "tls.key", "-out", certificate], capture_output=True, check=True)
+    run(*request, "-keyout", directory / "tls.key", "-out", certificate)
     configuration.write_text(CONFIGURATION.format(directory=directory, base=BASE, account=SERVICE_ACCOUNT))
     secret.write_text(PASSWORD)
     entries = [
@@ -99,13 +93,11 @@ def openldap(directory: Path, port: int, users: list[User]) -> Iterator[list[str
         *(user.ldif() for user in users),
         *group_entries(users),
     ]
-    subprocess.run(["/usr/sbin/slapadd", "-q", "-f", configuration], input="\n".join(entries), text=True, check=True)
+    run("/usr/sbin/slapadd", "-q", "-f", configuration, input="\n".join(entries))
     url = f"ldaps://127.0.0.1:{port}"
     # slapd allocates memory for every possible file descriptor, and a container may allow a billion.
     command = ["prlimit", "--nofile=4096:", "/usr/sbin/slapd", "-d", "none", "-h", url, "-f", configuration]
-    with running(command, log := directory / "log") as slapd:
-        wait_for("slapd", lambda: slapd.poll() is not None or is_listening(port))
-        if slapd.poll() is not None:
-            raise RuntimeError(log.read_text())
+    with Process(*command, log=directory / "log") as slapd:
+        slapd.wait_for_port(port)
         server = ["--type=ldap", f"--server={url}", f"--ca-certificate={certificate}", f"--base={BASE}"]
         yield [*server, f"--account={SERVICE_ACCOUNT}", f"--secret-file={secret}"]

@@ -2,13 +2,12 @@
 """Measure logins with a group condition in Samba domains of several sizes.
 
 Fails if a median exceeds 100 ms in the first domain, or twice the first domain's in a later one.
-Requires root, Samba's domain controller, `ldbadd` and `oathtool`, and uses a private network namespace.
+Requires root, Samba's domain controller and `ldbadd`, and uses a private network namespace.
 """
 
 import argparse
 import json
 import os
-import subprocess
 import sys
 import tempfile
 import time
@@ -17,13 +16,16 @@ import urllib.request
 from pathlib import Path
 from statistics import median
 
-from samba_domain import LOGINS, PASSWORD, create, dn, domain_controller, run
-from servers import RELEASE, Cluster, cluster, wait_for
+from harness.otp import hotps
+from harness.process import run
+from harness.wait import wait_for
+from samba_domain import LOGINS, PASSWORD, create, dn, domain_controller
+from servers import RELEASE, BenchCluster, cluster
 
 CONDITIONS = {"group": "--owner=group:VPN", "memberOf": f"--owner=#memberOf == {dn('VPN')}"}
 
 
-def milliseconds(node: Cluster, login: str, otp: str) -> float:
+def milliseconds(node: BenchCluster, login: str, otp: str) -> float:
     password = PASSWORD if login == "member" else ""
     request = urllib.parse.urlencode({"user": login, "realm": "bench", "pass": password + otp}).encode()
     start = time.monotonic()
@@ -35,28 +37,20 @@ def milliseconds(node: Cluster, login: str, otp: str) -> float:
     return elapsed * 1000
 
 
-def lists_groups(node: Cluster) -> bool:
-    try:
-        return "VPN" in node.run("user", "groups", "--realm=bench")
-    except subprocess.CalledProcessError:
-        return False
-
-
-def measure(node: Cluster, resolver: list[str], rounds: int) -> dict[str, float]:
-    node.run("resolver", "add", "domain", "--no-test", *resolver)
-    node.run("realm", "set", "bench", "--resolver=domain")
+def measure(node: BenchCluster, resolver: list[str], rounds: int) -> dict[str, float]:
+    node.tessera("resolver", "add", "domain", "--no-test", *resolver)
+    node.tessera("realm", "set", "bench", "--resolver=domain")
     # A policy finds its group in the roster, which can take longer to load than a request may.
-    wait_for("the groups", lambda: lists_groups(node))
+    wait_for("the groups", lambda: "VPN" in node.attempt("user", "groups", "--realm=bench").stdout, timeout=300)
     otps = {}
     for login in LOGINS:
         seed = login.ljust(20).encode().hex()
-        node.run("token", "init", f"--otpkey={seed}", f"--owner={login}", "--realm=bench")
-        window = f"--window={rounds * len(CONDITIONS)}"
-        otps[login] = iter(subprocess.check_output(["oathtool", window, seed], text=True).split())
+        node.tessera("token", "init", f"--otpkey={seed}", f"--owner={login}", "--realm=bench")
+        otps[login] = hotps(seed)
     medians = {}
     for name, condition in CONDITIONS.items():
         # Only members need the Windows password, so a wrong match in either direction rejects the login.
-        node.run("policy", "set", "vpn", "--scope=authentication", "--realm=bench", "--action=otppin=1", condition)
+        node.tessera("policy", "set", "vpn", "--scope=authentication", "--realm=bench", "--action=otppin=1", condition)
         for login in LOGINS:
             medians[f"`{name}`, {login}"] = median(milliseconds(node, login, next(otps[login])) for _ in range(rounds))
     return medians

@@ -6,14 +6,13 @@ Requires `cargo build --release -p tessera -p tessera-benches`.
 """
 
 import argparse
-import json
 import sys
 import tempfile
 import time
 from pathlib import Path
 from statistics import median
 
-from servers import RELEASE, Cluster, cluster
+from servers import RELEASE, BenchCluster, cluster
 
 # Each draft affects every user.
 DRAFTS = {
@@ -23,9 +22,9 @@ DRAFTS = {
 }
 
 
-def milliseconds(node: Cluster, command: str, users: int) -> float:
+def milliseconds(node: BenchCluster, command: str, users: int) -> float:
     start = time.monotonic()
-    impact = json.loads(node.run(*command.split(), "--dry-run", "--json"))["impact"]
+    impact = node.json(*command.split(), "--dry-run")["impact"]
     elapsed = time.monotonic() - start
     if not impact["complete"] or sum(len(group["users"]) for group in impact["groups"]) != users:
         raise RuntimeError(f"`{command}` did not name all users: {impact['summary']} {impact['notes']}")

@@ -8,10 +8,8 @@ Requires valgrind, binaries with symbols, and `cargo build --release -p tessera-
 """
 
 import argparse
-import json
 import re
 import signal
-import subprocess
 import tempfile
 import time
 from collections import Counter
@@ -20,7 +18,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from servers import cluster, metric, responds, running, wait_for
+from harness.process import Process, run
+from harness.wait import wait_for
+from servers import cluster
 
 # Skip the load generator's initial token enrollment.
 WARMUP_COMMITS_PER_CLIENT = 25
@@ -57,7 +57,7 @@ def parse_dump(dump: Path) -> Costs:
 
 
 @contextmanager
-def paused(load: subprocess.Popen[bytes]) -> Iterator[None]:
+def paused(load: Process) -> Iterator[None]:
     load.send_signal(signal.SIGSTOP)
     try:
         # Let in-flight logins finish.
@@ -67,42 +67,25 @@ def paused(load: subprocess.Popen[bytes]) -> Iterator[None]:
         load.send_signal(signal.SIGCONT)
 
 
-def callgrind_control(valgrind: subprocess.Popen[bytes], option: str) -> None:
-    subprocess.run(["callgrind_control", option, str(valgrind.pid)], check=True, capture_output=True)
-
-
 def record(program: Path, directory: Path, port: int, clients: int, seconds: int) -> int:
     """Write a callgrind dump per thread to the directory, and return the number of logins that the dumps cover."""
-    with cluster(program, directory, port, 1) as node:
-        config = json.loads((directory / "nodes/cluster.json").read_text())["nodes"][0]["config"]
     callgrind_options = ["--tool=callgrind", "--separate-threads=yes", "--compress-strings=no", "--compress-pos=no"]
     # Without fair scheduling, a thread spinning on one of sled's locks can starve the lock holder for minutes.
     callgrind_options.append("--fair-sched=yes")
-    command = [
-        "valgrind",
-        *callgrind_options,
-        f"--callgrind-out-file={directory / 'dump'}",
-        program,
-        "server",
-        "--config",
-        config,
-    ]
-    with running(command, directory / "valgrind.log") as valgrind:
-        wait_for("the node", lambda: valgrind.poll() is not None or responds(f"{node.urls[0]}/readyz"))
-        if valgrind.poll() is not None:
-            raise RuntimeError((directory / "valgrind.log").read_text())
-        with running(node.command(clients, 3600, f"--users={clients * 4}"), directory / "load.log") as load:
-            wait_for("logins", lambda: metric(node.urls[0], COMMITS) > clients * WARMUP_COMMITS_PER_CLIENT)
+    with cluster(program, directory, port, 1) as target:
+        target.stop()
+        (node,) = target.nodes
+        node.start("valgrind", *callgrind_options, f"--callgrind-out-file={directory / 'dump'}")
+        with Process(*target.command(clients, 3600, f"--users={clients * 4}"), log=directory / "load.log") as load:
+            wait_for("logins", lambda: node.client().metric(COMMITS) > clients * WARMUP_COMMITS_PER_CLIENT)
             # Read the metrics outside the measured interval.
             with paused(load):
-                before = metric(node.urls[0], COMMITS)
-                callgrind_control(valgrind, "--zero")
+                before = node.client().metric(COMMITS)
+                run("callgrind_control", "--zero", node.process.pid)
             time.sleep(seconds)
             with paused(load):
-                callgrind_control(valgrind, "--dump")
-                logins = round(metric(node.urls[0], COMMITS) - before)
-        valgrind.kill()
-    return logins
+                run("callgrind_control", "--dump", node.process.pid)
+                return round(node.client().metric(COMMITS) - before)
 
 
 def table_row(program: Path, directory: Path, count: int) -> str:

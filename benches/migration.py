@@ -15,9 +15,10 @@ import time
 from contextlib import closing
 from pathlib import Path
 
-from servers import PASSWORD, RELEASE, Cluster, cluster
+from harness.paths import REPOSITORY
+from servers import RELEASE, BenchCluster, cluster
 
-SAMPLES = Path(__file__).resolve().parent.parent / "cli/tests/it/migrate/samples"
+SAMPLES = REPOSITORY / "cli/tests/it/migrate/samples"
 KEY_FILES = {"linotp": "encKey", "privacyidea": "enckey"}
 FIRST_ID = 10_000
 
@@ -51,12 +52,11 @@ def create_database(product: str, directory: Path, tokens: int) -> None:
             database.execute("UPDATE resolverconfig SET Value = ? WHERE Key = 'fileName'", [str(users)])
 
 
-def measure(nodes: Cluster, product: str, arguments: list[str]) -> str:
+def measure(nodes: BenchCluster, product: str, arguments: list[str]) -> str:
     source = ["--from=old.sqlite", f"--key-file={SAMPLES / product / KEY_FILES[product]}"]
-    account = {"TESSERA_URL": ",".join(nodes.urls), "TESSERA_USER": "admin", "TESSERA_PASSWORD": PASSWORD}
     command = [str(nodes.program), "migrate", *arguments, *source]
     start = time.monotonic()
-    with subprocess.Popen(command, cwd=nodes.directory, env=account, stdout=subprocess.DEVNULL) as process:
+    with subprocess.Popen(command, cwd=nodes.directory, env=nodes.environment, stdout=subprocess.DEVNULL) as process:
         _, status, usage = os.wait4(process.pid, 0)
     if status:
         raise RuntimeError(f"migrate {arguments[0]} failed")
@@ -75,7 +75,7 @@ def main() -> None:
             create_database(product, nodes.directory, args.tokens)
             for arguments in (["run", "--accept=all"], ["sync"], ["compare"]):
                 print(measure(nodes, product, arguments), flush=True)
-            if f"migrated tokens: {args.tokens}\n" not in nodes.run("migrate", "status"):
+            if f"migrated tokens: {args.tokens}\n" not in nodes.tessera("migrate", "status"):
                 raise RuntimeError("some tokens were not migrated")
 
 

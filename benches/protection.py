@@ -8,7 +8,6 @@ Requires `cargo build --release -p tessera -p tessera-benches`.
 
 import argparse
 import asyncio
-import json
 import resource
 import socket
 import tempfile
@@ -19,7 +18,8 @@ from contextlib import suppress
 from pathlib import Path
 from statistics import median
 
-from servers import RELEASE, Cluster, cluster, wait_for
+from harness.wait import wait_for
+from servers import RELEASE, BenchCluster, cluster
 
 SWITCHES = ("protection.familiar_networks", "protection.block_spraying")
 
@@ -41,12 +41,12 @@ class Receiver:
                     self.messages += data.count(b"\n")
 
 
-def measure(nodes: Cluster, receiver: Receiver, clients: int, seconds: int, protected: bool) -> float:
+def measure(nodes: BenchCluster, receiver: Receiver, clients: int, seconds: int, protected: bool) -> float:
     """Return the accepted logins per second. Fails if the sink or the protections were not in effect."""
     for switch in SWITCHES:
-        nodes.run("config", "set", switch, protected)
+        nodes.tessera("config", "set", switch, protected)
     if protected:
-        nodes.run("sink", "add", "bench", f"--to={receiver.url}", "--framing=newline")
+        nodes.tessera("sink", "add", "bench", f"--to={receiver.url}", "--framing=newline")
     before = receiver.messages
     logins: int = nodes.load(clients, seconds)["good"]
     if protected:
@@ -54,8 +54,8 @@ def measure(nodes: Cluster, receiver: Receiver, clients: int, seconds: int, prot
         if receiver.messages - before < logins:
             print(f"warning: the sink had received only {receiver.messages - before:,} events for {logins:,} logins")
         wait_for("the sink", lambda: receiver.messages - before >= logins)
-        nodes.run("sink", "remove", "bench", "--yes")
-        if not json.loads(nodes.run("why", "bench000000", "--realm=bench", "--json"))["familiar_networks"]:
+        nodes.tessera("sink", "remove", "bench", "--yes")
+        if not nodes.json("why", "bench000000", "--realm=bench")["familiar_networks"]:
             raise RuntimeError("no network became familiar")
     return logins / seconds
 
@@ -69,17 +69,17 @@ async def guess(port: int, user: str, station: str) -> str:
     return reply.split()[1].decode()
 
 
-async def bursts(nodes: Cluster, port: int, size: int) -> None:
+async def bursts(nodes: BenchCluster, port: int, size: int) -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (size + 1000, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
     for key, value in (dict.fromkeys(SWITCHES, "True") | {"protection.gateways": "127.0.0.1"}).items():
-        nodes.run("config", "set", key, value)
-    why = ("why", "bench000000", "--realm=bench", "--json")
-    nodes.run("token", "set", json.loads(nodes.run(*why))["tokens"][0]["serial"], "--fail-limit=10")
+        nodes.tessera("config", "set", key, value)
+    why = ("why", "bench000000", "--realm=bench")
+    nodes.tessera("token", "set", nodes.json(*why)["tokens"][0]["serial"], "--fail-limit=10")
     for name, user in (("one user", "bench000000"), ("many users", "user{}")):
         start = time.monotonic()
         statuses = await asyncio.gather(*(guess(port + n % 3, user.format(n), "203.0.113.66") for n in range(size)))
         print(f"{size} guesses at {name}: {time.monotonic() - start:.2f} s, statuses {dict(Counter(statuses))}")
-    print("counted for the one user:", json.loads(nodes.run(*why))["unfamiliar_failures"][0]["attempts"])
+    print("counted for the one user:", nodes.json(*why)["unfamiliar_failures"][0]["attempts"])
 
 
 def main() -> None:

@@ -7,18 +7,15 @@ Each kind has its own three-node cluster, and the runs alternate. Requires an id
 """
 
 import argparse
-import hmac
-import json
 import tempfile
-import time
-import urllib.parse
-import urllib.request
 from contextlib import ExitStack
 from pathlib import Path
 
 from compare import table_row
 from directory import User, group, openldap
-from servers import PASSWORD, RELEASE, Cluster, cluster
+from harness.cluster import PASSWORD
+from harness.otp import totp
+from servers import RELEASE, BenchCluster, cluster
 
 # Scope, action and conditions. All of them are in the two scopes that a login evaluates.
 POLICIES = [
@@ -58,35 +55,36 @@ def parse_args() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def add_users(nodes: Cluster, resolver_options: list[str], users: list[User]) -> None:
-    nodes.run("resolver", "add", "directory", *resolver_options, "--no-test")
-    nodes.run("realm", "set", "bench", "--resolver=directory")
+def add_users(nodes: BenchCluster, resolver_options: list[str], users: list[User]) -> None:
+    nodes.tessera("resolver", "add", "directory", *resolver_options, "--no-test")
+    nodes.tessera("realm", "set", "bench", "--resolver=directory")
     tokens = nodes.directory / "tokens.csv"
     tokens.write_text(
         "serial,key,type,user\n" + "".join(f"T{user.number:07},{user.seed},totp,{user.login}\n" for user in users)
     )
-    nodes.run("token", "import", tokens, "--format=oathcsv", "--realm=bench")
+    nodes.tessera("token", "import", tokens, "--format=oathcsv", "--realm=bench")
 
 
-def add_application(nodes: Cluster) -> None:
+def add_application(nodes: BenchCluster) -> None:
     """Add a VPN with the access rules and reply attributes that the policies give these users."""
     secret = nodes.directory / "secret"
     secret.write_text(PASSWORD)
     options = ["--type=radius", "--address=127.0.0.1", f"--secret-file={secret}", "--realm=bench"]
     options += ["--group=vpn-users", "--methods=totp,push", "--reply=*: Session-Timeout=28800; Class={groups:vpn-*}"]
     options += [f"--reply=vpn-site-{site}: Filter-Id=site-{site}" for site in range(4)]
-    nodes.run("app", "add", "vpn", *options)
+    nodes.tessera("app", "add", "vpn", *options)
 
 
-def add_policies(nodes: Cluster) -> None:
+def add_policies(nodes: BenchCluster) -> None:
     for number, (scope, action, *conditions) in enumerate(POLICIES):
-        nodes.run("policy", "set", f"policy{number}", f"--scope={scope}", f"--action={action}", "--realm=bench", *conditions)
+        nodes.tessera(
+            "policy", "set", f"policy{number}", f"--scope={scope}", f"--action={action}", "--realm=bench", *conditions
+        )
 
 
-def check_both_factors(nodes: Cluster, user: User) -> None:
+def check_both_factors(nodes: BenchCluster, user: User) -> None:
     """Fail unless the cluster requires the password and an unused TOTP."""
-    digest = hmac.digest(bytes.fromhex(user.seed), (int(time.time()) // 30).to_bytes(8), "sha1")
-    otp = f"{(int.from_bytes(digest[digest[-1] & 15 :][:4]) & 0x7FFFFFFF) % 1_000_000:06}"
+    otp, client = totp(user.seed), nodes.nodes[0].client()
     for name, credential, expected in [
         ("the OTP alone", otp, False),
         ("a wrong password", f"wrong{otp}", False),
@@ -94,10 +92,8 @@ def check_both_factors(nodes: Cluster, user: User) -> None:
         ("a replay", user.password + otp, False),
         ("the password alone", user.password, False),
     ]:
-        form = urllib.parse.urlencode({"user": f"{user.login}@bench", "pass": credential}).encode()
-        with urllib.request.urlopen(f"{nodes.urls[0]}/validate/check", form, timeout=60) as reply:
-            if json.load(reply)["result"]["value"] != expected:
-                raise RuntimeError(f"unexpected result for a login with {name}")
+        if client.accepted(**{"user": f"{user.login}@bench", "pass": credential}) != expected:
+            raise RuntimeError(f"unexpected result for a login with {name}")
 
 
 def write_accounts(file: Path, users: list[User]) -> None:

@@ -7,8 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from directory import is_listening
-from servers import wait_for
+from harness.process import Process, run
 
 BASE = "DC=ad,DC=example,DC=com"
 PASSWORD = "Correct-Horse!"
@@ -19,12 +18,6 @@ LOGINS = ("member", "outsider", "newcomer")
 
 def dn(name: str) -> str:
     return f"CN={name},CN=Users,{BASE}"
-
-
-def run(*command: object) -> None:
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False)
-    if done.returncode:
-        raise RuntimeError(f"{command[0]} failed: {done.stdout}{done.stderr}")
 
 
 def entries(users: int) -> Iterator[str]:
@@ -73,9 +66,7 @@ def domain_controller(directory: Path, scratch: Path) -> Iterator[list[str]]:
     command = ["/usr/sbin/samba", "--interactive", "--model=single", f"--configfile={directory}/etc/smb.conf"]
     command += [f"--option={name}={value}" for name, value in options.items()]
     # Samba exits when its standard input is closed.
-    with log.open("w") as out, subprocess.Popen(command, stdin=subprocess.PIPE, stdout=out, stderr=out) as samba:
-        wait_for("Samba", lambda: samba.poll() is not None or is_listening(636))
-        if samba.poll() is not None:
-            raise RuntimeError(log.read_text())
+    with Process(*command, log=log, stdin=subprocess.PIPE) as samba:
+        samba.wait_for_port(636)
         server = ["--type=ad", "--server=ldaps://127.0.0.1", f"--ca-certificate={certificate}", f"--base={BASE}"]
         yield [*server, f"--account={dn('tessera')}", f"--secret-file={secret}"]

@@ -3,54 +3,23 @@
 import json
 import os
 import subprocess
-import time
-import urllib.request
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from harness.client import responds
+from harness.cluster import PASSWORD, Cluster
+from harness.paths import TARGET
+from harness.process import Process
+from harness.wait import wait_for
 from relay import OFFSET, relays
 
-RELEASE = Path(os.environ.get("CARGO_TARGET_DIR", Path(__file__).parent.parent / "target")).resolve() / "release"
+RELEASE = TARGET / "release"
 LOAD_GENERATOR = Path(os.environ.get("TESSERA_BENCH", RELEASE / "tessera-bench"))
 # The number of tokens that each load enrolls, unless its options choose the accounts.
 USERS = os.environ.get("TESSERA_BENCH_USERS")
-PASSWORD = "password of the benchmark"
-START_SECONDS = 300
-
-
-def wait_for(what: str, condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + START_SECONDS
-    while not condition():
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"timed out waiting for {what}")
-        time.sleep(0.02)
-
-
-def responds(url: str) -> bool:
-    try:
-        with urllib.request.urlopen(url, timeout=5):
-            return True
-    except OSError:
-        return False
-
-
-def metric(url: str, name: str) -> float:
-    """Return the value of a node's metric, or 0 if it is absent. `name` must include any labels."""
-    with urllib.request.urlopen(f"{url}/metrics", timeout=60) as reply:
-        lines = reply.read().decode().splitlines()
-    return sum(float(line.split()[-1]) for line in lines if line.startswith(f"{name} "))
-
-
-@contextmanager
-def running(command: list[Any], log: Path) -> Iterator[subprocess.Popen[bytes]]:
-    with log.open("w") as out, subprocess.Popen([str(arg) for arg in command], stdout=out, stderr=out) as process:
-        try:
-            yield process
-        finally:
-            process.terminate()
 
 
 @dataclass
@@ -59,7 +28,6 @@ class Server:
 
     urls: list[str]
     options: list[str]
-    pids: list[int]
 
     def command(self, clients: int, seconds: int, *extra: str) -> list[Any]:
         load = [f"--connections={clients}", f"--seconds={seconds}", *extra]
@@ -78,49 +46,31 @@ class Server:
         return report
 
 
-@dataclass
-class Cluster(Server):
-    program: Path
-    directory: Path
-
-    def run(self, *args: object) -> str:
-        """Run a CLI command as the administrator and return its output."""
-        account = {"TESSERA_URL": ",".join(self.urls), "TESSERA_USER": "admin", "TESSERA_PASSWORD": PASSWORD}
-        command = [str(arg) for arg in (self.program, *args)]
-        return subprocess.run(
-            command, env=account | {"HOME": str(self.directory)}, stdout=subprocess.PIPE, text=True, check=True
-        ).stdout
+class BenchCluster(Cluster, Server):
+    """A cluster that is also a target for the load generator."""
 
 
 @contextmanager
-def cluster(program: Path, directory: Path, port: int, nodes: int = 3, *extra: str) -> Iterator[Cluster]:
+def cluster(program: Path, directory: Path, port: int, size: int = 3, *extra: str) -> Iterator[BenchCluster]:
     """Run a durable cluster that reuses any data in the directory. Uses 20 ports."""
     directory.mkdir(exist_ok=True)
-    locations = [f"--data-dir={directory / 'nodes'}", f"--http-port={port}", f"--cluster-port={port + 10}"]
-    command = [program, "dev", "--no-demo", f"--nodes={nodes}", f"--admin-password={PASSWORD}", *locations, *extra]
-    with running(command, log := directory / "dev.log") as dev:
-        wait_for("the cluster", lambda: "is ready." in log.read_text() or dev.poll() is not None)
-        if dev.poll() is not None:
-            raise RuntimeError(log.read_text())
-        pids = [node["pid"] for node in json.loads((directory / "nodes/cluster.json").read_text())["nodes"]]
-        options = [f"--admin-password={PASSWORD}", f"--passwd-file={directory / 'bench.passwd'}"]
-        yield Cluster([f"http://127.0.0.1:{port + node}" for node in range(nodes)], options, pids, program, directory)
+    with BenchCluster(directory / "nodes", size, port=port, cluster_port=port + 10, program=program) as nodes:
+        nodes.options = [f"--admin-password={PASSWORD}", f"--passwd-file={directory / 'bench.passwd'}"]
+        # Unlike tests, benchmarks run with the default commit timeout.
+        yield nodes.start_dev(*extra, environment=os.environ)
 
 
 @contextmanager
 def three_sites(program: Path, directory: Path, port: int, round_trip_ms: int) -> Iterator[Server]:
     """Run three nodes with a round trip between any two of them. Clients stay local. Uses 20 ports."""
-    with cluster(program, directory, port) as created:
-        urls, options = created.urls, created.options
-    advertised = range(port + 10, port + 13)
-    with relays(advertised, round_trip_ms), ExitStack() as nodes:
-        pids = []
-        for number, relay in enumerate(advertised, start=1):
-            command = ["env", f"TESSERA_CLUSTER_LISTEN=127.0.0.1:{relay + OFFSET}", program, "server"]
-            command.append(f"--config={directory}/nodes/node-{number}/node.toml")
-            pids.append(nodes.enter_context(running(command, directory / f"{number}.log")).pid)
-        wait_for("the cluster", lambda: all(responds(f"{url}/readyz") for url in urls))
-        yield Server(urls, options, pids)
+    with cluster(program, directory, port) as sites:
+        sites.stop()
+        advertised = range(port + 10, port + 13)
+        with relays(advertised, round_trip_ms):
+            for node, relay in zip(sites.nodes, advertised, strict=True):
+                node.spawn(**os.environ | {"TESSERA_CLUSTER_LISTEN": f"127.0.0.1:{relay + OFFSET}"})
+            sites.wait_until_ready()
+            yield sites
 
 
 @contextmanager
@@ -134,7 +84,6 @@ def etcd(program: Path, directory: Path, port: int, round_trip_ms: int = 0) -> I
         if round_trip_ms:
             members.enter_context(relays(range(listen, listen + 3), round_trip_ms))
             listen += OFFSET
-        pids = []
         for member, (url, peer) in enumerate(zip(urls, peers, strict=True)):
             command = [
                 program,
@@ -144,13 +93,13 @@ def etcd(program: Path, directory: Path, port: int, round_trip_ms: int = 0) -> I
             ]
             command += [f"--listen-client-urls={url}", f"--advertise-client-urls={url}"]
             command += [f"--listen-peer-urls=http://127.0.0.1:{listen + member}", f"--initial-advertise-peer-urls={peer}"]
-            pids.append(members.enter_context(running(command, directory / f"{member}.log")).pid)
+            members.enter_context(Process(*command, log=directory / f"{member}.log"))
         wait_for("etcd", lambda: all(responds(f"{url}/health") for url in urls))
-        yield Server(urls, ["--yardstick=etcd"], pids)
+        yield Server(urls, ["--yardstick=etcd"])
 
 
 @contextmanager
 def yes_server(directory: Path, port: int) -> Iterator[Server]:
-    with running([LOAD_GENERATOR.with_name("yes-server"), port], directory / "yes.log") as process:
-        wait_for("yes-server", lambda: responds(f"http://127.0.0.1:{port}/"))
-        yield Server([f"http://127.0.0.1:{port}"], ["--yardstick=yes"], [process.pid])
+    with Process(LOAD_GENERATOR.with_name("yes-server"), port, log=directory / "yes.log") as process:
+        process.wait_for_port(port)
+        yield Server([f"http://127.0.0.1:{port}"], ["--yardstick=yes"])

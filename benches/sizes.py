@@ -16,7 +16,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
 
-from servers import RELEASE, Cluster, Server, cluster, metric
+from servers import RELEASE, BenchCluster, cluster
 
 LISTS = {"a page of all tokens": "page=1&pagesize=15", "the tokens of a user": "user=user7@owners"}
 
@@ -27,31 +27,31 @@ def seconds(work: Callable[[], object]) -> float:
     return time.monotonic() - start
 
 
-def fill(nodes: Cluster, size: int) -> float:
+def fill(nodes: BenchCluster, size: int) -> float:
     """Import `size` tokens, and return the duration of the import in seconds."""
     users, tokens = nodes.directory / "users", nodes.directory / "tokens.csv"
     users.write_text("".join(f"user{number}:*:{number}:1::/:/\n" for number in range(size)))
     rows = (f"T{number:07},{hashlib.sha1(b'%d' % number).hexdigest()},hotp,user{number}\n" for number in range(size))
     tokens.write_text("serial,key,type,user\n" + "".join(rows))
-    nodes.run("resolver", "add-passwd", "owners", users)
-    nodes.run("realm", "set", "owners", "--resolver=owners")
-    return seconds(lambda: nodes.run("token", "import", tokens, "--format=oathcsv", "--realm=owners"))
+    nodes.tessera("resolver", "add-passwd", "owners", users)
+    nodes.tessera("realm", "set", "owners", "--resolver=owners")
+    return seconds(lambda: nodes.tessera("token", "import", tokens, "--format=oathcsv", "--realm=owners"))
 
 
-def snapshot(nodes: Cluster) -> float:
+def snapshot(nodes: BenchCluster) -> float:
     """Snapshot all nodes at once, and return the slowest node's duration in seconds."""
-    nodes.run("cluster", "snapshot")
-    return max(metric(url, "tessera_raft_snapshot_last_seconds") for url in nodes.urls)
+    nodes.tessera("cluster", "snapshot")
+    return max(node.client().metric("tessera_raft_snapshot_last_seconds") for node in nodes.nodes)
 
 
-def max_resident_mib(nodes: Server) -> float:
+def max_resident_mib(nodes: BenchCluster) -> float:
     resident = (re.findall(r"VmRSS:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[0] for pid in nodes.pids)
     return max(map(int, resident)) / 1024
 
 
-def list_seconds(nodes: Cluster, query: str) -> float:
+def list_seconds(nodes: BenchCluster, query: str) -> float:
     name = hashlib.sha1(query.encode()).hexdigest()
-    key = nodes.run("admin", "api-key", "create", name, "--scope=admin").strip()
+    key = nodes.tessera("admin", "api-key", "create", name, "--scope=admin").strip()
     request = urllib.request.Request(f"{nodes.urls[0]}/admin/show?{query}", headers={"Authorization": f"Bearer {key}"})
 
     def fetch() -> None:
@@ -62,7 +62,7 @@ def list_seconds(nodes: Cluster, query: str) -> float:
     return median(seconds(fetch) for _ in range(21))
 
 
-def column(size: int, directory: Path, port: int, baseline: Cluster, args: argparse.Namespace) -> dict[str, str]:
+def column(size: int, directory: Path, port: int, baseline: BenchCluster, args: argparse.Namespace) -> dict[str, str]:
     with cluster(baseline.program, directory, port) as nodes:
         cells = {"import from one file": f"{fill(nodes, size):.1f} s"}
         cells["snapshot"] = f"{snapshot(nodes):.2f} s"

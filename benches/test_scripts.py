@@ -1,75 +1,59 @@
-#!/usr/bin/env python3
-"""Run the benchmark scripts once with tiny sizes, to check that they still work. `./test benches` calls this."""
+"""Run the benchmark scripts once with tiny sizes, to check that they still work.
 
-import argparse
+`tessera-bench` and `yes-server` must be next to the program. The scripts spend much of their time waiting for clusters to
+start and stop, so `--alone --jobs 3` saves time.
+"""
+
 import os
-import shlex
-import subprocess
 import sys
-import tempfile
-import time
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+import pytest
+
+from harness.paths import PROGRAM
+from harness.process import run
+
+pytestmark = [pytest.mark.benches, pytest.mark.no_namespaces]
 
 HERE = Path(__file__).resolve().parent
 ONCE = "--rounds=1 --seconds=1 --clients=4"
 # The slowest come first, so that the others run beside them.
-COMMANDS = [
-    "compare.py --program={program} --etcd=etcd --all --plot=plot.png " + ONCE,
-    "train.py {program} --tokens=20 --clients=4 --seconds=1",
-    "compare.py --program={program} --round-trip=10 " + ONCE,
-    "realistic.py --program={program} --application --users=60 --rate=20 " + ONCE,
-    "protection.py --program={program} --burst=30 " + ONCE,
-    "sizes.py --program={program} 20 " + ONCE,
-    "migration.py --program={program} --tokens=20",
-    "tokens.sh",
-    "dashboard.py --program={program} --tokens=20 --audit-rows=1 --seconds=1 --rounds=2",
-    "impact.py --program={program} --users=4 --audit-rows=20 --seconds=1 --rounds=1 --limit=inf",
-    "undo.py --program={program} --tokens=20",
-]
+COMMANDS = {
+    "compare": "compare.py --program={program} --etcd=etcd --all --plot=plot.png " + ONCE,
+    "train": "train.py {program} --tokens=20 --clients=4 --seconds=1",
+    "three_sites": "compare.py --program={program} --round-trip=10 " + ONCE,
+    "realistic": "realistic.py --program={program} --application --users=60 --rate=20 " + ONCE,
+    "protection": "protection.py --program={program} --burst=30 " + ONCE,
+    "sizes": "sizes.py --program={program} 20 " + ONCE,
+    "migration": "migration.py --program={program} --tokens=20",
+    "tokens": "tokens.sh",
+    "dashboard": "dashboard.py --program={program} --tokens=20 --audit-rows=1 --seconds=1 --rounds=2",
+    "impact": "impact.py --program={program} --users=4 --audit-rows=20 --seconds=1 --rounds=1 --limit=inf",
+    "undo": "undo.py --program={program} --tokens=20",
+}
 # Under Valgrind, a debug build takes minutes. `./test soak` runs instructions.py on the optimised build.
 # It also runs group_login.py, which needs root and a Samba domain.
-EXCLUDED = {"smoke.py", "instructions.py", "group_login.py"}
-PORTS_PER_COMMAND = 120
+EXCLUDED = {"instructions.py", "group_login.py"}
+FIRST_PORT, PORTS_PER_COMMAND = 30000, 120
 
 
-def passes(command: str, program: Path, port: int) -> bool:
-    script, *options = shlex.split(command.format(program=shlex.quote(str(program))))
-    environment = os.environ | {"TESSERA_BIN": str(program), "TESSERA_BENCH": str(program.with_name("tessera-bench"))}
+@pytest.mark.parametrize("name", COMMANDS)
+def test_script_succeeds(name: str, tmp_path: Path) -> None:
+    script, *options = (word.format(program=PROGRAM) for word in COMMANDS[name].split())
+    port = FIRST_PORT + list(COMMANDS).index(name) * PORTS_PER_COMMAND
+    environment = os.environ | {"TESSERA_BIN": str(PROGRAM), "TESSERA_BENCH": str(PROGRAM.with_name("tessera-bench"))}
     environment["TESSERA_BENCH_USERS"] = "8"
     if script == "tokens.sh":
         environment |= {"FILE": "20", "ALL": "60", "LOAD_SECONDS": "1", "IDLE_SECONDS": "0", "PORT": str(port)}
-        words = [str(HERE / script)]
+        run(HERE / script, cwd=tmp_path, env=environment)
     else:
-        words = [sys.executable, str(HERE / script), *options, f"--port={port}"]
-    start = time.monotonic()
-    with tempfile.TemporaryDirectory() as directory:
-        run = subprocess.run(words, cwd=directory, env=environment, capture_output=True, text=True, check=False)
-    result = f"FAILED: {shlex.join(words)}\n{run.stdout}{run.stderr}" if run.returncode else "ok"
-    print(f"{time.monotonic() - start:3.0f} s {script} {result}", flush=True)
-    return run.returncode == 0
+        run(sys.executable, HERE / script, *options, f"--port={port}", cwd=tmp_path, env=environment)
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("program", type=Path, help="tessera-bench and yes-server must be in the same directory")
-    parser.add_argument("scripts", nargs="*", help="file names [default: all]")
-    parser.add_argument("--port", type=int, default=30000, help="first port of a range of 2,000")
-    args = parser.parse_args()
-    executables = {path.name for path in HERE.iterdir() if path.is_file() and path.read_bytes().startswith(b"#!")}
-    scripts = set(args.scripts) or executables - EXCLUDED
-    if missing := scripts - {command.split()[0] for command in COMMANDS}:
-        sys.exit(f"COMMANDS in {__file__} has no entry for {', '.join(sorted(missing))}")
-    # The scripts spend much of their time waiting for clusters to start and stop.
-    with ThreadPoolExecutor(3) as pool:
-        runs = [
-            pool.submit(passes, command, args.program.resolve(), args.port + number * PORTS_PER_COMMAND)
-            for number, command in enumerate(COMMANDS)
-            if command.split()[0] in scripts
-        ]
-    if not all(run.result() for run in runs):
-        sys.exit("a benchmark failed")
+def test_every_script_has_a_command() -> None:
+    scripts = {path.name for path in HERE.iterdir() if path.is_file() and path.read_bytes().startswith(b"#!")}
+    assert scripts - EXCLUDED == {command.split()[0] for command in COMMANDS.values()}
 
 
-if __name__ == "__main__":
-    main()
+def test_training_needs_only_the_standard_library() -> None:
+    run(sys.executable, "-E", "-S", HERE / "train.py", "--help")

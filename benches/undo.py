@@ -5,39 +5,35 @@ Requires `cargo build --release -p tessera`.
 """
 
 import argparse
-import json
 import tempfile
-import urllib.parse
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from servers import RELEASE, Cluster, cluster
+from harness.otp import SEED, hotp
+from servers import RELEASE, BenchCluster, cluster
 from sizes import seconds
 
-# RFC 4226, appendix D.
-SEED, OTPS = b"12345678901234567890".hex(), ("755224", "287082")
+OTPS = hotp(SEED, 0), hotp(SEED, 1)
 
 
-def enroll(nodes: Cluster, count: int) -> None:
+def enroll(nodes: BenchCluster, count: int) -> None:
     """Give each of `count` users a token with its own PIN."""
     users, tokens, owners = (nodes.directory / name for name in ("users", "tokens.csv", "owners.csv"))
     users.write_text("".join(f"user{number}:*:{number}:1::/:/\n" for number in range(count)))
     tokens.write_text("".join(f"T{number:07},{SEED},hotp\n" for number in range(count)))
     owners.write_text("".join(f"T{number:07},user{number},pin{number}\n" for number in range(count)))
-    nodes.run("resolver", "add-passwd", "owners", users)
-    nodes.run("realm", "set", "owners", "--resolver=owners")
-    nodes.run("token", "import", tokens, "--format=oathcsv", "--realm=owners")
-    nodes.run("token", "assign", "--file", owners, "--realm=owners")
+    nodes.tessera("resolver", "add-passwd", "owners", users)
+    nodes.tessera("realm", "set", "owners", "--resolver=owners")
+    nodes.tessera("token", "import", tokens, "--format=oathcsv", "--realm=owners")
+    nodes.tessera("token", "assign", "--file", owners, "--realm=owners")
     # A limit makes the restore look up every owner.
-    nodes.run("policy", "set", "limit", "--scope=enrollment", "--action=maxtoken=2", "--realm=owners")
+    nodes.tessera("policy", "set", "limit", "--scope=enrollment", "--action=maxtoken=2", "--realm=owners")
 
 
-def accepted_logins(nodes: Cluster, count: int, otp: str) -> int:
+def accepted_logins(nodes: BenchCluster, count: int, otp: str) -> int:
     def log_in(number: int) -> bool:
-        form = urllib.parse.urlencode({"user": f"user{number}", "realm": "owners", "pass": f"pin{number}{otp}"})
-        with urllib.request.urlopen(f"{nodes.urls[number % 3]}/validate/check", form.encode()) as reply:
-            return bool(json.load(reply)["result"]["value"])
+        form = {"user": f"user{number}", "realm": "owners", "pass": f"pin{number}{otp}"}
+        return nodes.nodes[number % 3].client().accepted(**form)
 
     with ThreadPoolExecutor(16) as pool:
         return sum(pool.map(log_in, range(count)))
@@ -52,9 +48,9 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as directory, cluster(args.program, Path(directory), args.port) as nodes:
         enroll(nodes, args.tokens)
         before = accepted_logins(nodes, args.tokens, OTPS[0])
-        mistake = seconds(lambda: nodes.run("token", "unassign", "--realm=owners", "--yes"))
-        operation = json.loads(nodes.run("undo", "list", "--json"))["operations"][0]["id"]
-        restore = seconds(lambda: nodes.run("undo", "restore", operation))
+        mistake = seconds(lambda: nodes.tessera("token", "unassign", "--realm=owners", "--yes"))
+        operation = nodes.json("undo", "list")["operations"][0]["id"]
+        restore = seconds(lambda: nodes.tessera("undo", "restore", operation))
         replayed, after = (accepted_logins(nodes, args.tokens, otp) for otp in OTPS)
     print(f"{args.tokens:,} tokens: unassigned in {mistake:.1f} s, restored in {restore:.1f} s")
     print(f"accepted: {before:,} logins before, {replayed:,} replays, {after:,} logins after")
