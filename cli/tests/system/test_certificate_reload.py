@@ -1,55 +1,26 @@
-#!/usr/bin/env python3
-"""Replaces the certificates of a running node and checks what its TLS ports present: certificate_reload.py PROGRAM
+"""Replaces the certificates of a running node and checks what its TLS ports present."""
 
-Needs root, for a private network namespace.
-"""
-
-import contextlib
 import http.client
 import os
 import socket
 import ssl
-import subprocess
-import sys
-import tempfile
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
+import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from tools import TIMEOUT, require, wait_for
+from harness.cluster import Cluster
+from harness.process import run
+from harness.wait import TIMEOUT, wait_for
 
-PROGRAM = Path(sys.argv[1]).resolve()
-CLUSTER = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
+pytestmark = pytest.mark.deploy
+
 PUBLIC_NAME = "otp.example.com"
 HTTPS, RADSEC = 7480, 2083
-CONFIG = f"""
-[node]
-id = 1
-data_dir = "data"
-[cluster]
-id = "{CLUSTER}"
-advertise = "127.0.0.1:7580"
-bootstrap = true
-commit_timeout_ms = 60000
-key_file = "cluster.key"
-ca_file = "ca.pem"
-certificate_file = "node.pem"
-private_key_file = "node-key.pem"
-[admin]
-password = "long-enough"
-[radius]
-tls_listen = "127.0.0.1:{RADSEC}"
-client_ca_file = "ca.pem"
-[http]
-"""
-
-
-def tessera(arguments):
-    subprocess.run([PROGRAM, *arguments.split()], check=True, stdout=subprocess.DEVNULL)
 
 
 def issue(directory, seconds=3600):
@@ -66,8 +37,8 @@ def issue(directory, seconds=3600):
     return pem
 
 
-def replace_node_certificate(host):
-    tessera(f"cert node --cluster-id {CLUSTER} --node-id 1 --host {host} --ca ca.pem --ca-key ca.key --out new --key-out key")
+def replace_node_certificate(cluster, host):
+    cluster.issue_certificate(1, Path("new"), Path("key"), host)
     Path("key").replace("node-key.pem")
     return Path("new").replace("node.pem").read_text()
 
@@ -99,33 +70,36 @@ def is_accepted(pem):
     return True
 
 
-def wait_for_log(text):
-    wait_for(f"'{text}' in the log", lambda: text in Path("log").read_text())
-
-
-@contextlib.contextmanager
-def running_node(url, http_settings):
-    Path("node.toml").write_text(f'{CONFIG}url = "{url}"\n{http_settings}')
-    command = [PROGRAM, "server", "--config", "node.toml"]
-    with Path("log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as node:
-        try:
-            probe = [*command, "--check-ready"]
-            wait_for("the node", lambda: node.poll() or subprocess.run(probe, capture_output=True, check=False).returncode == 0)
-            yield
-        except Exception:
-            print(Path("log").read_text())
-            raise
-        finally:
-            node.kill()
-
-
 def switch_to(directory):
     """Switches both files at once, as the kubelet does in a secret volume."""
     Path("..data_tmp").symlink_to(directory)
     Path("..data_tmp").replace("..data")
 
 
-def check_renewal(short_lived):
+@pytest.fixture
+def cluster(tmp_path, monkeypatch):
+    """One node that is not started yet. Its directory is the current one."""
+    os.umask(0o077)
+    with Cluster(tmp_path, https=True, host="localhost") as cluster:
+        cluster.create({"radius.tls_listen": f"127.0.0.1:{RADSEC}", "radius.client_ca_file": cluster.ca})
+        monkeypatch.chdir(cluster.nodes[0].directory)
+        yield cluster
+
+
+def start(cluster, seconds=3600):
+    """Starts the node with an HTTPS certificate that is valid for so long, and returns that certificate."""
+    certificate = issue("first", seconds)
+    switch_to("first")
+    for name in ("tls.crt", "tls.key"):
+        Path(name).symlink_to(f"..data/{name}")
+    cluster.nodes[0].configure({"http.certificate_file": "tls.crt", "http.private_key_file": "tls.key"})
+    cluster.start().tessera("radius", "client", "add", "gateway", "--address=127.0.0.1", "--certificate=localhost")
+    run(cluster.program, "server", "--config=node.toml", "--check-ready")
+    return certificate
+
+
+def test_an_expired_certificate_is_renewed_without_closing_connections(cluster):
+    short_lived = start(cluster, seconds=2)
     assert presents(short_lived)
     wait_for("the certificate to expire", lambda: not is_accepted(short_lived))
     client = http.client.HTTPConnection("127.0.0.1", HTTPS)
@@ -142,54 +116,36 @@ def check_renewal(short_lived):
 
     wait_for("the renewed certificate", is_renewed)
     assert is_accepted(renewed)
-    return renewed
 
 
-def check_unusable_replacements(current):
+def test_unusable_replacements_are_ignored_until_the_pair_is_complete(cluster):
+    current = start(cluster)
     issue("expired", seconds=-60)
     switch_to("expired")
-    wait_for_log("tls.crt has expired")
+    cluster.nodes[0].wait_for_log("tls.crt has expired")
     assert presents(current)
 
     replacement = issue("next")
     Path("tls.crt").write_text(replacement)
-    wait_for_log("does not match")
+    cluster.nodes[0].wait_for_log("does not match")
     assert presents(current)
     Path("tls.key").unlink()
-    wait_for_log("cannot read")
+    cluster.nodes[0].wait_for_log("cannot read")
     assert presents(current)
     Path("next/tls.key").replace("tls.key")
     wait_for("the completed pair", lambda: presents(replacement))
 
 
-def main():
-    if "TESSERA_RELOAD_INSIDE" not in os.environ:
-        require("unshare", "ip")
-        os.environ["TESSERA_RELOAD_INSIDE"] = "1"
-        os.execvp("unshare", ["unshare", "--net", sys.executable, __file__, PROGRAM])
-    del os.environ["TESSERA_RELOAD_INSIDE"]
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    os.umask(0o077)
-    with tempfile.TemporaryDirectory(prefix="tessera-reload-") as directory, contextlib.chdir(directory):
-        tessera("key new cluster.key")
-        tessera(f"cert ca --cluster-id {CLUSTER} --out ca.pem --key-out ca.key")
-        replace_node_certificate("localhost")
-        short_lived = issue("first", seconds=2)
-        switch_to("first")
-        for name in ("tls.crt", "tls.key"):
-            Path(name).symlink_to(f"..data/{name}")
-        url = f"https://localhost:{HTTPS}"
-        with running_node(url, 'certificate_file = "tls.crt"\nprivate_key_file = "tls.key"\n'):
-            login = f"--url {url} --ca ca.pem --user admin --password long-enough --timeout {TIMEOUT}"
-            tessera(f"radius client add gateway --address 127.0.0.1 --certificate localhost {login}")
-            check_unusable_replacements(check_renewal(short_lived))
-            internal = replace_node_certificate("renamed.internal")
-            wait_for("the node certificate under its new name", lambda: presents(internal, "renamed.internal"))
-        with running_node(f"http://localhost:{HTTPS}", "plain = true\n"):
-            internal = replace_node_certificate("localhost")
-            wait_for("the node certificate without HTTPS", lambda: presents(internal, ports=[RADSEC]))
-    print("HTTPS and RADIUS over TLS picked up every replaced certificate")
+def test_the_node_certificate_is_reloaded_with_and_without_https(cluster):
+    start(cluster)
+    internal = replace_node_certificate(cluster, "renamed.internal")
+    wait_for("the node certificate under its new name", lambda: presents(internal, "renamed.internal"))
 
-
-if __name__ == "__main__":
-    main()
+    (node,) = cluster.nodes
+    node.kill()
+    node.url = f"http://localhost:{HTTPS}"
+    node.configure({"members": None, "http.certificate_file": None, "http.private_key_file": None})
+    node.configure({"http.url": node.url, "http.plain": True})
+    node.start()
+    internal = replace_node_certificate(cluster, "localhost")
+    wait_for("the node certificate without HTTPS", lambda: presents(internal, ports=[RADSEC]))

@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""Checks that no API endpoint can exhaust a node's memory: memory.py PROGRAM [TOKENS [MEBIBYTES]]
+"""Checks that no API endpoint can exhaust a node's memory.
 
 Runs a node in its own memory cgroup, as in a pod, and fills it with tokens, users and audit rows. Ten concurrent clients
 then call each path in `/openapi.json`, requesting as much data as possible. The node must never be OOM-killed and must still
@@ -8,30 +7,33 @@ answer a login after each call.
 Needs root and the memory controller, in either version of cgroups.
 """
 
-import collections
 import http.client
-import json
 import os
-import signal
-import socket
-import subprocess
-import sys
+import re
 import tempfile
-import threading
 import time
 import urllib.parse
+from collections import Counter
+from copy import deepcopy
+from functools import partial
 from pathlib import Path
 
-TOKENS, MEBIBYTES = 500_000, 1024
+import pytest
+
+from harness.cluster import Cluster
+from harness.paths import TARGET
+from harness.wait import run_concurrently
+
+pytestmark = pytest.mark.soak
+
+PROGRAM = Path(os.environ.get("TESSERA_MEMORY_BIN", TARGET / "release/tessera")).resolve()
+TOKENS = int(os.environ.get("TESSERA_MEMORY_TOKENS", "500000"))
+MEBIBYTES = int(os.environ.get("TESSERA_MEMORY_MIB", "1024"))
 CLIENTS = 10
 CALLS = Path(__file__).with_name("memory_calls.txt")
 # The number of assigned tokens.
 OWNERS = 20_000
-USER, PASSWORD = "admin", "memory-Test-1"
 TIMEOUT = 900
-# RFC 4226 appendix D.
-SEED = "3132333435363738393031323334353637383930"
-FORM = "application/x-www-form-urlencoded"
 
 
 class Cgroup:
@@ -40,110 +42,37 @@ class Cgroup:
     def __init__(self, mebibytes):
         root = Path("/sys/fs/cgroup")
         self.is_v1 = (root / "memory").is_dir()
-        self.directory = (root / "memory" if self.is_v1 else root) / f"tessera-{os.getpid()}"
-        if not self.is_v1:
+        if self.is_v1:
+            # Below our own cgroup, so that its limit still applies. A container sees that cgroup as the root.
+            own = root / "memory" / re.search(r":memory:/(.*)", Path("/proc/self/cgroup").read_text())[1]
+            root = own if own.is_dir() else root / "memory"
+        else:
             (root / "cgroup.subtree_control").write_text("+memory")
-        self.directory.mkdir()
+        self.directory = Path(tempfile.mkdtemp(prefix="tessera-", dir=root))
         limit = "memory.limit_in_bytes" if self.is_v1 else "memory.max"
         (self.directory / limit).write_text(str(mebibytes << 20))
 
-    def start(self, *command, **options):
-        join = f'echo $$ > "{self.directory}/cgroup.procs" && exec "$@"'
-        return subprocess.Popen(["sh", "-c", join, "sh", *map(str, command)], **options)
+    def wrapper(self):
+        """Returns a command that runs its arguments in this cgroup."""
+        return ["sh", "-c", f'echo $$ > "{self.directory}/cgroup.procs" && exec "$@"', "sh"]
 
     def killed(self):
         """Returns the number of OOM kills."""
         text = (self.directory / ("memory.oom_control" if self.is_v1 else "memory.events")).read_text()
         return int(dict(line.split() for line in text.splitlines()).get("oom_kill", 0))
 
-    def remove(self):
-        self.directory.rmdir()
+
+def peak(cluster, reset=False):
+    """Returns the node's peak memory in MiB. `reset` clears the peak first (see proc(5))."""
+    process = Path(f"/proc/{cluster.pids[0]}")
+    if reset:
+        (process / "clear_refs").write_text("5")
+    return int(re.search(r"VmHWM:\s*(\d+)", (process / "status").read_text())[1]) >> 10
 
 
-class Node:
-    """A single-node cluster with an administrator session."""
-
-    def __init__(self, program, directory, group):
-        self.program, self.directory, self.group = program, directory, group
-        self.port, self.session = free_port(), {}
-        ports = ["--http-port", self.port, "--cluster-port", free_port()]
-        options = ["--no-demo", "--data-dir", directory / "dev", "--admin-password", PASSWORD, *ports]
-        self.log = (directory / "dev.log").open("ab")
-        self.process = group.start(program, "dev", *options, stdout=self.log, stderr=self.log)
-        deadline = time.monotonic() + 60
-        while self.status("/readyz") != 200:
-            assert time.monotonic() < deadline and self.process.poll() is None, (directory / "dev.log").read_text()
-            time.sleep(0.2)
-        self.pid = json.loads((directory / "dev/cluster.json").read_text())["nodes"][0]["pid"]
-
-    def tessera(self, *arguments):
-        login = {"TESSERA_URL": f"http://127.0.0.1:{self.port}", "TESSERA_USER": USER, "TESSERA_PASSWORD": PASSWORD}
-        environment = {**os.environ, **login, "XDG_STATE_HOME": str(self.directory)}
-        command = [str(part) for part in (self.program, *arguments)]
-        return subprocess.run(command, check=True, env=environment, stdout=subprocess.PIPE).stdout
-
-    def login(self):
-        """Starts a session, because some endpoints do not accept API keys."""
-        client = http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT)
-        client.request("POST", "/admin/login", f"username={USER}&password={PASSWORD}", {"Content-Type": FORM})
-        reply = client.getresponse()
-        cookies = [value.partition(";")[0] for name, value in reply.getheaders() if name.lower() == "set-cookie"]
-        csrf = next(cookie.partition("=")[2] for cookie in cookies if cookie.startswith("csrf_access_token="))
-        self.session = {"Cookie": "; ".join(cookies), "X-CSRF-Token": csrf}
-        client.close()
-
-    def status(self, path):
-        try:
-            return self.call("GET", path)[0]
-        except OSError:
-            return None
-
-    def call(self, method, path, parameters="", file=None):
-        """Sends a request and returns the response status and length, discarding the body."""
-        client = http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT)
-        headers = dict(self.session)
-        try:
-            if file:
-                client.request(method, f"{path}?{parameters}", *multipart(file, headers))
-            elif method == "POST":
-                client.request(method, path, parameters, {**headers, "Content-Type": FORM})
-            else:
-                client.request(method, f"{path}?{parameters}" if parameters else path, headers=headers)
-            reply = client.getresponse()
-            length = 0
-            while part := reply.read(1 << 20):
-                length += len(part)
-            return reply.status, length
-        finally:
-            client.close()
-
-    def peak(self, reset=False):
-        """Returns the node's peak memory in MiB. `reset` clears the peak first (see proc(5))."""
-        if reset:
-            Path(f"/proc/{self.pid}/clear_refs").write_text("5")
-        lines = Path(f"/proc/{self.pid}/status").read_text().splitlines()
-        return next(int(line.split()[1]) for line in lines if line.startswith("VmHWM:")) >> 10
-
-    def stop(self):
-        self.process.send_signal(signal.SIGTERM)
-        self.process.wait(60)
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
-
-
-def multipart(file, headers):
-    """Returns the body and headers of a file upload."""
-    head = b'--part\r\nContent-Disposition: form-data; name="file"; filename="file"\r\n\r\n'
-    body = head + file.read_bytes() + b"\r\n--part--\r\n"
-    return body, {**headers, "Content-Type": "multipart/form-data; boundary=part"}
-
-
-def fill(node, count):
+def fill(cluster, count):
     """Creates the users and tokens."""
-    users, tokens, owners = (node.directory / name for name in ("users", "tokens.csv", "owners.csv"))
+    users, tokens, owners = (cluster.directory / name for name in ("users", "tokens.csv", "owners.csv"))
     user_count = min(count // 2, 100_000)
     with users.open("w") as file:
         file.writelines(f"user{n}:x:{n}:100:User Number{n},Room {n},,,user{n}@example.com:/:/\n" for n in range(user_count))
@@ -151,18 +80,18 @@ def fill(node, count):
         file.writelines(f"T{n:07},{n:040x}\n" for n in range(count))
     with owners.open("w") as file:
         file.writelines(f"T{n:07},user{n}\n" for n in range(min(user_count, OWNERS)))
-    (node.directory / "some").write_text("".join(users.read_text().splitlines(keepends=True)[:10_000]))
-    node.tessera("resolver", "add", "people", "--type", "passwd", "--file", users)
-    node.tessera("realm", "set", "people", "--resolver", "people")
-    node.tessera("realm", "default", "people")
-    node.tessera("token", "import", tokens, "--format", "oathcsv")
-    node.tessera("token", "assign", "--file", owners)
-    node.tessera("token", "init", "--type", "pw", "--serial", "PW", "--otpkey", "geheim")
+    (cluster.directory / "some").write_text("".join(users.read_text().splitlines(keepends=True)[:10_000]))
+    cluster.tessera("resolver", "add", "people", "--type", "passwd", "--file", users)
+    cluster.tessera("realm", "set", "people", "--resolver", "people")
+    cluster.tessera("realm", "default", "people")
+    cluster.tessera("token", "import", tokens, "--format", "oathcsv")
+    cluster.tessera("token", "assign", "--file", owners)
+    cluster.tessera("token", "init", "--type", "pw", "--serial", "PW", "--otpkey", "geheim")
     # Without these, invitations and the leavers job stop before they read any users. No mail is delivered.
-    node.tessera("config", "set", "selfservice.url", "https://otp.example.com")
-    node.tessera("config", "set", "leavers.enabled", "true")
-    mail = ["--server", f"127.0.0.1:{free_port()}", "--from", "otp@example.com", "--no-test"]
-    node.tessera("provider", "add", "mail", "--type", "email", *mail)
+    cluster.tessera("config", "set", "selfservice.url", "https://otp.example.com")
+    cluster.tessera("config", "set", "leavers.enabled", "true")
+    mail = ["--server", "127.0.0.1:2525", "--from", "otp@example.com", "--no-test"]
+    cluster.tessera("provider", "add", "mail", "--type", "email", *mail)
 
 
 class Call:
@@ -182,59 +111,52 @@ class Call:
         self.parameters = "&".join(rest) or parameters * (self.path == self.described)
         self.line = " ".join(line.split())
 
-
-def call_concurrently(node, call):
-    """Makes the call from all clients at once. Returns the counts by status and the largest response size."""
-    seen, longest = collections.Counter(), 0
-    replies = []
-
-    def ask():
+    def send(self, client):
+        """Returns the response status and length, discarding the body."""
+        request = self.path, self.parameters
+        if self.file:
+            head = b'--part\r\nContent-Disposition: form-data; name="file"; filename="file"\r\n\r\n'
+            body = head + self.file.read_bytes() + b"\r\n--part--\r\n"
+            request = f"{self.path}?{self.parameters}", body, {"Content-Type": "multipart/form-data; boundary=part"}
         try:
-            replies.append(node.call(call.method, call.path, call.parameters, call.file))
+            with client.open(self.method, *request) as reply:
+                return reply.status, sum(map(len, iter(lambda: reply.read(1 << 20), b"")))
         except (OSError, http.client.HTTPException) as error:
-            replies.append((type(error).__name__, 0))
-
-    clients = [threading.Thread(target=ask) for _ in range(CLIENTS)]
-    for client in clients:
-        client.start()
-    for client in clients:
-        client.join()
-    for status, length in replies:
-        seen[status] += 1
-        longest = max(longest, length)
-    return seen, longest
+            return type(error).__name__, 0
 
 
-def check_all(node, directory):
-    """Makes each call and returns its cost: peak in MiB, seconds, the replies and the longest of them."""
-    calls = [Call(line, directory) for line in CALLS.read_text().splitlines() if not line.startswith("#")]
-    results = []
-    for call in calls:
-        node.login()
-        node.peak(reset=True)
+@pytest.fixture(scope="module")
+def group():
+    group = Cgroup(MEBIBYTES)
+    yield group
+    group.directory.rmdir()
+
+
+@pytest.fixture(scope="module")
+def cluster(group, directory):
+    with Cluster(directory, program=PROGRAM) as cluster:
+        # A longer commit timeout would change how many requests are in memory at once.
+        cluster.create({"cluster.commit_timeout_ms": None}).nodes[0].start(*group.wrapper())
+        fill(cluster, TOKENS)
+        print(f"{TOKENS} tokens: {peak(cluster)} MiB peak during import")
+        yield cluster
+
+
+def test_the_node_survives_every_call(cluster, group):
+    """This is one case because memory use adds up: earlier calls fill the audit log and the undo journal."""
+    peaks = []
+    for call in (Call(line, cluster.directory) for line in CALLS.read_text().splitlines() if not line.startswith("#")):
+        # A session, because some endpoints do not accept API keys.
+        session = cluster.administrator()
+        session.timeout = TIMEOUT
+        peak(cluster, reset=True)
         start = time.monotonic()
-        seen, longest = call_concurrently(node, call)
+        replies = run_concurrently(*(partial(call.send, deepcopy(session)) for _ in range(CLIENTS)))
         seconds = time.monotonic() - start
-        assert not node.group.killed(), f"{call.line}: the node was OOM-killed"
-        assert node.call("POST", "/validate/check_s", "serial=PW&pass=geheim")[0] == 200, call.line
-        results.append((node.peak(), seconds, call.line, dict(seen), longest))
-        print(f"{node.peak():5} MiB {seconds:6.1f} s  {call.line}  {dict(seen)} {longest:,} bytes", flush=True)
-    return results
-
-
-def main(program, count=TOKENS, mebibytes=MEBIBYTES):
-    with tempfile.TemporaryDirectory(prefix="tessera-memory-") as directory:
-        group = Cgroup(mebibytes)
-        node = Node(program, Path(directory), group)
-        try:
-            fill(node, count)
-            print(f"{count} tokens: {node.peak()} MiB peak during import", flush=True)
-            peak, _, line, *_ = max(check_all(node, Path(directory)))
-            print(f"{count} tokens, {mebibytes} MiB: peak of {peak} MiB, caused by {line}")
-        finally:
-            node.stop()
-            group.remove()
-
-
-if __name__ == "__main__":
-    main(Path(sys.argv[1]).resolve(), *map(int, sys.argv[2:]))
+        assert not group.killed(), f"{call.line}: the node was OOM-killed"
+        assert session.send("POST", "/validate/check_s", "serial=PW&pass=geheim")[0] == 200, call.line
+        peaks.append((peak(cluster), call.line))
+        statuses, lengths = zip(*replies, strict=True)
+        print(f"{peak(cluster):5} MiB {seconds:6.1f} s  {call.line}  {dict(Counter(statuses))} {max(lengths):,} bytes")
+    highest, line = max(peaks)
+    print(f"{TOKENS} tokens, {MEBIBYTES} MiB: peak of {highest} MiB, caused by {line}")
