@@ -1,4 +1,4 @@
-//! Wrapped key files with shell commands. `deploy/tests/hsm.py` tests whole clusters with a PKCS#11 token.
+//! Wrapped key files with shell commands. `cli/tests/system/test_hsm.py` tests whole clusters with a PKCS#11 token.
 
 use std::time::Duration;
 
