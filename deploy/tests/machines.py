@@ -6,16 +6,14 @@ import re
 import select
 import signal
 import subprocess
-import sys
-import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from package import REPOSITORY, mount_overlay, run
-from page_blocks import named_blocks
-from tools import TIMEOUT, require, wait_for
+from harness.manual import block
+from harness.process import LOGS, require, run
+from harness.wait import TIMEOUT, wait_for
+from installed import ENVIRONMENT, System, add_script, install
 
-ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/home/operator"}
 # systemd cannot boot without changing the host's cgroups. This stand-in enables the unit with the real systemctl, then runs the
 # unit's commands as its user, with a read-only /etc. It ignores the backup timer.
 SYSTEMCTL = """#!/bin/sh -e
@@ -51,15 +49,12 @@ sys.exit("Job for tessera.service failed")
 """
 
 
-def create_network():
-    run("ip", "link", "set", "lo", "up")
+def prepare_machines(package, directory):
+    """Creates the network, installs the package as the manual says, and returns the layer for `Machine`."""
+    require("unshare", "nsenter", "systemctl", "openssl", "curl")
     run("ip", "link", "add", "lan", "up", "address", "02:00:00:00:00:10", "type", "bridge")
     run("ip", "address", "add", "192.0.2.10/24", "dev", "lan")
-
-
-def add_script(root, name, text):
-    (root / "usr/local/bin" / name).write_text(text)
-    (root / "usr/local/bin" / name).chmod(0o755)
+    return install(package, directory, block("get-started/production.md", "install"))
 
 
 def write_hosts(root, network):
@@ -71,79 +66,42 @@ def in_parallel(function, *arguments):
         return list(pool.map(function, *arguments))
 
 
-def install(package, command, directory):
-    """Installs the package on an overlay with the given command, and returns the layer with the changes."""
-    root = mount_overlay(directory)
-    add_script(root, "sudo", '#!/bin/sh\nexec "$@"\n')
-    (root / "download").mkdir()
-    (root / "download" / package.name).write_bytes(package.read_bytes())
-    # There is no network from which to fetch the recommended time daemon.
-    (root / "etc/apt/apt.conf.d/99tessera-test").write_text('APT::Install-Recommends "false";\n')
-    run("chroot", root, "sh", "-ec", f"rm -f /var/lib/man-db/auto-update; cd /download; {command}", env=ENVIRONMENT)
-    unit = run("chroot", root, "cat", "/lib/systemd/system/tessera.service")
-    add_script(root, "systemctl", SYSTEMCTL.format(**dict(re.findall(r"^(\w+)=(.*)$", unit, re.MULTILINE))))
-    add_script(root, "start-notify", START_NOTIFY)
-    for name in ("run/systemd/system", "home/operator"):
-        (root / name).mkdir(parents=True, exist_ok=True)
-    # It could be a link that leads out of the overlay.
-    (root / "etc/hosts").unlink(missing_ok=True)
-    write_hosts(root, "192.0.2")
-    run("umount", "--recursive", "--lazy", root)
-    return directory / "changes/upper"
+class Machine(System):
+    """Leaving a `with` block frees the machine's number."""
 
-
-class Machine:
     def __init__(self, number, layer):
+        super().__init__(layer, f"otp{number}")
         self.number, self.name, self.address = number, f"otp{number}.example.com", f"192.0.2.{number}"
-        directory = layer.parent / f"otp{number}"
-        self.root, self.changes = directory / "root", directory / "upper"
-        self.home = self.root / "home/operator"
-        for name in ("root", "upper", "work"):
-            (directory / name).mkdir(parents=True)
+        LOGS.add(self.root / "run/tessera.log")
+        unit = self.run("cat /lib/systemd/system/tessera.service")
+        add_script(self.root, "systemctl", SYSTEMCTL.format(**dict(re.findall(r"^(\w+)=(.*)$", unit, re.MULTILINE))))
+        add_script(self.root, "start-notify", START_NOTIFY)
+        # /etc/hosts could be a link that leads out of the overlay.
+        self.run("mkdir -p /run/systemd/system; rm -f /etc/hosts")
+        write_hosts(self.root, "192.0.2")
+        self.holder = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec sleep infinity"], stdout=subprocess.PIPE)
+        self.holder.stdout.readline()
+        self.shell = ["nsenter", f"--net=/proc/{self.holder.pid}/ns/net", *self.shell]
+        # A fixed MAC address keeps ARP caches valid when a number is reused.
         run(
-            "mount",
-            "-t",
-            "overlay",
-            "overlay",
-            "-o",
-            f"lowerdir={layer}:/,upperdir={self.changes},workdir={directory}/work",
-            self.root,
+            *f"ip link add otp{number} type veth peer name eth0 address 02:00:00:00:00:0{number} netns".split(), self.holder.pid
         )
-        for name in ("proc", "dev"):
-            run("mount", "--rbind", f"/{name}", self.root / name)
-        holder = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec sleep infinity"], stdout=subprocess.PIPE)
-        holder.stdout.readline()
-        self.shell = [
-            "nsenter",
-            f"--net=/proc/{holder.pid}/ns/net",
-            "chroot",
-            self.root,
-            "env",
-            "-C",
-            "/home/operator",
-            "sh",
-            "-ec",
-        ]
-        run("ip", "link", "add", f"otp{number}", "type", "veth", "peer", "name", "eth0", "netns", holder.pid)
         run("ip", "link", "set", f"otp{number}", "master", "lan", "up")
         self.run(f"ip link set lo up; ip address add {self.address}/24 dev eth0; ip link set eth0 up")
 
-    def attempt(self, script, stdin=""):
-        return subprocess.run(
-            [*self.shell, script], input=stdin, env=ENVIRONMENT, capture_output=True, text=True, check=False, timeout=TIMEOUT
-        )
+    def __enter__(self):
+        return self
 
-    def run(self, script, stdin=""):
-        done = self.attempt(script, stdin)
-        assert done.returncode == 0, f"{script}: {done.stdout}{done.stderr}"
-        return done.stdout
+    def __exit__(self, *_):
+        run("ip", "link", "delete", f"otp{self.number}")
+        self.holder.kill()
+        self.holder.communicate()
 
     def fails(self, script, message):
         """The command fails with this message. Unless a node is running, no file on the machine is added or removed."""
         self.run("touch /etc/tessera /var/lib .")
         before = set(self.changes.rglob("*"))
-        done = self.attempt(script)
-        assert done.returncode != 0 and message in done.stderr, f"{script}: {done.stdout}{done.stderr}"
+        super().fails(script, message)
         assert (self.root / "run/tessera.pid").exists() or set(self.changes.rglob("*")) == before, f"{script} left files behind"
 
     def answer(self, script, dialogue):
@@ -169,8 +127,7 @@ class Machine:
     def kill(self):
         pid = int((self.root / "run/tessera.pid").read_text())
         os.kill(pid, signal.SIGKILL)
-        # The test is the init process of its PID namespace, so it has adopted the node.
-        os.waitpid(pid, 0)
+        wait_for("the node to exit", lambda: not Path(f"/proc/{pid}").exists())
 
     def destroy(self):
         """Leaves a machine on which only the package is installed."""
@@ -185,25 +142,5 @@ class Machine:
         command = f"curl --fail --silent --cacert /etc/tessera/ca.pem https://{host}:7480/readyz"
         wait_for(f"{host} to be ready", lambda: self.attempt(command).returncode == 0)
 
-    def log(self):
-        path = self.root / "run/tessera.log"
-        return path.read_text() if path.exists() else ""
-
-
-def run_on_machines(count, check):
-    """Restarts the script in private namespaces, and calls `check` with that many machines."""
-    if "TESSERA_SETUP_DIRECTORY" not in os.environ:
-        require("unshare", "nsenter", "ip", "systemctl", "radclient", "oathtool", "openssl", "curl")
-        with tempfile.TemporaryDirectory(prefix="tessera-setup-") as directory:
-            command = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable, sys.argv[0]]
-            sys.exit(subprocess.run(command, env={**os.environ, "TESSERA_SETUP_DIRECTORY": directory}, check=False).returncode)
-    package = max((REPOSITORY / "target/debian").glob("tessera_*.deb"), key=lambda path: path.stat().st_mtime)
-    create_network()
-    layer = install(package, named_blocks("get-started/production.md")["install"], Path(os.environ["TESSERA_SETUP_DIRECTORY"]))
-    machines = [Machine(number, layer) for number in range(1, count + 1)]
-    try:
-        check(machines)
-    except Exception:
-        for machine in machines:
-            print(f"--- log of {machine.address}\n{machine.log()[-3000:]}", flush=True)
-        raise
+    def wait_for_three_voters(self):
+        wait_for("three voters", lambda: "3 of 3 voters" in self.run("tessera cluster status"))

@@ -1,15 +1,21 @@
-#!/usr/bin/env python3
-"""Runs the pages on production, backups and disaster recovery in sequence, on three machines. Needs root and package.py."""
+"""Runs the pages on production, backups and disaster recovery on three machines.
+
+The cases share a cluster on purpose: each recovery must leave one that survives the next disaster.
+"""
 
 import json
 import re
 import shutil
+from types import SimpleNamespace
 
-from package import run
-from page_blocks import blocks_in_order, named_blocks
-from setup_machines import Machine, in_parallel, run_on_machines, write_hosts
-from tools import wait_for
+import pytest
 
+from harness.manual import blocks_in_order, named_blocks
+from harness.otp import hotp, seed_in, totp
+from harness.wait import wait_for
+from machines import Machine, in_parallel, prepare_machines, write_hosts
+
+pytestmark = pytest.mark.deploy
 PRODUCTION = named_blocks("get-started/production.md")
 SCHEDULE, SCHEDULE_AGAIN, CREATE_BACKUP, VERIFY_BACKUP = blocks_in_order(
     "operations/backup.md", "schedule", "schedule-again", "create", "verify"
@@ -17,7 +23,7 @@ SCHEDULE, SCHEDULE_AGAIN, CREATE_BACKUP, VERIFY_BACKUP = blocks_in_order(
 RECOVER_OWNER, RENUMBER, START, RECOVER_CLUSTER, READ_STOPPED_NODE, RESTORE = blocks_in_order(
     "operations/disaster-recovery.md", "recover-owner", "renumber", "start", "recover-cluster", "read-stopped-node", "restore"
 )
-FIRST_PASSWORD, PASSWORD = "correct-horse-battery", "staple-in-a-haystack"
+FIRST_PASSWORD, NEW_PASSWORD = "correct-horse-battery", "staple-in-a-haystack"
 LOGIN = "sudo tessera login --user olga --password -"
 SKIPPED_OTPS = 10
 
@@ -34,15 +40,6 @@ def is_accepted(machine, otp):
     return result["value"]
 
 
-def seed_in(output):
-    return re.search(r"secret=(\w+)", output)[1]
-
-
-def copy(source, target, *names):
-    for name in names:
-        shutil.copy(source.home / name, target.home)
-
-
 class Token:
     """A counter-based token of alice, which allows many logins in a row."""
 
@@ -54,7 +51,7 @@ class Token:
 
     def press(self):
         self.counter += 1
-        return run("oathtool", "--hotp", "--base32", "--counter", self.counter - 1, self.seed).strip()
+        return hotp(self.seed, self.counter - 1)
 
     def log_in(self, *machines):
         for machine in machines:
@@ -75,7 +72,7 @@ def grow(machine, output, others):
     in_parallel(
         Machine.run, others, [f"{command} --host {other.name}" for command, other in zip(commands, others, strict=True)]
     )
-    wait_for("three voters", lambda: "3 of 3 voters" in machine.run("tessera cluster status"))
+    machine.wait_for_three_voters()
 
 
 def findings(machine):
@@ -92,7 +89,8 @@ def set_up(first, *others):
         machine.run(PRODUCTION["join"].replace("TOKEN", token).replace("otp2.example.com", machine.name))
 
     in_parallel(join, others, tokens)
-    code = run("oathtool", "--totp", "--base32", seed_in(first.run(PRODUCTION["enroll"]))).strip()
+    first.wait_for_three_voters()
+    code = totp(seed_in(first.run(PRODUCTION["enroll"])))
     assert is_accepted(first, code)
     token = Token(first, "DAILY")
     token.used.append(code)
@@ -104,19 +102,36 @@ def schedule_backups(first, second, third):
     assert "new backup key" in first.answer(SCHEDULE, login_dialogue(FIRST_PASSWORD))
     first.run("sudo cp /etc/tessera-backup/backup.key .")
     for machine in (second, third):
-        copy(first, machine, "backup.key")
+        shutil.copy(first.home / "backup.key", machine.home)
     assert "new backup key" not in second.answer(SCHEDULE_AGAIN, login_dialogue(FIRST_PASSWORD))
+
+
+@pytest.fixture(scope="module")
+def site(package, directory):
+    """The machines, alice's token and the Owner's current password."""
+    layer = prepare_machines(package, directory)
+    machines = [Machine(number, layer) for number in (1, 2, 3)]
+    token = set_up(*machines)
+    schedule_backups(*machines)
+    return SimpleNamespace(machines=machines, token=token, password=FIRST_PASSWORD)
+
+
+def test_second_machine_keeps_the_first_backup_key(site):
+    second = site.machines[1]
     second.run("sudo tessera backup verify /var/backups/tessera/* --backup-key backup.key")
     second.fails("tessera backup new-key other.key; sudo tessera backup enable --backup-key other.key", "holds another key")
 
 
-def lose_phone(first, third):
+def test_owner_recovers_from_a_lost_phone(site):
+    first, _, third = site.machines
     first.run("tessera token init --type totp --owner olga --realm linotp_admins --pin 4711")
     first.run(findings(first)["admin_mfa_missing"]["command"])
     assert "OTP" in third.attempt(LOGIN, FIRST_PASSWORD).stderr
-    third.answer(RECOVER_OWNER, [("assword", PASSWORD), ("repeat", PASSWORD), *login_dialogue(PASSWORD)])
+    third.answer(RECOVER_OWNER, [("assword", NEW_PASSWORD), ("repeat", NEW_PASSWORD), *login_dialogue(NEW_PASSWORD)])
+    site.password = NEW_PASSWORD
     third.run("sudo tessera admin api-key create robot --scope audit")
     first.fails("tessera token list", "not authenticated")
+    first.run(LOGIN, site.password)
 
 
 def move(machines, network):
@@ -125,15 +140,18 @@ def move(machines, network):
         machine.renumber(network)
 
 
-def renumber_in_dns(machines):
+def test_machines_are_renumbered_in_dns(site):
+    machines = site.machines
     move(machines, "203.0.113")
     for machine in machines:
         write_hosts(machine.root, "203.0.113")
         machine.run(START)
+    site.token.log_in(*machines)
 
 
-def renumber_in_configuration(machines):
+def test_machines_are_renumbered_in_the_configuration(site):
     """DNS is updated only afterwards, so every address that the cluster has stored is dead."""
+    machines = site.machines
     move(machines, "198.51.100")
     for machine in machines:
         swapped = {machines[0].address: machine.address, machine.address: machines[0].address}
@@ -144,13 +162,16 @@ def renumber_in_configuration(machines):
     for machine in machines:
         machine.wait_until_ready(machine.address)
     # The saved session leads to the old address.
-    machines[0].run(LOGIN, PASSWORD)
+    machines[0].run(LOGIN, site.password)
     wait_for("the new addresses", lambda: "example.com" not in machines[0].run("tessera cluster status --json"))
     for machine in machines:
         write_hosts(machine.root, "198.51.100")
+    site.token.log_in(*machines)
 
 
-def lose_two(first, second, survivor, token):
+def test_cluster_is_rebuilt_from_one_survivor(site):
+    (first, second, survivor), token = site.machines, site.token
+    survivor.run(LOGIN, site.password)
     stolen = Token(first, "STOLEN")
     stolen.log_in(first)
     survivor.run("sudo tessera token disable STOLEN; sudo tessera token list")
@@ -166,7 +187,7 @@ def lose_two(first, second, survivor, token):
     survivor.run(START)
 
     output = survivor.answer(RECOVER_CLUSTER, [("stay off?", "y")])
-    survivor.run(LOGIN, PASSWORD)
+    survivor.run(LOGIN, site.password)
     token.check_used_otps(survivor)
     grow(survivor, output, [first, second])
     token.counter += SKIPPED_OTPS
@@ -178,7 +199,7 @@ def lose_two(first, second, survivor, token):
     stolen.log_in(survivor)
 
     assert "backup_node_lost" in findings(survivor)
-    first.answer(SCHEDULE_AGAIN, login_dialogue(PASSWORD))
+    first.answer(SCHEDULE_AGAIN, login_dialogue(site.password))
     assert "backup_node_lost" not in findings(survivor)
     search = "tessera audit search --action admin/disable"
     wait_for("the old audit rows on a new node", lambda: "STOLEN" in first.attempt(search).stdout)
@@ -197,7 +218,8 @@ def check_failed_restores(machine):
         machine.fails(RESTORE.replace(right, wrong), message)
 
 
-def lose_all(first, second, third, token):
+def test_cluster_is_rebuilt_from_a_backup(site):
+    (first, second, third), token = site.machines, site.token
     first.run("rm backup.key; cd /etc/tessera; sudo cp cluster.key ca.pem ca-key.pem ~")
     first.run(CREATE_BACKUP)
     assert "all opened" in first.run(VERIFY_BACKUP)
@@ -212,28 +234,8 @@ def lose_all(first, second, third, token):
     assert "no_recent_backup" in output and "backup_node_lost" not in output, output
     first.fails(RESTORE, "already exists")
     first.run("cmp ca.pem /etc/tessera/ca.pem")
-    first.answer(SCHEDULE_AGAIN, login_dialogue(PASSWORD))
+    first.answer(SCHEDULE_AGAIN, login_dialogue(site.password))
     token.check_used_otps(first)
     grow(first, output, [second, third])
     token.counter += SKIPPED_OTPS
     token.log_in(first, second, third)
-
-
-def check_all(machines):
-    token = set_up(*machines)
-    schedule_backups(*machines)
-    print("three nodes, a login at each by name, backups on two", flush=True)
-    lose_phone(machines[0], machines[2])
-    print("the Owner is back in without her phone", flush=True)
-    for renumber in (renumber_in_dns, renumber_in_configuration):
-        renumber(machines)
-        token.log_in(*machines)
-    print("all machines have new addresses", flush=True)
-    lose_two(*machines, token)
-    print("three nodes from one survivor", flush=True)
-    lose_all(*machines, token)
-    print("three nodes from a backup", flush=True)
-
-
-if __name__ == "__main__":
-    run_on_machines(3, check_all)

@@ -1,18 +1,22 @@
-"""Tests scheduled backups with the installed package. Called by package.py, which creates the node's keys.
+"""Scheduled backups with the installed package.
 
 systemd does not run here, so the test runs the unit's command as the unit's user.
 """
 
 import json
 import re
-import shlex
-import ssl
-import subprocess
+import signal
 import time
-import urllib.request
 
-from tools import TIMEOUT, wait_for
+import pytest
 
+from harness.client import Client
+from harness.cluster import CLUSTER_ID
+from harness.process import Process
+from harness.wait import TIMEOUT, wait_for
+from installed import ENVIRONMENT, System, as_user, install
+
+pytestmark = pytest.mark.deploy
 URL = "https://127.0.0.1:7480"
 LOGIN = "--user admin --password long-enough --timeout 120"
 ENABLE = f"tessera backup enable {LOGIN}"
@@ -24,7 +28,7 @@ CONFIG = f"""
 id = 1
 data_dir = "/var/lib/tessera"
 [cluster]
-id = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
+id = "{CLUSTER_ID}"
 advertise = "127.0.0.1:7580"
 bootstrap = true
 commit_timeout_ms = 60000
@@ -42,28 +46,11 @@ password = "long-enough"
 """
 
 
-def as_user(user, command):
-    return f"setpriv --reuid {user} --regid {user} --clear-groups --no-new-privs {command}"
-
-
-class Machine:
-    def __init__(self, root):
-        self.root = root
+class BackupMachine(System):
+    def __init__(self, layer):
+        super().__init__(layer)
         unit = dict(re.findall(r"^(\w+)=(.*)$", self.run("cat /lib/systemd/system/tessera-backup.service"), re.MULTILINE))
         self.job = as_user(unit["User"], f"env -i {unit['Environment']} {unit['ExecStart']} --timeout 120")
-
-    def attempt(self, script):
-        command = ["chroot", self.root, "sh", "-ec", script]
-        return subprocess.run(command, capture_output=True, text=True, check=False, timeout=TIMEOUT)
-
-    def run(self, script):
-        done = self.attempt(script)
-        assert done.returncode == 0, f"{script}: {done.stdout}{done.stderr}"
-        return done.stdout
-
-    def fails(self, script, message):
-        done = self.attempt(script)
-        assert done.returncode != 0 and message in done.stderr, f"{script}: {done.stdout}{done.stderr}"
 
     def admin(self, command):
         return json.loads(self.attempt(f"tessera {command} {SERVER} {LOGIN} --json").stdout)
@@ -72,18 +59,35 @@ class Machine:
         return set(self.run(f"ls {directory}").split())
 
     def last_verified(self):
-        context = ssl.create_default_context(cafile=self.root / "etc/tessera/ca.pem")
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
-        with opener.open(f"{URL}/metrics", timeout=TIMEOUT) as reply:
-            found = re.search(rb"^tessera_backup_verified_timestamp_seconds (\d+)$", reply.read(), re.MULTILINE)
+        metrics = Client(URL, ca=self.root / "etc/tessera/ca.pem").text("/metrics")
+        found = re.search(r"^tessera_backup_verified_timestamp_seconds (\d+)$", metrics, re.MULTILINE)
         return found and int(found[1])
 
     def doctor_warns(self):
         return any(finding["code"] == "no_recent_backup" for finding in self.admin("doctor")["findings"])
 
 
-def check_failed_attempts(machine):
-    """A failed attempt does not enable the timer, and a backup that was downloaded but not stored does not count."""
+@pytest.fixture(scope="module")
+def layer(package, directory):
+    return install(package, directory)
+
+
+@pytest.fixture
+def machine(layer, tmp_path):
+    """A new system with a running node and no backups."""
+    machine = BackupMachine(layer)
+    machine.install_example_configuration()
+    (machine.root / "etc/tessera/node.toml").write_text(CONFIG)
+    machine.run("install -d -m 700 -o tessera -g tessera /var/lib/tessera")
+    server = as_user("tessera", "tessera server --config /etc/tessera/node.toml")
+    with Process(*machine.shell, f"exec {server}", log=tmp_path / "node.log", env=ENVIRONMENT) as machine.node:
+        wait_for("the node", lambda: machine.node.check_running() or machine.attempt(f"{server} --check-ready").returncode == 0)
+        wait_for("the backup metric", lambda: machine.last_verified() == 0)
+        yield machine
+        machine.node.kill()
+
+
+def test_failed_attempts_neither_enable_the_timer_nor_count_as_backups(machine):
     machine.fails(machine.job, "tessera backup enable")
     machine.fails(as_user("tessera", ENABLE), "use sudo")
     machine.fails(ENABLE.replace("long-enough", "wrong"), "Bad username or password")
@@ -97,9 +101,11 @@ def check_failed_attempts(machine):
     assert machine.backups() == {"filler"} and not (machine.root / TIMER_LINK).is_symlink()
     assert machine.last_verified() == 0 and machine.doctor_warns()
     machine.run(f"umount {DIRECTORY}; rmdir {DIRECTORY}")
+    machine.run(ENABLE)
+    assert len(machine.backups()) == len(machine.admin("admin api-key list")) == 1
 
 
-def check_scheduled_runs(machine):
+def test_job_keeps_the_newest_backups(machine):
     machine.run(f"{ENABLE} --keep 2")
     (first,) = machine.backups()
     assert (machine.root / TIMER_LINK).is_symlink() and not machine.doctor_warns()
@@ -109,7 +115,8 @@ def check_scheduled_runs(machine):
     assert len(machine.backups()) == 2 and first not in machine.backups()
 
 
-def check_privileges(machine):
+def test_job_and_node_have_separate_privileges(machine):
+    machine.run(ENABLE)
     machine.fails(as_user("tessera-backup", "cat /etc/tessera/cluster.key"), "Permission denied")
     for path in (DIRECTORY, "/etc/tessera-backup"):
         machine.fails(as_user("tessera", f"ls {path}"), "Permission denied")
@@ -117,8 +124,8 @@ def check_privileges(machine):
         machine.fails(f"TESSERA_API_KEY=$(cat /etc/tessera-backup/api.key) tessera {command} {SERVER}", "lacks the scope")
 
 
-def check_reconfiguration(machine):
-    """Enabling again, here with a saved login, replaces a revoked API key and keeps the backup key."""
+def test_enabling_again_replaces_a_revoked_api_key_and_keeps_the_backup_key(machine):
+    machine.run(f"{ENABLE} --keep 2")
     backups = machine.backups()
     (key,) = machine.admin("admin api-key list")
     machine.admin(f"admin api-key revoke {key['name']}")
@@ -136,7 +143,7 @@ def check_reconfiguration(machine):
     assert "all opened" in machine.run(f"tessera backup verify {DIRECTORY}/{max(backups)} {keys}")
 
 
-def check_calls_to_systemd(machine):
+def test_systemd_runs_the_job_once_before_the_timer_is_enabled(machine):
     machine.run("mkdir -p /run/systemd/system /mock")
     (machine.root / "mock/systemctl").write_text('#!/bin/sh\necho "$*" >> /mock/calls\n')
     machine.run(f"chmod +x /mock/systemctl; PATH=/mock:$PATH {ENABLE}; rmdir /run/systemd/system")
@@ -144,27 +151,13 @@ def check_calls_to_systemd(machine):
     assert calls == ["daemon-reload", "start tessera-backup.service", "enable --now tessera-backup.timer"], calls
 
 
-def check_backups(root):
-    machine = Machine(root)
-    (root / "etc/tessera/node.toml").write_text(CONFIG)
-    machine.run("install -d -m 700 -o tessera -g tessera /var/lib/tessera")
-    server = as_user("tessera", "env TESSERA_LOG_LEVEL=error tessera server --config /etc/tessera/node.toml")
-    with subprocess.Popen(["chroot", root, *shlex.split(server)]) as node:
-        try:
-            wait_for("the node", lambda: node.poll() or machine.attempt(f"{server} --check-ready").returncode == 0)
-            wait_for("the backup metric", lambda: machine.last_verified() == 0)
-            check_failed_attempts(machine)
-            check_scheduled_runs(machine)
-            check_privileges(machine)
-            check_reconfiguration(machine)
-            check_calls_to_systemd(machine)
-        finally:
-            node.kill()
-    backups = machine.backups("/srv/otp")
+def test_backups_and_keys_survive_a_stopped_node_and_a_purge(machine):
+    machine.run(f"{ENABLE} --directory /srv/otp --schedule hourly --keep 1")
+    machine.node.stop(signal.SIGKILL)
+    backups, root = machine.backups("/srv/otp"), machine.root
     machine.fails(f"{machine.job} --connect-retry 1", "cannot connect")
     assert machine.backups("/srv/otp") == backups
-
-
-def check_purged(root):
+    machine.run("dpkg --purge tessera")
+    assert (root / "etc/tessera/cluster.key").exists(), "the cluster key was removed with the package"
     assert (root / "etc/tessera-backup/backup.key").exists() and any((root / "srv/otp").iterdir())
     assert not (root / TIMER_LINK).is_symlink() and not list(root.glob("etc/systemd/system/tessera-backup.*"))

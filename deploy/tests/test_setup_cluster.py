@@ -1,20 +1,21 @@
-#!/usr/bin/env python3
-"""Runs docs/get-started/production.md on machines with the Debian package that package.py has built. Needs root."""
+"""Runs docs/get-started/production.md on machines with the Debian package."""
 
 import http.server
-import itertools
 import json
 import re
 import ssl
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
 
-from package import run
-from page_blocks import blocks_in_order
-from setup_machines import Machine, in_parallel, run_on_machines
-from tools import wait_for
+import pytest
 
+from harness.manual import blocks_in_order
+from harness.otp import hotps, seed_in, totp
+from harness.process import require, run
+from harness.wait import wait_for
+from machines import Machine, in_parallel, prepare_machines
+
+pytestmark = pytest.mark.deploy
 _, CREATE, JOIN, NEW_TOKEN, ENROLL, LOGIN = blocks_in_order(
     "get-started/production.md", "install", "create", "join", "new-token", "enroll", "login"
 )
@@ -42,104 +43,104 @@ class Gateway:
             "tessera token init --type hmac --owner alice --realm office --pin 1234\n"
             "tessera radius client add vpn --address 192.0.2.10 --realm office"
         )
-        self.seed, self.secret = re.search(r"secret=(\w+)", output)[1], output.split()[-1]
-        self.counter = itertools.count()
+        self.otps, self.secret = hotps(seed_in(output)), output.split()[-1]
 
     def log_in(self, machine):
-        otp = run("oathtool", "--hotp", "--base32", "--counter", next(self.counter), self.seed).strip()
-        request = f"User-Name=alice,User-Password=1234{otp},Message-Authenticator=0x00"
+        request = f"User-Name=alice,User-Password=1234{next(self.otps)},Message-Authenticator=0x00"
         assert "Access-Accept" in run("radclient", "-r", 30, "-t", 2, machine.address, "auth", self.secret, input=request)
 
 
-def create_cluster(first, second, third):
-    (first.home / "admin-password").write_text("short\n")
-    first.fails(CREATE, "at least 8 characters")
+@pytest.fixture(scope="module")
+def layer(package, directory):
+    return prepare_machines(package, directory)
+
+
+@pytest.fixture(scope="module")
+def machines(layer):
+    """The cluster that the page creates. Each machine keeps what setup has printed."""
+    first, *others = machines = [Machine(number, layer) for number in (1, 2, 3)]
     (first.home / "admin-password").write_text(f"{PASSWORD}\n")
-    first.fails("tessera setup", "--host is missing")
-    first.fails(f"{CREATE} --http-port 7580", "cannot listen on TCP port 7580")
-    first.fails(f"{CREATE} --http-port 443", "below 1024")
-    output = first.run(CREATE)
+    first.output = first.run(CREATE)
+    others[0].output, others[1].output = in_parallel(Machine.run, others, map(join, tokens_in(first.output)))
+    first.wait_for_three_voters()
+    return machines
+
+
+@pytest.fixture(scope="module")
+def first(machines):
+    return machines[0]
+
+
+@pytest.fixture(scope="module")
+def seed(first):
+    """Creates alice, and returns the seed of her TOTP token."""
+    return seed_in(first.run(ENROLL))
+
+
+@pytest.fixture(scope="module")
+def gateway(first, seed):
+    require("radclient")
+    return Gateway(first)
+
+
+@pytest.fixture
+def spare(layer):
+    with Machine(6, layer) as machine:
+        yield machine
+
+
+def test_invalid_options_leave_nothing_behind(spare):
+    create = CREATE.replace("otp1.example.com", spare.name)
+    (spare.home / "admin-password").write_text("short\n")
+    spare.fails(create, "at least 8 characters")
+    (spare.home / "admin-password").write_text(f"{PASSWORD}\n")
+    spare.fails("tessera setup", "--host is missing")
+    spare.fails(f"{create} --http-port 7580", "cannot listen on TCP port 7580")
+    spare.fails(f"{create} --http-port 443", "below 1024")
+
+
+def test_setup_prints_the_next_steps(first, machines):
+    output, tokens = first.output, tokens_in(first.output)
     assert "/etc/tessera/cluster.key" in output and "no_spare_voter" in output, output
-    tokens = tokens_in(output)
     assert len(tokens) == 2 and all(join(token) in output for token in tokens), output
-    for output in in_parallel(Machine.run, [second, third], map(join, tokens)):
-        assert "no_recent_backup" in output, output
-    wait_for("three voters", lambda: "3 of 3 voters" in first.run("tessera cluster status"))
+    for machine in machines[1:]:
+        assert "no_recent_backup" in machine.output
+
+
+def test_setup_does_not_overwrite_a_node(first):
     first.fails(CREATE, "already exists")
-    for machine in (first, second, third):
+
+
+def test_nodes_are_enabled_and_expose_no_secrets(first, machines):
+    tokens = tokens_in(first.output)
+    for machine in machines:
         machine.wait_until_ready(machine.name)
         machine.run("test -L /etc/systemd/system/multi-user.target.wants/tessera.service")
         assert not machine.run("find /etc/tessera /var/lib/tessera -ignore_readdir_race -perm /007")
         patterns = " ".join(f"-e {secret}" for secret in [PASSWORD, *(token.split(".")[0] for token in tokens)])
         assert not machine.attempt(f"grep -rl {patterns} /etc/tessera /var/lib/tessera /run/tessera.log").stdout
-    return tokens
 
 
-def check_first_login(first):
-    seed = re.search(r"secret=(\w+)", first.run(ENROLL))[1]
-    login = LOGIN.replace("CODE", run("oathtool", "--totp", "--base32", seed).strip())
+def test_first_login_is_accepted_once(first, seed):
+    login = LOGIN.replace("CODE", totp(seed))
     assert '"value": true' in first.run(login)
     assert '"value": false' in first.run(login)
 
 
-def check_bad_tokens(first, spare, used):
+def test_every_node_answers_radius(machines, gateway):
+    for machine in machines:
+        gateway.log_in(machine)
+
+
+def test_used_revoked_and_expired_tokens_are_rejected(first, spare):
     expired = json.loads(first.run(f"{NEW_TOKEN} --lifetime 1 --json"))
-    revoked, token = (tokens_in(first.run(NEW_TOKEN))[0] for _ in range(2))
+    used, revoked = tokens_in(first.output)[0], tokens_in(first.run(NEW_TOKEN))[0]
     first.run(f"tessera cluster remove {revoked.split('-')[0]}")
-
-    def altered(position):
-        return token[:position] + ("b" if token[position] == "a" else "a") + token[position + 1 :]
-
     spare.fails(join(used), "has already been used")
     spare.fails(join(used, "otp3.example.com"), "has already been used")
     spare.fails(join(revoked), "was revoked")
-    spare.fails(join(altered(10)), "is invalid")
-    spare.fails(join(altered(50)), "does not match the setup token")
-    spare.fails(join(token[:-1]), "is malformed")
-    spare.fails(join(token, "192.0.2.10"), "cannot connect to")
-    spare.fails(f"{join(token)} --host otp1.example.com", "--replace 1")
-    check_server_without_ca_key(first, spare, token)
     wait_for("the token to expire", lambda: time.time() > expired["expires"] + 2)
     spare.fails(join(expired["token"]), "has expired")
-    # The token has survived all that, and works exactly once when it is sent to all nodes at the same time.
-    (spare.home / "token").write_text(f"{token}\n")
-    command = "tessera setup join otp{0}.example.com --token-file token --dir race{0}"
-    command += " --http-port 800{0} --cluster-port 900{0} --no-radius"
-    results = in_parallel(spare.attempt, map(command.format, (1, 2, 3)))
-    assert sum("has already been used" in done.stderr for done in results) == 2, results
-    assert len(list(spare.home.glob("race*"))) == 1, results
-    audit = first.run("tessera audit search --action 'cluster/setup/*' --json")
-    assert spare.address in audit and "is invalid" in audit and token.split(".")[0] not in audit, audit
-    assert "olga@" in first.run("tessera audit search --action admins/setup-token --json")
-
-
-def check_interruption(first, others, spare):
-    """Setup removes its files if it is interrupted. The cluster is paused, so that the command cannot finish first."""
-    [token] = tokens_in(first.run(NEW_TOKEN))
-    for machine in others:
-        machine.run("kill -STOP $(cat /run/tessera.pid)")
-    for name in ("INT", "TERM", "HUP"):
-        interrupt = f"until [ -e /etc/tessera/node.toml ]; do sleep 0.1; done; kill -{name} $$"
-        spare.fails(f"({interrupt}) & exec {join(token)}", "")
-
-    def is_reported_unready():
-        return "leader" in first.attempt("tessera server --config /etc/tessera/node.toml --check-ready").stderr
-
-    wait_for("--check-ready to name the cause", is_reported_unready)
-    for machine in others:
-        machine.run("kill -CONT $(cat /run/tessera.pid)")
-    wait_for("three voters", lambda: "3 of 3 voters" in first.attempt("tessera cluster status").stdout)
-
-
-def check_key_files(machine):
-    """A key that is stored with the CA certificate is not published, and `sudo` keeps the key file readable."""
-    machine.run("cd /etc/tessera; cp -p ca.pem saved.pem; cat ca-key.pem >> ca.pem")
-    reply = machine.run("curl --silent --cacert /etc/tessera/saved.pem https://otp1.example.com:7480/cluster/setup")
-    assert "only certificates" in reply and "PRIVATE KEY" not in reply
-    machine.run("cd /etc/tessera; mv saved.pem ca.pem")
-    for owner, mode in [("tessera", 600), ("root", 640)]:
-        machine.run(f"install -o {owner} -g tessera -m {mode} /etc/tessera/cluster.key copy.key; tessera key add copy.key")
-        assert machine.run("stat -c %U:%G:%a copy.key").strip() == f"{owner}:tessera:{mode}"
 
 
 def check_server_without_ca_key(first, spare, token):
@@ -157,6 +158,7 @@ def check_server_without_ca_key(first, spare, token):
         def log_request(self, *_):
             requests.append(self.requestline)
 
+    spare.run(OWN_CERTIFICATE)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(spare.home / "own.pem", spare.home / "own-key.pem")
     with http.server.HTTPServer(("192.0.2.10", 7480), Proxy) as server:
@@ -167,47 +169,80 @@ def check_server_without_ca_key(first, spare, token):
     assert requests == ["GET /cluster/setup HTTP/1.1"], requests
 
 
-def check_questions(first, second):
-    """Sets up a second cluster on terminals. Its first node has the operator's own HTTPS certificate."""
-    dialogue = [
-        ("Name or address", "otp4.example.com"),
-        ("RADIUS", "y"),
-        ("own HTTPS", "y"),
-        ("chain file", "own.pem"),
-        ("key file", "own-key.pem"),
-        ("first administrator", "olga"),
-        ("New password", PASSWORD),
-        ("repeat", PASSWORD),
-    ]
-    screen = first.answer(
-        "tessera setup --nodes 2 --alias otp.example.com --certificate-lifetime 8640000 --ca own.pem", dialogue
+def test_token_survives_mistakes_and_works_once(first, spare):
+    [token] = tokens_in(first.run(NEW_TOKEN))
+
+    def altered(position):
+        return token[:position] + ("b" if token[position] == "a" else "a") + token[position + 1 :]
+
+    spare.fails(join(altered(10)), "is invalid")
+    spare.fails(join(altered(50)), "does not match the setup token")
+    spare.fails(join(token[:-1]), "is malformed")
+    spare.fails(join(token, "192.0.2.10"), "cannot connect to")
+    spare.fails(f"{join(token)} --host otp1.example.com", "--replace 1")
+    check_server_without_ca_key(first, spare, token)
+    # The token has survived all that, and works exactly once when it is sent to all nodes at the same time.
+    (spare.home / "token").write_text(f"{token}\n")
+    command = "tessera setup join otp{0}.example.com --token-file token --dir race{0}"
+    command += " --http-port 800{0} --cluster-port 900{0} --no-radius"
+    results = in_parallel(spare.attempt, map(command.format, (1, 2, 3)))
+    assert sum("has already been used" in done.stderr for done in results) == 2, results
+    assert len(list(spare.home.glob("race*"))) == 1, results
+    audit = first.run("tessera audit search --action 'cluster/setup/*' --json")
+    assert spare.address in audit and "is invalid" in audit and token.split(".")[0] not in audit, audit
+    assert "olga@" in first.run("tessera audit search --action admins/setup-token --json")
+
+
+def test_interrupted_setup_removes_its_files(machines, spare):
+    """The cluster is paused, so that the command cannot finish first."""
+    first, *others = machines
+    [token] = tokens_in(first.run(NEW_TOKEN))
+    for machine in others:
+        machine.run("kill -STOP $(cat /run/tessera.pid)")
+    try:
+        for name in ("INT", "TERM", "HUP"):
+            interrupt = f"until [ -e /etc/tessera/node.toml ]; do sleep 0.1; done; kill -{name} $$"
+            spare.fails(f"({interrupt}) & exec {join(token)}", "")
+        check = "tessera server --config /etc/tessera/node.toml --check-ready"
+        wait_for("--check-ready to name the cause", lambda: "leader" in first.attempt(check).stderr)
+    finally:
+        for machine in others:
+            machine.run("kill -CONT $(cat /run/tessera.pid)")
+    wait_for("three voters", lambda: "3 of 3 voters" in first.attempt("tessera cluster status").stdout)
+
+
+def test_key_stored_with_the_ca_certificate_is_not_published(first):
+    first.run("cd /etc/tessera; cp -p ca.pem saved.pem; cat ca-key.pem >> ca.pem")
+    reply = first.run("curl --silent --cacert /etc/tessera/saved.pem https://otp1.example.com:7480/cluster/setup")
+    first.run("cd /etc/tessera; mv saved.pem ca.pem")
+    assert "only certificates" in reply and "PRIVATE KEY" not in reply
+
+
+def test_editing_a_key_file_as_root_keeps_it_readable(first):
+    for owner, mode in [("tessera", 600), ("root", 640)]:
+        first.run(f"install -o {owner} -g tessera -m {mode} /etc/tessera/cluster.key copy.key; tessera key add copy.key")
+        assert first.run("stat -c %U:%G:%a copy.key").strip() == f"{owner}:tessera:{mode}"
+
+
+def test_machine_without_a_name_uses_its_address(first, spare):
+    [token] = tokens_in(first.run(NEW_TOKEN))
+    spare.run(f"sed -i /{spare.name}/d /etc/hosts")
+    assert f"must use the IP address {spare.address}" in spare.run(f"{join(token)} --dir nameless 2>&1")
+
+
+def test_rejected_node_reports_the_reason(first, spare):
+    """The service exits while systemctl waits for it, and setup still gives the cluster's reason."""
+    [token] = tokens_in(first.run(NEW_TOKEN))
+    (spare.home / "systemctl").write_text(
+        "#!/bin/sh\nsed -i '/^join /s/..$//' /var/lib/tessera/start-request\nexec /usr/local/bin/systemctl \"$@\"\n"
     )
-    assert "no_spare_voter" in screen and PASSWORD not in screen, screen
-    [token] = tokens_in(screen)
-    dialogue = [("Setup token", token), ("Name or address", "otp5.example.com"), ("own HTTPS", "")]
-    screen = second.answer(f"tessera setup join otp4.example.com --user olga --password {PASSWORD}", dialogue)
-    assert "no_spare_voter" in screen and "UDP 1812" in screen and token not in screen, screen
-    assert "DNS:otp.example.com" in second.run("openssl x509 -in /var/lib/tessera/node.pem -noout -text")
-    assert second.attempt("openssl x509 -in /var/lib/tessera/node.pem -checkend 8640001").returncode == 1
-    check_rights(second)
+    spare.fails(f"chmod +x systemctl; PATH=$PWD:$PATH {join(token)}", "the cluster rejected the node")
 
 
-def check_rights(machine):
-    """Neither an API key nor an administrator who may only manage members can create a setup token."""
-    output = machine.run("tessera admin api-key create robot --scope cluster --scope system --scope admin")
-    machine.fails(f"{NEW_TOKEN} --api-key {re.search(r'tsk[.][!-~]+', output)[0]}", "lacks the scope")
-    machine.run("tessera admin add eve --role helpdesk --new-password -", PASSWORD)
-    machine.run("tessera policy set members --scope cluster --action members --admin eve")
-    as_eve = f"--user eve --password {PASSWORD}"
-    machine.run(f"tessera cluster token {as_eve}")
-    machine.fails(f"{NEW_TOKEN} {as_eve}", "permission")
-    machine.fails("tessera admin set-password eve --new-password password1", "most common")
-    machine.fails(f"tessera admin set-password olga --new-password {PASSWORD}", "--current-password")
-    machine.run(f"tessera admin set-password olga --current-password - --new-password {PASSWORD}", PASSWORD)
-
-
-def replace_first_node(first, second, gateway):
+def test_first_node_can_be_replaced(machines, gateway):
     """The first machine is lost with all its files, and comes back with a token from another node."""
+    first, second, _ = machines
+    first.run("sudo tessera backup enable")
     first.kill()
     first.run("rm -r /etc/tessera/* /var/lib/tessera")
     gateway.log_in(second)
@@ -221,31 +256,14 @@ def replace_first_node(first, second, gateway):
     output = first.run(replace.stdout)
     first.run("cp hosts /etc/hosts")
     assert "ready at https://otp1.example.com" in output and "backup_node_lost" in output, output
-    wait_for("three voters", lambda: "3 of 3 voters" in second.run("tessera cluster status"))
+    second.wait_for_three_voters()
     gateway.log_in(first)
     # The job has survived on the reused machine.
     first.run("sudo systemctl start tessera-backup")
     assert "backup_node_lost" not in second.attempt("tessera doctor").stdout
 
 
-def check_nameless_machine(first, spare):
-    [token] = tokens_in(first.run(NEW_TOKEN))
-    spare.run(f"cp /etc/hosts hosts; sed -i /{spare.name}/d /etc/hosts")
-    assert f"must use the IP address {spare.address}" in spare.run(f"{join(token)} --dir nameless 2>&1")
-    spare.run("cp hosts /etc/hosts")
-
-
-def check_rejected_node(first, spare):
-    """The service exits while systemctl waits for it, and setup still gives the cluster's reason."""
-    [token] = tokens_in(first.run(NEW_TOKEN))
-    (spare.home / "systemctl").write_text(
-        "#!/bin/sh\nsed -i '/^join /s/..$//' /var/lib/tessera/start-request\nexec /usr/local/bin/systemctl \"$@\"\n"
-    )
-    spare.fails(f"chmod +x systemctl; PATH=$PWD:$PATH {join(token)}", "the cluster rejected the node")
-    spare.run("rm -r /etc/tessera/* /var/lib/tessera /run/tessera.pid")
-
-
-def check_renewal(machines, gateway):
+def test_certificates_are_renewed(machines, gateway):
     """Replaces the CA and shortens the lifetime. Two nodes then outlive their certificates while the third is down."""
     first, *others = machines
     cluster = re.search(r'^id = "(.*)"', first.run("cat /etc/tessera/node.toml"), re.MULTILINE)[1]
@@ -281,31 +299,56 @@ def check_renewal(machines, gateway):
     gateway.log_in(first)
     others[0].kill()
     gateway.log_in(first)
+    others[0].start()
 
 
-def check_all(machines):
-    first, second, third, fourth, fifth = machines
-    tokens = create_cluster(first, second, third)
-    check_first_login(first)
-    gateway = Gateway(first)
-    for machine in (first, second, third):
-        gateway.log_in(machine)
-    print("three commands, three nodes, a RADIUS login at each", flush=True)
-    first.run("sudo tessera backup enable")
-    fourth.run(OWN_CERTIFICATE)
-    check_bad_tokens(first, fourth, tokens[0])
-    check_interruption(first, [second, third], fourth)
-    check_key_files(first)
-    check_nameless_machine(first, fourth)
-    check_rejected_node(first, fourth)
-    print("bad tokens and interruptions leave nothing behind", flush=True)
-    with ThreadPoolExecutor() as pool:
-        questions = pool.submit(check_questions, fourth, fifth)
-        replace_first_node(first, second, gateway)
-        check_renewal([first, second, third], gateway)
-        questions.result()
-    print("interactive setup, a replaced first node, a replaced CA, renewed certificates", flush=True)
+@pytest.fixture(scope="module")
+def interactive_cluster(layer):
+    """Sets up a second cluster on terminals. Its first node has the operator's own HTTPS certificate."""
+    first, second = Machine(4, layer), Machine(5, layer)
+    first.run(OWN_CERTIFICATE)
+    dialogue = [
+        ("Name or address", "otp4.example.com"),
+        ("RADIUS", "y"),
+        ("own HTTPS", "y"),
+        ("chain file", "own.pem"),
+        ("key file", "own-key.pem"),
+        ("first administrator", "olga"),
+        ("New password", PASSWORD),
+        ("repeat", PASSWORD),
+    ]
+    first.output = first.answer(
+        "tessera setup --nodes 2 --alias otp.example.com --certificate-lifetime 8640000 --ca own.pem", dialogue
+    )
+    [token] = tokens_in(first.output)
+    dialogue = [("Setup token", token), ("Name or address", "otp5.example.com"), ("own HTTPS", "")]
+    second.output = second.answer(f"tessera setup join otp4.example.com --user olga --password {PASSWORD}", dialogue)
+    return first, second
 
 
-if __name__ == "__main__":
-    run_on_machines(5, check_all)
+def test_interactive_setup_does_not_echo_secrets(interactive_cluster):
+    first, second = (machine.output for machine in interactive_cluster)
+    assert "no_spare_voter" in first and PASSWORD not in first
+    assert "no_spare_voter" in second and tokens_in(first)[0] not in second
+
+
+def test_joining_node_inherits_the_options(interactive_cluster):
+    _, second = interactive_cluster
+    assert "UDP 1812" in second.output
+    assert "DNS:otp.example.com" in second.run("openssl x509 -in /var/lib/tessera/node.pem -noout -text")
+    assert second.attempt("openssl x509 -in /var/lib/tessera/node.pem -checkend 8640001").returncode == 1
+
+
+def test_setup_tokens_and_password_changes_are_restricted(interactive_cluster):
+    """Neither an API key nor an administrator who may only manage members can create a setup token."""
+    _, machine = interactive_cluster
+    output = machine.run("tessera admin api-key create robot --scope cluster --scope system --scope admin")
+    machine.fails(f"{NEW_TOKEN} --api-key {re.search(r'tsk[.][!-~]+', output)[0]}", "lacks the scope")
+    machine.run("tessera admin add eve --role helpdesk --new-password -", PASSWORD)
+    machine.run("tessera policy set members --scope cluster --action members --admin eve")
+    as_eve = f"--user eve --password {PASSWORD}"
+    machine.run(f"tessera cluster token {as_eve}")
+    machine.fails(f"{NEW_TOKEN} {as_eve}", "permission")
+    machine.fails("tessera admin set-password eve --new-password password1", "most common")
+    machine.fails(f"tessera admin set-password olga --new-password {PASSWORD}", "--current-password")
+    machine.run(f"tessera admin set-password olga --current-password - --new-password {PASSWORD}", PASSWORD)

@@ -1,14 +1,22 @@
 """Computes OTPs with the standard library only, so that no expected value comes from the program under test."""
 
+import base64
 import hashlib
 import hmac
 import itertools
+import re
 import struct
 import time
 from collections.abc import Iterator
 
 # RFC 4226, appendix D.
 SEED = b"12345678901234567890".hex()
+
+
+def seed_in(text: str) -> str:
+    """Returns the seed of the first `otpauth:` URL in the text."""
+    secret = re.findall(r"secret=(\w+)", text)[0]
+    return base64.b32decode(secret + "=" * (-len(secret) % 8)).hex()
 
 
 def truncated(mac: bytes, digits: int) -> str:
