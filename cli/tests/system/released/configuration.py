@@ -6,10 +6,11 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from client import Client
-from program import Program
-from servers import CLOSED_PORT, MAIL, WEB, YUBICO_KEY
+from harness.client import Client
+from harness.cluster import Cluster
+from released.servers import CLOSED_PORT, MAIL, WEB, YUBICO_KEY
 
+ADMIN_PASSWORD = "Stored-2026-geheim"
 # Keeps a challenge open for as long as the data set is used.
 CENTURY = "3000000000"
 SETTINGS = {
@@ -52,7 +53,7 @@ POLICIES: list[tuple[str, str, str, str, dict[str, str]]] = [
 ]
 
 
-def resolvers(program: Program, admin: Client, directory: Path) -> None:
+def resolvers(cluster: Cluster, admin: Client, directory: Path) -> None:
     """Creates resolvers of every type, and their realms."""
     password = subprocess.run(["openssl", "passwd", "-6", "geheim"], capture_output=True, text=True, check=True).stdout.strip()
     people = [("alice", "Alice Adams"), ("bob", "Bob Brown"), ("jörg", "Jörg Müller")]
@@ -69,8 +70,8 @@ def resolvers(program: Program, admin: Client, directory: Path) -> None:
 
     # The path is relative to a node's data directory, so that the data set is relocatable.
     admin.post("/system/setResolver", name="files", type="passwdresolver", fileName="%(here)s/../../users")
-    program.administer("resolver", "add", "kept", "--type", "passwd", "--file", directory / "kept", "--in-cluster")
-    program.administer("user", "import", directory / "staff.csv", "--resolver", "imported", "--plaintext-passwords")
+    cluster.tessera("resolver", "add", "kept", "--type", "passwd", "--file", directory / "kept", "--in-cluster")
+    cluster.tessera("user", "import", directory / "staff.csv", "--resolver", "imported", "--plaintext-passwords")
     admin.post("/system/setResolver", name="portal", type="sqlresolver", **sql_parameters())
     admin.post("/system/setResolver", name="directory", type="ldapresolver", **ldap_parameters())
     specs = {name: resolver["spec"] for name, resolver in admin.get("/system/getResolvers").items()}

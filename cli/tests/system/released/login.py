@@ -1,11 +1,12 @@
 """A login attempt and its expected result. The field names are stored in the archives and must not change."""
 
 import dataclasses
+import itertools
 from typing import Any
 
-import otp
-from client import Client
-from servers import Servers
+from harness import otp
+from harness.client import Client
+from released.servers import Servers
 
 
 @dataclasses.dataclass
@@ -42,3 +43,12 @@ class Login:
         elif self.way:
             password += otp.GENERATORS[self.way](**self.arguments)
         return client.accepted(**who, **{"pass": password})
+
+
+def wrong_results(logins: list[Login], urls: list[str], servers: Servers) -> list[str]:
+    """Attempts the logins, rotating across the nodes, and describes those with an unexpected result."""
+    return [
+        f"{login.about}: not {login.accepted}"
+        for login, url in zip(logins, itertools.cycle(urls))
+        if login.is_accepted(url, servers) != login.accepted
+    ]

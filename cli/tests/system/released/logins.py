@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from login import Login
-from tokens import DPW_SEED, MOTP_SEED, OCRA, OCRA_COUNTER, SEED, SEED_32, SEED_64, YUBICO_ID, YUBIKEY, YUBIKEY_ID
+from released.login import Login
+from released.tokens import DPW_SEED, MOTP_SEED, OCRA, OCRA_COUNTER, SEED, SEED_32, SEED_64, YUBICO_ID, YUBIKEY, YUBIKEY_ID
 
 ALICE, BOB, JOERG = {"user": "alice"}, {"user": "bob"}, {"user": "jörg"}
 PAULA = {"user": "paula", "realm": "portal"}

@@ -8,7 +8,6 @@ import contextlib
 import dataclasses
 import json
 import re
-import subprocess
 import sys
 import tempfile
 import threading
@@ -17,18 +16,19 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import configuration
-import logins
-import tokens
-from client import Client
-from login import Login
-from namespaces import enter_namespaces
-from program import PASSWORD, Cluster, Program, wait_for
-from servers import Servers
-from view import view
+from harness.client import Client
+from harness.cluster import Cluster
+from harness.paths import REPOSITORY
+from harness.process import run
+from harness.wait import wait_for
+from released import configuration, logins, tokens
+from released.login import Login, wrong_results
+from released.namespaces import enter_namespaces
+from released.servers import Servers
+from released.view import view
 
 HERE = Path(__file__).resolve().parent
-SOURCE = HERE.parents[2] / "node/src/backup/inspect.rs"
+SOURCE = REPOSITORY / "node/src/backup/inspect.rs"
 # The kinds of records, as `tessera backup verify` names them, and the format level that added them.
 KINDS = {
     "tokens": 1,
@@ -53,19 +53,19 @@ KINDS = {
     "lists of upgrades": 2,
 }
 # These files are specific to a machine or run, and `tessera dev` recreates them.
-EXCLUDED = ("cluster.json", "node.log")
+EXCLUDED = ("cluster.json", "cluster.log", "node.log")
 
 
 class DataSetBuilder:
     """Populates a running cluster and records the expected state for later versions."""
 
-    def __init__(self, directory: Path, program: Program, cluster: Cluster, servers: Servers) -> None:
-        self.directory, self.program, self.cluster, self.servers = directory, program, cluster, servers
+    def __init__(self, directory: Path, cluster: Cluster, servers: Servers) -> None:
+        self.directory, self.cluster, self.servers = directory, cluster, servers
         self.admin = cluster.administrator()
 
     def make(self) -> dict[str, Any]:
         """Creates all records in dependency order and returns the contents of `expected.json`."""
-        configuration.resolvers(self.program, self.admin, self.directory / "cluster")
+        configuration.resolvers(self.cluster, self.admin, self.directory / "cluster")
         configuration.settings(self.admin)
         configuration.providers(self.admin)
         configuration.policies(self.admin)
@@ -83,12 +83,12 @@ class DataSetBuilder:
         self.invite_nodes()
         self.delete_reports()
         self.trim_audit_log()
-        self.program.run("backup", "new-key", self.directory / "backup.key")
+        self.cluster.tessera("backup", "new-key", self.directory / "backup.key")
         self.make_snapshot()
         counts = self.make_backups()
         self.export_audit_log()
         return {
-            "version": self.program.run("--version").split()[1],
+            "version": self.cluster.tessera("--version").split()[1],
             "made": now,
             "key": key,
             "counts": counts,
@@ -97,21 +97,19 @@ class DataSetBuilder:
         }
 
     def log_in(self, attempts: list[Login]) -> None:
-        """Performs the logins, rotating across the nodes."""
-        for number, login in enumerate(attempts):
-            url = self.cluster.urls[number % 3]
-            assert login.is_accepted(url, self.servers) is login.accepted, f"{login.about}: not {login.accepted}"
+        wrong = wrong_results(attempts, self.cluster.urls, self.servers)
+        assert not wrong, wrong
 
     def change_cluster_key(self) -> None:
         """Rotates the cluster key, so that the data has PINs under two keys."""
-        self.program.run("key", "add", self.directory / "cluster/cluster.key")
+        self.cluster.tessera("key", "add", self.directory / "cluster/cluster.key")
         wait_for("the second key", lambda: all(2 in node["keys"] for node in self.admin.get("/cluster/keys")["nodes"]))
-        self.program.administer("key", "rotate")
+        self.cluster.tessera("key", "rotate")
 
     def invite_nodes(self) -> None:
         """Creates one revoked and one pending node invitation."""
         self.admin.post("/cluster/token")
-        self.program.administer("cluster", "remove", 4)
+        self.cluster.tessera("cluster", "remove", 4)
         self.admin.post("/cluster/token")
 
     def delete_reports(self) -> None:
@@ -143,9 +141,9 @@ class DataSetBuilder:
     def make_snapshot(self) -> None:
         """Takes a snapshot on each node, with every kind of record and with log entries after it."""
         with self.short_lived_records():
-            self.program.administer("cluster", "snapshot")
+            self.cluster.tessera("cluster", "snapshot")
             # If every kind of record still exists now, it is also in the snapshot.
-            self.back_up(self.program.directory / "after-snapshot.backup", "--backup-key", self.directory / "backup.key")
+            self.back_up(self.directory.parent / "after-snapshot.backup", "--backup-key", self.directory / "backup.key")
         self.log_in([Login("hmac, after the snapshot", True, logins.ALICE, "1234", *logins.hotp(6))])
         self.admin.post("/admin/init", type="hmac", serial="BEHIND", otpkey=tokens.SEED)
         self.admin.post("/system/setConfig", key="behind.snapshot", value="yes")
@@ -166,15 +164,15 @@ class DataSetBuilder:
 
     def back_up(self, file: Path, *options: str | Path) -> dict[str, int]:
         """Makes a backup, and checks that it has every kind of record."""
-        content = json.loads(self.program.administer("backup", "create", file, *options, "--json"))
+        content = json.loads(self.cluster.tessera("backup", "create", file, *options, "--json"))
         missing = kinds(content["level"]) - content["counts"].keys()
         assert not missing, f"the data set has no {missing}"
         return content["counts"]
 
     def export_audit_log(self) -> None:
         """Exports the audit log, with the key that verifies its signatures."""
-        (self.directory / "audit-key.pem").write_text(self.program.administer("audit", "key"))
-        self.program.administer("audit", "export", self.directory / "trail.jsonl")
+        (self.directory / "audit-key.pem").write_text(self.cluster.tessera("audit", "key"))
+        self.cluster.tessera("audit", "export", self.directory / "trail.jsonl")
 
 
 def kinds(level: int) -> set[str]:
@@ -188,17 +186,18 @@ def main() -> None:
     """Creates and archives the data set."""
     enter_namespaces()
     with tempfile.TemporaryDirectory(prefix="tessera-released-") as name:
-        program, directory = Program(Path(sys.argv[1]).resolve(), Path(name)), Path(name, "set")
-        archive = HERE / f"{program.run('--version').split()[1]}.tar.gz"
+        program, directory = Path(sys.argv[1]).resolve(), Path(name, "set")
+        archive = HERE / f"{run(program, '--version').split()[1]}.tar.gz"
         assert not archive.exists(), f"{archive} is frozen"
         directory.mkdir()
-        options = ("--nodes", 3, "--data-dir", directory / "cluster", "--admin-password", PASSWORD, "--no-demo")
-        with Servers() as servers, Cluster(program, "dev", *options) as cluster:
-            expected = DataSetBuilder(directory, program, cluster, servers).make()
+        cluster = Cluster(directory / "cluster", 3, password=configuration.ADMIN_PASSWORD, program=program)
+        with Servers() as servers, cluster:
+            expected = DataSetBuilder(directory, cluster.start_dev(), servers).make()
+            cluster.stop()
         (directory / "expected.json").write_text(json.dumps(expected, ensure_ascii=False, indent=1, sort_keys=True))
         options = ["--owner=0", "--group=0", *(f"--exclude={name}" for name in EXCLUDED)]
         parts = sorted(part.name for part in directory.iterdir())
-        subprocess.run(["tar", "--create", "--gzip", "--file", archive, "--directory", directory, *options, *parts], check=True)
+        run("tar", "--create", "--gzip", "--file", archive, "--directory", directory, *options, *parts)
         print(f"{archive.name}: {archive.stat().st_size >> 10} KiB")
 
 

@@ -1,4 +1,4 @@
-"""Isolates a test in network and PID namespaces, so that the stored ports are free and no process outlives the test."""
+"""Isolates `make.py` in network and PID namespaces, so that the stored ports are free and no process outlives it."""
 
 import os
 import subprocess

@@ -1,6 +1,6 @@
 """Mock external servers for the data set's tokens. They capture messages and accept preconfigured OTPs.
 
-Their ports are stored in the data. The ports are free because the test has its own network namespace (`namespaces.py`).
+Their ports are stored in the data. The ports are free because the test has its own network namespace.
 """
 
 import base64
@@ -18,7 +18,7 @@ import urllib.parse
 from http.server import BaseHTTPRequestHandler
 from typing import Any
 
-from mock_latency import simulate_latency
+from harness.wait import simulate_latency
 
 WEB, MAIL, RADIUS = 8001, 8025, 1812
 CLOSED_PORT = 9

@@ -2,9 +2,9 @@
 
 from typing import Any
 
-import otp
-from client import Client
-from servers import RADIUS, RADIUS_SECRET, WEB
+from harness import otp
+from harness.client import Client
+from released.servers import RADIUS, RADIUS_SECRET, WEB
 
 # The seeds of RFC 4226, and of RFC 6238 for the longer hashes.
 SEED = "3132333435363738393031323334353637383930"

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Any
 
-from client import Client
+from harness.client import Client
 
 
 def view(admin: Client) -> dict[str, Any]:
