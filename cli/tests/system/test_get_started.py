@@ -1,8 +1,4 @@
-#!/usr/bin/env python3
-"""Runs the commands of try-it.md and migrate.md in docs/get-started as printed: get_started.py PROGRAM
-
-Needs root, for a private network and a private /etc/hosts.
-"""
+"""Runs the commands of try-it.md and migrate.md in docs/get-started as printed."""
 
 import http.server
 import json
@@ -10,17 +6,19 @@ import os
 import shutil
 import sqlite3
 import ssl
-import subprocess
-import sys
-import tempfile
 import threading
 from contextlib import closing, contextmanager
-from pathlib import Path
 
-from package import REPOSITORY, run
-from page_blocks import blocks_in_order
-from tools import TIMEOUT, require, wait_for
+import pytest
 
+from harness.cluster import LONG_COMMIT_TIMEOUT
+from harness.manual import blocks_in_order
+from harness.otp import hotp
+from harness.paths import PROGRAM, REPOSITORY
+from harness.process import Process, require, run
+from harness.wait import TIMEOUT, wait_for
+
+pytestmark = pytest.mark.deploy
 SAMPLES = REPOSITORY / "cli/tests/it/migrate/samples"
 SERIAL = "OATH0001"
 
@@ -28,47 +26,43 @@ SERIAL = "OATH0001"
 class Terminal:
     """A user's shell in an empty directory. Exported variables carry over from one command to the next."""
 
-    def __init__(self, home, program):
+    def __init__(self, home):
         self.home = home
         (home / "bin").mkdir(parents=True)
-        (home / "bin/tessera").symlink_to(program)
+        (home / "bin/tessera").symlink_to(PROGRAM)
         self.environment = {"HOME": str(home), "PATH": f"{home}/bin:{os.environ['PATH']}"}
 
     def run(self, commands):
         shell = ["bash", "-euo", "pipefail", "-c", f"{commands}\nenv -0 > .environment"]
-        output = run(*shell, cwd=self.home, env=self.environment, stdin=subprocess.DEVNULL, timeout=TIMEOUT)
+        output = run(*shell, cwd=self.home, env=self.environment, timeout=TIMEOUT)
         self.environment = dict(item.split("=", 1) for item in (self.home / ".environment").read_text().split("\0")[:-1])
         return output
 
     @contextmanager
     def cluster(self, command):
-        """Keeps `tessera dev` running, and yields the file with its output."""
-        log = self.home / "dev.log"
-        # Requests must not time out on a slow machine.
-        environment = {**self.environment, "TESSERA_CLUSTER_COMMIT_TIMEOUT_MS": "60000"}
-        with log.open("w") as file:
-            process = subprocess.Popen(
-                ["bash", "-c", f"exec {command}"], cwd=self.home, env=environment, stdout=file, stderr=file
-            )
-        try:
-            wait_for("the cluster to start", lambda: "Ctrl-C" in log.read_text() or process.poll() is not None)
-            assert process.poll() is None, log.read_text()
-            yield log
-        finally:
-            process.terminate()
-            process.wait(TIMEOUT)
+        """Keeps `tessera dev` running."""
+        environment = self.environment | LONG_COMMIT_TIMEOUT
+        with Process("bash", "-c", f"exec {command}", log=self.home / "dev.log", cwd=self.home, env=environment) as dev:
+            dev.expect("Ctrl-C")
+            dev.check_running()
+            yield dev
 
 
-def check_try_it(terminal):
+@pytest.fixture
+def terminal(tmp_path):
+    require("curl", "jq", "oathtool", "openssl")
+    return Terminal(tmp_path)
+
+
+def test_try_it_rejects_a_replay_and_survives_the_leader(terminal):
     start, enroll, replay, failover = blocks_in_order("get-started/try-it.md", "start", "enroll", "replay", "failover")
-    with terminal.cluster(start) as log:
+    with terminal.cluster(start) as dev:
         assert "otpauth://hotp/" in terminal.run(enroll)
         assert terminal.run(replay).split() == ["true", "false"]
         output = terminal.run(f"{failover}\nexport leader")
         assert output.startswith("true\n") and "2 of 3 voters" in output, output
-        restart = f"node-{terminal.environment['leader']}/node.toml"
-        wait_for("the command that restarts the old leader", lambda: restart in log.read_text())
-    print("try-it.md: a login, a rejected replay, a login after the leader's death", flush=True)
+        # The command that restarts the old leader.
+        dev.expect(f"node-{terminal.environment['leader']}/node.toml")
 
 
 class OldInstallation:
@@ -126,9 +120,11 @@ class AcceptLogin(http.server.BaseHTTPRequestHandler):
         pass
 
 
-@contextmanager
+@pytest.fixture
 def old_server(terminal):
     """Serves https://old.example.com, which accepts every login. Nodes started from the terminal trust its certificate."""
+    (terminal.home / "hosts").write_text("127.0.0.1 localhost old.example.com\n")
+    run("mount", "--bind", terminal.home / "hosts", "/etc/hosts")
     terminal.run(
         "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout old-key.pem -out old.pem "
         "-subj /CN=old -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:old.example.com\n"
@@ -143,7 +139,8 @@ def old_server(terminal):
         server.shutdown()
 
 
-def check_migration(terminal, product):
+@pytest.mark.parametrize("product", ["linotp", "privacyidea"])
+def test_migration_and_rollback_accept_no_otp_twice(terminal, old_server, product):
     check, copy, forward, status, sync, switch, back = blocks_in_order(
         "get-started/migrate.md", "check", "run", "forward", "status", "sync", "switch", "back"
     )
@@ -152,11 +149,11 @@ def check_migration(terminal, product):
     terminal.environment.update(old=str(old.config), losses="all")
 
     def accepts(counter):
-        otp = run("oathtool", "--hotp", "--counter", counter, token["seed"]).strip()
+        otp = hotp(token["seed"], counter)
         form = f"user={token['login']['user']}&realm={token['login']['realm']}&pass={token['pin']}{otp}"
         return json.loads(terminal.run(f"curl -s http://127.0.0.1:7480/validate/check -d '{form}'"))["result"]["value"]
 
-    with old_server(terminal), terminal.cluster("tessera dev --no-demo --admin-password correct-horse"):
+    with terminal.cluster("tessera dev --no-demo --admin-password correct-horse"):
         terminal.run("tessera login --url http://127.0.0.1:7480 --user admin --password correct-horse")
         old.import_users(terminal)
         assert "the key file matches" in terminal.run(check)
@@ -174,25 +171,3 @@ def check_migration(terminal, product):
         terminal.run(back)
         old.execute((terminal.home / "back.sql").read_text())
         assert old.counter() == first + 3
-    print(f"migrate.md: from {product} and back, without accepting an OTP twice", flush=True)
-
-
-def main():
-    program = Path(sys.argv[1]).resolve()
-    if "TESSERA_GET_STARTED_DIRECTORY" not in os.environ:
-        require("unshare", "ip", "curl", "jq", "oathtool", "openssl")
-        with tempfile.TemporaryDirectory(prefix="tessera-get-started-") as directory:
-            command = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable, __file__, program]
-            environment = {**os.environ, "TESSERA_GET_STARTED_DIRECTORY": directory}
-            sys.exit(subprocess.run(command, env=environment, check=False).returncode)
-    directory = Path(os.environ["TESSERA_GET_STARTED_DIRECTORY"])
-    run("ip", "link", "set", "lo", "up")
-    (directory / "hosts").write_text("127.0.0.1 localhost old.example.com\n")
-    run("mount", "--bind", directory / "hosts", "/etc/hosts")
-    check_try_it(Terminal(directory / "try-it", program))
-    for product in ("linotp", "privacyidea"):
-        check_migration(Terminal(directory / product, program), product)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,72 +1,72 @@
-#!/usr/bin/env python3
-"""Tests wrapped cluster keys on real processes: hsm.py PROGRAM
+"""Wrapped cluster keys, with SoftHSM and the recipes of docs/operations/cluster-key.md.
 
-Uses SoftHSM and the systemd-creds recipe of docs/operations/cluster-key.md.
-If `vault` follows the program, tests that recipe instead.
 strace records everything that Tessera writes, so the search for unwrapped keys also covers deleted files.
-
-Requires root. Everything runs in private namespaces and is removed on exit.
 """
 
 import base64
+import contextlib
 import itertools
 import json
 import os
 import re
 import shlex
 import shutil
-import ssl
-import subprocess
-import sys
-import tempfile
-import urllib.request
+import signal
 from pathlib import Path
+from unittest.mock import patch
 
-from softhsm import MODULE, PIN, Token
-from tools import TIMEOUT, require, wait_for
+import pytest
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-HERE = Path(__file__).resolve().parent
-PROGRAM = Path(sys.argv[1]).resolve()
-PASSWORD = "correct-horse-battery"
-SEED = "3132333435363738393031323334353637383930"
+from harness.cluster import ADMIN, LONG_COMMIT_TIMEOUT, PASSWORD, Node
+from harness.manual import block
+from harness.otp import SEED, hotps
+from harness.paths import PROGRAM
+from harness.process import Process, attempt, output_of, require, run
+from harness.softhsm import MODULE, PIN, Token
+from harness.wait import TIMEOUT, wait_for
+
+PROXY = Path(__file__).with_name("hsm") / "proxy.c"
 TRACE = "strace -D -f -qq --seccomp-bpf -e trace=write,writev,pwrite64,pwritev,execve -y -xx -s 1000000".split()
 TRACES, PORTS = itertools.count(), itertools.count(8000)
+# The nodes of the current case.
+NODES = []
+
+
+def strace():
+    return [*TRACE, "-o", f"{next(TRACES)}.trace"]
 
 
 def traced(arguments):
-    return [*TRACE, "-o", f"{next(TRACES)}.trace", PROGRAM, *shlex.split(arguments)]
-
-
-def attempt(arguments):
-    done = subprocess.run(traced(arguments), capture_output=True, text=True, check=False, timeout=TIMEOUT)
+    done = attempt(*strace(), PROGRAM, *shlex.split(arguments), timeout=TIMEOUT)
     with Path("output").open("a") as log:
         log.write(done.stdout + done.stderr)
     return done
 
 
 def tessera(arguments):
-    done = attempt(arguments)
-    assert done.returncode == 0, f"{arguments}: {done.stdout}{done.stderr}"
-    return done.stdout
+    return output_of(traced(arguments))
 
 
 def fails(arguments, message):
-    done = attempt(arguments)
+    done = traced(arguments)
     output = done.stdout + done.stderr
     assert done.returncode in (1, 2) and message in output and PIN not in output, f"{arguments}: {output}"
 
 
 def recipe(name):
-    manual = (HERE.parents[1] / "docs/operations/cluster-key.md").read_text()
-    return re.search(rf"<!-- test: {name} -->\n```\w+\n(.*?)```", manual, re.DOTALL)[1]
+    return block("operations/cluster-key.md", name)
 
 
-class Node:
+class TracedNode(Node):
+    """A node that `tessera setup` creates."""
+
     def __init__(self, name):
-        self.directory, self.port = Path(name), next(PORTS)
-        self.key, self.config, self.log = (self.directory / file for file in ("cluster.key", "node.toml", "log"))
+        self.port, self.key = next(PORTS), Path(name, "cluster.key")
+        super().__init__(Path(name), f"https://127.0.0.1:{self.port}", Path(name, "ca.pem"))
+        NODES.append(self)
         self.machine = f"--dir {name} --host 127.0.0.1 --http-port {self.port} --cluster-port {next(PORTS)} --no-radius"
-        self.connection = f"--url https://127.0.0.1:{self.port} --ca {name}/ca.pem --timeout 90"
+        self.connection = f"--url {self.url} --ca {self.ca} --timeout 90"
         self.server = f"server --config {self.config}"
 
     def create(self, options=""):
@@ -75,28 +75,16 @@ class Node:
         return [f"setup join 127.0.0.1:{self.port} --token {entry['token']}" for entry in reply["tokens"]]
 
     def start(self, **environment):
-        with self.log.open("a") as log:
-            self.process = subprocess.Popen(traced(self.server), stdout=log, stderr=log, env={**os.environ, **environment})
-        wait_for("the node to be ready", self.is_ready)
-
-    def is_ready(self):
-        assert self.process.poll() is None, self.log.read_text()
-        context = ssl.create_default_context(cafile=self.directory / "ca.pem")
-        try:
-            with urllib.request.urlopen(f"https://127.0.0.1:{self.port}/readyz", context=context, timeout=TIMEOUT):
-                return True
-        except OSError:
-            return False
+        super().start(*strace(), **os.environ, **environment)
 
     def stop(self):
-        self.process.terminate()
-        assert self.process.wait(TIMEOUT) == 0
+        super().stop(signal.SIGTERM)
 
     def admin(self, command):
         return json.loads(tessera(f"{command} {self.connection} --json"))
 
     def key_findings(self):
-        findings = json.loads(attempt(f"doctor {self.connection} --json").stdout)["findings"]
+        findings = json.loads(traced(f"doctor {self.connection} --json").stdout)["findings"]
         return {finding["code"]: finding["names"] for finding in findings if finding["code"].startswith("key_file")}
 
     def edit_keys(self, command, argument=""):
@@ -104,9 +92,6 @@ class Node:
 
     def wait_for_keys(self, ids):
         wait_for(f"keys {ids}", lambda: all(node["keys"] == ids for node in self.admin("key status")["nodes"]))
-
-    def wait_for_log(self, message):
-        wait_for(message, lambda: message in self.log.read_text())
 
     def convert(self, settings, method):
         """Wraps the key file of a running node."""
@@ -118,7 +103,7 @@ class Node:
 class User:
     def __init__(self, node):
         node.admin(f"token init --type hmac --serial T1 --otpkey {SEED} --pin 1234")
-        self.otps = iter(subprocess.check_output(["oathtool", "--window=200", SEED], text=True).split())
+        self.otps = hotps(SEED)
 
     def log_in(self, *nodes):
         for node in nodes:
@@ -126,7 +111,7 @@ class User:
 
 
 def calls(name):
-    """Returns the IDs of the processes that made this call to hsm_proxy.c."""
+    """Returns the IDs of the processes that made this call to the proxy module."""
     return re.findall(rf"{name} (\d+)", Path("calls").read_text())
 
 
@@ -151,25 +136,101 @@ def leaks(secrets):
     return found
 
 
-def set_up_cluster(token):
-    first, *others = nodes = [Node(f"node{number}") for number in (1, 2, 3)]
+def unwrap(token, key_file):
+    """Returns a key file's data key and cluster keys, without using Tessera."""
+    pattern = r"^(tessera-wrapped.*)data-key (\S+)\ncontent (\S+)"
+    header, *parts = re.search(pattern, key_file.read_text(), re.MULTILINE | re.DOTALL).groups()
+    wrapped, content = map(base64.b64decode, parts)
+    data_key = token.tool(f"--decrypt --id 01 --mechanism AES-CBC --iv {wrapped[:16].hex()}", wrapped[16:])
+    text = AESGCM(data_key).decrypt(content[:12], content[12:], header.encode()).decode()
+    return data_key, [bytes.fromhex(key) for key in re.findall(r"^key \d+ (\w+)$", text, re.MULTILINE)]
+
+
+def kill_nodes():
+    while NODES:
+        NODES.pop().kill()
+
+
+def check_leaks(token, *key_files, count=1):
+    """Kills the nodes, searches for the PIN and for all keys, and returns the `count` cluster keys."""
+    kill_nodes()
+    unwrapped = [unwrap(token, Path(path)) for path in [*key_files, *Path().glob("*/cluster.key")]]
+    keys = {key for _, keys in unwrapped for key in keys}
+    assert len(keys) == count
+    assert leaks(keys | {data_key for data_key, _ in unwrapped}) == []
+    assert leaks([PIN.encode()]) == [Path("softhsm/pin")]
+    return keys
+
+
+@pytest.fixture(autouse=True)
+def working_directory(tmp_path):
+    """Keeps all files of a case where `leaks` searches."""
+    require("strace")
+    environment = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "TMPDIR": str(tmp_path)} | LONG_COMMIT_TIMEOUT
+    environment.update(
+        TESSERA_USER=ADMIN, TESSERA_PASSWORD=PASSWORD, TESSERA_HTTP_DRAIN_SECONDS="0", TESSERA_CONNECT_RETRY="60"
+    )
+    with contextlib.chdir(tmp_path), patch.dict(os.environ, environment, clear=True):
+        Path("password").write_text(PASSWORD)
+        tessera("backup new-key backup.key")
+        yield
+        kill_nodes()
+
+
+@pytest.fixture
+def token():
+    """A SoftHSM token, which `hsm.toml` reaches through the proxy module."""
+    require("cc")
+    token = Token(Path.cwd() / "softhsm")
+    os.environ.update(token.environment)
+    defines = [f'-DDIRECTORY="{Path.cwd()}"', f'-DMODULE="{MODULE}"']
+    run("cc", "-shared", "-fPIC", "-Wall", "-Werror", *defines, PROXY, "-o", "proxy.so")
+    Path("hsm.toml").write_text(token.settings(module="proxy.so") + "timeout_seconds = 120\n")
+    return token
+
+
+@pytest.fixture
+def nodes(token):
+    first, *others = nodes = [TracedNode(f"node{number}") for number in (1, 2, 3)]
     joins = first.create("--key-wrap hsm.toml")
     first.start()
-    # Neither mistake uses up the setup token.
-    Path("typo.toml").write_text(token.settings(key="typo"))
-    fails(f"{joins[0]} {others[0].machine}", "--key-wrap")
-    fails(f"{joins[0]} {others[0].machine} --key-wrap typo.toml", "no AES key with the label 'typo'")
     for node, join in zip(others, joins, strict=True):
         tessera(f"{join} {node.machine} --key-wrap hsm.toml")
         node.start()
         assert node.key.read_text() == first.key.read_text()
-    assert first.admin("config security-module") == {"module": "pkcs11", "ready": True}
-    assert re.search(r"core file size +0 +0", Path(f"/proc/{first.process.pid}/limits").read_text())
+    wait_for("three voters", lambda: "3 of 3 voters" in tessera(f"cluster status {first.connection}"))
     return nodes
 
 
-def check_outage(token, nodes, user):
+@pytest.mark.deploy
+def test_search_finds_a_key_that_was_on_disk_briefly(token):
+    TracedNode("node").create("--key-wrap hsm.toml")
+    keys = check_leaks(token)
+    tessera("key unwrap node/cluster.key plain.key --config hsm.toml")
+    Path("plain.key").unlink()
+    assert [path.suffix for path in leaks(keys)] == [".trace"]
+
+
+@pytest.mark.deploy
+def test_joining_needs_the_wrapping_key(token):
+    first, second = TracedNode("node1"), TracedNode("node2")
+    join, _ = first.create("--key-wrap hsm.toml")
+    first.start()
+    assert first.admin("config security-module") == {"module": "pkcs11", "ready": True}
+    assert re.search(r"core file size +0 +0", Path(f"/proc/{first.process.pid}/limits").read_text())
+    # Neither mistake uses up the setup token.
+    Path("typo.toml").write_text(token.settings(key="typo"))
+    fails(f"{join} {second.machine}", "--key-wrap")
+    fails(f"{join} {second.machine} --key-wrap typo.toml", "no AES key with the label 'typo'")
+    tessera(f"{join} {second.machine} --key-wrap hsm.toml")
+    second.start()
+    check_leaks(token)
+
+
+@pytest.mark.deploy
+def test_running_nodes_survive_an_outage_of_the_hsm(token, nodes):
     first, second, third = nodes
+    user = User(first)
     token.tokens.rename("unplugged")
     token.tokens.mkdir()
     loads = calls("load")
@@ -183,14 +244,16 @@ def check_outage(token, nodes, user):
     assert third.key.read_text() == first.key.read_text()
     user.log_in(first, second)
     Path("unplugged").rename(token.tokens)
-    check_failed_starts(token, third)
     Path("read-write").touch()
     third.start()
     user.log_in(third)
-    Path("read-write").unlink()
+    check_leaks(token)
 
 
-def check_failed_starts(token, node):
+@pytest.mark.deploy
+def test_failed_starts_name_the_cause_and_do_not_lock_the_token(token):
+    node = TracedNode("node")
+    node.create("--key-wrap hsm.toml")
     logins = len(calls("login"))
     token.pin_file.write_text("wrong-pin")
     fails(node.server, "rejected the PIN")
@@ -214,6 +277,8 @@ def check_failed_starts(token, node):
     assert not any(Path("/proc", pid).exists() for pid in calls("hang"))
     Path("hang").unlink()
     node.config.write_text(config)
+    node.start()
+    check_leaks(token)
 
 
 def check_rotation(nodes, user):
@@ -243,7 +308,7 @@ def check_rotation(nodes, user):
 
 
 def restore(name, backup):
-    node = Node(name)
+    node = TracedNode(name)
     node.create("--key-wrap hsm.toml")
     node.key.unlink()
     shutil.rmtree(node.directory / "data")
@@ -261,10 +326,8 @@ def check_backup(nodes, user):
     assert "not checked" in tessera(verify)
     assert "all opened" in tessera(f"{verify} --config hsm.toml")
     assert "all opened" in tessera(f"{verify} --config hsm.toml --cluster-key {first.key}")
-    for node in nodes:
-        node.process.kill()
-        node.process.wait()
-    restored = Node("restored")
+    kill_nodes()
+    restored = TracedNode("restored")
     command = f"setup restore full.backup --backup-key backup.key --advance-counters 0 {restored.machine}"
     fails(command, "--key-wrap")
     tessera(f"{command} --key-wrap {first.config}")
@@ -274,21 +337,18 @@ def check_backup(nodes, user):
     restored.stop()
 
 
-def check_leaks(token):
-    unwrapped = [token.unwrap(path) for path in [Path("first.key"), Path("next.key"), *Path().glob("*/cluster.key")]]
-    keys = {key for _, keys in unwrapped for key in keys}
-    assert len(keys) == 2
-    assert (found := leaks(keys | {data_key for data_key, _ in unwrapped})) == [], found
-    assert (found := leaks([PIN.encode()])) == [Path("softhsm/pin")], found
-    # The search does find a key that was on disk only briefly.
-    tessera("key unwrap next.key plain.key --config hsm.toml")
-    Path("plain.key").unlink()
-    assert [path.suffix for path in leaks(keys)] == [".trace"]
+@pytest.mark.deploy
+def test_rotated_key_is_backed_up_and_restored_without_leaking(token, nodes):
+    shutil.copy(nodes[0].key, "first.key")
+    user = User(nodes[0])
+    check_rotation(nodes, user)
+    check_backup(nodes, user)
+    check_leaks(token, "first.key", "next.key", count=2)
 
 
-def check_conversion(token):
-    """Converts a running cluster, and moves a key file to another wrapping key."""
-    first, second = Node("plain1"), Node("plain2")
+@pytest.mark.deploy
+def test_plain_key_is_wrapped_and_moved_to_another_wrapping_key(token):
+    first, second = TracedNode("plain1"), TracedNode("plain2")
     join, _ = first.create()
     first.start()
     user = User(first)
@@ -308,38 +368,19 @@ def check_conversion(token):
     restored.edit_keys("wrap", "--from hsm.toml")
     restored.start()
     user.log_in(restored)
-    for node in (first, second, restored):
-        node.process.kill()
 
 
-def check_softhsm():
-    token = Token(Path.cwd() / "softhsm")
-    os.environ.update(token.environment)
-    defines = [f'-DDIRECTORY="{Path.cwd()}"', f'-DMODULE="{MODULE}"']
-    subprocess.run(["cc", "-shared", "-fPIC", "-Wall", "-Werror", *defines, HERE / "hsm_proxy.c", "-o", "proxy.so"], check=True)
-    Path("hsm.toml").write_text(token.settings(module="proxy.so") + "timeout_seconds = 120\n")
-    tessera("backup new-key backup.key")
-    nodes = set_up_cluster(token)
-    shutil.copy(nodes[0].key, "first.key")
-    user = User(nodes[0])
-    check_outage(token, nodes, user)
-    check_rotation(nodes, user)
-    check_backup(nodes, user)
-    check_leaks(token)
-    check_conversion(token)
-    print("SoftHSM: setup, outage, rotation, backup, restore and conversion passed", flush=True)
-
-
-def check_systemd_credential():
-    require("systemd-creds")
+@pytest.mark.deploy
+def test_systemd_credential_wraps_the_key():
+    require("systemd-creds", "openssl")
     os.environ["SYSTEMD_CREDENTIAL_SECRET"] = str(Path.cwd() / "host-secret")
     secret = os.urandom(32).hex()
     encrypt = "systemd-creds encrypt --with-key=host --name=wrap - wrap.cred"
-    subprocess.run(encrypt.split(), input=secret, text=True, check=True)
+    run(*encrypt.split(), input=secret)
     Path("wrap").write_text(recipe("credential-script").replace("/etc/tessera", str(Path.cwd())))
     Path("wrap").chmod(0o755)
     Path("credential.toml").write_text(recipe("credential").replace("/etc/tessera", str(Path.cwd())))
-    node = Node("credential")
+    node = TracedNode("credential")
     node.create("--key-wrap credential.toml")
     Path("wrap.cred").unlink()
     fails(node.server, "wrap failed (exit status: 1)")
@@ -349,19 +390,22 @@ def check_systemd_credential():
     node.start(CREDENTIALS_DIRECTORY=str(Path.cwd() / "credentials"))
     User(node).log_in(node)
     assert node.admin("config security-module")["module"] == "command"
-    print("systemd-creds: passed")
 
 
-def check_vault():
-    def vault(command):
-        return subprocess.run(["vault", *command.split()], capture_output=True, check=False).returncode == 0
-
+@pytest.fixture
+def vault():
+    """Starts Vault. Yields a function that runs a command and returns True on success."""
     require("vault")
     os.environ.update(VAULT_ADDR="http://127.0.0.1:8200", VAULT_TOKEN="test")
-    subprocess.Popen("vault server -dev -dev-root-token-id=test -log-level=error".split(), stdout=subprocess.DEVNULL)
+    with Process(*"vault server -dev -dev-root-token-id=test -log-level=error".split(), log=Path("vault.log")):
+        yield lambda command: attempt("vault", *command.split()).returncode == 0
+
+
+@pytest.mark.soak
+def test_vault_wraps_the_key(vault):
     wait_for("Vault", lambda: vault("secrets enable transit"))
     assert vault("write -f transit/keys/tessera")
-    node = Node("vault")
+    node = TracedNode("vault")
     node.create()
     node.start()
     user = User(node)
@@ -375,30 +419,3 @@ def check_vault():
     user.log_in(node)
     node.stop()
     fails(node.server, "Vault is sealed")
-    print("Vault: passed")
-
-
-def main():
-    if os.getpid() != 1:
-        require("cc", "ip", "oathtool", "openssl", "strace", "unshare")
-        unshare = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child", sys.executable, HERE / "hsm.py"]
-        with tempfile.TemporaryDirectory(prefix="tessera-hsm-") as directory:
-            environment = {"PATH": os.environ["PATH"], "HOME": directory, "TMPDIR": directory}
-            command = [*unshare, PROGRAM, *sys.argv[2:]]
-            sys.exit(subprocess.run(command, cwd=directory, env=environment, stdin=subprocess.DEVNULL, check=False).returncode)
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    os.environ.update(TESSERA_USER="admin", TESSERA_PASSWORD=PASSWORD, TESSERA_HTTP_DRAIN_SECONDS="0")
-    # Requests must not time out on a slow machine.
-    os.environ.update(TESSERA_CLUSTER_COMMIT_TIMEOUT_MS="60000", TESSERA_CONNECT_RETRY="60")
-    Path("password").write_text(PASSWORD)
-    try:
-        for check in [check_vault] if sys.argv[2:] == ["vault"] else [check_softhsm, check_systemd_credential]:
-            check()
-    except BaseException:
-        for log in filter(Path.is_file, sorted(Path().glob("*/log"))):
-            print(f"--- {log}\n{log.read_text()[-1500:]}", file=sys.stderr)
-        raise
-
-
-if __name__ == "__main__":
-    main()

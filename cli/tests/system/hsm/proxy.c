@@ -1,4 +1,4 @@
-/* A PKCS#11 module that forwards to SoftHSM, for hsm.py. It logs its use to DIRECTORY/calls, and misbehaves while
+/* A PKCS#11 module that forwards to SoftHSM, for test_hsm.py. It logs its use to DIRECTORY/calls, and misbehaves while
  * DIRECTORY/hang, DIRECTORY/crash, DIRECTORY/read-write or DIRECTORY/final-try exists. */
 
 #include <dlfcn.h>
