@@ -68,7 +68,7 @@ async fn foreign_hashes_are_replaced_at_a_follower() {
     assert!(message.contains("more than 500"), "{message}");
 }
 
-/// MG-43: the old server uses up the first OTP, but its reply never arrives.
+/// The old server uses up the first OTP, but its reply never arrives.
 #[tokio::test(flavor = "multi_thread")]
 async fn next_otp_works_after_the_old_server_timed_out() {
     let old = Arc::new(Server::start().await);

@@ -55,7 +55,7 @@ pub(super) fn assert_matches(plan: &Plan, expected: &Value) {
 }
 
 #[tokio::test]
-async fn mg01_mg02_mg08_all_secrets_are_read_and_the_database_is_unchanged() {
+async fn all_secrets_are_read_and_the_database_is_unchanged() {
     for name in ["linotp", "linotp/2.12", "privacyidea"] {
         let sample = Sample::copy(name);
         let before = fs::read(sample.path("old.sqlite")).unwrap();
@@ -65,7 +65,7 @@ async fn mg01_mg02_mg08_all_secrets_are_read_and_the_database_is_unchanged() {
 }
 
 #[tokio::test]
-async fn mg02_pins_that_an_upgrade_left_in_the_old_padding_are_read() {
+async fn pins_that_an_upgrade_left_in_the_old_padding_are_read() {
     let (sample, old) = (Sample::copy("linotp"), Sample::copy("linotp/2.12"));
     let columns = "LinOtpPinHash, LinOtpSeed, LinOtpTokenPinUser, LinOtpTokenPinUserIV";
     let sql = format!(
@@ -107,7 +107,7 @@ async fn a_privacyidea_token_gets_its_owners_realm_and_no_refill_token() {
 }
 
 #[tokio::test]
-async fn mg06_mg07_mg09_only_corrupt_rows_are_left_out() {
+async fn only_corrupt_rows_are_left_out() {
     let sample = Sample::copy("linotp");
     sample.update_token("OATH0002", "LinOtpKeyEnc = 'zz'").await;
     sample.update_token("OATH0003", "LinOtpTokenInfo = '{'").await;
@@ -147,7 +147,7 @@ fn check(sample: &Sample, from: &str, options: &[&str]) -> std::process::Output 
 }
 
 #[test]
-fn mg04_unusable_keys_and_sources_are_explained() {
+fn unusable_keys_and_sources_are_explained() {
     let sample = Sample::copy("privacyidea");
     let [config, database, right, wrong] =
         ["old.cfg", "old.sqlite", "right", "wrong"].map(|name| sample.path(name));
@@ -184,7 +184,7 @@ fn mg04_unusable_keys_and_sources_are_explained() {
 }
 
 #[test]
-fn mg27_the_report_lists_protective_policies_first_and_has_no_secrets() {
+fn the_report_lists_protective_policies_first_and_has_no_secrets() {
     let sample = Sample::copy("privacyidea");
     let output = check(&sample, &sample.path("old.cfg"), &[]);
     let report = fs::read_to_string(sample.path("report.csv")).unwrap();

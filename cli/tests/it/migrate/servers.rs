@@ -33,7 +33,7 @@ use crate::support::WAIT_TIMEOUT;
 
 #[tokio::test]
 #[ignore = "servers: needs PostgreSQL and MariaDB"]
-async fn mg01_mg03_mg08_dumps_are_read_by_an_account_with_only_select() {
+async fn dumps_are_read_by_an_account_with_only_select() {
     let postgres = ["linotp/linotp.postgresql.sql", "privacyidea/privacyidea.postgresql.sql"];
     let mariadb = [
         "linotp/linotp.mariadb.sql",
@@ -98,7 +98,7 @@ async fn start_directory(sample: &Sample, port: u16) -> Child {
 
 #[tokio::test]
 #[ignore = "servers: needs slapd and PostgreSQL"]
-async fn mg20_mg25_users_and_administrators_log_in_through_the_migrated_resolvers() {
+async fn users_and_administrators_log_in_through_the_migrated_resolvers() {
     let portal = SqlServer::start(DatabaseKind::Postgres);
     let users = fs::read_to_string(sample_file("stores/portal.sql")).unwrap();
     portal.run(&format!(
@@ -152,7 +152,7 @@ async fn receive_sms(gateway: &TcpListener) -> String {
 
 #[tokio::test]
 #[ignore = "servers: needs aiosmtpd"]
-async fn mg26_messages_use_the_old_providers_and_texts() {
+async fn messages_use_the_old_providers_and_texts() {
     let linotp = [("LSSM0001", "0000102")];
     let privacyidea = [("PISM0001", "0000102"), ("PISM0002", "0000106")];
     for (name, phones, email) in

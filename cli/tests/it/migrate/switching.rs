@@ -15,7 +15,7 @@ async fn accepts(migration: &Migration, serial: &str, password: &str) -> bool {
 }
 
 #[tokio::test]
-async fn mg40_mg41_mg44_sync_only_raises_counters_and_compare_finds_differences() {
+async fn sync_only_raises_counters_and_compare_finds_differences() {
     let migration = Migration::start_without_servers("linotp").await;
     migration.run();
     migration.old.update_token("OATH0001", "LinOtpCount = 7").await;
@@ -46,7 +46,7 @@ async fn mg40_mg41_mg44_sync_only_raises_counters_and_compare_finds_differences(
 }
 
 #[tokio::test]
-async fn mg45_the_statements_of_back_invalidate_the_otps_used_in_tessera() {
+async fn the_statements_of_back_invalidate_the_otps_used_in_tessera() {
     for (name, counter, pin) in
         [("linotp", "LinOtpCount", "LinOtpPinHash"), ("privacyidea", "count", "pin_hash")]
     {

@@ -11,7 +11,7 @@ use crate::backup::empty_cluster;
 use crate::dev_cluster::wait_until;
 
 #[tokio::test]
-async fn mg05_nothing_is_written_with_a_wrong_key_or_an_unaccepted_loss() {
+async fn nothing_is_written_with_a_wrong_key_or_an_unaccepted_loss() {
     let migration = Migration::start_without_servers("linotp").await;
     migration.old.update_token("OATH0002", "LinOtpOtpLen = 99").await;
     let key = sample_file("privacyidea/enckey");
@@ -29,7 +29,7 @@ async fn mg05_nothing_is_written_with_a_wrong_key_or_an_unaccepted_loss() {
 }
 
 #[tokio::test]
-async fn mg20_mg21_mg22_mg24_linotp_tokens_behave_as_before() {
+async fn linotp_tokens_behave_as_before() {
     let migration = Migration::start_without_servers("linotp").await;
     migration.old.update_token("TOTP0004", "LinOtpCount = 1").await;
     let output = migration.migrate_ok(&["run", "--accept=resolver"]);
@@ -48,7 +48,7 @@ async fn mg20_mg21_mg22_mg24_linotp_tokens_behave_as_before() {
 }
 
 #[tokio::test]
-async fn mg23_mg24_a_privacyidea_pin_is_rehashed_and_a_revoked_token_is_rejected() {
+async fn a_privacyidea_pin_is_rehashed_and_a_revoked_token_is_rejected() {
     let migration = Migration::start_without_servers("privacyidea").await;
     let output = migration.migrate_ok(&["run", "--accept=all", "--audit=audit.csv"]);
     let unsupported = ["4EY0001", "ASPW0001", "DYPW0001", "PIIX0001", "PITQ0001", "QUST0001", "SSHK0001"];
@@ -193,14 +193,14 @@ async fn interrupt_and_repeat(extra: u64) {
 }
 
 #[tokio::test]
-async fn mg28_an_interrupted_run_can_be_repeated() {
+async fn an_interrupted_run_can_be_repeated() {
     interrupt_and_repeat(400).await;
 }
 
 mod soak {
     #[tokio::test]
     #[ignore = "soak: migrates 10,000 tokens"]
-    async fn mg29_ten_thousand_tokens_are_migrated() {
+    async fn ten_thousand_tokens_are_migrated() {
         super::interrupt_and_repeat(10_000).await;
     }
 }

@@ -18,7 +18,6 @@ fn forward(site: &mut Site, user: &str, pass: &str) -> String {
 }
 
 cases! {
-    /// MG-42.
     tessera_takes_over_after_learning(site) {
         site.policy(policy_with_action(FORWARD_AND_LEARN));
         let users: Vec<String> = (0..20).map(|number| format!("user{number}")).collect();
