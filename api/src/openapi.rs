@@ -5,6 +5,8 @@ mod response;
 mod schemas;
 mod security;
 
+use std::sync::OnceLock;
+
 use serde_json::{Map, Value, json};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint::Methods;
@@ -27,10 +29,15 @@ const INTRODUCTION: &str = "The HTTP API of a Tessera node. Any node in a cluste
     JSON.\n\n\
     503 means that the cluster is unavailable and the outcome is unknown. Do not treat it as a rejection.";
 
-/// The `OpenAPI` document, which is set once the route table is complete.
-pub(crate) type Document = std::sync::OnceLock<Value>;
+/// The `OpenAPI` document. It is generated for the first request, because most nodes never serve it.
+#[derive(Default)]
+pub(crate) struct Document {
+    /// Set once the route table is complete.
+    pub(crate) routes: OnceLock<Vec<RouteSpec>>,
+    json: OnceLock<Value>,
+}
 
-pub(crate) fn document(routes: &[RouteSpec]) -> Value {
+fn generate(routes: &[RouteSpec]) -> Value {
     let mut schemas = Schemas::new();
     let responses = response::shared(&mut schemas);
     let paths: Map<String, Value> =
@@ -46,8 +53,8 @@ pub(crate) fn document(routes: &[RouteSpec]) -> Value {
 /// Needs no authentication, because the API description is public.
 pub(crate) async fn openapi(call: Call) -> Result<Reply, Failure> {
     let document = call.shared.extension::<Document>();
-    Ok(match document.get() {
-        Some(document) => Reply::bare_json(document),
+    Ok(match document.routes.get() {
+        Some(routes) => Reply::bare_json(document.json.get_or_init(|| generate(routes))),
         None => Reply::unavailable(),
     })
 }
@@ -126,7 +133,7 @@ mod tests {
 
     fn describe_route(access: Access, path: &'static str) -> Value {
         let line = RouteSpec { path, methods: Methods::Any, access, doc: &DOC };
-        document(&[line])["paths"][path].clone()
+        generate(&[line])["paths"][path].clone()
     }
 
     #[test]

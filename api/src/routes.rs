@@ -28,7 +28,7 @@ pub(crate) fn routes(shared: &Arc<SharedState>) -> Routes {
         .add("/metrics", Get, Monitoring, metrics::metrics, &metrics::METRICS)
         .add("/openapi.json", Get, Open, openapi::openapi, &openapi::OPENAPI)
         .add("/", Get, Open, root, &ROOT);
-    shared.extension::<Document>().get_or_init(|| openapi::document(table.specs()));
+    shared.extension::<Document>().routes.get_or_init(|| table.specs().to_vec());
     table.finish()
 }
 

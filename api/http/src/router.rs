@@ -167,6 +167,7 @@ fn redirect_to_collection(uri: &Uri) -> Response {
 }
 
 /// An entry in the route table.
+#[derive(Clone, Copy)]
 pub struct RouteSpec {
     pub path: &'static str,
     pub methods: Methods,
