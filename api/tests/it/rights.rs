@@ -218,12 +218,16 @@ impl Line {
             answer = server.send(self.request(caller)).await;
         }
         let (expected, may_see) = self.expected(caller);
-        let (got, text) = (classify(&answer, self.is_post), answer.text());
-        let text = text.to_lowercase();
+        let got = classify(&answer, self.is_post);
+        let is_expected = got == expected && !answer.status.is_server_error();
+        if is_expected && may_see {
+            return None;
+        }
+        let text = answer.text().to_lowercase();
         let is_leaked =
             |secret: &&&str| text.contains(**secret) && !self.params.to_lowercase().contains(**secret);
         let leak = LEAK_MARKERS.iter().find(is_leaked).filter(|_| !may_see);
-        if got == expected && leak.is_none() && !answer.status.is_server_error() {
+        if is_expected && leak.is_none() {
             return None;
         }
         let mut problem = String::new();
