@@ -266,11 +266,16 @@ impl Cluster {
         self.logged_in_client(None, &urls?).await
     }
 
+    /// Returns a logged-in client of one node.
+    pub async fn node_client(&self, id: u64) -> Result<TestClient> {
+        self.logged_in_client(Some(id), std::slice::from_ref(&self.node(id)?.url)).await
+    }
+
     /// Returns one logged-in client per node, ordered by node ID.
     pub async fn node_clients(&self) -> Result<Vec<TestClient>> {
         let mut node_clients = Vec::new();
-        for (id, node) in &self.nodes {
-            node_clients.push(self.logged_in_client(Some(*id), std::slice::from_ref(&node.url)).await?);
+        for id in self.nodes.keys() {
+            node_clients.push(self.node_client(*id).await?);
         }
         Ok(node_clients)
     }

@@ -21,7 +21,7 @@ const ENROLLMENT_CONCURRENCY: usize = 24;
 
 const ENROLLMENT_ATTEMPTS: usize = 5;
 
-const REPLAY_CONCURRENCY: usize = 32;
+pub(crate) const REPLAY_CONCURRENCY: usize = 32;
 
 /// Connections to a stopped node fail immediately, so retrying without a pause would spin.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_millis(20);

@@ -8,6 +8,7 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use futures::future::join_all;
 
 use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
@@ -118,8 +119,10 @@ pub async fn skipped_revision_check(injected: DefectInjected) -> Result<Scenario
         let node_clients = cluster.node_clients().await?;
         let tokens = load::enroll_hotp(&node_clients, "TWICE", 60, rng).await?;
         for counter in 0..3 {
-            for token in &tokens {
-                load::login_on_all_nodes(&node_clients, token, counter).await;
+            // Concurrent logins share log entries, which takes far less time than one entry for each.
+            for batch in tokens.chunks(10) {
+                join_all(batch.iter().map(|token| load::login_on_all_nodes(&node_clients, token, counter)))
+                    .await;
             }
         }
         let listing = node_clients.first().context("there are no nodes")?.tokens().await?;

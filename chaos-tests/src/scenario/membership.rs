@@ -67,7 +67,6 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
 
     let record = steps.cluster.timeline().record();
     summary.set_outcomes(&record);
-    invariant::check_timeline(&record)?;
     let node_clients = steps.cluster.node_clients().await?;
     invariant::check_all(steps.cluster, &node_clients, rng).await
 }
@@ -76,11 +75,7 @@ impl ScenarioState<'_> {
     /// Starts clients that log in on the given node.
     async fn start_clients(&mut self, id: u64) -> Result<()> {
         let chunk = self.tokens.split_off(self.tokens.len().saturating_sub(TOKENS_PER_NODE));
-        let node_clients = self.cluster.node_clients().await?;
-        let client = node_clients
-            .into_iter()
-            .find(|client| client.node == Some(id))
-            .context("no client for the node")?;
+        let client = self.cluster.node_client(id).await?;
         for part in chunk.chunks(TOKENS_PER_NODE / 2) {
             self.load.spawn_logins(part.to_vec(), std::slice::from_ref(&client));
         }

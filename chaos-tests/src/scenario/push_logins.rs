@@ -4,12 +4,13 @@
 //! allow only one login, and unconfirmed logins must fail.
 
 use anyhow::Result;
+use futures::{StreamExt as _, stream};
 
 use super::leader_killed::{Fault, disrupt_leaders};
 use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::invariant;
-use crate::load::Load;
+use crate::load::{Load, REPLAY_CONCURRENCY};
 use crate::push_app;
 use crate::scenario::{self, ScenarioReport};
 use crate::timeline::SentOtp;
@@ -42,9 +43,11 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let mut sent: Vec<(&str, SentOtp)> =
         record.attempts.iter().map(|attempt| (attempt.serial.as_str(), attempt.sent)).collect();
     sent.dedup();
-    for ((login, sent), client) in sent.into_iter().zip(node_clients.iter().cycle()) {
-        client.finish_push_login(login, sent).await;
-    }
+    stream::iter(sent.into_iter().zip(node_clients.iter().cycle()))
+        .for_each_concurrent(REPLAY_CONCURRENCY, |((login, sent), client)| async move {
+            client.finish_push_login(login, sent).await;
+        })
+        .await;
     invariant::ensure_no_violations(
         "no_replay",
         &invariant::no_replay::violations(&cluster.timeline().record()),
