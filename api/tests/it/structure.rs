@@ -1,18 +1,13 @@
 //! Workspace structure rules that Cargo and clippy cannot enforce.
 
+mod cycles;
+mod imports;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde_json::Value;
-
-/// Modules that only group submodules, as (package, module). The cycle check treats each submodule separately.
-const GROUPS: &[(&str, &str)] = &[
-    ("tessera-core", "decide"),
-    ("tessera-api-calls", "linotp"),
-    ("tessera-api-calls", "tessera"),
-    ("tessera-api-web", "admin"),
-];
 
 /// The crates that `tessera-core` may depend on. None of them performs I/O, reads a clock or starts a thread.
 /// `getrandom` (with `libc` and `cfg-if`) is pulled in by a default feature of `aead`, but is never called.
@@ -24,9 +19,6 @@ const CORE_ALLOWED_DEPENDENCIES: &str = "\
     regex-automata regex-syntax ring scopeguard serde serde_core serde_derive serde_json sha1 sha2 simdutf8
     smol_str strsim subtle syn thiserror thiserror-impl tinyvec typenum unicode-ident unicode-normalization
     universal-hash untrusted zeroize zeroize_derive zmij";
-
-/// The modules that each module imports.
-type Imports = BTreeMap<String, BTreeSet<String>>;
 
 fn cargo(arguments: &[&str]) -> String {
     let output = Command::new(env!("CARGO"))
@@ -71,117 +63,17 @@ fn sources(package: &Value) -> BTreeMap<PathBuf, String> {
     files
 }
 
-/// Consumes a path from the start of `code` and adds it to `paths`. Braces expand to several paths.
-fn expand_use_tree(code: &mut &str, mut path: Vec<String>, paths: &mut Vec<Vec<String>>) {
-    loop {
-        *code = code.trim_start();
-        if code.starts_with('{') {
-            while let Some(rest) = code.strip_prefix(['{', ',']) {
-                *code = rest;
-                expand_use_tree(code, path.clone(), paths);
-                *code = code.trim_start_matches(|next| !matches!(next, ',' | '}'));
-            }
-            *code = code.strip_prefix('}').unwrap_or(code);
-            return;
-        }
-        let rest = code.trim_start_matches(|next: char| next.is_alphanumeric() || next == '_');
-        match code.strip_suffix(rest).unwrap() {
-            "" if rest.starts_with('}') => return,
-            "" | "self" => {}
-            "crate" => path.clear(),
-            "super" => drop(path.pop()),
-            name => path.push(name.to_owned()),
-        }
-        *code = rest.strip_prefix("::").unwrap_or(rest);
-        if !rest.starts_with("::") {
-            return paths.push(path);
-        }
-    }
-}
-
-/// Returns the absolute form of all paths in a module's code that start with `crate` or `super`. Tests and comments are
-/// left out.
-fn referenced_paths(module: &[String], text: &str) -> Vec<Vec<String>> {
-    let code = text.split("\n#[cfg(test)]\nmod tests").next().unwrap();
-    let code: String = code.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
-    let mut paths = Vec::new();
-    for (start, _) in code.match_indices("crate::").chain(code.match_indices("super::")) {
-        let (before, mut rest) = code.split_at(start);
-        if !before.ends_with("::") {
-            expand_use_tree(&mut rest, module.to_vec(), &mut paths);
-        }
-    }
-    paths
-}
-
-/// Returns the imports between the top-level modules of a package, and between the children of its `GROUPS`.
-fn imports(name: &str, package: &Value) -> Imports {
-    let mut modules = BTreeMap::new();
-    for (file, text) in sources(package) {
-        let file = file.with_extension("");
-        let names: Vec<&str> =
-            file.iter().map(|name| name.to_str().unwrap()).filter(|name| *name != "mod").collect();
-        if !matches!(
-            names.as_slice(),
-            ["lib" | "main" | "test_state"] | ["bin", ..] | [.., "tests" | "fixtures"]
-        ) {
-            modules.insert(names.into_iter().map(str::to_owned).collect::<Vec<_>>(), text);
-        }
-    }
-    let unit = |path: &[String]| match path {
-        [group, child, ..] if GROUPS.contains(&(name, group)) && modules.contains_key(&path[..2]) => {
-            format!("{group}::{child}")
-        }
-        _ => path.first().cloned().unwrap_or_default(),
-    };
-    let mut imports = Imports::new();
-    for (module, text) in &modules {
-        let own_unit = unit(module);
-        let used = referenced_paths(module, text)
-            .into_iter()
-            .map(|path| unit(&path))
-            .filter(|other| *other != own_unit);
-        imports.entry(own_unit.clone()).or_default().extend(used);
-    }
-    imports
-}
-
-/// Keeps only the modules that are part of an import cycle or lie on a path from one cycle to another.
-fn find_import_cycles(mut imports: Imports) -> Imports {
-    loop {
-        let before = imports.clone();
-        imports.retain(|module, used| {
-            used.retain(|other| before.contains_key(other));
-            !used.is_empty() && before.values().any(|used| used.contains(module))
-        });
-        if imports == before {
-            return imports;
-        }
-    }
-}
-
 /// Without import cycles, each module can be understood from its dependencies alone.
 #[test]
 fn no_crate_has_an_import_cycle() {
-    let packages = packages();
-    let core = imports("tessera-core", &packages["tessera-core"]);
-    assert!(core.len() > 40 && core["decide::login"].contains("token"), "{core:?}");
-    let mut found: BTreeMap<_, _> =
-        packages.iter().map(|(name, package)| (name, find_import_cycles(imports(name, package)))).collect();
+    let mut found = BTreeMap::new();
+    for (name, package) in packages() {
+        let imports = imports::read(&sources(&package));
+        assert!(name != "tessera-core" || imports.len() > 2000, "only {} imports were found", imports.len());
+        found.insert(name.clone(), cycles::find(&name, &imports));
+    }
     found.retain(|_, cycles| !cycles.is_empty());
-    assert!(found.is_empty(), "import cycles: {found:#?}");
-}
-
-#[test]
-fn import_cycles_are_found_through_grouped_and_super_imports() {
-    let code = "use crate::{b::{self, X as Y}, c,};\n// crate::d\nfn f() { super::super::e::g(); }";
-    let found: Vec<String> =
-        referenced_paths(&["a".into(), "inner".into()], code).iter().map(|path| path.join("/")).collect();
-    assert_eq!(found, ["b", "b/X", "c", "e/g"]);
-
-    let graph = [("top", "a"), ("a", "b"), ("b", "a"), ("leaf", "unknown")];
-    let left = find_import_cycles(graph.map(|(from, to)| (from.to_owned(), [to.to_owned()].into())).into());
-    assert_eq!(left.keys().collect::<Vec<_>>(), ["a", "b"]);
+    assert!(found.is_empty(), "import cycles; move what both sides need into a file of its own: {found:#?}");
 }
 
 #[test]
