@@ -19,6 +19,7 @@ pub mod login;
 pub mod mail_budget;
 pub mod messages;
 pub mod migration;
+pub(crate) mod otp_key;
 pub(crate) mod password;
 pub mod pin;
 pub(crate) mod policy_lookup;

@@ -40,6 +40,7 @@ mod radius_client;
 mod session;
 mod sink;
 mod token;
+pub mod token_info;
 mod token_view;
 mod trust;
 mod undo;

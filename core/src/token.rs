@@ -1,7 +1,7 @@
 //! Token types, one per file, and their registry.
 //!
 //! Each type implements [`TokenRules`], whose argument and result types are in `rule_types.rs`. Modules such as
-//! [`serial`] and [`token_info`] serve all types. The shared enrollment, login and resync flows are in
+//! [`serial`] and [`init`] serve all types. The shared enrollment, login and resync flows are in
 //! [`crate::decide`].
 //!
 //! # Adding a token type
@@ -23,7 +23,6 @@ mod hmac;
 pub mod init;
 mod motp;
 pub mod ocra2;
-pub(crate) mod otp_key;
 pub(crate) mod phone;
 mod profile;
 pub(crate) mod push;
@@ -37,7 +36,6 @@ pub(crate) mod skipped_otps;
 mod sms;
 mod spass;
 pub(crate) mod tan;
-pub mod token_info;
 mod totp;
 pub(crate) mod u2f;
 mod voice;
@@ -459,9 +457,7 @@ mod tests {
                     "phone.rs",
                     "profile.rs",
                     "skipped_otps.rs",
-                    "otp_key.rs",
                     "serial.rs",
-                    "token_info.rs",
                 ]
                 .contains(&name.as_str())
             })

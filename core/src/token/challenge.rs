@@ -1,10 +1,10 @@
 //! Challenge storage and lifetimes.
 
 use crate::context::Context;
-use crate::record::{ChallengeV1, Key, Record, TokenV1};
+use crate::record::{ChallengeV1, Key, Record, TokenV1, token_info};
 use crate::settings::Settings;
 use crate::time::UnixMillis;
-use crate::token::{NewChallenge, token_info};
+use crate::token::NewChallenge;
 use crate::user::{Serial, TransactionId};
 use std::sync::Arc;
 

@@ -9,10 +9,10 @@ use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::rights::require_forward_target_permission;
 use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenType, TokenV1, UsageV1};
+use crate::record::token_info::FORWARD_SERIAL;
+use crate::record::{InfoValue, TokenType, TokenV1, UsageV1, token_info};
 use crate::token::init::Init;
-use crate::token::token_info::FORWARD_SERIAL;
-use crate::token::{Attribute, ResyncUpdate, token_info};
+use crate::token::{Attribute, ResyncUpdate};
 use crate::user::Serial;
 use std::sync::Arc;
 

@@ -12,11 +12,11 @@ use crate::algo::{HashAlgorithm, seed};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_HOTP;
-use crate::record::{AutoResync, InfoValue, TokenV1};
+use crate::record::{AutoResync, InfoValue, TokenV1, token_info};
 use crate::secret::{Keyring, SecretText};
 use crate::settings::Settings;
+use crate::token::UpcomingOtps;
 use crate::token::init::Init;
-use crate::token::{UpcomingOtps, token_info};
 use crate::user::Serial;
 
 pub(super) struct Hmac;

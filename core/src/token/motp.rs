@@ -17,10 +17,9 @@ use crate::algo::otpauth::{self, MovingFactor, Otpauth};
 use crate::algo::totp::window_around;
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenV1, UsageV1};
+use crate::record::{InfoValue, TokenV1, UsageV1, token_info};
 use crate::secret::SecretText;
 use crate::token::init::Init;
-use crate::token::token_info;
 
 pub(super) struct Motp;
 

@@ -24,11 +24,11 @@ use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::QRTANURL;
+use crate::record::token_info::{self, InvalidTokenInfo};
 use crate::record::{AutoResync, InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::settings::Settings;
 use crate::token::Attribute;
 use crate::token::init::{CallbackParams, Init};
-use crate::token::token_info::{self, InvalidTokenInfo};
 use crate::user::Serial;
 
 pub(super) struct Ocra2;

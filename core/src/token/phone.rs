@@ -9,9 +9,8 @@ use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{resolve_owner, value_for_token};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
-use crate::record::{PAIRING_STATE_KEY, TokenInfo, TokenV1};
-use crate::token::token_info;
-use crate::token::token_info::set_text;
+use crate::record::token_info::set_text;
+use crate::record::{PAIRING_STATE_KEY, TokenInfo, TokenV1, token_info};
 
 /// LinOTP's token info key for the token's ID in the phone app.
 pub(super) const TOKEN_ID: &str = "user_token_id";

@@ -25,11 +25,10 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::enrollment::PUSH_APP;
 use crate::policy::value::WordList;
-use crate::record::{ChallengeV1, TokenInfo, TokenV1};
+use crate::record::{ChallengeV1, TokenInfo, TokenV1, token_info};
 use crate::secret::Keyring;
 use crate::settings::Settings;
 use crate::token::init::Init;
-use crate::token::token_info;
 
 /// Appends the request's origin to the text displayed on the phone.
 fn append_origin(text: &str, trigger: &Trigger<'_>) -> String {

@@ -23,13 +23,12 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{
     QRTOKEN_CHALLENGE_SMS, QRTOKEN_CHALLENGE_URL, QRTOKEN_PAIRING_SMS, QRTOKEN_PAIRING_URL,
 };
-use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
+use crate::record::token_info::set_text;
+use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
 use crate::secret::{Keyring, SealError, SecretText, constant_time_eq};
 use crate::settings::Settings;
 use crate::text::base64url;
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token::token_info;
-use crate::token::token_info::set_text;
 
 pub(super) struct Qr;
 

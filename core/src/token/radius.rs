@@ -8,9 +8,9 @@ use crate::context::Context;
 use crate::decision::Refusal;
 use crate::decision::facts::{ForwardedLogin, Question, RemoteServer};
 use crate::policy::forward_server::host_and_port;
+use crate::record::token_info;
 use crate::secret::SecretText;
 use crate::token::init::{Init, UpstreamParams};
-use crate::token::token_info;
 
 pub(super) struct Radius;
 

@@ -19,13 +19,12 @@ use crate::decision::facts::{Answer, Facts, ForwardedLogin, Question, RemoteRepl
 use crate::decision::upstream_reply::{is_success, reports_outage};
 use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
-use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1};
+use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1, token_info};
 use crate::secret::url_password::{SECRET_MASK, UrlParts, mask_all};
 use crate::secret::{Keyring, Purpose, SealError, SecretText};
 use crate::settings::Settings;
 use crate::settings::masking::{self, Syntax};
 use crate::token::init::{Init, UpstreamParams};
-use crate::token::token_info;
 use crate::user::Serial;
 
 pub(super) struct Remote;

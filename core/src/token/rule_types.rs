@@ -6,11 +6,11 @@ use crate::algo::hotp::UnsupportedDigits;
 use crate::algo::motp::UnsupportedLength;
 use crate::algo::seed::SeedError;
 use crate::decision::facts::{Answer, Caller, Facts};
+use crate::record::token_info::InvalidTokenInfo;
 use crate::record::{AutoResync, InfoValue, TokenV1, UsageV1};
 use crate::secret::{Keyring, SealError, SecretText};
 use crate::settings::Settings;
 use crate::token::init::EnrollmentDetail;
-use crate::token::token_info::InvalidTokenInfo;
 use crate::user::Serial;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,8 +3,7 @@
 //! A counter-based device still shows them, and its owner has to step through them. That must not lock the token.
 
 use super::{Attempt, RestoreWindow, TokenError, Verification};
-use crate::record::{InfoValue, TokenType, TokenV1, UsageV1};
-use crate::token::token_info;
+use crate::record::{InfoValue, TokenType, TokenV1, UsageV1, token_info};
 
 /// The usage info key for the first skipped counter. The next accepted OTP removes it.
 pub(crate) const INFO_KEY: &str = "skipped.from";

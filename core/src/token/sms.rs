@@ -18,11 +18,11 @@ use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
 use crate::message::template::MessageBody;
-use crate::record::{Channel, InfoValue, TokenV1};
+use crate::record::{Channel, InfoValue, TokenV1, token_info};
 use crate::secret::SecretText;
 use crate::settings::Settings;
+use crate::token::Attribute;
 use crate::token::init::Init;
-use crate::token::{Attribute, token_info};
 use crate::user::{Serial, TransactionId};
 
 pub(super) struct Sms;

@@ -13,10 +13,9 @@ use super::{
 use crate::algo::code_list;
 use crate::context::{Context, GUARDS_LEVEL, PHONE_TOKENS_LEVEL, format_level};
 use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenType, TokenV1, UsageV1};
+use crate::record::{InfoValue, TokenType, TokenV1, UsageV1, token_info};
 use crate::secret::{Keyring, SecretText, random};
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token::token_info;
 use crate::user::Serial;
 
 pub(super) struct Tan;

@@ -12,13 +12,13 @@ use crate::algo::totp::{clock_drift, step_at, window_around};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_TOTP;
+use crate::record::token_info::{self, InvalidTokenInfo};
 use crate::record::{AutoResync, InfoValue, TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::settings::Settings;
 use crate::time::UnixMillis;
 use crate::token::UpcomingOtps;
 use crate::token::init::Init;
-use crate::token::token_info::{self, InvalidTokenInfo};
 
 pub(super) struct Totp;
 

@@ -20,13 +20,13 @@ use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::{U2F_APP_ID, U2F_VALID_FACETS};
 use crate::policy::value::OtpPinMode;
-use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
+use crate::record::token_info::set_text;
+use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
 use crate::settings::Settings;
 use crate::text::base64url;
+use crate::token::Attribute;
 use crate::token::challenge::validity_seconds;
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token::token_info::set_text;
-use crate::token::{Attribute, token_info};
 use crate::user::RealmName;
 
 pub(super) struct U2f;

@@ -13,11 +13,10 @@ use crate::algo::yubikey::is_modhex;
 use crate::context::Context;
 use crate::decision::facts::{Answer, Question};
 use crate::decision::{Refusal, Stop};
-use crate::record::InfoValue;
+use crate::record::{InfoValue, token_info};
 use crate::secret::{SecretText, constant_time_eq, keyed_mac};
 use crate::settings::Settings;
 use crate::token::init::Init;
-use crate::token::token_info;
 
 pub(super) struct Yubico;
 

@@ -14,10 +14,9 @@ use crate::algo::seed;
 use crate::algo::yubikey::{OTP_CHARS, OTPS_PER_SESSION, OtpPayload, decrypt, is_modhex};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
+use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
 use crate::secret::constant_time_eq;
 use crate::token::init::Init;
-use crate::token::token_info;
 
 pub(super) struct Yubikey;
 

@@ -26,8 +26,8 @@ use crate::decision::upstream_request::Endpoint;
 use crate::policy::catalogue::authentication::{
     AUTH_CACHE, FORWARD_LEARN, FORWARD_ON_NO_TOKEN, FORWARD_SERVER,
 };
+use crate::record::token_info::LOST;
 use crate::secret::SecretText;
-use crate::token::token_info::LOST;
 
 /// Returns true if the policy forwards this user's logins regardless of local tokens.
 pub(crate) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {

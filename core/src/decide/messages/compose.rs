@@ -19,8 +19,7 @@ use crate::policy::catalogue::authentication::{
 };
 use crate::policy::value::words;
 use crate::policy::{Policy, PolicySet, Scope};
-use crate::record::{Channel, TokenV1};
-use crate::token::token_info;
+use crate::record::{Channel, TokenV1, token_info};
 use crate::user::{PolicyName, ProviderName, RealmName};
 
 /// The recipient of a message, for policy matching.

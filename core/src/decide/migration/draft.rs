@@ -15,13 +15,13 @@ use crate::decide::tokens::set_properties::WINDOW_MAX;
 use crate::decide::usage::limits::check_limits;
 use crate::decide::{foreign_pin, size_limits};
 use crate::decision::{Refusal, Stop, required};
-use crate::record::{InfoValue, Pin, ResolverKind, TokenInfo, TokenType, TokenV1, UsageV1};
+use crate::record::token_info::FORWARD_SERIAL;
+use crate::record::{InfoValue, Pin, ResolverKind, TokenInfo, TokenType, TokenV1, UsageV1, token_info};
 use crate::resolver::resolver_name;
 use crate::secret::Purpose;
 use crate::time::UnixMillis;
 use crate::token::init::{CardPins, Init, OcraParams, SeedSource, UpstreamParams};
-use crate::token::token_info::FORWARD_SERIAL;
-use crate::token::{SHARED_SECRET, TokenDraft, pw, serial, shared_secret_context, tan, token_info};
+use crate::token::{SHARED_SECRET, TokenDraft, pw, serial, shared_secret_context, tan};
 use crate::user::{Owner, RealmName, ResolverName, Serial};
 
 /// Token info keys that are not copied, because they hold login state or a secret that is stored elsewhere.

@@ -9,9 +9,9 @@ use crate::algo::foreign_hash::ForeignHash;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::decision::facts::LongList;
-use crate::record::{Key, LearnedLoginsV1, Pin, Record, TokenType};
+use crate::record::{Key, LearnedLoginsV1, Pin, Record, TokenType, token_info};
 use crate::secret::Purpose;
-use crate::token::{pw, tan, token_info};
+use crate::token::{pw, tan};
 use crate::user::Serial;
 
 const EXAMPLES_MAX: usize = 100;

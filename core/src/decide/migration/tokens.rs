@@ -10,10 +10,10 @@ use super::source::SourceToken;
 use super::usage;
 use crate::audit::AuditRowV1;
 use crate::context::{Context, CounterRule, Request};
+use crate::decide::otp_key::is_same_seed;
 use crate::decision::{Refusal, Stop};
 use crate::record::{Key, MigratedTokenV1, Record, TokenType, TokenV1, UsageV1};
 use crate::secret::{SecretText, constant_time_eq};
-use crate::token::otp_key::is_same_seed;
 use crate::token::{seed_text, tan};
 use crate::user::Serial;
 

@@ -2,8 +2,7 @@
 
 use super::draft::ConvertedToken;
 use crate::decide::usage::lockout;
-use crate::record::{TokenType, TokenV1, UsageV1};
-use crate::token::token_info;
+use crate::record::{TokenType, TokenV1, UsageV1, token_info};
 
 /// Advances `usage`, which belongs to `token`, past all logins that the old server has seen.
 pub(super) fn advance(usage: &mut UsageV1, token: &TokenV1, source: &ConvertedToken) {

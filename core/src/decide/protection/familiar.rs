@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::context::login_origin::Familiarity;
+use crate::record::token_info::{self, FORWARD_SERIAL};
 use crate::record::{FamiliarNetworksV1, Key, LoginNetwork, Record, TokenType, TokenV1, TrustLevel};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
-use crate::token::token_info::{self, FORWARD_SERIAL};
 use crate::user::{Owner, Serial};
 
 /// Networks per user. A new one replaces the one that expires first.

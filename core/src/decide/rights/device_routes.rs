@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::context::Context;
+use crate::decide::otp_key::OtpKeys;
+use crate::record::token_info::{self, FORWARD_SERIAL};
 use crate::record::{IndexKey, Key, Record, TokenType, TokenV1};
-use crate::token::otp_key::OtpKeys;
-use crate::token::token_info::{self, FORWARD_SERIAL};
 use crate::user::{Owner, Serial, UNIQUE_ID_LENGTH};
 
 /// An account with more tokens is not searched for duplicates, because enrolling them would take quadratic time.

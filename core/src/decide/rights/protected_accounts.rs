@@ -13,9 +13,9 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::Subject;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Holder, Role};
+use crate::record::token_info::{self, FORWARD_SERIAL};
 use crate::record::{IndexKey, Key, Record, TokenType};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use crate::token::token_info::{self, FORWARD_SERIAL};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UNIQUE_ID_LENGTH, UserEntry, UserId};
 
 /// Maximum number of individual user lookups per request. It must stay below the limit on the number of `Question`s.

@@ -13,8 +13,8 @@ use crate::context::view::TokenChange;
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::access::SystemRight;
+use crate::record::token_info::LOST;
 use crate::record::{Key, Record, TokenV1, UNVERIFIED_KEY};
-use crate::token::token_info::LOST;
 use crate::user::Serial;
 
 /// Checks the token writes of an administrator's request against the permissions that admitted the request.

@@ -22,6 +22,7 @@ use crate::audit::account::account_of;
 use crate::audit::detail::format_token_count;
 use crate::context::{Context, CounterRule, Request};
 use crate::decide::directory::user::UserParams;
+use crate::decide::otp_key::is_same_seed;
 use crate::decide::reports::recorded_counts::token_count;
 use crate::decide::rights::device_routes::ForwardTokens;
 use crate::decide::rights::reach::{Reach, is_placeholder};
@@ -33,7 +34,6 @@ use crate::policy::catalogue::admin;
 use crate::record::{Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, SecretText};
 use crate::token::init::Init;
-use crate::token::otp_key::is_same_seed;
 use crate::token::{TokenDraft, UriNames, serial, tan};
 use crate::user::{Owner, RealmName, Serial};
 

@@ -6,15 +6,15 @@ use super::revocation::revoke_inactive;
 use super::undo_journal;
 use crate::context::view::TokenChange;
 use crate::context::{Context, Request, UNDO_LEVEL, format_level};
+use crate::decide::otp_key::OtpKeys;
 use crate::decide::rights::device_routes::{ForwardTokens, duplicates_of};
 use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
+use crate::record::token_info::{self, FORWARD_SERIAL, LOST};
 use crate::record::{IndexKey, InfoValue, Record, TokenV1};
-use crate::token::otp_key::OtpKeys;
-use crate::token::token_info::{self, FORWARD_SERIAL, LOST};
 use crate::user::{Serial, UNIQUE_ID_LENGTH};
 
 /// Disables the tokens on a lost device without replacing them.

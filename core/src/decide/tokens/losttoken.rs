@@ -21,12 +21,12 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::enrollment::{LOST_TOKEN_PW_CONTENTS, LOST_TOKEN_PW_LEN, LOST_TOKEN_VALID};
 use crate::policy::value::IntOrDuration;
+use crate::record::token_info::{self, FORWARD_SERIAL, REPLACED_METHODS};
 use crate::secret::{Purpose, SecretText, random};
 use crate::time::validity_date::format_validity;
 use crate::time::{DateTime, UnixMillis};
 use crate::token::init::{Init, SeedSource};
 use crate::token::serial;
-use crate::token::token_info::{self, FORWARD_SERIAL, REPLACED_METHODS};
 use crate::user::{Serial, UserEntry};
 
 /// Replaces a lost token with a temporary password, or with OTPs sent by email or SMS.

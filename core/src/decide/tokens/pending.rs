@@ -15,9 +15,9 @@ use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, app_labels, check_realm_limits};
 use crate::decision::{Refusal, Stop};
-use crate::record::{IndexKey, InfoValue, Key, Record, SessionStage, TokenType, TokenV1};
+use crate::record::{IndexKey, InfoValue, Key, Record, SessionStage, TokenType, TokenV1, token_info};
 use crate::token::init::Init;
-use crate::token::{seed_text, token_info};
+use crate::token::seed_text;
 use crate::user::{Owner, Serial};
 
 /// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.

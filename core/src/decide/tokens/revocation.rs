@@ -20,9 +20,8 @@ use super::verify_enrollment;
 use crate::context::Context;
 use crate::context::view::TokenChange;
 use crate::decision::Stop;
-use crate::record::{IndexKey, InfoValue, Key, PAIRING_STATE_KEY, Record, TokenType, TokenV1};
-use crate::token::token_info;
-use crate::token::token_info::FORWARD_SERIAL;
+use crate::record::token_info::FORWARD_SERIAL;
+use crate::record::{IndexKey, InfoValue, Key, PAIRING_STATE_KEY, Record, TokenType, TokenV1, token_info};
 use crate::user::{Owner, Serial};
 
 /// Pairing state in which a token cannot be paired until it is enabled or unpaired.

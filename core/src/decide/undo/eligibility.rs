@@ -13,9 +13,9 @@ use crate::decide::rights::token_effects::affected_realms;
 use crate::decide::rights::{has_all_rights, protected_owners};
 use crate::decide::tokens::undo_journal::entries_of;
 use crate::decision::Stop;
+use crate::record::token_info::{self, FORWARD_SERIAL};
 use crate::record::{IndexKey, Record, TokenType, TokenV1, UndoEntryV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::token::token_info::{self, FORWARD_SERIAL};
 use crate::user::{Owner, Serial};
 
 pub(super) struct Eligibility<'a> {

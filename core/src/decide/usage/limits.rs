@@ -2,10 +2,10 @@
 
 use super::lockout::Lock;
 use crate::audit::reason::FailureReason;
+use crate::record::token_info::{self, InvalidTokenInfo};
 use crate::record::{EntryPoint, InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::time::UnixMillis;
 use crate::time::validity_date::parse_validity;
-use crate::token::token_info::{self, InvalidTokenInfo};
 use crate::user::RealmName;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::record::{TokenV1, UsageV1};
+use crate::record::{TokenV1, UsageV1, token_info};
 use crate::text::base64url;
 use crate::time::UnixMillis;
-use crate::token::{TokenError, token_info};
+use crate::token::TokenError;
 
 /// LinOTP's token info keys.
 pub(super) const CREDENTIAL_INFO_KEY: &str = "fido2_credential";

@@ -18,13 +18,12 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::FIDO2_USER_VERIFICATION;
 use crate::policy::catalogue::authorization::FIDO2_ALLOWED_AUTHENTICATORS;
 use crate::policy::value::WordList;
-use crate::record::{InfoValue, TokenV1, transaction_root};
+use crate::record::{InfoValue, TokenV1, token_info, transaction_root};
 use crate::secret::hmac_sha256;
 use crate::text::base64url;
 use crate::token::challenge::validity_seconds;
 use crate::token::{
     AnsweredChallenge, Attempt, Attribute, InfoUpdate, NewChallenge, Proof, TokenError, Verification,
-    token_info,
 };
 
 /// The user verification requirement when a passkey is the only factor.

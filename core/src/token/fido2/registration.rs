@@ -25,12 +25,12 @@ use crate::policy::catalogue::enrollment::{
     FIDO2_RESIDENT_KEY, FIDO2_RP_ID, FIDO2_RP_NAME, FIDO2_USER_VERIFICATION, TOKENLABEL,
 };
 use crate::policy::value::WordList;
-use crate::record::{CREDENTIAL_ID, IndexKey, InfoValue, Key};
+use crate::record::token_info::set_text;
+use crate::record::{CREDENTIAL_ID, IndexKey, InfoValue, Key, token_info};
 use crate::text::base64url;
+use crate::token::TokenDraft;
 use crate::token::challenge::validity_seconds;
 use crate::token::init::EnrollmentDetail;
-use crate::token::token_info::set_text;
-use crate::token::{TokenDraft, token_info};
 
 /// LinOTP's token info key for the pending challenge.
 const CHALLENGE_KEY: &str = "registration_challenge";

@@ -12,13 +12,13 @@ use crate::decide::directory::user::{identify_user, tokens_of};
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{QRTANURL, QRTANURL_INIT};
-use crate::record::{TokenInfo, TokenType, TokenV1};
+use crate::record::token_info::set_text;
+use crate::record::{TokenInfo, TokenType, TokenV1, token_info};
 use crate::secret::{Purpose, Sealed, SecretText};
 use crate::settings::Settings;
 use crate::token::hmac::parse_seed;
 use crate::token::init::{EnrollmentDetail, Init};
-use crate::token::token_info::set_text;
-use crate::token::{NewChallenge, TokenDraft, challenge, token_info};
+use crate::token::{NewChallenge, TokenDraft, challenge};
 use crate::user::Serial;
 
 /// LinOTP's token info key for the rollout phase.

@@ -15,10 +15,9 @@ use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
 use crate::decide::stored::settings::set_secret;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::PARTITION;
-use crate::record::{InfoValue, TokenV1};
+use crate::record::{InfoValue, TokenV1, token_info};
 use crate::secret::hmac_sha256;
 use crate::time::UnixMillis;
-use crate::token::token_info;
 
 const PARTITION_KEY: &str = "partition";
 

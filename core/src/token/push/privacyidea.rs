@@ -17,14 +17,14 @@ use crate::decision::facts::Question as Outside;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{PUSH_CONFIRMATION, PUSHTOKEN_PAIRING_URL};
 use crate::policy::value::WordList;
-use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1};
+use crate::record::token_info::set_text;
+use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1, token_info};
 use crate::secret::{Keyring, SecretText, constant_time_eq};
 use crate::time::UnixMillis;
 use crate::token::init::EnrollmentDetail;
 use crate::token::phone::endpoint::{self, PRIVACYIDEA_PAIRING};
 use crate::token::phone::{Callback, KEY_RECEIVED, set_state, state};
-use crate::token::token_info::set_text;
-use crate::token::{Attempt, PhoneStatus, TokenDraft, TokenError, seed_text, token_info};
+use crate::token::{Attempt, PhoneStatus, TokenDraft, TokenError, seed_text};
 use crate::user::Serial;
 
 /// Tessera's token info keys.

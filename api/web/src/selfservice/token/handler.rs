@@ -9,8 +9,7 @@ use tessera_core::decide::usage::limits::UnusableReason;
 use tessera_core::policy::catalogue::selfservice::{
     DELETE, DISABLE, ENABLE, RESET, SET_DESCRIPTION, SET_MOTP_PIN, UNASSIGN, VERIFY,
 };
-use tessera_core::record::TokenType;
-use tessera_core::token::token_info;
+use tessera_core::record::{TokenType, token_info};
 
 use super::view::{TokenCard, TokenPage};
 use crate::components::token::State;

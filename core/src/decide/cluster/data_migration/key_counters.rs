@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use crate::context::{Context, Request};
+use crate::decide::otp_key::OtpKeys;
 use crate::decide::tokens::key_counters::archive::{Archive, Holder};
 use crate::decide::tokens::key_counters::{advance_duplicates, counters_of};
 use crate::decision::Stop;
 use crate::record::{IndexKey, Key, Record};
 use crate::state::StateRead;
-use crate::token::otp_key::OtpKeys;
 
 pub const KEY_COUNTERS_MIGRATION: &str = "key-counters";
 

@@ -24,9 +24,9 @@ use crate::decision::upstream_request::PluginRequest;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::value::OtpPinMode;
-use crate::record::{InfoValue, Pin, TokenType, TokenV1, UsageV1};
+use crate::record::{InfoValue, Pin, TokenType, TokenV1, UsageV1, token_info};
 use crate::secret::{SecretText, constant_time_eq};
-use crate::token::{Attempt, UpcomingOtps, token_info};
+use crate::token::{Attempt, UpcomingOtps};
 use crate::user::Serial;
 use crate::user::user_input::strip_whitespace;
 

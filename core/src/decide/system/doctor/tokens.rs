@@ -4,10 +4,10 @@ use std::ops::ControlFlow;
 
 use super::finding::{AffectedTokens, Finding};
 use crate::decide::tokens::verify_enrollment::is_unverified;
-use crate::record::{Key, PAIRING_STATE_KEY, Record, TokenInfo, TokenType, TokenV1};
+use crate::record::{Key, PAIRING_STATE_KEY, Record, TokenInfo, TokenType, TokenV1, token_info};
 use crate::state::StateRead;
 use crate::token::phone::pairing::PAIRING_EXPIRY_KEY;
-use crate::token::{push, token_info};
+use crate::token::push;
 
 /// Maximum number of serials listed in a finding.
 const SERIALS_MAX: usize = 20;

@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::import::Device;
-use crate::record::{Key, Record, TokenType, TokenV1};
-use crate::token::token_info;
+use crate::record::{Key, Record, TokenType, TokenV1, token_info};
 use crate::user::Serial;
 
 pub(super) struct Correction {

@@ -7,12 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::otp_key::OtpKeys;
 use crate::decide::rights::device_routes::{OWNED_TOKENS_MAX, owned_serials};
 use crate::decide::rights::reach::Reach;
 use crate::import::Row;
-use crate::record::TokenV1;
-use crate::token::otp_key::OtpKeys;
-use crate::token::token_info;
+use crate::record::{TokenV1, token_info};
 use crate::user::{Owner, Serial};
 
 /// Each owner's serials, including those from earlier rows of the batch.

@@ -9,8 +9,7 @@ use crate::algo::totp::{step_at, window_around};
 use crate::context::Context;
 use crate::import::Row;
 use crate::import::device::LastUse;
-use crate::record::{TokenType, TokenV1};
-use crate::token::token_info;
+use crate::record::{TokenType, TokenV1, token_info};
 use crate::user::Serial;
 
 /// Raises the token's counter to the one in the file. LinOTP parses this counter but ignores it.

@@ -5,12 +5,12 @@ use zeroize::Zeroizing;
 
 use super::{Counters, counters_of};
 use crate::context::{Context, TRUST_LEVEL, format_level};
+use crate::decide::otp_key::{KeyDigest, OtpKeys};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
 use crate::decision::Stop;
 use crate::record::{Key, Record, TokenV1, UsageV1, UsedOtpsV1};
 use crate::secret::hmac_sha256;
 use crate::time::UnixMillis;
-use crate::token::otp_key::{KeyDigest, OtpKeys};
 use crate::token::{RestoreWindow, skipped_otps};
 use crate::user::{Owner, Serial};
 

@@ -3,10 +3,10 @@
 use super::is_enrolled;
 use crate::context::Context;
 use crate::decide::directory::user::realms_of;
+use crate::record::token_info::FORWARD_SERIAL;
 use crate::record::{CREDENTIAL_ID, TokenV1};
 use crate::secret::{Purpose, Sealed, constant_time_eq};
 use crate::token::pw::password_salt;
-use crate::token::token_info::FORWARD_SERIAL;
 use crate::user::{RealmName, Serial};
 
 /// Token info keys that, like the seed, determine who can authenticate with the token.

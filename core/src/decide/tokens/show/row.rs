@@ -12,6 +12,7 @@ use crate::decide::usage::lockout;
 use crate::decide::usage::lockout::Lock;
 use crate::decision::Stop;
 use crate::decision::facts::SerialPage;
+use crate::record::token_info::LOST;
 use crate::record::{InfoValue, Key, Record, TokenHead, TokenInfo, TokenType, TokenV1, UsageV1};
 use crate::resolver::resolver_name::resolver_id;
 use crate::state::Slot;
@@ -19,7 +20,6 @@ use crate::text::ascii_json::quoted;
 use crate::time::UnixMillis;
 use crate::time::validity_date::parse_validity;
 use crate::token::skipped_otps;
-use crate::token::token_info::LOST;
 use crate::user::{Owner, RealmName, Serial};
 
 /// Placeholder login for an owner who could not be looked up, and who may well exist.
