@@ -17,10 +17,10 @@
 //! | `Invalid`     | nothing matches                                 | rejected                | all tokens          |
 //!
 //! `Deferred` is temporary: the token needs a remote server, which [`upstream`] queries after the local tokens have
-//! been checked. A repeat of the last accepted OTP is rejected without counting as a failure; see [`replay`].
+//! been checked. A repeat of the last accepted OTP is rejected without counting as a failure; see [`resent_otp`].
 //! A migrated PIN with a slow hash also defers its token; see [`slow_pin`].
 //! If the PIN is the resolver password, [`password`] determines the order of the checks.
-//! A wrong OTP also counts if the request triggers a challenge or polls for a push; see [`guesses`].
+//! A wrong OTP also counts if the request triggers a challenge or polls for a push; see [`wrong_otp_count`].
 
 mod assumed;
 mod challenge_types;
