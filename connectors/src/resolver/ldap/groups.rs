@@ -195,7 +195,10 @@ pub(super) const fn check_count(groups: usize) -> Result<(), DirectoryError> {
 }
 
 pub(super) fn is_under(dn: &str, base: &str) -> bool {
-    normalize_dn(dn).ends_with(&normalize_dn(base.trim()))
+    let (dn, base) = (normalize_dn(dn), normalize_dn(base.trim()));
+    let Some(prefix) = dn.strip_suffix(&base).map(str::trim_end) else { return false };
+    let is_unescaped = |before: &str| before.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 0;
+    base.is_empty() || prefix.is_empty() || prefix.strip_suffix([',', ';']).is_some_and(is_unescaped)
 }
 
 /// Builds the SID of the user's primary group: takes the user's SID and replaces its last component, a little-endian
@@ -204,4 +207,25 @@ pub(super) fn primary_group_sid(user: &Entry) -> Option<Vec<u8>> {
     let relative_id: u32 = user.first_value(PRIMARY_GROUP_ATTR)?.parse().ok()?;
     let (domain, _) = user.first_raw_value(SID_ATTR)?.split_last_chunk::<4>()?;
     Some([domain, relative_id.to_le_bytes().as_slice()].concat())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Only an unescaped comma separates RDNs (RFC 4514, section 2).
+    #[test]
+    fn a_base_matches_only_whole_rdns() {
+        for (dn, base, expected) in [
+            ("CN=a, OU=Groups,DC=de", "ou=groups, dc=de", true),
+            ("dc=de", "dc=de", true),
+            ("dc=de", "", true),
+            (r"cn=a\\,ou=groups,dc=de", "ou=groups,dc=de", true),
+            (r"cn=a\,ou=groups,dc=de", "ou=groups,dc=de", false),
+            ("cn=a+ou=groups,dc=de", "ou=groups,dc=de", false),
+            ("cn=a,dc=de", "c=de", false),
+        ] {
+            assert_eq!(is_under(dn, base), expected, "{dn}");
+        }
+    }
 }
