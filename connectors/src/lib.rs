@@ -15,6 +15,8 @@ mod backoff;
 mod connectors;
 mod error;
 mod foreign_hash;
+#[cfg(any(test, feature = "fuzzing"))]
+pub mod fuzz;
 mod http;
 mod message;
 mod oauth;

@@ -12,6 +12,8 @@ pub(crate) mod attempts;
 mod device;
 mod digest_auth;
 pub(crate) mod error;
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
 mod http;
 mod http_client;
 pub(crate) mod last_delivery;
@@ -21,9 +23,9 @@ mod mime;
 mod oauth;
 mod retry;
 mod settings;
-mod smpp;
+pub(crate) mod smpp;
 mod sms_presets;
-mod smtp;
+pub(crate) mod smtp;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

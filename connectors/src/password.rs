@@ -10,6 +10,8 @@
 mod bcrypt_scheme;
 mod crypt64;
 mod des_crypt;
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
 mod inspection;
 mod ldap_style;
 mod md5_crypt;

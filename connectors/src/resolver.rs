@@ -18,10 +18,10 @@
 mod definition;
 mod failure_cause;
 mod hedge;
-mod http;
-mod ldap;
+pub(crate) mod http;
+pub(crate) mod ldap;
 mod managed;
-mod passwd;
+pub(crate) mod passwd;
 mod sql;
 
 use std::error::Error;

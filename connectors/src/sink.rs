@@ -1,5 +1,7 @@
 //! Connections to event sinks.
 
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
 mod splunk;
 mod syslog;
 mod webhook;

@@ -1,7 +1,9 @@
 //! External servers that check OTPs.
 
 pub(crate) mod forward;
-mod radius;
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
+pub(crate) mod radius;
 pub(crate) mod yubico;
 
 use std::time::Duration;

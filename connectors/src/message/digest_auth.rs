@@ -39,12 +39,12 @@ impl Algorithm {
 
 /// A parsed `WWW-Authenticate` challenge.
 #[derive(Debug, Default)]
-struct Challenge {
+pub(super) struct Challenge {
     parameters: Vec<(String, String)>,
 }
 
 impl Challenge {
-    fn get(&self, requested: &str) -> Option<&str> {
+    pub(super) fn get(&self, requested: &str) -> Option<&str> {
         self.parameters.iter().find(|(name, _)| name == requested).map(|(_, value)| value.as_str())
     }
 
@@ -118,7 +118,7 @@ pub(super) fn authorization_header(
 }
 
 /// Parses the digest challenges in a header. Commas separate both challenges and their parameters.
-fn parse_challenges(header: &str) -> Vec<Challenge> {
+pub(super) fn parse_challenges(header: &str) -> Vec<Challenge> {
     let mut found = Vec::new();
     let mut current: Option<Challenge> = None;
     for part in split_at_commas(header) {

@@ -223,8 +223,8 @@ pub(super) struct Reply {
     pub(super) status: u16,
     pub(super) body: String,
     /// The redirect target, without the parts of a URL that may be secret.
-    redirect: Option<String>,
-    retry_after: Option<Duration>,
+    pub(super) redirect: Option<String>,
+    pub(super) retry_after: Option<Duration>,
 }
 
 impl Reply {

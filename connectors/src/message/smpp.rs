@@ -1,5 +1,7 @@
 //! SMS delivery over SMPP 3.4, the protocol used by mobile operators.
 
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
 mod session;
 
 use zeroize::Zeroizing;

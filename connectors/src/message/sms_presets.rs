@@ -54,7 +54,7 @@ fn twilio_auth(settings: &Settings) -> Result<HttpAuth, ProviderError> {
     basic_auth(settings, user_key, "AUTH_TOKEN")
 }
 
-fn twilio_body(reply: Reply, to: Option<&str>) -> Result<String, ProviderError> {
+pub(super) fn twilio_body(reply: Reply, to: Option<&str>) -> Result<String, ProviderError> {
     let mut code = None;
     let mut result = reply.into_body_or_explain(|error| {
         code = error.get("code")?.as_u64();
@@ -123,7 +123,7 @@ pub(super) async fn probe_vonage(settings: &Settings) -> Result<(), ProviderErro
 }
 
 /// Vonage reports failures with HTTP status 200, and returns a separate status for each part of a long message.
-fn worst_vonage_status(body: &str) -> Option<u16> {
+pub(super) fn worst_vonage_status(body: &str) -> Option<u16> {
     let reply: Value = serde_json::from_str(body).ok()?;
     let parts = reply.get("messages")?.as_array()?;
     let statuses: Option<Vec<u16>> =

@@ -1,5 +1,7 @@
 //! SMTP sessions: connection limits, authentication and the mail transaction.
 
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
 mod reply;
 mod server;
 mod transport;

@@ -6,8 +6,10 @@ mod by_id;
 mod client;
 mod directory;
 mod entra;
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
 mod group_names;
-mod scim;
+pub(crate) mod scim;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

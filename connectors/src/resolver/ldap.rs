@@ -14,6 +14,8 @@ mod dn_cache;
 mod entry;
 mod error;
 mod filter;
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
 mod generalized_time;
 mod group_cache;
 mod groups;

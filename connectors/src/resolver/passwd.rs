@@ -6,6 +6,8 @@
 //! lookups fail rather than use the old data, which may include users who have since been removed.
 
 mod file;
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
 mod search_pattern;
 mod table;
 

@@ -1,7 +1,7 @@
 //! Forwards logins to remote HTTP and RADIUS servers.
 
 mod error;
-mod http;
+pub(super) mod http;
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;

@@ -4,6 +4,8 @@
 //! (CVE-2024-3596). Old servers do not send a Message-Authenticator, so the attribute is required only from servers
 //! that have sent it before.
 
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
 mod packet;
 
 use std::collections::HashSet;

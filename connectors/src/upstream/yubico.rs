@@ -144,7 +144,7 @@ fn request_error(server: &str, error: &reqwest::Error) -> YubicoError {
     YubicoError::NoResponse
 }
 
-fn inconclusive_error(server: &str, body: &str) -> YubicoError {
+pub(super) fn inconclusive_error(server: &str, body: &str) -> YubicoError {
     let status =
         body.lines().find_map(|line| line.trim().strip_prefix("status=")).unwrap_or("without a status");
     match status {

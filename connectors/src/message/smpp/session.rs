@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, interval, sleep, timeout, timeout_at};
@@ -345,7 +345,7 @@ async fn reply(stream: &mut TcpStream, (command, _, number): PduHeader) -> bool 
 }
 
 /// Returns the sequence number and status if the PDU is a response.
-fn as_response((command, status, sequence): PduHeader) -> Option<(u32, u32)> {
+pub(super) fn as_response((command, status, sequence): PduHeader) -> Option<(u32, u32)> {
     let is_unexpected = command == GENERIC_NACK && status == 0;
     (command & RESPONSE_BIT != 0).then_some((sequence, if is_unexpected { u32::MAX } else { status }))
 }
@@ -354,7 +354,7 @@ async fn write(stream: &mut TcpStream, bytes: &[u8]) -> bool {
     matches!(timeout(IO_TIMEOUT, stream.write_all(bytes)).await, Ok(Ok(())))
 }
 
-async fn read(stream: &mut TcpStream) -> std::io::Result<PduHeader> {
+pub(super) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> std::io::Result<PduHeader> {
     let length = stream.read_u32().await?;
     let head = (stream.read_u32().await?, stream.read_u32().await?, stream.read_u32().await?);
     let rest = usize::try_from(length.min(PDU_MAX)).unwrap_or(HEADER_LEN).checked_sub(HEADER_LEN);

@@ -45,7 +45,7 @@ pub(super) fn classify_at(stage: Stage, error: Error) -> ProviderError {
 /// The stage alone is not enough: Postfix rejects a sender only after RCPT, and Exchange Online after the message.
 ///
 /// A denied relay stays unclear. It may affect only external recipients, and one of them must not stop a job.
-fn concern_of(stage: Stage, code: Option<u16>, text: &str) -> Concern {
+pub(super) fn concern_of(stage: Stage, code: Option<u16>, text: &str) -> Concern {
     let is_exchange_sender = text.contains("STOREDRV.Submission")
         && EXCHANGE_SENDER_EXCEPTIONS.iter().any(|name| text.contains(name));
     // Skips the quoted address, which a user may have chosen.

@@ -100,6 +100,10 @@ impl AttributeMap {
         let configured = definition.mapping("ATTRIBUTES")?;
         let mut all: BTreeMap<&str, &str> = defaults.iter().copied().collect();
         all.extend(configured.iter().map(|(field, path)| (field.trim(), path.trim())));
+        Self::parse(all)
+    }
+
+    pub(super) fn parse(all: BTreeMap<&str, &str>) -> Result<Self, DefinitionError> {
         let parse = |(field, path): (&str, &str)| {
             let is_reserved =
                 matches!(field, "username" | "userid" | "password") || is_group_attribute(field);

@@ -33,7 +33,7 @@ const LOGIN: &str = "userPrincipalName";
 const ENABLED: &str = "accountEnabled";
 const USER_TYPE: &str = "userType";
 const PASSWORD_CHANGED: &str = "lastPasswordChangeDateTime";
-const DEFAULT_ATTRIBUTES: [(&str, &str); 5] = [
+pub(super) const DEFAULT_ATTRIBUTES: [(&str, &str); 5] = [
     ("givenname", "givenName"),
     ("surname", "surname"),
     ("email", "mail"),
@@ -169,19 +169,7 @@ impl Entra {
     }
 
     fn parse_user(&self, resource: &Value) -> Result<User> {
-        let mut entry = self.attributes.to_entry(resource, LOGIN)?;
-        let is_enabled = attribute(resource, ENABLED).as_bool();
-        entry.account.is_disabled =
-            !is_enabled.ok_or_else(|| invalid_reply("a user without accountEnabled; grant User.Read.All"))?;
-        // Accounts that are older than the property have no type.
-        let is_guest = text(resource, USER_TYPE)
-            .map_or_else(|| entry.login.contains("#EXT#"), |kind| !kind.eq_ignore_ascii_case("Member"));
-        entry.account.is_excluded_guest = is_guest && !self.includes_guests;
-        Ok(User {
-            entry,
-            password_version: text(resource, PASSWORD_CHANGED).unwrap_or_default(),
-            groups: Groups::new(),
-        })
+        parse_user(&self.attributes, self.includes_guests, resource)
     }
 }
 
@@ -301,7 +289,7 @@ impl Directory for Entra {
     }
 }
 
-fn literal(text: &str) -> String {
+pub(super) fn literal(text: &str) -> String {
     format!("'{}'", text.replace('\'', "''"))
 }
 
@@ -314,4 +302,20 @@ fn is_missing_object(reply: &Reply) -> bool {
 fn is_object_id(text: &str) -> bool {
     text.split('-').map(str::len).eq([8, 4, 4, 4, 12])
         && text.chars().all(|c| matches!(c, '0'..='9' | 'a'..='f' | '-'))
+}
+
+pub(super) fn parse_user(attributes: &AttributeMap, includes_guests: bool, resource: &Value) -> Result<User> {
+    let mut entry = attributes.to_entry(resource, LOGIN)?;
+    let is_enabled = attribute(resource, ENABLED).as_bool();
+    entry.account.is_disabled =
+        !is_enabled.ok_or_else(|| invalid_reply("a user without accountEnabled; grant User.Read.All"))?;
+    // Accounts that are older than the property have no type.
+    let is_guest = text(resource, USER_TYPE)
+        .map_or_else(|| entry.login.contains("#EXT#"), |kind| !kind.eq_ignore_ascii_case("Member"));
+    entry.account.is_excluded_guest = is_guest && !includes_guests;
+    Ok(User {
+        entry,
+        password_version: text(resource, PASSWORD_CHANGED).unwrap_or_default(),
+        groups: Groups::new(),
+    })
 }

@@ -5,6 +5,8 @@
 
 mod completeness;
 mod filter;
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
 mod groups;
 mod listing;
 mod server;
@@ -72,22 +74,6 @@ impl Scim {
         GroupSearch { server: &self.server, deadline }
     }
 
-    fn parse_user(&self, resource: &Value) -> Result<User> {
-        let mut entry = self.attributes.to_entry(resource, "userName")?;
-        // The attribute is optional, and some servers send it as a string.
-        let is_active = attribute(resource, "active").is_null()
-            || text(resource, "active").is_some_and(|active| active.eq_ignore_ascii_case("true"));
-        entry.account.is_disabled = !is_active;
-        let groups = items(resource, "groups")
-            .iter()
-            .map(|group| Ok((required(group, "value")?, text(group, "display"))));
-        Ok(User {
-            entry,
-            password_version: text(attribute(resource, "meta"), "lastModified").unwrap_or_default(),
-            groups: groups.collect::<Result<_>>()?,
-        })
-    }
-
     /// Returns the IDs of the users with this login and password. Uses POST, because servers and proxies log URLs.
     async fn search_by_password(&self, login: &str, password: &str) -> Result<Vec<String>> {
         let body = json!({
@@ -111,12 +97,16 @@ impl Directory for Scim {
     async fn find_by_login(&self, login: &str, deadline: Instant) -> Result<Vec<User>> {
         let filter = equals("userName", login);
         let query = Query { endpoint: "Users", parameters: &[("filter", &filter)], limit: 1, deadline };
-        self.server.list_unique(query, |user| self.parse_user(user)).await
+        self.server.list_unique(query, |user| parse_user(&self.attributes, user)).await
     }
 
     async fn find_by_id(&self, id: &str, deadline: Instant) -> Result<Option<User>> {
         let reply = self.server.get(&["Users", id], &[], deadline).await?;
-        if reply.status == 404 { Ok(None) } else { self.parse_user(&reply.into_json()?).map(Some) }
+        if reply.status == 404 {
+            Ok(None)
+        } else {
+            parse_user(&self.attributes, &reply.into_json()?).map(Some)
+        }
     }
 
     /// A wrong URL also yields 404, so the same request must work for a user who exists.
@@ -136,12 +126,12 @@ impl Directory for Scim {
         let query =
             Query { endpoint: "Users", parameters: &[("filter", &filter)], limit: ids.len(), deadline };
         let page = self.server.first_page(query).await?.into_json()?;
-        items(&page, "Resources").iter().map(|user| self.parse_user(user)).collect()
+        items(&page, "Resources").iter().map(|user| parse_user(&self.attributes, user)).collect()
     }
 
     async fn list(&self, limit: usize, deadline: Instant) -> Result<Listed<User>> {
         let query = Query { endpoint: "Users", parameters: &[], limit, deadline };
-        self.server.list_partial(query, |user| self.parse_user(user)).await
+        self.server.list_partial(query, |user| parse_user(&self.attributes, user)).await
     }
 
     async fn groups_of(&self, user: &User, deadline: Instant) -> Result<Groups> {
@@ -256,4 +246,19 @@ impl Directory for Scim {
         }
         Ok(())
     }
+}
+
+fn parse_user(attributes: &AttributeMap, resource: &Value) -> Result<User> {
+    let mut entry = attributes.to_entry(resource, "userName")?;
+    // The attribute is optional, and some servers send it as a string.
+    let is_active = attribute(resource, "active").is_null()
+        || text(resource, "active").is_some_and(|active| active.eq_ignore_ascii_case("true"));
+    entry.account.is_disabled = !is_active;
+    let groups =
+        items(resource, "groups").iter().map(|group| Ok((required(group, "value")?, text(group, "display"))));
+    Ok(User {
+        entry,
+        password_version: text(attribute(resource, "meta"), "lastModified").unwrap_or_default(),
+        groups: groups.collect::<Result<_>>()?,
+    })
 }

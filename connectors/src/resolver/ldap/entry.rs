@@ -129,7 +129,7 @@ fn value_to_string(attribute: &str, value: &[u8]) -> String {
 }
 
 /// Returns the lowercased values of the first RDN (RFC 4514), e.g. `bob` for `uid=bob,dc=example`.
-fn rdn_values(dn: &str) -> Vec<String> {
+pub(super) fn rdn_values(dn: &str) -> Vec<String> {
     let mut values = Vec::new();
     let mut value: Option<Vec<u8>> = None;
     let mut rest = dn.as_bytes();

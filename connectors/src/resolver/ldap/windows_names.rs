@@ -20,14 +20,14 @@ const NETBIOS_NAME_ATTR: &str = "nETBIOSName";
 const DOMAIN_DN_ATTR: &str = "nCName";
 
 #[derive(Debug, PartialEq, Eq)]
-struct WindowsName<'a> {
-    account: &'a str,
-    domain: &'a str,
+pub(super) struct WindowsName<'a> {
+    pub(super) account: &'a str,
+    pub(super) domain: &'a str,
     is_upn: bool,
 }
 
 impl<'a> WindowsName<'a> {
-    fn parse(text: &'a str) -> Option<Self> {
+    pub(super) fn parse(text: &'a str) -> Option<Self> {
         let name = if let Some((domain, account)) = text.split_once('\\') {
             Self { account, domain, is_upn: false }
         } else {
@@ -168,7 +168,7 @@ fn to_domain(partition: &Entry) -> Option<Domain> {
 }
 
 /// Converts `DC=corp,DC=example` to `corp.example`.
-fn dns_name(domain_dn: &str) -> String {
+pub(super) fn dns_name(domain_dn: &str) -> String {
     let labels = domain_dn.split(',').filter_map(|part| part.split_once('=')).map(|(_, label)| label.trim());
     labels.collect::<Vec<_>>().join(".")
 }

@@ -128,7 +128,7 @@ fn parse(body: &str) -> Value {
 }
 
 /// Returns true if the body of a client error is a decision of privacyIDEA, such as a policy's denial.
-fn is_rejection(body: &str) -> bool {
+pub(in crate::upstream) fn is_rejection(body: &str) -> bool {
     let reply = parse(body);
     let code = reply.pointer("/result/error/code").and_then(Value::as_i64);
     reply.pointer("/result/status") == Some(&Value::Bool(false))

@@ -116,7 +116,7 @@ fn state_text(state: &[u8]) -> String {
     }
 }
 
-fn state_bytes(text: &str) -> Vec<u8> {
+pub(super) fn state_bytes(text: &str) -> Vec<u8> {
     let from_hex = |digits: &str| HEXLOWER_PERMISSIVE.decode(digits.as_bytes()).ok();
     let bytes = text.strip_prefix(HEX_PREFIX).and_then(from_hex).unwrap_or_else(|| text.as_bytes().to_vec());
     bytes.into_iter().take(VALUE_MAX).collect()

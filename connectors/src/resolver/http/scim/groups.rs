@@ -25,7 +25,7 @@ pub(super) struct Group {
 }
 
 impl Group {
-    fn parse(resource: &Value) -> Result<Self> {
+    pub(super) fn parse(resource: &Value) -> Result<Self> {
         let members = items(resource, "members").iter().map(|member| required(member, "value"));
         Ok(Self {
             id: required(resource, "id")?,

@@ -19,7 +19,7 @@ use crate::resolver::http::directory::Listed;
 const LARGE_PAGE_SIZE: usize = 200;
 
 /// The resources read so far.
-struct Listing<T> {
+pub(super) struct Listing<T> {
     found: Vec<T>,
     ids: BTreeSet<String>,
     /// The highest `totalResults`. If the list shrinks between pages, an entry may be skipped, and this detects it.
@@ -29,11 +29,16 @@ struct Listing<T> {
 }
 
 impl<T> Listing<T> {
-    const fn expecting(total: Option<usize>) -> Self {
+    pub(super) const fn expecting(total: Option<usize>) -> Self {
         Self { found: Vec::new(), ids: BTreeSet::new(), total, pages: Vec::new() }
     }
 
-    fn add(&mut self, query: Query<'_>, page: &Value, parse: impl Fn(&Value) -> Result<T>) -> Result<()> {
+    pub(super) fn add(
+        &mut self,
+        query: Query<'_>,
+        page: &Value,
+        parse: impl Fn(&Value) -> Result<T>,
+    ) -> Result<()> {
         let resources = items(page, "Resources");
         for resource in resources {
             if !self.ids.insert(required(resource, "id")?) {
@@ -61,7 +66,7 @@ impl<T> Listing<T> {
         (!resources.is_empty() && resources.iter().all(is_known)).then_some(NextPage::Repeated)
     }
 
-    fn finish(self, query: Query<'_>) -> Result<Listed<T>> {
+    pub(super) fn finish(self, query: Query<'_>) -> Result<Listed<T>> {
         let count = self.found.len();
         if let Some(total) = self.total.filter(|total| count < *total && count <= query.limit) {
             return Err(query.incomplete(&format!("only {count} of {total} resources")));
