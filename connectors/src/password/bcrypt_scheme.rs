@@ -58,6 +58,10 @@ impl<'a> Hash<'a> {
             return Err(UnusableHash::Malformed);
         }
         CryptScheme::parse(&inner)?;
+        // The checksum leaves two bits of its last digit unused. No password matches if they are set.
+        if !ALPHABET.chars().step_by(4).any(|digit| inner.ends_with(digit)) {
+            return Err(UnusableHash::Malformed);
+        }
         Ok(Self { key, inner: clear_salt_padding(&inner).ok_or(UnusableHash::Malformed)? })
     }
 

@@ -322,3 +322,10 @@ async fn only_argon2_waits_for_a_permit() {
     assert_eq!(ARGON2_PERMITS.available_permits(), 0, "the waiting check gets the permit");
     assert!(waiting.await.is_match());
 }
+
+#[test]
+fn a_bcrypt_checksum_with_its_unused_bits_set_is_reported() {
+    let hash = "$2b$04$abcdefghijklmnopqrstuuxxIcEPTPK76C9M86Ix8vlVerajunuJL";
+    assert!(bcrypt::verify("password", hash).is_err());
+    assert_eq!(find_problem(HashSource::File, hash).unwrap().reason, UnusableHash::Malformed);
+}
