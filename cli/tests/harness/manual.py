@@ -7,6 +7,11 @@ from harness.paths import REPOSITORY
 DOCS = REPOSITORY / "docs"
 
 
+def blocks(page: str, language: str = r"\w+") -> list[str]:
+    """Returns all blocks in the language, for a page whose blocks have no names."""
+    return re.findall(rf"```{language}\n(.*?)```", (DOCS / page).read_text(), re.DOTALL)
+
+
 def named_blocks(*pages: str) -> dict[str, str]:
     """Returns the blocks by name. Fails on a block that has neither a name nor a reason why it is not tested."""
     found: dict[str, str] = {}

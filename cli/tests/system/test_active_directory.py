@@ -1,30 +1,30 @@
 """Runs the recipe in docs/guides/active-directory.md against a Samba domain controller, then tests logins.
 
-Usage, as root: active_directory.py PROGRAM. Everything runs in private namespaces.
+Provisioning is slow, so the cases share one domain, and each adds its own users.
 """
 
-import hashlib
-import json
-import os
 import re
-import subprocess
-import sys
-import tempfile
-import traceback
-import urllib.error
-import urllib.parse
-import urllib.request
-from pathlib import Path
 
-from domain_controller import BASE, HOST, IMPORT_CONTROL, LOCKOUT_THRESHOLD, PASSWORD, TRUST_CONTROL, DomainController, dn_of
-from package import REPOSITORY, run
-from tools import TIMEOUT, require
+import pytest
 
-URL = "http://127.0.0.1:7480"
-# The addresses of the recipe's RADIUS client and of one without a realm. Both are on the private loopback interface.
-VPN, ANY_REALM = "192.0.2.10", "127.0.0.1"
-SECRET = "secret-of-the-gateway"
-SIGN_IN_FAILED = "Sign-in failed"
+from gateways.site import SIGN_IN_FAILED, VPN, PortalSite
+from harness.domain_controller import (
+    BASE,
+    HOST,
+    IMPORT_CONTROL,
+    LOCKOUT_THRESHOLD,
+    PASSWORD,
+    TRUST_CONTROL,
+    DomainController,
+    dn_of,
+)
+from harness.manual import blocks
+from harness.process import run
+
+pytestmark = pytest.mark.servers
+
+# The address of a RADIUS client without a realm.
+ANY_REALM = "127.0.0.1"
 # 2020-01-01 as a Windows FILETIME.
 LONG_AGO = 132223104000000000
 # The GUIDs of three attributes and a property set.
@@ -33,91 +33,50 @@ PRIMARY_GROUP = "bf967a00-0de6-11d0-a285-00aa003049e2"
 MEMBERSHIP_PROPERTIES = "bc0ac240-79a9-11d0-9020-00c04fc2d4cf"
 
 
-class Site:
-    """A Tessera node, and the clients that log in to it."""
-
-    def __init__(self, program, directory):
-        self.directory, self.otps = directory, {}
-        (directory / "tessera").symlink_to(program)
-        (directory / "tessera.password").write_text(PASSWORD)
-        (directory / "vpn.secret").write_text(SECRET)
-        self.env = {"PATH": f"{directory}:{os.environ['PATH']}", "HOME": directory}
-        command = [program, "dev", "--no-demo", "--data-dir", directory / "node", "--admin-password", PASSWORD]
-        settings = {**self.env, "TESSERA_CLUSTER_COMMIT_TIMEOUT_MS": "60000"}
-        self.process = subprocess.Popen(command, env=settings, stdout=subprocess.PIPE, text=True)
-        assert any("is ready." in line for line in self.process.stdout)
-        self.env["TESSERA_URL"] = URL
-        create_key = ["admin", "api-key", "create", "test", "--scope=admin,system,audit,manage,tools"]
-        self.admin_env = {**self.env, "TESSERA_USER": "admin", "TESSERA_PASSWORD": PASSWORD}
-        self.env["TESSERA_API_KEY"] = run("tessera", *create_key, env=self.admin_env).strip()
-
-    def tessera(self, *arguments):
-        return run("tessera", *arguments, f"--timeout={TIMEOUT}", env=self.env, cwd=self.directory)
-
-    def json(self, *arguments):
-        return json.loads(self.tessera(*arguments, "--json"))
-
-    def add_resolver(self, name, *options, base=BASE):
-        account = ["--account=CORP\\tessera", "--secret-file=tessera.password", "--ca-certificate=corp-ca.pem"]
-        servers = f"--server=ldap://{HOST},ldaps://{HOST}"
-        self.tessera("resolver", "add", name, "--type=ad", servers, f"--base={base}", *account, *options)
-
-    def enroll(self, login, *options):
-        seed = hashlib.sha1(login.encode()).hexdigest()
-        self.tessera("token", "init", "--otpkey", seed, "--owner", login, *options)
-        self.otps[login] = run("oathtool", "--window", 80, seed).split()
-
-    def credential(self, login):
-        return PASSWORD + self.otps[login].pop(0)
-
-    def radius(self, name, password, source=VPN):
-        """Returns the reply as `radclient` prints it."""
-        fields = {"User-Name": name, "User-Password": password}
-        request = "".join(f"{field} = {json.dumps(value, ensure_ascii=False)}\n" for field, value in fields.items())
-        request += f"Message-Authenticator = 0x00\nPacket-Src-IP-Address = {source}\n"
-        command = ["radclient", "-x", "-r1", f"-t{TIMEOUT}", "127.0.0.1:7680", "auth", SECRET]
-        done = subprocess.run(command, input=request, capture_output=True, text=True, check=False)
-        assert "Received " in done.stdout, done
-        return done.stdout.partition("Received ")[2]
-
-    def post(self, path, **fields):
-        browser = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor())
-        request = urllib.request.Request(URL + path, urllib.parse.urlencode(fields).encode(), {"Origin": URL})
-        try:
-            return browser.open(request, timeout=TIMEOUT).read().decode()
-        except urllib.error.HTTPError as error:
-            return error.read().decode()
-
-    def check(self, name, password, **fields):
-        return json.loads(self.post("/validate/check", user=name, **{"pass": password}, **fields))["result"].get("value", False)
-
-    def portal(self, name, password=PASSWORD):
-        return self.post("/selfservice/login", username=name, password=password)
-
-    def why(self, login):
-        # An API key is not shown the last login.
-        return json.loads(run("tessera", "why", login, "--json", f"--timeout={TIMEOUT}", env=self.admin_env))
-
-    def user_page(self, login):
-        return self.post("/manage/login", username="admin", password=PASSWORD, next=f"/manage/users/office/{login}")
+@pytest.fixture(scope="module")
+def site(new_cluster):
+    site = PortalSite(new_cluster(password=PASSWORD), PASSWORD)
+    yield site
+    assert PASSWORD not in site.cluster.nodes[0].log.read_text()
 
 
-def follow_recipe(site, dc):
+@pytest.fixture(scope="module")
+def dc(site):
+    return DomainController(site.directory)
+
+
+@pytest.fixture(scope="module")
+def recipe_output(site, dc):
     dc.add_user("anna", msRADIUSFramedIPAddress=-1062731510)
     dc.add_group("VPN", "Domain Users")
-    blocks = re.findall(r"```sh\n(.*?)```", (REPOSITORY / "docs/guides/active-directory.md").read_text(), re.DOTALL)
-    output = run("bash", "-ec", "".join(blocks), env=site.env, cwd=site.directory, stdin=subprocess.DEVNULL)
+    (site.directory / "tessera.password").write_text(PASSWORD)
+    return site.shell("".join(blocks("guides/active-directory.md", "sh")))
+
+
+@pytest.fixture(autouse=True)
+def windows_password(site, recipe_output):
+    """For logins through clients that have no application."""
+    site.policy("windows_password", "authentication", "otppin=1")
+
+
+def add_resolver(site, name, *options, base=BASE):
+    account = ["--account=CORP\\tessera", "--secret-file=tessera.password", "--ca-certificate=corp-ca.pem"]
+    servers = f"--server=ldap://{HOST},ldaps://{HOST}"
+    site.tessera("resolver", "add", name, "--type=ad", servers, f"--base={base}", *account, *options)
+
+
+def test_the_recipe_works_as_printed(site, dc, recipe_output):
+    site.tessera("policy", "delete", "windows_password")
     assert int(dc.read("tessera", "userAccountControl")) & 0x10000, "the password must not expire"
-    assert "nothing prevents anna in realm office" in output, output
-    otp = run("oathtool", "--totp", "--base32", re.search(r"secret=(\w+)", output)[1]).strip()
+    assert "nothing prevents anna in realm office" in recipe_output, recipe_output
+    otp = run("oathtool", "--totp", "--base32", re.search(r"secret=(\w+)", recipe_output)[1]).strip()
     reply = site.radius("CORP\\anna", PASSWORD + otp)
     assert "Access-Accept" in reply and "Framed-IP-Address = 192.168.1.10" in reply, reply
     assert set(re.findall(r'Filter-Id = "(.*)"', reply)) == {"Domain Users", "Users", "VPN"}, reply
-    # The other cases also log in through clients that have no application.
-    site.tessera("policy", "set", "windows_password", "--scope=authentication", "--realm=office", "--action=otppin=1")
 
 
-def only_people_are_listed(site, dc):
+def test_only_people_are_listed(site, dc):
+    """Comes before the cases that add people."""
     dc.add("laptop", "computer", sAMAccountName="laptop$", userAccountControl=0x1000)
     dc.add("web", "msDS-ManagedServiceAccount", sAMAccountName="web$", userAccountControl=0x1000)
     dc.add("partner", "user", TRUST_CONTROL, sAMAccountName="PARTNER$", userAccountControl=0x820)
@@ -125,25 +84,28 @@ def only_people_are_listed(site, dc):
     listed = {user["username"] for user in site.json("user", "list", "--realm=office")}
     assert listed == {"anna", "tessera"}, listed
     assert "2 users" in site.tessera("resolver", "test", "directory")
+
+
+def test_an_unlisted_account_can_own_a_token(site):
     site.enroll("Administrator")
-    assert site.check("CORP\\administrator", site.credential("Administrator"))
+    assert site.check("CORP\\administrator", site.password_of("Administrator"))
     assert "Administrator" in site.tessera("token", "list")
 
 
-def a_changed_primary_group_counts(site, dc):
+def test_a_changed_primary_group_counts(site, dc):
     dc.add_user("temp")
     dc.add_group("Temps (external)", "temp")
     dc.modify("temp", primaryGroupID=dc.read("Temps (external)", "objectSid").rpartition("-")[2])
     dc.modify("Domain Users", member=[])
     site.enroll("temp")
-    assert "Access-Reject" in site.radius("temp", site.credential("temp"))
+    assert "Access-Reject" in site.radius("temp", site.password_of("temp"))
     dc.add_group("Remote", "Temps (external)")
     dc.modify("VPN", member=[dn_of("Domain Users"), dn_of("Remote")])
-    reply = site.radius("temp", site.credential("temp"))
+    reply = site.radius("temp", site.password_of("temp"))
     assert set(re.findall(r'Filter-Id = "(.*)"', reply)) == {"Temps (external)", "Remote", "VPN"}, reply
 
 
-def groups_match_the_servers_own_chain_search(site, dc):
+def test_groups_match_the_servers_own_chain_search(site, dc):
     dc.add_user("nina")
     site.enroll("nina")
     odd = f"CN=Süd\\, (1*),CN=Users,{BASE}"
@@ -160,7 +122,7 @@ def groups_match_the_servers_own_chain_search(site, dc):
     assert len(expected) == 8, listing
 
     def groups():
-        return set(re.findall(r'Filter-Id = "(.*)"', site.radius("nina", site.credential("nina"))))
+        return set(re.findall(r'Filter-Id = "(.*)"', site.radius("nina", site.password_of("nina"))))
 
     assert groups() == expected
     account = dc.read("tessera", "objectSid")
@@ -176,9 +138,10 @@ def groups_match_the_servers_own_chain_search(site, dc):
     ]:
         dc.modify(name, nTSecurityDescriptor=f"O:DAG:DAD:P{rights}")
         assert groups() == expected, (name, rights)
+    dc.modify("nina", nTSecurityDescriptor=f"O:DAG:DAD:P{grant}")
 
 
-def hidden_groups_lift_no_restriction(site, dc):
+def test_hidden_groups_lift_no_restriction(site, dc):
     unit = f"OU=Hidden,{BASE}"
     inner, outer = f"CN=Inner,{unit}", f"CN=Outer,{unit}"
     dc.add(unit, "organizationalUnit")
@@ -197,17 +160,16 @@ def hidden_groups_lift_no_restriction(site, dc):
 
     def admitted(owner, action="authorize"):
         site.tessera("policy", "set", "guard", "--scope=authorization", "--realm=guarded", "--action", action, "--owner", owner)
-        logins = [login for login in ("hugo", "olga") if site.check(login, site.otps[login].pop(0), realm="guarded")]
+        logins = [login for login in ("hugo", "olga") if site.check(login, site.otp(login), realm="guarded")]
         # Keep the counters in step, so that only the policy can reject the next login.
         site.tessera("policy", "delete", "guard")
-        assert all(site.check(login, site.otps[login].pop(0), realm="guarded") for login in {"hugo", "olga"} - set(logins))
+        assert all(site.check(login, site.otp(login), realm="guarded") for login in {"hugo", "olga"} - set(logins))
         return logins
 
     def unrestricted(owner):
         # Both users have HOTP tokens.
         return admitted(owner, "tokentype=totp")
 
-    deny("nina", "")
     assert "cannot read" not in site.tessera("resolver", "test", "directory")
     deny(unit, f"(D;;LC;;;{account})")
     assert "cannot read all groups of CN=hugo" in site.tessera("resolver", "test", "directory")
@@ -245,25 +207,25 @@ def hidden_groups_lift_no_restriction(site, dc):
     assert admitted(f"#memberOf == {outer}") == ["hugo"]
 
 
-def an_unencrypted_bind_is_advised_to_use_tls(site, dc):
-    command = ["tessera", "resolver", "add", "plain", "--type=ad", f"--server=ldap://{HOST}", f"--base={BASE}"]
+def test_an_unencrypted_bind_is_advised_to_use_tls(site):
+    command = ["resolver", "add", "plain", "--type=ad", f"--server=ldap://{HOST}", f"--base={BASE}"]
     command += ["--account=CORP\\tessera", "--secret-file=tessera.password", "--set=EnforceTLS=False"]
-    done = subprocess.run(command, env=site.env, cwd=site.directory, capture_output=True, text=True, check=False)
+    done = site.cluster.attempt(*command, cwd=site.directory)
     assert "rc=8" in done.stderr and "use ldaps://" in done.stderr and "--secret-file" not in done.stderr, done
 
 
-def windows_names_work_at_every_entry_point(site, dc):
+def test_windows_names_work_at_every_entry_point(site, dc):
     dc.add_user("jörg", userPrincipalName="j.berg@example.com")
     site.enroll("jörg")
     site.tessera("radius", "client", "add", "any", "--address", ANY_REALM, "--secret-file=vpn.secret")
     known = r"JÖRG office\jörg jörg@office corp\jörg ad.example.com\jörg jörg@AD.example.com jörg@CORP J.Berg@example.com"
     for name in known.split():
         for source in (VPN, ANY_REALM):
-            assert "Access-Accept" in site.radius(name, site.credential("jörg"), source), (name, source)
-        assert site.check(name, site.credential("jörg")), name
+            assert "Access-Accept" in site.radius(name, site.password_of("jörg"), source), (name, source)
+        assert site.check(name, site.password_of("jörg")), name
         assert "Password accepted" in site.portal(name), name
     unknown = r"OTHER\jörg AD\jörg jörg@example.com j.berg@ad.example.com OTHER\jörg@ad.example.com OTHER\CORP\jörg CORP\j*"
-    credential = site.credential("jörg")
+    credential = site.password_of("jörg")
     for name in [*unknown.split(), "CORP\\VPN"]:
         assert "Access-Reject" in site.radius(name, credential), name
         assert not site.check(name, credential), name
@@ -273,13 +235,13 @@ def windows_names_work_at_every_entry_point(site, dc):
     assert "Access-Challenge" in site.radius("CORP\\jörg", PASSWORD)
 
 
-def windows_names_obey_the_base_and_the_filter(site, dc):
+def test_windows_names_obey_the_base_and_the_filter(site, dc):
     base = f"OU=Sales,{BASE}"
     dc.add(base, "organizationalUnit")
     dc.add_user("sam", f"CN=sam,{base}", title="staff", userPrincipalName="sam@example.com")
     dc.add_user("sue", f"CN=sue,{base}", userPrincipalName="sue@example.com")
     dc.add_user("samuel", userPrincipalName="sam@corp")
-    site.add_resolver("sales", "--set=LDAPFILTER=(&(sAMAccountName=%s)(title=staff))", base=base)
+    add_resolver(site, "sales", "--set=LDAPFILTER=(&(sAMAccountName=%s)(title=staff))", base=base)
     site.tessera("realm", "set", "sales", "--resolver=sales")
     assert site.json("why", "sam@corp")["user"] == "samuel"
     for name in ("CORP\\sam", "sam@example.com"):
@@ -288,7 +250,7 @@ def windows_names_obey_the_base_and_the_filter(site, dc):
         assert site.json("why", name, "--realm=sales")["reason"] == "unknown_user", name
 
 
-def a_windows_name_does_not_hide_a_token_in_another_resolver(site, dc):
+def test_a_windows_name_does_not_hide_a_token_in_another_resolver(site, dc):
     dc.add_user("mia")
     (site.directory / "passwd").write_text("mia:x:1:1::/:/bin/sh\n")
     site.tessera("resolver", "add-passwd", "files", site.directory / "passwd")
@@ -300,68 +262,73 @@ def a_windows_name_does_not_hide_a_token_in_another_resolver(site, dc):
     assert not site.check("CORP\\mia", PASSWORD, realm="mixed")
 
 
-def account_states_are_reported(site, dc):
-    for login, attributes, reason, is_predictable, explanation in [
-        ("leaver", {"userAccountControl": 514}, "account_disabled", True, SIGN_IN_FAILED),
-        ("intern", {"accountExpires": LONG_AGO}, "account_expired", True, "Your account has expired"),
-        ("starter", {"pwdLastSet": 0}, "password_must_change", True, "You must change your password"),
-        ("veteran", {"pwdLastSet": LONG_AGO}, "password_expired", True, "Your password has expired"),
-        ("shift", {"logonHours": bytes(21)}, "outside_logon_hours", False, "at this time"),
-        ("kiosk", {"userWorkstations": "KIOSK1"}, "workstation_not_allowed", False, "certain computers"),
-    ]:
-        dc.add_user(login)
-        site.enroll(login)
-        dc.modify(login, IMPORT_CONTROL, **attributes)
-        assert "Access-Reject" in site.radius(login, site.credential(login)), login
-        why = site.why(login)
-        assert (why["reason"], why["last_login"]["reason"]) == (reason if is_predictable else "ready", reason), why
-        assert explanation in site.portal(login), login
-        assert dc.bad_passwords(login) == 0, login
-        assert SIGN_IN_FAILED in site.portal(login, "wrong"), login
+ACCOUNT_STATES = [
+    ("leaver", {"userAccountControl": 514}, "account_disabled", True, SIGN_IN_FAILED),
+    ("intern", {"accountExpires": LONG_AGO}, "account_expired", True, "Your account has expired"),
+    ("starter", {"pwdLastSet": 0}, "password_must_change", True, "You must change your password"),
+    ("veteran", {"pwdLastSet": LONG_AGO}, "password_expired", True, "Your password has expired"),
+    ("shift", {"logonHours": bytes(21)}, "outside_logon_hours", False, "at this time"),
+    ("kiosk", {"userWorkstations": "KIOSK1"}, "workstation_not_allowed", False, "certain computers"),
+]
 
 
-def a_lock_is_reported_only_to_the_helpdesk(site, dc):
+@pytest.mark.parametrize("state", ACCOUNT_STATES, ids=lambda state: state[2])
+def test_account_states_are_reported(site, dc, state):
+    login, attributes, reason, is_predictable, explanation = state
+    dc.add_user(login)
+    site.enroll(login)
+    dc.modify(login, IMPORT_CONTROL, **attributes)
+    assert "Access-Reject" in site.radius(login, site.password_of(login)), login
+    why = site.why(login)
+    assert (why["reason"], why["last_login"]["reason"]) == (reason if is_predictable else "ready", reason), why
+    assert explanation in site.portal(login), login
+    assert dc.bad_passwords(login) == 0, login
+    assert SIGN_IN_FAILED in site.portal(login, "wrong"), login
+
+
+def test_a_lock_is_reported_only_to_the_helpdesk(site, dc):
     dc.add_user("lou")
     site.enroll("lou", "--pin=1234")
     for count in range(1, LOCKOUT_THRESHOLD + 1):
         assert SIGN_IN_FAILED in site.portal("lou", f"wrong-{count}")
         assert dc.bad_passwords("lou") == count
     assert SIGN_IN_FAILED in site.portal("lou")
-    assert not site.check("lou", site.credential("lou"))
+    assert not site.check("lou", site.password_of("lou"))
     why = site.why("lou")
     assert why["reason"] == why["last_login"]["reason"] == "account_locked", why
     site.tessera("policy", "set", "pin", "--scope=authentication", "--action=otppin=0", "--realm=office", "--owner=lou")
-    assert site.check("lou", "1234" + site.otps["lou"].pop(0))
+    assert site.check("lou", "1234" + site.otp("lou"))
     assert "the account is locked" in site.tessera("why", "lou")
-    assert "The directory account is locked. Password logins" in site.user_page("lou")
+    page = site.post("/manage/login", username="admin", password=PASSWORD, next="/manage/users/office/lou")
+    assert "The directory account is locked. Password logins" in page
     dc.modify("lou", lockoutTime=0)
     assert "Password accepted" in site.portal("lou")
 
 
-def mistyped_otps_do_not_count_as_bad_passwords(site, dc):
+def test_mistyped_otps_do_not_count_as_bad_passwords(site, dc):
     dc.add_user("tim")
     site.enroll("tim")
     for attempt in range(LOCKOUT_THRESHOLD):
         assert "Access-Reject" in site.radius("tim", f"{PASSWORD}00000{attempt}")
         assert dc.bad_passwords("tim") == 0
-    assert site.check("tim", site.credential("tim"))
+    assert site.check("tim", site.password_of("tim"))
     site.tessera("token", "init", "--type=email", "--email=tim@example.com", "--owner=tim")
     for otp in ("000000", "00000", "0000000"):
         assert not site.check("tim", PASSWORD + otp)
         assert dc.bad_passwords("tim") == 0, otp
 
 
-def a_wrong_password_counts_once(site, dc):
+def test_a_wrong_password_counts_once(site, dc):
     dc.add_user("will")
     site.enroll("will")
     site.tessera("token", "init", "--owner=will", "--digits=8")
-    site.add_resolver("second")
-    site.add_resolver("by_dn", "--set=UIDTYPE=DN")
+    add_resolver(site, "second")
+    add_resolver(site, "by_dn", "--set=UIDTYPE=DN")
     site.tessera("realm", "set", "office", "--resolver=directory", "--resolver=second")
     resolvers = [f"--resolver={name}" for name in ("LinOTP_local_admins", "directory", "second", "by_dn")]
     site.tessera("realm", "set", "linotp_admins", *resolvers)
     attempts = [
-        lambda: site.radius("will", "wrong" + site.otps["will"][0]),
+        lambda: site.radius("will", "wrong" + site.otp("will")),
         lambda: site.check("CORP\\will", "wrong"),
         lambda: site.portal("will", "wrong"),
         lambda: site.post("/admin/login", username="will", password="wrong"),
@@ -369,53 +336,3 @@ def a_wrong_password_counts_once(site, dc):
     for count, attempt in enumerate(attempts, 1):
         attempt()
         assert dc.bad_passwords("will") == count, count
-
-
-CASES = [
-    follow_recipe,
-    only_people_are_listed,
-    a_changed_primary_group_counts,
-    groups_match_the_servers_own_chain_search,
-    hidden_groups_lift_no_restriction,
-    an_unencrypted_bind_is_advised_to_use_tls,
-    windows_names_work_at_every_entry_point,
-    windows_names_obey_the_base_and_the_filter,
-    a_windows_name_does_not_hide_a_token_in_another_resolver,
-    account_states_are_reported,
-    a_lock_is_reported_only_to_the_helpdesk,
-    mistyped_otps_do_not_count_as_bad_passwords,
-    a_wrong_password_counts_once,
-]
-
-
-def run_cases(program, directory):
-    """Runs all cases in one domain, because provisioning is slow, and returns the number of failures."""
-    run("ip", "link", "set", "lo", "up")
-    run("ip", "address", "add", VPN, "dev", "lo")
-    dc, site, failures = DomainController(directory), Site(program, directory), 0
-    for case in CASES:
-        try:
-            case(site, dc)
-            print(f"passed: {case.__name__}", flush=True)
-        except Exception:
-            failures += 1
-            print(f"FAILED: {case.__name__}\n{traceback.format_exc()}", flush=True)
-    assert PASSWORD not in (directory / "node/node-1/node.log").read_text()
-    return failures
-
-
-def main():
-    program, *inside = (Path(argument).resolve() for argument in sys.argv[1:])
-    if inside:
-        assert os.getpid() == 1, "the extra argument is for internal use"
-        return run_cases(program, *inside)
-    os.environ["PATH"] += ":/usr/sbin"
-    require("ip", "ldbmodify", "oathtool", "openssl", "radclient", "samba", "samba-tool", "unshare")
-    # All servers are killed when PID 1 of the namespace exits.
-    unshare = ["unshare", "--mount", "--net", "--pid", "--mount-proc", "--kill-child", sys.executable, __file__]
-    with tempfile.TemporaryDirectory(prefix="tessera-ad-") as directory:
-        return subprocess.run([*unshare, program, directory], check=False).returncode
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,27 +1,26 @@
-"""Runs the examples in docs/guides/extending.md, and the recipe in docs/guides/scim.md against scim2-server.
-
-Usage, as root: extensions.py PROGRAM. Everything runs in private namespaces.
-"""
+"""Runs the examples in docs/guides/extending.md, and the recipe in docs/guides/scim.md against scim2-server."""
 
 import html
 import json
-import os
 import re
 import signal
-import socket
-import subprocess
-import sys
-import tempfile
 import time
 import urllib.parse
 import urllib.request
-from pathlib import Path
 
-from active_directory import SIGN_IN_FAILED, URL, VPN, Site
-from package import REPOSITORY, run
-from tools import TIMEOUT, require, wait_for
+import pytest
 
-GUIDES = REPOSITORY / "docs/guides"
+from gateways.site import SIGN_IN_FAILED, PortalSite
+from harness.client import Client, is_listening
+from harness.cluster import Cluster
+from harness.manual import DOCS, blocks
+from harness.paths import REPOSITORY
+from harness.process import Process, require, run
+from harness.wait import TIMEOUT, wait_for
+
+pytestmark = pytest.mark.servers
+
+URL = "http://127.0.0.1:7480"
 SCIM_PORT = 8100
 SCIM_URL = f"http://127.0.0.1:{SCIM_PORT}/v2"
 BEARER_TOKEN = "token-of-the-scim-server"
@@ -29,35 +28,27 @@ PASSWORD = 'Correct "horse" \\ stäple'
 PIN = "739184"
 
 
+@pytest.fixture
+def site(tmp_path):
+    with Cluster(tmp_path) as cluster:
+        yield PortalSite(cluster, PIN)
+
+
 def start_server(site, port, *command):
-    with (site.directory / f"{port}.log").open("w") as log:
-        process = subprocess.Popen(command, cwd=site.directory, stdout=log, stderr=log)
-
-    def is_listening():
-        assert process.poll() is None, Path(log.name).read_text()
-        with socket.socket() as client:
-            return client.connect_ex(("127.0.0.1", port)) == 0
-
-    wait_for(command, is_listening)
+    process = Process(*command, cwd=site.directory, log=site.directory / f"{port}.log")
+    wait_for(command, lambda: process.check_running() or is_listening(port))
     return process
 
 
-def code_blocks(page):
-    return re.findall(r"```(\w+)\n(.*?)```", (GUIDES / page).read_text(), re.DOTALL)
-
-
-def shell(site, script):
-    return run("bash", "-ec", script, env=site.env, cwd=site.directory, stdin=subprocess.DEVNULL)
-
-
-def examples_work_as_printed(site):
-    create_secret, *recipes = (code for _, code in code_blocks("extending.md"))
-    programs = re.findall(r"deploy/examples/\w+\.py", (GUIDES / "extending.md").read_text())
-    shell(site, create_secret)
+def test_examples_work_as_printed(site):
+    require("curl")
+    create_secret, *recipes = blocks("guides/extending.md")
+    programs = re.findall(r"deploy/examples/\w+\.py", (DOCS / "guides/extending.md").read_text())
+    site.shell(create_secret)
     outputs = []
     for program, recipe in zip(programs, recipes, strict=True):
         start_server(site, int(re.search(r"127\.0\.0\.1:(\d+)", recipe)[1]), "python3", REPOSITORY / program)
-        outputs.append(shell(site, recipe))
+        outputs.append(site.shell(recipe))
     users, token, _ = outputs
     assert "works: 2 users\n" in users and "maria" in users and "omar" not in users, users
     assert re.search(r'"value": ?true', token), token
@@ -71,9 +62,9 @@ def examples_work_as_printed(site):
 def scim(method, kind, resource_id="", **attributes):
     """Changes a resource on the SCIM server and returns its ID."""
     body = json.dumps({"schemas": [f"urn:ietf:params:scim:schemas:core:2.0:{kind}"], **attributes}).encode()
-    headers = {"Authorization": f"Bearer {BEARER_TOKEN}", "Content-Type": "application/scim+json"}
-    request = urllib.request.Request(f"{SCIM_URL}/{kind}s/{resource_id}".rstrip("/"), body, headers, method=method)
-    reply = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=TIMEOUT).read()
+    path, headers = f"/{kind}s/{resource_id}".rstrip("/"), {"Content-Type": "application/scim+json"}
+    status, reply = Client(SCIM_URL, key=BEARER_TOKEN).send(method, path, body, headers)
+    assert status < 300, reply
     return reply and json.loads(reply)["id"]
 
 
@@ -104,21 +95,31 @@ class Browser:
         return PIN + second
 
 
-def set_up(site):
-    """Returns the IDs of the users and of the group `team`, which is nested in `vpn`."""
+@pytest.fixture
+def server(site):
+    require("scim2-server")
+    with start_server(site, SCIM_PORT, "scim2-server", f"--port={SCIM_PORT}", f"--bearer-token={BEARER_TOKEN}") as server:
+        yield server
+    for log in (site.cluster.nodes[0].log, server.log):
+        assert not re.search(f"horse|{BEARER_TOKEN}", log.read_text()), log
+
+
+@pytest.fixture
+def ids(site, server):
+    """Follows the recipe. Returns the IDs of the users and of the group `team`, which is nested in `vpn`."""
     ids = {name: scim("POST", "User", userName=name, password=PASSWORD) for name in ("anna", "ben", "cleo")}
     ids["team"] = scim("POST", "Group", displayName="team", members=[{"value": ids["anna"]}])
     ids["vpn"] = scim("POST", "Group", displayName="vpn", members=[{"value": ids["team"]}, {"value": ids["cleo"]}])
     (site.directory / "scim.token").write_text(BEARER_TOKEN)
-    [(_, recipe)] = code_blocks("scim.md")
-    assert "works: 3 users\n" in shell(site, recipe.replace("https://id.example.com/scim/v2", SCIM_URL))
+    [recipe] = blocks("guides/scim.md")
+    assert "works: 3 users\n" in site.shell(recipe.replace("https://id.example.com/scim/v2", SCIM_URL))
     site.tessera("realm", "default", "office")
     site.tessera("self-enrollment", "enable", "--public-url", URL)
     site.tessera("app", "set", "vpn", "--secret-file=vpn.secret", "--reply=*: Filter-Id={groups}")
     return ids
 
 
-def users_enroll_and_only_members_log_in(site, ids):
+def test_users_enroll_and_only_members_log_in(site, ids):
     assert SIGN_IN_FAILED in site.portal("anna", PASSWORD), "passwords are not checked by default"
     browser = Browser(re.search(r"http\S+", site.tessera("token", "invite", "anna", "--print"))[0])
     browser.submit("key")
@@ -141,10 +142,12 @@ def users_enroll_and_only_members_log_in(site, ids):
 
 
 def logs_in(site, login):
-    return "Access-Accept" in site.radius(login, PIN + site.otps[login].pop(0))
+    return "Access-Accept" in site.radius(login, site.password_of(login))
 
 
-def a_named_group_cannot_be_imitated(site, ids):
+def test_a_named_group_cannot_be_imitated(site, ids):
+    site.enroll("ben", "--pin", PIN)
+    scim("PUT", "Group", ids["team"], displayName="team", members=[{"value": ids["ben"]}])
     site.tessera("resolver", "add", "people", "--type=scim", f"--group=vpn={ids['vpn']}")
     # Replacing the secret keeps the name.
     site.tessera("resolver", "add", "people", "--type=scim", "--secret-file=scim.token")
@@ -154,33 +157,36 @@ def a_named_group_cannot_be_imitated(site, ids):
     assert not logs_in(site, "ben")
 
 
-def a_disabled_user_is_rejected(site, ids):
+def test_a_disabled_user_is_rejected(site, ids):
+    site.tessera("resolver", "add", "people", "--type=scim", "--check-passwords", f"--group=vpn={ids['vpn']}")
     site.enroll("cleo", "--pin", PIN, "--serial=CLEO")
     for is_active in (False, True):
         scim("PUT", "User", ids["cleo"], userName="cleo", password=PASSWORD, active=is_active)
         assert logs_in(site, "cleo") == is_active
         assert ("account_disabled" not in json.dumps(site.why("cleo"))) == is_active
-        by_serial = site.post("/validate/check_s", serial="CLEO", **{"pass": PIN + site.otps["cleo"].pop(0)})
+        by_serial = site.post("/validate/check_s", serial="CLEO", **{"pass": site.password_of("cleo")})
         assert json.loads(by_serial)["result"]["value"] == is_active
         assert (SIGN_IN_FAILED not in site.portal("cleo", PASSWORD)) == is_active
 
 
-def nested_groups_are_searched_together(site):
+def test_nested_groups_are_searched_together(site, ids):
+    site.tessera("resolver", "add", "people", "--type=scim", "--check-passwords", f"--group=vpn={ids['vpn']}")
     dora = scim("POST", "User", userName="dora")
     teams = [scim("POST", "Group", displayName=f"team{number}", members=[{"value": dora}]) for number in range(12)]
     scim("POST", "Group", displayName="keys", members=[{"value": teams[5]}])
     site.tessera("resolver", "add", "people", "--type=scim", "--group=vpn=")
     site.enroll("dora", "--pin", PIN)
-    assert site.check("dora", PIN + site.otps["dora"].pop(0))
+    assert site.check("dora", site.password_of("dora"))
     site.tessera("policy", "set", "keys", "--scope=authorization", "--action=tokentype=fido2", "--owner=#memberOf == keys")
     log = site.directory / f"{SCIM_PORT}.log"
     before = log.read_text().count("GET /v2/Groups")
-    assert not site.check("dora", PIN + site.otps["dora"].pop(0))
+    assert not site.check("dora", site.password_of("dora"))
     # Three each for the teams, the test of `or` and the parent; one each for the control and the empty last level.
     assert log.read_text().count("GET /v2/Groups") - before == 11, log.read_text()
 
 
-def an_outage_admits_no_one(site, server):
+def test_an_outage_admits_no_one(site, server, ids):
+    site.enroll("cleo", "--pin", PIN)
     site.tessera("config", "set", "PassOnUserNotFound", "True")
     assert site.check("stranger", "x")
     server.send_signal(signal.SIGSTOP)
@@ -193,10 +199,10 @@ def an_outage_admits_no_one(site, server):
     server.kill()
     server.wait()
     assert not logs_in(site, "cleo") and not site.check("stranger", "x")
-    assert "connection_refused" in shell(site, "! tessera resolver test people --json")
+    assert "connection_refused" in site.shell("! tessera resolver test people --json")
 
 
-def secrets_stay_with_their_server(site):
+def test_secrets_stay_with_their_server(site, ids):
     local = f"http://127.0.0.1:{SCIM_PORT}"
     entra = ["--tenant=example.com", "--account=app", f"--set=GRAPH_URL={local}", f"--set=LOGIN_URL={local}"]
     site.tessera("resolver", "add", "cloud", "--type=entra", *entra, "--secret-file=scim.token", "--no-test")
@@ -209,40 +215,5 @@ def secrets_stay_with_their_server(site):
         assert json.loads(site.tessera("resolver", "show", "cloud", "--json"))["parameters"]["INCLUDE_GUESTS"] == expected
     for resolver, keys in [("people --type=scim", ["URL"]), ("cloud --type=entra", ["GRAPH_URL", "LOGIN_URL"])]:
         for key in [*keys, "PROXY_URL"]:
-            assert "SECRET" in shell(site, f"! tessera resolver add {resolver} --set {key}={local}/other --no-test 2>&1")
-    assert "setResolver" in shell(site, f"! tessera config set scimresolver.URL.people {local} 2>&1")
-    for log in ("node/node-1/node.log", f"{SCIM_PORT}.log"):
-        assert not re.search(f"horse|{BEARER_TOKEN}", (site.directory / log).read_text()), log
-
-
-def run_cases(program, directory):
-    run("ip", "link", "set", "lo", "up")
-    run("ip", "address", "add", VPN, "dev", "lo")
-    site = Site(program, directory)
-    examples_work_as_printed(site)
-    server = start_server(site, SCIM_PORT, "scim2-server", f"--port={SCIM_PORT}", f"--bearer-token={BEARER_TOKEN}")
-    ids = set_up(site)
-    users_enroll_and_only_members_log_in(site, ids)
-    a_named_group_cannot_be_imitated(site, ids)
-    a_disabled_user_is_rejected(site, ids)
-    nested_groups_are_searched_together(site)
-    an_outage_admits_no_one(site, server)
-    secrets_stay_with_their_server(site)
-    print("passed")
-
-
-def main():
-    program, *inside = (Path(argument).resolve() for argument in sys.argv[1:])
-    if inside:
-        assert os.getpid() == 1, "the extra argument is for internal use"
-        return run_cases(program, *inside)
-    os.environ["PATH"] += ":/usr/sbin"
-    require("curl", "ip", "oathtool", "radclient", "scim2-server", "unshare")
-    # All servers are killed when PID 1 of the namespace exits.
-    unshare = ["unshare", "--mount", "--net", "--pid", "--mount-proc", "--kill-child", sys.executable, __file__]
-    with tempfile.TemporaryDirectory(prefix="tessera-extensions-") as directory:
-        return subprocess.run([*unshare, program, directory], check=False).returncode
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+            assert "SECRET" in site.shell(f"! tessera resolver add {resolver} --set {key}={local}/other --no-test 2>&1")
+    assert "setResolver" in site.shell(f"! tessera config set scimresolver.URL.people {local} 2>&1")

@@ -1,4 +1,4 @@
-"""Simulates privacyIDEA's plug-ins and linotpadm.py for `gateways.py`, rotating requests across the nodes.
+"""Tests third-party clients of the HTTP API: FreeRADIUS, and simulations of privacyIDEA's plug-ins and linotpadm.py.
 
 `cli/tests/it/privacyidea` checks the same kinds of requests against the real privacyIDEA.
 """
@@ -12,12 +12,16 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+import pytest
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from gateway_nodes import PIN, URLS, Phone
-from package import run
-from pods import TIMEOUT
+from gateways.freeradius import RestGateway
+from gateways.office import PIN, URLS, Office, Phone
+from harness.client import Client
+from harness.process import require, run
+
+pytestmark = pytest.mark.deploy
 
 WINDOWS = "privacyidea-cp/3.7.0 Windows/LAPTOP"
 
@@ -27,19 +31,21 @@ def base64url(data):
 
 
 class Plugin:
-    def __init__(self, nodes, agent):
-        self.nodes, self.headers, self.urls = nodes, {"User-Agent": agent}, itertools.cycle(URLS)
+    """Rotates its requests across the nodes."""
+
+    def __init__(self, office, agent):
+        self.office, self.headers, self.urls = office, {"User-Agent": agent}, itertools.cycle(URLS)
 
     def call(self, path, get=False, **fields):
-        url, form = urllib.parse.urljoin(f"{next(self.urls)}/privacyidea/", path), urllib.parse.urlencode(fields)
-        request = urllib.request.Request(*((f"{url}?{form}", None) if get else (url, form.encode())), self.headers)
-        try:
-            reply = urllib.request.urlopen(request, timeout=TIMEOUT, context=self.nodes.tls)
-        except urllib.error.HTTPError as refused:
-            reply = refused
-        body = reply.read().decode()
+        node, path = Client(next(self.urls), ca=self.office.ca), urllib.parse.urljoin("/privacyidea/", path)
+        status, body = node.send("GET" if get else "POST", path, fields, self.headers)
         assert ": null" not in body and ":null" not in body, body
-        return {"status": reply.status, **json.loads(body or "{}")}
+        return {"status": status, **json.loads(body or "{}")}
+
+    def log_in_service_account(self):
+        reply = self.call("auth", username="admin", password=self.office.cluster.password)
+        self.headers["Authorization"] = reply["result"]["value"]["token"]
+        return reply
 
     def check(self, expected, password="", **fields):
         reply = self.call("validate/check", **{"pass": password}, **fields)
@@ -93,30 +99,53 @@ def totp(link):
     return run("oathtool", "--totp", "--base32", urllib.parse.parse_qs(urllib.parse.urlsplit(link).query)["secret"][0]).strip()
 
 
-def codes(nodes, plugin):
-    right = nodes.password_of("ida")
+@pytest.fixture(scope="module")
+def office(new_cluster):
+    require("oathtool")
+    office = Office(new_cluster, token_owners=["bob", "dora", "ida", "max"])
+    office.policy("domain", "enrollment", "fido2_rp_id=example.com")
+    office.policy("offline", "authentication", "support_offline=hmac fido2", "ida, lea")
+    return office
+
+
+@pytest.fixture
+def plugin(office):
+    return Plugin(office, "PrivacyIDEA-ADFS/1.3")
+
+
+def test_otps_and_challenges_work(office, plugin):
+    right = office.password_of("ida")
     assert "auth_items" not in plugin.check("ACCEPT", right, user="ida", realm="", transaction_id="")
     assert plugin.check("REJECT", right, user="ida")["detail"] == plugin.check("REJECT", right, user="nobody")["detail"]
     (offer,) = plugin.check("CHALLENGE", PIN, user="ida")["detail"]["multi_challenge"]
     assert (offer["type"], offer["serial"], offer["client_mode"]) == ("hotp", "ida", "interactive"), offer
-    plugin.check("ACCEPT", nodes.otp("ida"), user="ida", state=offer["transaction_id"])
-    perl, java = Plugin(nodes, "FreeRADIUS"), Plugin(nodes, "entraid-via-keycloak/1.8.0")
-    perl.check("ACCEPT", urllib.parse.quote(nodes.password_of("ida"), safe="&+="), user="ida@office")
-    java.check("ACCEPT", urllib.parse.quote_plus(nodes.password_of("ida")), user="ida%40office", realm="office")
-    form = {"user": "ida", "pass": nodes.password_of("ida")}
+    plugin.check("ACCEPT", office.otp("ida"), user="ida", state=offer["transaction_id"])
+
+
+def test_doubly_encoded_parameters_are_decoded(office):
+    perl, java = Plugin(office, "FreeRADIUS"), Plugin(office, "entraid-via-keycloak/1.8.0")
+    perl.check("ACCEPT", urllib.parse.quote(office.password_of("ida"), safe="&+="), user="ida@office")
+    java.check("ACCEPT", urllib.parse.quote_plus(office.password_of("ida")), user="ida%40office", realm="office")
+
+
+def test_radiuscheck_answers_with_a_status(office, plugin):
+    form = {"user": "ida", "pass": office.password_of("ida")}
     assert [plugin.call("validate/radiuscheck", **form)["status"] for _ in range(2)] == [204, 400]
 
 
-def service_account(nodes, plugin):
+def test_a_service_account_gets_no_admin_session(plugin):
     assert plugin.call("validate/triggerchallenge", user="ida")["status"] == 401
     assert plugin.call("auth", username="admin", password="wrong")["result"]["error"]["code"] == 4031
     before = int(time.time())
-    reply = plugin.call("auth", username="admin", password=nodes.password)
-    token = plugin.headers["Authorization"] = reply["result"]["value"]["token"]
+    reply = plugin.log_in_service_account()
+    token = reply["result"]["value"]["token"]
     assert before <= json.loads(base64.b64decode(token.split(".")[1] + "=="))["exp"] - 3600 <= reply["time"]
     plugin.headers["Cookie"] = f"access_token_cookie={token}"
     assert plugin.call("/admin/show", get=True)["status"] == 401
 
+
+def test_a_service_account_enrolls_a_token(plugin):
+    plugin.log_in_service_account()
     assert plugin.call("token/", get=True, user="jan")["result"]["value"]["count"] == 0
     assert plugin.call("validate/triggerchallenge", user="jan")["result"]["value"] == 0
     created = plugin.call("token/init", user="jan", type="totp", genkey=1)["detail"]
@@ -129,7 +158,7 @@ def service_account(nodes, plugin):
     assert (listed["serial"], listed["tokentype"]) == (created["serial"], "totp")
 
 
-def phones(nodes, plugin):
+def test_a_push_is_triggered_and_polled(office, plugin):
     def trigger():
         reply = plugin.call("validate/triggerchallenge", user="ida")
         modes = {entry["client_mode"]: entry for entry in reply["detail"]["multi_challenge"]}
@@ -140,7 +169,8 @@ def phones(nodes, plugin):
         reply = plugin.call("validate/polltransaction", get=True, transaction_id=login["transaction_id"])
         return reply["result"]["value"], reply["detail"]["challenge_status"]
 
-    phone = Phone(nodes, "ida")
+    plugin.log_in_service_account()
+    phone = Phone(office, "ida")
     login, button = trigger()
     assert poll() == (False, "pending")
     plugin.check("CHALLENGE", **login)
@@ -153,24 +183,26 @@ def phones(nodes, plugin):
     phone.answer(declines=True)
     assert poll() == (False, "declined")
     plugin.check("REJECT", **login)
-    plugin.check("ACCEPT", nodes.otp("ida"), **trigger()[0])
+    plugin.check("ACCEPT", office.otp("ida"), **trigger()[0])
+    office.tessera("token", "remove", phone.serial, "--yes")
 
 
-def first_logins(nodes, plugin):
-    nodes.policy("first", "enrollment", "autoenrollment=totp", "kim")
+def test_the_first_login_enrolls_an_app(office, plugin):
+    plugin.log_in_service_account()
+    office.policy("first", "enrollment", "autoenrollment=totp", "kim")
     offer = plugin.check("CHALLENGE", PIN, user="kim")["detail"]
     assert offer["enroll_via_multichallenge"] and offer["image"].startswith("data:image/png")
     plugin.check("ACCEPT", totp(offer["link"]), user="kim", transaction_id=offer["transaction_id"])
 
-    nodes.policy("first", "enrollment", "autoenrollment=fido2", "lea")
+
+def test_a_passkey_is_enrolled_and_used_until_disabled(office, plugin):
+    plugin.log_in_service_account()
+    office.policy("first", "enrollment", "autoenrollment=fido2", "lea")
     key, (offer,) = SecurityKey(), plugin.check("CHALLENGE", PIN, user="lea")["detail"]["multi_challenge"]
     named = {name: offer[name] for name in ("transaction_id", "serial", "type")}
-    Plugin(nodes, WINDOWS).check("ACCEPT", user="lea", **named, **key.register(offer["passkey_registration"]["challenge"]))
-    return key
+    Plugin(office, WINDOWS).check("ACCEPT", user="lea", **named, **key.register(offer["passkey_registration"]["challenge"]))
 
-
-def passkeys(nodes, plugin, key):
-    windows = Plugin(nodes, WINDOWS)
+    windows = Plugin(office, WINDOWS)
     (offer,) = plugin.call("validate/triggerchallenge", user="lea")["detail"]["multi_challenge"]
     sign_request = offer["attributes"]["webAuthnSignRequest"]
     assert (offer["type"], sign_request["rpId"], sign_request["allowCredentials"][0]["id"]) == (
@@ -194,7 +226,7 @@ def passkeys(nodes, plugin, key):
     plugin.check("REJECT", **answer)
 
     assert windows.refill(item)["response"] == {}
-    nodes.tessera("token", "disable", item["serial"])
+    office.tessera("token", "disable", item["serial"])
     assert windows.refill(item) == 905
 
 
@@ -204,10 +236,10 @@ def matches_hash(stored, password):
     return kind == "pbkdf2-sha512" and hashlib.pbkdf2_hmac("sha512", password.encode(), salt, int(rounds)) == expected
 
 
-def offline_logins(nodes):
-    windows, typed = Plugin(nodes, WINDOWS), [nodes.password_of("max") for _ in range(110)]
+def test_offline_otps_are_issued_and_refilled(office):
+    windows, typed = Plugin(office, WINDOWS), [office.password_of("max") for _ in range(110)]
     assert "auth_items" not in windows.check("ACCEPT", typed[0], user="max")
-    nodes.policy("laptop", "authentication", "support_offline=hmac", "max")
+    office.policy("laptop", "authentication", "support_offline=hmac", "max")
     (item,) = windows.check("ACCEPT", typed[1], user="max")["auth_items"]["offline"]
     assert item["username"] == "max" and sorted(map(int, item["response"])) == list(range(2, 102))
     assert matches_hash(item["response"]["2"], typed[2]) and matches_hash(item["response"]["101"], typed[101])
@@ -216,36 +248,37 @@ def offline_logins(nodes):
     more = windows.refill(item, typed[4])
     assert list(more["response"]) == ["102", "103", "104"] and matches_hash(more["response"]["104"], typed[104])
     assert windows.refill(item, typed[5]) == 905
-    nodes.tessera("token", "set-pin", "max", "another")
+    office.tessera("token", "set-pin", "max", "another")
     assert windows.refill(more, typed[5]) == 905
 
 
-def privacyidea(nodes):
-    nodes.policy("domain", "enrollment", "fido2_rp_id=example.com")
-    nodes.policy("offline", "authentication", "support_offline=hmac fido2", "ida, lea")
-    plugin = Plugin(nodes, "PrivacyIDEA-ADFS/1.3")
-    codes(nodes, plugin)
-    service_account(nodes, plugin)
-    phones(nodes, plugin)
-    passkeys(nodes, plugin, first_logins(nodes, plugin))
-    offline_logins(nodes)
-
-
-def linotpadm(nodes):
+def test_linotpadm_needs_its_session(office):
     """Authenticates with the same urllib handlers as linotpadm.py."""
     passwords, cookies = urllib.request.HTTPPasswordMgr(), urllib.request.HTTPCookieProcessor()
-    handlers = [urllib.request.HTTPSHandler(context=nodes.tls), urllib.request.HTTPBasicAuthHandler(passwords), cookies]
+    handlers = [urllib.request.HTTPSHandler(context=office.api.tls), urllib.request.HTTPBasicAuthHandler(passwords), cookies]
 
     def call(path, form=None):
         try:
-            return json.load(urllib.request.build_opener(*handlers).open(URLS[0] + path, form and form.encode()))["result"][
-                "value"
-            ]
+            reply = urllib.request.build_opener(*handlers).open(URLS[0] + path, form and form.encode())
+            return json.load(reply)["result"]["value"]
         except urllib.error.HTTPError as refused:
             return refused.status
 
-    for password, expected in [("wrong", 401), (nodes.password, True)]:
+    for password, expected in [("wrong", 401), (office.cluster.password, True)]:
         passwords.add_password("LinOTP2 admin area", URLS[0], "admin", password)
         assert call("/admin/getsession") == expected
     session = next(cookie.value for cookie in cookies.cookiejar if cookie.name == "admin_session")
     assert [call("/admin/reset", f"serial=dora&session={sent}") for sent in (session, "", "other")] == [1, 401, 401]
+
+
+def test_freeradius_logs_in_with_the_rest_module(office):
+    radius = RestGateway(office)
+    right = PIN + office.otp("bob")
+    assert radius.ask("bob", right)["type"] == "Access-Accept"
+    for wrong in (right, PIN + "000000", ":-)", "%{User-Name}"):
+        assert radius.ask("bob", wrong)["type"] == "Access-Reject", wrong
+    assert radius.ask("eve&user=bob", PIN + office.otp("bob"))["type"] == "Access-Reject"
+    challenge = radius.ask("bob", PIN)
+    assert (challenge["type"], challenge["Reply-Message"]) == ("Access-Challenge", '"Please enter your otp value:"'), challenge
+    assert radius.ask("bob", office.otp("bob"), challenge["State"])["type"] == "Access-Accept"
+    assert radius.ask("bob", office.otp("bob"), challenge["State"])["type"] == "Access-Reject"

@@ -1,27 +1,23 @@
-#!/usr/bin/env python3
-"""Tests accounting, NAS-Identifiers and reply attributes with radclient and radsecproxy: radius_server.py PROGRAM
-
-Everything runs in a private network namespace.
-"""
+"""Tests accounting, NAS-Identifiers and reply attributes with radclient and radsecproxy."""
 
 import hashlib
 import json
-import os
 import re
 import socket
 import ssl
 import struct
-import subprocess
-import sys
-import tempfile
-import urllib.request
-from pathlib import Path
 
-from gateway_packets import ACCEPT, PROXY_STATE, REJECT, Request, response_authenticator
-from package import run
-from tools import TIMEOUT, require, wait_for
+import pytest
 
-URL = "http://127.0.0.1:7480"
+from gateways.packets import ACCEPT, PROXY_STATE, REJECT, Request, replies_to, response_authenticator
+from gateways.site import Site
+from harness.client import Client
+from harness.cluster import Cluster
+from harness.process import Process, require
+from harness.wait import TIMEOUT, wait_for
+
+pytestmark = pytest.mark.servers
+
 LOGIN, ACCOUNTING, TLS, PROXY = 1812, 1813, 2083, 1912
 SECRET, OTHER_SECRET = "secret-of-the-gateway", "secret-of-the-console"
 PIN = "Grüße-€-„Šœ“"
@@ -34,7 +30,7 @@ ListenUDP 127.0.0.1:{proxy_port}
 tls default {{
   CACertificateFile {node.ca}
   CertificateFile {node.certificate}
-  CertificateKeyFile {node.key}
+  CertificateKeyFile {node.private_key}
 }}
 client 127.0.0.1 {{
   type udp
@@ -51,71 +47,36 @@ realm * {{
 """
 
 
-class Node:
+@pytest.fixture
+def site(tmp_path):
     """One node with anna in the realm `office` and root in the realm `it`. Both log in with the PIN alone."""
-
-    def __init__(self, program, directory):
-        self.program, self.directory, data = program, directory, directory / "dev"
-        self.ca, self.certificate, self.key = data / "ca.pem", data / "node-1/node.pem", data / "node-1/node-key.pem"
-        password = "password-of-the-admin"
-        command = [program, "dev", "--nodes=1", "--no-demo", "--data-dir", data, "--admin-password", password]
-        self.account = {"TESSERA_USER": "admin", "TESSERA_PASSWORD": password}
-        # Unless it is configured, the accounting port may belong to another server.
-        with socket.socket(type=socket.SOCK_DGRAM) as other_server:
-            other_server.bind(("127.0.0.1", ACCOUNTING))
-            with subprocess.Popen([*command, f"--radius-port={LOGIN}"], stdout=subprocess.PIPE, text=True) as dev:
-                assert any("is ready." in line for line in dev.stdout)
-                dev.terminate()
-                dev.communicate()
-        settings = {
-            "TESSERA_RADIUS_ACCOUNTING_LISTEN": f"127.0.0.1:{ACCOUNTING}",
-            "TESSERA_RADIUS_TLS_LISTEN": f"127.0.0.1:{TLS}",
-            "TESSERA_RADIUS_CLIENT_CA_FILE": self.ca,
-            "TESSERA_CLUSTER_COMMIT_TIMEOUT_MS": "60000",
-        }
-        subprocess.Popen([program, "server", "--config", data / "node-1/node.toml"], env=settings)
-        wait_for("the node", lambda: get("/readyz"))
-        key = self.tessera("admin", "api-key", "create", "test", "--scope=admin,system,audit,manage")
-        self.account = {"TESSERA_API_KEY": key.strip()}
+    require("radclient", "radsecproxy")
+    ports = {"listen": LOGIN, "accounting_listen": ACCOUNTING, "tls_listen": TLS}
+    settings = {f"radius.{key}": f"127.0.0.1:{port}" for key, port in ports.items()}
+    # The URL puts `localhost` into the node's certificate, which the TLS clients also present.
+    with Cluster(tmp_path, urls=["http://localhost:7480"]) as cluster:
+        site = Site(cluster.create(settings | {"radius.client_ca_file": cluster.ca}).start(), "admin,system,audit,manage")
         for uid, (user, realm) in enumerate([("anna", "office"), ("root", "it")], 2000):
-            (directory / realm).write_text(f"{user}:x:{uid}:{uid}::/:/bin/sh\n")
-            self.tessera("resolver", "add-passwd", f"{realm}_users", directory / realm)
-            self.tessera("realm", "set", realm, "--resolver", f"{realm}_users")
-            self.tessera("token", "init", "--type=spass", "--owner", user, "--realm", realm, "--pin", PIN)
-
-    def tessera(self, *arguments, **options):
-        settings = {"HOME": self.directory, "TESSERA_URL": URL, **self.account}
-        return run(self.program, *arguments, f"--timeout={TIMEOUT}", env=settings, **options)
-
-    def client(self, *arguments, **options):
-        return self.tessera("radius", "client", *arguments, **options)
-
-    def add_client(self, name, secret, *options):
-        file = self.directory / "secret"
-        file.write_text(secret, encoding="utf-8")
-        self.client("add", name, "--address=127.0.0.1", "--secret-file", file, *options)
-
-    def set_reply(self, attributes, client="*"):
-        options = ["--scope=authorization", "--realm=office", "--client", client]
-        self.tessera("policy", "set", "reply", *options, f"--action=radius_reply={attributes}")
-
-    def audit(self, action):
-        return self.tessera("audit", "search", "--action", action, "--json")
+            (tmp_path / realm).write_text(f"{user}:x:{uid}:{uid}::/:/bin/sh\n")
+            site.tessera("resolver", "add-passwd", f"{realm}_users", tmp_path / realm)
+            site.tessera("realm", "set", realm, "--resolver", f"{realm}_users")
+            site.tessera("token", "init", "--type=spass", "--owner", user, "--realm", realm, "--pin", PIN)
+        add_client(site, "vpn", f"\ufeff {SECRET} \t\r\n\n", "--realm=office")
+        yield site
 
 
-def get(path):
-    try:
-        return urllib.request.urlopen(URL + path, timeout=TIMEOUT).read().decode()
-    except OSError:
-        return ""
+def add_client(site, name, secret, *options):
+    (site.directory / "secret").write_text(secret, encoding="utf-8")
+    site.radius_client("add", name, "--address=127.0.0.1", "--secret-file=secret", *options)
+
+
+def set_reply(site, attributes, client="*"):
+    options = ["--scope=authorization", "--realm=office", "--client", client]
+    site.tessera("policy", "set", "reply", *options, f"--action=radius_reply={attributes}")
 
 
 def radclient(port, kind, packets, secret=SECRET):
-    """Returns radclient's description of the replies, starting with the first one's type."""
-    command = ["radclient", "-x", "-p", "32", "-r", "1", "-t", str(TIMEOUT), f"127.0.0.1:{port}", kind, secret]
-    done = subprocess.run(command, input=packets, capture_output=True, encoding="utf-8", check=False)
-    assert "Received " in done.stdout and "verification failed" not in done.stdout + done.stderr, done
-    return done.stdout.partition("Received ")[2]
+    return replies_to(port, kind, packets, secret)
 
 
 def log_in(port, user, nas=None, secret=SECRET):
@@ -138,7 +99,8 @@ def exchange(packet):
 
 def assert_dropped(packet, reason, port=LOGIN, source="127.0.0.1"):
     def count():
-        return int(re.search(rf'tessera_radius_dropped_total{{reason="{reason}"}} (\d+)', get("/metrics"))[1])
+        metrics = Client("http://127.0.0.1:7480").text("/metrics")
+        return int(re.search(rf'tessera_radius_dropped_total{{reason="{reason}"}} (\d+)', metrics)[1])
 
     before = count()
     with socket.socket(type=socket.SOCK_DGRAM) as sock:
@@ -147,15 +109,21 @@ def assert_dropped(packet, reason, port=LOGIN, source="127.0.0.1"):
         wait_for(f"a packet to be dropped as {reason}", lambda: count() > before)
 
 
-def passwords(node):
+def test_the_accounting_port_is_not_taken_unless_configured(tmp_path):
+    with socket.socket(type=socket.SOCK_DGRAM) as other_server, Cluster(tmp_path / "dev") as cluster:
+        other_server.bind(("127.0.0.1", ACCOUNTING))
+        cluster.start_dev(f"--radius-port={LOGIN}").stop()
+
+
+def test_password_encodings_and_lengths(site):
     for encoding in ("utf-8", "cp1252"):
         assert exchange(Request(SECRET, "anna", PIN, encoding=encoding).bytes)[0] == ACCEPT, encoding
     for length in (128, 129):
         assert exchange(Request(SECRET, "anna", "x" * length).bytes)[0] == REJECT
-        assert ("too long" in node.audit("validate/radius")) == (length > 128)
+        assert ("too long" in site.audit("validate/radius")) == (length > 128)
 
 
-def reply_attributes(node):
+def test_reply_attributes_match_the_dictionaries(site):
     """radclient decodes the reply with its own dictionaries, and must print what the policy says."""
     attributes = [
         "Service-Type = Administrative-User",
@@ -172,12 +140,12 @@ def reply_attributes(node):
         "Framed-Interface-Id = 1:2:3:4",
         "Fortinet-Access-Profile = super_admin",
     ]
-    node.set_reply("; ".join([*attributes, "62=2", "241.5:octets=0x0206000003e8"]))
+    set_reply(site, "; ".join([*attributes, "62=2", "241.5:octets=0x0206000003e8"]))
     decoded = re.findall(r"\t(?!Message-Authenticator)(.*)", log_in(LOGIN, "anna").replace('"', ""))
     assert decoded == [*attributes, "Port-Limit = 2", "IP-Port-Limit = 1000"], decoded
 
 
-def accounting(node):
+def test_only_valid_accounting_is_acknowledged(site):
     for port in (LOGIN, ACCOUNTING):
         for extra in ("", ", Message-Authenticator=0x00"):
             assert radclient(port, "acct", f"Acct-Status-Type=Start, User-Name=anna{extra}").startswith(ACKNOWLEDGED)
@@ -188,36 +156,40 @@ def accounting(node):
     assert (reply[0], reply[4:]) == (ACCOUNTING_RESPONSE, response_authenticator(SECRET.encode(), reply, request) + states)
     assert_dropped(request, "unknown_client", source="127.0.0.2")
     assert_dropped(Request(SECRET, "anna", PIN).bytes, "no_login", ACCOUNTING)
-    node.client("set", "vpn", "--allow-unsigned")
+    site.radius_client("set", "vpn", "--allow-unsigned")
     wrong_signature = hashed_request(ACCOUNTING_REQUEST, SECRET, bytes([80, 18]) + bytes(16))
     for invalid in (hashed_request(ACCOUNTING_REQUEST, OTHER_SECRET), request[:-1] + b"x", wrong_signature):
         assert_dropped(invalid, "wrong_secret", ACCOUNTING)
-    assert "anna" not in node.audit("radius/accounting")
+    assert "anna" not in site.audit("radius/accounting")
 
-    node.client("set", "vpn", "--record-accounting", "--allow-unsigned=false")
+
+def test_sessions_are_recorded_on_request(site):
+    site.radius_client("set", "vpn", "--record-accounting", "--allow-unsigned=false")
     stop = "Stop, Acct-Session-Time=61, Acct-Input-Octets=5, Acct-Input-Gigawords=1, Acct-Terminate-Cause=Idle-Timeout"
     for status in ("Start", "Interim-Update", stop):
         radclient(
             ACCOUNTING, "acct", f"User-Name=anna, Acct-Session-Id=s1, Framed-IP-Address=10.0.0.7, Acct-Status-Type={status}"
         )
-    rows = node.audit("radius/accounting")
+    rows = site.audit("radius/accounting")
     assert rows.count("gateway vpn, session s1, address 10.0.0.7") == 2, rows
     assert "session started" in rows and "61 s, 4294967301 bytes in, cause Idle-Timeout" in rows, rows
 
 
-def nas_policies(node):
-    node.set_reply("Filter-Id=guests", "127.0.0.1 nas:wlan")
+def test_the_nas_identifier_selects_policies(site):
+    set_reply(site, "Filter-Id=guests", "127.0.0.1 nas:wlan")
     explain = ["policy", "explain", "radius_reply", "--scope=authorization", "--owner=anna", "--realm=office"]
     for nas, applies in [("WLAN", True), ("other", False)]:
         assert ("guests" in log_in(LOGIN, "anna", nas)) == applies
-        assert ("guests" in node.client("test", "vpn", "anna", "--nas-identifier", nas, input=PIN)) == applies
-        assert ("does not match" not in node.tessera(*explain, f"--client=127.0.0.1 nas:{nas}")) == applies
+        assert ("guests" in site.radius_client("test", "vpn", "anna", "--nas-identifier", nas, input=PIN)) == applies
+        assert ("does not match" not in site.tessera(*explain, f"--client=127.0.0.1 nas:{nas}")) == applies
 
 
-def nas_clients(node):
-    node.add_client("ssh", SECRET, "--realm=it", "--nas-identifier=fw-ssh")
-    node.add_client("console", OTHER_SECRET, "--realm=it", "--nas-identifier=fw-admin")
-    listed = {client["name"]: client["nas_identifier"] for client in json.loads(node.client("list", "--json"))["clients"]}
+def test_the_nas_identifier_selects_the_client(site):
+    add_client(site, "ssh", SECRET, "--realm=it", "--nas-identifier=fw-ssh")
+    add_client(site, "console", OTHER_SECRET, "--realm=it", "--nas-identifier=fw-admin")
+    listed = {
+        client["name"]: client["nas_identifier"] for client in json.loads(site.radius_client("list", "--json"))["clients"]
+    }
     assert listed == {"console": "fw-admin", "ssh": "fw-ssh", "vpn": None}
     for nas, secret, member in [
         (None, SECRET, "anna"),
@@ -230,14 +202,14 @@ def nas_clients(node):
     assert exchange(Request(SECRET, "root", PIN, [(NAS_IDENTIFIER, b"fw-ssh\0")]).bytes)[0] == ACCEPT
     assert_dropped(Request(SECRET, "root", PIN, [(NAS_IDENTIFIER, b"fw-admin")]).bytes, "wrong_secret")
     assert_dropped(Request(OTHER_SECRET, "root", PIN).bytes, "wrong_secret")
-    node.client("remove", "vpn")
+    site.radius_client("remove", "vpn")
     assert_dropped(Request(SECRET, "root", PIN).bytes, "unknown_nas_identifier")
     for secret in (SECRET, OTHER_SECRET):
         assert radclient(LOGIN, "status", "Message-Authenticator=0x00", secret).startswith(ACCEPTED)
         assert radclient(ACCOUNTING, "acct", "Acct-Status-Type=Accounting-On", secret).startswith(ACKNOWLEDGED)
 
 
-def user_addresses(node):
+def test_the_address_of_the_user_is_audited(site):
     for attributes, expected in [
         ("PaloAlto-Client-Source-IP=198.51.100.1", "198.51.100.1"),
         ("PaloAlto-Client-Source-IP='2001:db8::2', Calling-Station-Id=' '", "2001:db8::2"),
@@ -250,59 +222,43 @@ def user_addresses(node):
     ]:
         packet = f"User-Name=anna, User-Password='{PIN}', Message-Authenticator=0x00, {attributes}"
         assert radclient(LOGIN, "auth", packet).startswith(ACCEPTED)
-        rows = node.audit("validate/radius")
+        rows = site.audit("validate/radius")
         assert expected in rows and "203.0.113.1" not in rows, (attributes, rows)
 
 
-def over_tls(node):
+@pytest.fixture
+def node(site):
+    """The node, with a TLS client for each realm."""
     for realm in ("office", "it"):
-        node.client("add", realm, "--address=127.0.0.1", "--certificate=localhost", "--realm", realm, "--nas-identifier", realm)
-    node.client("set", "it", "--record-accounting")
-    config = node.directory / "radsecproxy.conf"
+        site.radius_client(
+            "add", realm, "--address=127.0.0.1", "--certificate=localhost", "--realm", realm, "--nas-identifier", realm
+        )
+    return site.cluster.nodes[0]
+
+
+def test_radsecproxy_relays_bursts_and_logins(site, node, request):
+    site.radius_client("set", "it", "--record-accounting")
+    config = site.directory / "radsecproxy.conf"
     config.write_text(RADSECPROXY.format(node=node, proxy_port=PROXY, secret=SECRET))
-    log = node.directory / "radsecproxy.log"
-    with log.open("w") as file:
-        subprocess.Popen(["radsecproxy", "-f", "-c", config], stderr=file)
-    wait_for("radsecproxy to connect", lambda: " up\n" in log.read_text())
+    proxy = Process("radsecproxy", "-f", "-c", config, log=site.directory / "radsecproxy.log")
+    request.addfinalizer(proxy.stop)
+    proxy.expect(" up\n")
     # A connection has 256 identifiers, and an unanswered request keeps its own. The second burst exceeds the recording limit.
     for nas, count in [("office", 280), ("it", 620)]:
         burst = (f"User-Name=anna, NAS-Identifier={nas}, Acct-Status-Type=Start, Acct-Session-Id={n}" for n in range(count))
         assert radclient(PROXY, "acct", "\n\n".join(burst)).count(ACKNOWLEDGED) == count
-    assert "gateway it, session" in node.audit("radius/accounting")
+    assert "gateway it, session" in site.audit("radius/accounting")
     for nas, member in [("office", "anna"), ("unknown", None), (None, None), ("it", "root")]:
         for user in ("anna", "root"):
             assert log_in(PROXY, user, nas).startswith(ACCEPTED if user == member else REJECTED), (nas, user)
 
 
-def unsupported_requests(node):
+def test_unsupported_requests_get_a_nak(node):
     """Disconnect and CoA requests get a NAK with Error-Cause 406 (RFC 6614 section 2.5)."""
     tls = ssl.create_default_context(cafile=node.ca)
-    tls.load_cert_chain(node.certificate, node.key)
+    tls.load_cert_chain(node.certificate, node.private_key)
     with tls.wrap_socket(socket.create_connection(("127.0.0.1", TLS), TIMEOUT), server_hostname="localhost") as sock:
         for code, nak in [(40, 42), (43, 45)]:
             sock.sendall(hashed_request(code, "radsec"))
             reply = sock.recv(4096)
             assert reply[0] == nak and reply.endswith(struct.pack("!BBI", 101, 6, 406)), reply
-
-
-def main():
-    program, *inside = (Path(argument).resolve() for argument in sys.argv[1:])
-    if inside:
-        assert os.getpid() == 1, "the extra argument is for internal use"
-        run("ip", "link", "set", "lo", "up")
-        node = Node(program, *inside)
-        node.add_client("vpn", f"\ufeff {SECRET} \t\r\n\n", "--realm=office")
-        over_udp = (passwords, user_addresses, reply_attributes, accounting, nas_policies, nas_clients)
-        for test in (*over_udp, over_tls, unsupported_requests):
-            test(node)
-            print(f"{test.__name__}: ok", flush=True)
-        return
-    require("ip", "radclient", "radsecproxy", "unshare")
-    # All servers are killed when PID 1 of the namespace exits.
-    unshare = ["unshare", "--mount", "--net", "--pid", "--mount-proc", "--kill-child", sys.executable, __file__]
-    with tempfile.TemporaryDirectory(prefix="tessera-radius-") as directory:
-        sys.exit(subprocess.run([*unshare, program, directory], check=False).returncode)
-
-
-if __name__ == "__main__":
-    main()

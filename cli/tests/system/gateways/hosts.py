@@ -1,4 +1,4 @@
-"""Sets up sshd and FreeRADIUS for `gateways.py`, following the documentation."""
+"""A host with sshd and the PAM module, installed from its Debian package and configured as in docs/guides/ssh.md."""
 
 import itertools
 import re
@@ -7,10 +7,10 @@ import socket
 import subprocess
 import threading
 
-from gateway_nodes import HOST_USERS
-from gateway_packets import log_in, start_freeradius
-from package import REPOSITORY, run
-from tools import TIMEOUT, wait_for
+from gateways.office import HOST_USERS, PIN
+from harness.manual import blocks
+from harness.process import attempt, require, run
+from harness.wait import TIMEOUT, wait_for
 
 # The Unix password of every user.
 PASSWORD = "password-of-the-host"
@@ -30,12 +30,10 @@ IFS= read -r answer; printf '%s\\n' "$answer"
 """
 
 
-def blocks(page, kind):
-    return re.findall(rf"```{kind}\n(.*?)```", (REPOSITORY / "docs/guides" / page).read_text(), re.DOTALL)
-
-
 class SshHost:
-    def __init__(self, root, nodes, package):
+    def __init__(self, office, package):
+        require("pamtester", "ssh", "/usr/sbin/sshd")
+        root = office.root
         self.root, self.lines, self.services = root, [], itertools.count()
         # Use a private /dev to hold the syslog socket.
         run("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", root / "dev")
@@ -45,12 +43,13 @@ class SshHost:
         self.syslog = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.syslog.bind(str(root / "dev/log"))
         threading.Thread(target=self.keep_log, daemon=True).start()
-        for source, target in [(package, "pam.deb"), (nodes.ca, "https-ca.pem"), (nodes.hosts, "etc/hosts")]:
-            shutil.copy(source, root / target)
+        shutil.copy(package, root / "pam.deb")
         (root / "askpass").write_text(ASKPASS)
-        # Most tests use the policies' rules. `application_keys` runs the rule as printed.
-        (root / "etc/pam.d/tessera").write_text(re.sub(r"key_file=\S+", "realm=office", "".join(blocks("ssh.md", "pam"))))
-        (root / "etc/ssh/sshd_config.d/10-tessera.conf").write_text("".join(blocks("ssh.md", "sshd")))
+        # Most tests use the policies' rules. The test of application keys runs the rule as printed.
+        (root / "etc/pam.d/tessera").write_text(
+            re.sub(r"key_file=\S+", "realm=office", "".join(blocks("guides/ssh.md", "pam")))
+        )
+        (root / "etc/ssh/sshd_config.d/10-tessera.conf").write_text("".join(blocks("guides/ssh.md", "sshd")))
         self.run(f"""
             dpkg --install --no-triggers /pam.deb
             install -D -m 644 /https-ca.pem /etc/ssl/tessera/https-ca.pem
@@ -86,6 +85,10 @@ class SshHost:
     def log(self):
         return "\n".join(self.lines)
 
+    def check_log(self):
+        log = self.log()
+        assert PIN not in log and PASSWORD not in log
+
     def ssh(self, user, *answers, port=22):
         """Returns whether the login succeeded, and the prompts. A callable answer gets the prompt, then Enter is sent."""
         command = ["chroot", self.root, "env", "LC_ALL=C.UTF-8", "SSH_ASKPASS=/askpass", "SSH_ASKPASS_REQUIRE=force"]
@@ -111,16 +114,5 @@ class SshHost:
     def pam(self, options, user, typed, encoding="utf-8", before="", operation="authenticate"):
         """Runs pamtester on a new service, and returns its result message."""
         command = ["chroot", self.root, "pamtester", self.service(options, before), user, operation]
-        done = subprocess.run(command, input=f"{typed}\n", capture_output=True, encoding=encoding, timeout=TIMEOUT, check=False)
+        done = attempt(*command, input=f"{typed}\n", encoding=encoding, timeout=TIMEOUT)
         return re.search("pamtester: (.*)", done.stdout + done.stderr)[1]
-
-
-class Radius:
-    def __init__(self, host):
-        shutil.copytree(REPOSITORY / "deploy/freeradius", host.root / "deploy/freeradius")
-        steps = blocks("other-clients.md", "sh")[0].splitlines()
-        host.run("\n".join(step for step in steps if not step.startswith("apt ") and "systemctl" not in step))
-        start_freeradius(["chroot", host.root, "freeradius"], host.root / "radius.log")
-
-    def ask(self, user, password, state=None, seconds=TIMEOUT):
-        return log_in(("127.0.0.1", 1812), "testing123", user, password, state, seconds)

@@ -1,4 +1,4 @@
-"""An EAP-TTLS client (RFC 5281) for `remote_access.py`. Unlike eapol_test, it can put any attribute into the tunnel."""
+"""An EAP-TTLS client (RFC 5281). Unlike eapol_test, it can put any attribute into the tunnel."""
 
 import contextlib
 import os
@@ -7,8 +7,8 @@ import ssl
 import struct
 from pathlib import Path
 
-from gateway_packets import CHALLENGE, STATE, signature
-from tools import TIMEOUT
+from gateways.packets import CHALLENGE, STATE, signature
+from harness.wait import TIMEOUT
 
 USER_NAME, EAP_MESSAGE, MESSAGE_AUTHENTICATOR = 1, 79, 80
 RESPONSE, IDENTITY, TTLS = 2, 1, 21
