@@ -14,7 +14,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from servers import RELEASE, Server, cluster, etcd, three_sites, yes_server
+from servers import RELEASE, Server, cluster, etcd, ratio, three_sites, yes_server
 
 
 @dataclass
@@ -77,11 +77,11 @@ def run_interleaved(candidates: list[Candidate], clients: int, args: argparse.Na
 
 def table_row(name: str, clients: int, runs: list[dict[str, Any]], ours: list[dict[str, Any]]) -> str:
     p50, p99 = (median(run["latency_us"][part] for run in runs) / 1000 for part in ("p50", "p99"))
-    ratios = [our["throughput"] / run["throughput"] for our, run in zip(ours, runs, strict=True)]
-    ratio = "" if runs is ours else f"{median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
+    ratios = [ratio(our["throughput"], run["throughput"]) for our, run in zip(ours, runs, strict=True)]
+    relative = "" if runs is ours else f"{median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
     errors = sum(run["errors"] for run in runs)
     rate = f"{median(run['throughput'] for run in runs):,.0f}" + (f" ({errors} errors)" if errors else "")
-    return f"| {clients} | {name} | {rate} | {p50:.2f} ms | {p99:.1f} ms | {ratio} |"
+    return f"| {clients} | {name} | {rate} | {p50:.2f} ms | {p99:.1f} ms | {relative} |"
 
 
 def main() -> None:

@@ -19,7 +19,7 @@ from pathlib import Path
 from statistics import median
 
 from harness.wait import wait_for
-from servers import RELEASE, BenchCluster, cluster
+from servers import RELEASE, BenchCluster, cluster, ratio
 
 SWITCHES = ("protection.familiar_networks", "protection.block_spraying")
 
@@ -98,7 +98,7 @@ def main() -> None:
         for number in range(1, args.rounds + 1):
             order = (False, True) if number % 2 else (True, False)
             rates = {protected: measure(nodes, receiver, args.clients, args.seconds, protected) for protected in order}
-            ratios.append(rates[True] / rates[False])
+            ratios.append(ratio(rates[True], rates[False]))
             print(f"| {number} | {rates[False]:,.0f} | {rates[True]:,.0f} | {ratios[-1]:.3f} |", flush=True)
         print(f"\nmedian ratio {median(ratios):.3f}, range {min(ratios):.3f} to {max(ratios):.3f}")
         asyncio.run(bursts(nodes, args.port, args.burst))

@@ -1,6 +1,7 @@
 """Start local servers and run the load generator for the benchmark scripts. Everything listens on 127.0.0.1."""
 
 import json
+import math
 import os
 import subprocess
 from collections.abc import Iterator
@@ -20,6 +21,11 @@ RELEASE = TARGET / "release"
 LOAD_GENERATOR = Path(os.environ.get("TESSERA_BENCH", RELEASE / "tessera-bench"))
 # The number of tokens that each load enrolls, unless its options choose the accounts.
 USERS = os.environ.get("TESSERA_BENCH_USERS")
+
+
+def ratio(rate: float, other: float) -> float:
+    """A rate is zero if all replies of a short run came after its end."""
+    return rate / other if other else math.nan
 
 
 @dataclass

@@ -16,7 +16,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
 
-from servers import RELEASE, BenchCluster, cluster
+from servers import RELEASE, BenchCluster, cluster, ratio
 
 LISTS = {"a page of all tokens": "page=1&pagesize=15", "the tokens of a user": "user=user7@owners"}
 
@@ -73,7 +73,7 @@ def column(size: int, directory: Path, port: int, baseline: BenchCluster, args: 
         cells["memory per node after the start"] = f"{max_resident_mib(nodes):.0f} MiB"
         rounds = [[one.load(args.clients, args.seconds)["throughput"] for one in (nodes, baseline)] for _ in range(args.rounds)]
         cells["logins per second"] = f"{median(ours for ours, _ in rounds):,.0f}"
-        cells["relative to a cluster without these tokens"] = f"{median(ours / theirs for ours, theirs in rounds):.2f}"
+        cells["relative to a cluster without these tokens"] = f"{median(ratio(ours, theirs) for ours, theirs in rounds):.2f}"
         for name, query in LISTS.items():
             cells[name] = f"{list_seconds(nodes, query) * 1000:.1f} ms"
     return cells
