@@ -1,7 +1,7 @@
 # docker build --file deploy/image/Dockerfile --tag tessera:0.3.0 .
 #
 # The final image contains a single binary and no shell, and runs as user 65532 with a read-only root filesystem. The build
-# steps are scripts so that deploy/tests/pods.py can test them without a container engine.
+# steps are scripts so that deploy/tests/test_pods.py can test them without a container engine.
 
 FROM rust:1.95-slim-bookworm AS build
 RUN apt-get update \

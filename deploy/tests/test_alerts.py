@@ -1,25 +1,22 @@
-#!/usr/bin/env python3
 """Tests every alert rule with `promtool test rules`.
 
 One Prometheus monitors two Kubernetes clusters and a standalone one. Each case injects a fault into one cluster and checks
 that exactly the expected alerts fire, and only for that cluster. Also checks that dashboard queries select a single cluster.
 
-Requires `promtool` and `helm` in PATH. The rules come from the chart, which includes all of `monitoring/alerts.yml`.
+The rules come from the chart, which includes all of `monitoring/alerts.yml`.
 """
 
 import json
 import re
-import subprocess
-import sys
-import tempfile
-from pathlib import Path
 
-import yaml
+import pytest
 
-import chart
-from tools import require
+from chart.helm import render
+from harness.paths import REPOSITORY
+from harness.process import require, run
 
-HERE = Path(__file__).resolve().parent
+pytestmark = [pytest.mark.deploy, pytest.mark.no_namespaces]
+
 # Target labels, as set by the Prometheus operator or by a static configuration.
 CLUSTERS = {
     "login": {"job": "tessera", "namespace": "login", "service": "otp-nodes"},
@@ -148,26 +145,26 @@ def series(changed, nodes, changes, count):
                 yield {"series": f"{name}{{{','.join(pairs)}}}", "values": text}
 
 
-def rule_test(name, changed, nodes, changes, alerts, interval=15, count=80):
+def rule_test(changed, nodes, changes, alerts, interval=15, count=80):
     """Builds a `promtool` test that checks which alerts are firing at the end, per cluster."""
     samples = [{"labels": f'{{alertname="{alert}",namespace="{changed}"}}', "value": 1} for alert in sorted(alerts)]
     for sample in samples:
         sample["labels"] = sample["labels"].replace(',namespace=""', "")
     firing = 'max by (alertname, namespace) (ALERTS{alertstate="firing"})'
     return {
-        "name": name,
         "interval": f"{interval}s",
         "input_series": list(series(changed, nodes, changes, count)),
         "promql_expr_test": [{"expr": firing, "eval_time": f"{interval * count}s", "exp_samples": samples}],
     }
 
 
+@pytest.fixture(scope="module")
 def rules():
     """Returns the deduplicated rules of the releases `login/otp` and `test/otp`."""
     groups = {}
     for namespace in ("login", "test"):
         values = ["monitoring.rules=true"]
-        found = next(each for each in chart.render(sets=values, namespace=namespace) if each["kind"] == "PrometheusRule")
+        found = next(each for each in render(sets=values, namespace=namespace) if each["kind"] == "PrometheusRule")
         groups |= {str(group): group for group in found["spec"]["groups"]}
     for number, group in enumerate(groups.values()):
         group["name"] += f"-{number}"
@@ -176,7 +173,7 @@ def rules():
 
 def panels():
     """Yields the dashboard's queries as recording rules, with the Grafana variables substituted."""
-    dashboard = json.loads((HERE.parent / "monitoring/grafana-dashboard.json").read_text())
+    dashboard = json.loads((REPOSITORY / "deploy/monitoring/grafana-dashboard.json").read_text())
     for panel in dashboard["panels"]:
         for number, target in enumerate(panel["targets"]):
             query = target["expr"]
@@ -185,30 +182,51 @@ def panels():
             yield {"record": f"panel_{panel['id']}_{number}", "expr": query}
 
 
-def main():
-    """Runs all cases against a Kubernetes cluster, and the main ones against the standalone cluster."""
-    require("helm", "promtool")
-    found = rules()
-    names = {rule["alert"] for group in found["groups"] for rule in group["rules"]}
+def promtool(command, file, content):
+    require("promtool")
+    file.write_text(json.dumps(content))
+    run("promtool", command, "rules", file)
+
+
+@pytest.fixture
+def check(rules, tmp_path):
+    """Runs a `promtool` test. Its cost grows with the number of evaluations; faults are constant, so few are needed."""
+    (tmp_path / "rules.json").write_text(json.dumps(rules))
+
+    def check(test, every="1m"):
+        promtool("test", tmp_path / "test.json", {"rule_files": ["rules.json"], "evaluation_interval": every, "tests": [test]})
+
+    return check
+
+
+def each_fault(cases):
+    return pytest.mark.parametrize("fault", [pytest.param(fault, id=name.replace(" ", "-")) for name, *fault in cases])
+
+
+def test_every_alert_has_a_case(rules):
+    names = {rule["alert"] for group in rules["groups"] for rule in group["rules"]}
     covered = set().union(*(alerts for *_, alerts in CASES + SLOW_CASES))
     assert names == covered, f"alerts and test cases do not match: {names ^ covered}"
-    tests = [rule_test("all is well", "", (), {}, set())]
-    tests += [rule_test(name, "login", *rest) for name, *rest in CASES]
-    tests += [rule_test(f"{name}, without Kubernetes", "", *rest) for name, *rest in CASES[:4]]
-    # Use a longer interval, or these cases would take longer than all the others.
-    slow = [rule_test(name, "login", *rest, interval=240, count=555) for name, *rest in SLOW_CASES]
-    with tempfile.TemporaryDirectory(prefix="tessera-alerts-") as directory:
-        (Path(directory) / "rules.yml").write_text(yaml.safe_dump(found))
-        for interval, cases in (("15s", tests), ("240s", slow)):
-            content = {"rule_files": ["rules.yml"], "evaluation_interval": interval, "tests": cases}
-            (Path(directory) / f"{interval}.yml").write_text(yaml.safe_dump(content))
-        (Path(directory) / "panels.yml").write_text(yaml.safe_dump({"groups": [{"name": "panels", "rules": list(panels())}]}))
-        for command in (["check", "rules", "panels.yml"], ["test", "rules", "15s.yml", "240s.yml"]):
-            done = subprocess.run(["promtool", *command], cwd=directory, capture_output=True, text=True, check=False)
-            if done.returncode:
-                sys.exit(done.stdout + done.stderr)
-    print(f"{len(names)} alert rules, {len(tests) + len(slow)} cases")
 
 
-if __name__ == "__main__":
-    main()
+def test_healthy_clusters_raise_no_alert(check):
+    check(rule_test("", (), {}, set()))
+
+
+@each_fault(CASES)
+def test_alerts_on_kubernetes(check, fault):
+    check(rule_test("login", *fault))
+
+
+@each_fault(CASES[:4])
+def test_alerts_without_kubernetes(check, fault):
+    check(rule_test("", *fault))
+
+
+@each_fault(SLOW_CASES)
+def test_alerts_after_37_hours(check, fault):
+    check(rule_test("login", *fault, interval=240, count=555), every="12m")
+
+
+def test_dashboard_queries_are_valid_and_select_one_cluster(tmp_path):
+    promtool("check", tmp_path / "panels.json", {"groups": [{"name": "panels", "rules": list(panels())}]})

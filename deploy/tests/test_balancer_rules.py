@@ -1,15 +1,35 @@
-"""Runs the rules of `haproxy.cfg`, without TLS, in front of a server that drops every first request."""
+"""Checks the load balancers' timeouts and retry rules, without a cluster."""
 
 import http.client
 import http.server
 import re
 import socket
-import subprocess
-import tempfile
 import threading
 
+import pytest
 
-def check_only_logins_are_resent(config):
+from balancers.proxy import FILES
+from harness.client import Client
+from harness.paths import REPOSITORY
+from harness.process import Process, require
+
+pytestmark = pytest.mark.deploy
+
+
+def test_no_example_gives_up_before_a_node():
+    """A node gives up after 20 s, plus the longest push_wait."""
+    actions = (REPOSITORY / "docs/reference/policy-actions.md").read_text()
+    longest = 20 + int(re.search(r"`push_wait`\*\* \(0 to (\d+)", actions)[1])
+    for file in [*FILES.iterdir(), FILES.parent / "compose/haproxy.cfg"]:
+        found = re.findall(r"(?:timeout server|proxy_read_timeout|proxy_timeout) (\d+)([sm])\b", file.read_text())
+        assert min(int(number) * {"s": 1, "m": 60}[unit] for number, unit in found) > longest, file
+
+
+@pytest.mark.parametrize("example", ["load-balancers", "compose"])
+def test_haproxy_resends_only_logins(example, tmp_path):
+    """Runs the rules, without TLS, in front of a server that drops every first request."""
+    require("haproxy")
+    config, file = (FILES.parent / example / "haproxy.cfg").read_text(), tmp_path / "haproxy.cfg"
     received = []
 
     class Node(http.server.BaseHTTPRequestHandler):
@@ -21,28 +41,19 @@ def check_only_logins_are_resent(config):
 
     def post(path, headers):
         received.clear()
-        connection = http.client.HTTPConnection(*listener.getsockname(), timeout=60)
-        connection.request("POST", path, "pass=1", headers)
-        return connection.getresponse().status
+        return Client(f"http://127.0.0.1:{listener.getsockname()[1]}").send("POST", path, "pass=1", headers)[0]
 
-    with (
-        http.server.HTTPServer(("127.0.0.1", 0), Node) as node,
-        socket.create_server(("127.0.0.1", 0)) as listener,
-        tempfile.NamedTemporaryFile("w") as file,
-    ):
-        threading.Thread(target=node.serve_forever, daemon=True).start()
+    with http.server.HTTPServer(("127.0.0.1", 0), Node) as node, socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=node.serve_forever, args=[0.01], daemon=True).start()
         rules = re.sub(r"(?m)^ +(default-)?server .*\n|^resolvers .*\n( .*\n)+", "", config)
         rules = re.sub(r"bind :\d+ .*", f"bind fd@{listener.fileno()}", rules)
-        print(f"{rules}    server node 127.0.0.1:{node.server_port}", file=file, flush=True)
-        with subprocess.Popen(["haproxy", "-q", "-f", file.name], pass_fds=[listener.fileno()]) as proxy:
-            try:
-                assert post("/validate/check", {}) == 200
-                assert received[0][0]
-                assert received[0] == received[1], received
-                assert post("/validate/simplecheck", {"Idempotency-Key": "own"}) == 200
-                assert received == [("own", b"pass=1")] * 2, received
-                assert post("/admin/init", {}) == 502
-                assert received == [(None, b"pass=1")], received
-            finally:
-                proxy.terminate()
-                node.shutdown()
+        file.write_text(f"{rules}    server node 127.0.0.1:{node.server_port}\n")
+        with Process("haproxy", "-f", file, log=tmp_path / "haproxy.log", pass_fds=[listener.fileno()]):
+            assert post("/validate/check", {}) == 200
+            assert received[0][0]
+            assert received[0] == received[1], received
+            assert post("/validate/simplecheck", {"Idempotency-Key": "own"}) == 200
+            assert received == [("own", b"pass=1")] * 2, received
+            assert post("/admin/init", {}) == 502
+            assert received == [(None, b"pass=1")], received
+        node.shutdown()

@@ -1,122 +1,81 @@
-#!/usr/bin/env python3
-"""Runs the Helm chart on a real Kubernetes cluster in private namespaces. See kube/README.md."""
+"""Runs the Helm chart on a real Kubernetes cluster. See kube/README.md."""
 
-import argparse
 import os
 import shutil
-import signal
 import subprocess
 import sys
-import tempfile
-import time
-import traceback
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
+import pytest
+
+from harness.paths import PROGRAM, REPOSITORY, TARGET
+from harness.process import attempt, run
 from kube import manual, scenarios
-from kube.release import Release
 
-HOSTS = 5
+# `kube/up` creates its own namespaces.
+pytestmark = [pytest.mark.kubernetes, pytest.mark.no_namespaces]
 
-
-def absolute(path):
-    return Path(path).resolve()
-
-
-def parse_options():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("names", nargs="*", metavar="SCENARIO", help="such as scaling or scaling-helm4 [default: all]")
-    parser.add_argument("--tools", type=absolute, required=True, help="directory where ./test installed Kubernetes and Helm")
-    parser.add_argument("--program", type=absolute, required=True)
-    parser.add_argument("--previous-program", type=absolute, required=True)
-    parser.add_argument("--previous-source", type=absolute, required=True)
-    parser.add_argument("--jobs", type=int, default=3, help="scenarios to run in parallel")
-    # Set when the script calls itself on the control host.
-    parser.add_argument("--inside", type=absolute, help=argparse.SUPPRESS)
-    parser.add_argument("--output", type=absolute, help=argparse.SUPPRESS)
-    options = parser.parse_args()
-    names = {run: {run[0].__name__, run_name(*run)} for run in [*scenarios.PARALLEL, scenarios.LAST]}
-    known = set().union(*names.values())
-    if unknown := set(options.names) - known:
-        parser.error(f"unknown scenario {', '.join(sorted(unknown))}; choose from {', '.join(sorted(known))}")
-    options.runs = [run for run in names if not options.names or names[run] & set(options.names)]
-    return options
+HOSTS, PARALLEL_SCENARIOS = 5, 3
+TOOLS, PREVIOUS_SOURCE = TARGET / "tools", TARGET / "previous"
+PREVIOUS_PROGRAM = os.environ.get("TESSERA_PREVIOUS_BIN") or PREVIOUS_SOURCE / "target/debug/tessera"
 
 
-def run_name(scenario, helm):
-    return f"{scenario.__name__}-helm{helm}"
+@pytest.fixture(scope="module")
+def selected(request):
+    """The selected scenarios, each with its Helm version."""
+    params = [item.callspec.params for item in request.session.items if item.path == request.path]
+    return [(each["scenario"], each["helm"]) for each in params]
 
 
-def run_scenario(options, scenario, helm):
-    """Returns whether the scenario passed."""
-    release, started = Release(options, run_name(scenario, helm), helm), time.monotonic()
-    try:
-        assert release.shell("helm version --short").startswith(f"v{helm}.")
-        scenario(release)
-    except Exception:
-        print(f"FAIL {release.namespace}\n{traceback.format_exc()}", flush=True)
-        release.save_diagnostics()
-        return False
-    finally:
-        release.kubectl("delete namespace login --ignore-not-found --wait=false")
-    print(f"PASS {release.namespace} in {time.monotonic() - started:.0f} s", flush=True)
-    return True
-
-
-def run_scenarios(options):
-    routes = subprocess.check_output(["ip", "route"], text=True).splitlines()
-    assert routes and all(route.startswith("10.") and " dev lan " in route for route in routes), f"not isolated: {routes}"
-    with ThreadPoolExecutor(options.jobs) as executor:
-        parallel = [run for run in options.runs if run != scenarios.LAST]
-        passed = list(executor.map(lambda run: run_scenario(options, *run), parallel))
-    if scenarios.LAST in options.runs:
-        passed.append(run_scenario(options, *scenarios.LAST))
-    print(f"{sum(passed)} of {len(passed)} scenarios passed")
-    return all(passed)
-
-
-def import_images(options, cluster):
+def import_images(cluster, selected):
     program, repository = cluster / "bin/tessera", scenarios.REPOSITORY
-    subprocess.check_call(["install", "-D", "--strip", options.program, program])
+    run("install", "-D", "--strip", PROGRAM, program)
     images = [
         ["tessera", program, f"{repository}:0.3.0", f"{repository}:next"],
         ["tool", shutil.which("ls"), "docker.io/library/busybox:1.37"],
     ]
-    if scenarios.previous in dict(options.runs):
-        images.append(["tessera", options.previous_program, f"{repository}:previous"])
+    if scenarios.previous in dict(selected):
+        images.append(["tessera", PREVIOUS_PROGRAM, f"{repository}:previous"])
     for image in images:
-        subprocess.check_call([manual.HERE / "image", cluster, *image])
+        run(manual.HERE / "image", cluster, *image)
 
 
-def run_in_new_cluster(options):
+@pytest.fixture(scope="module")
+def kubernetes(directory, selected):
+    """The directory of a running cluster."""
     manual.check_coverage()
-    os.environ["PATH"] = f"{options.tools}/kubernetes/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-    for signum in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(signum, signal.default_int_handler)
-    output = Path(tempfile.mkdtemp(prefix="tessera-kubernetes-"))
-    cluster, passed = output / "cluster", False
-    try:
-        subprocess.check_call([manual.HERE / "up", cluster, str(HOSTS)])
-        import_images(options, cluster)
-        command = [cluster / "enter", sys.executable, "-B", *sys.argv, "--inside", cluster, "--output", output]
-        # Keep `enter` alive on interruption: the PID namespace cannot end until it has reaped its child.
-        passed = subprocess.Popen(command, start_new_session=True).wait() == 0
-    finally:
-        if (cluster / "log").exists():
-            (cluster / "log").rename(output / "kubernetes")
-            subprocess.check_call([manual.HERE / "down", cluster])
-        if passed:
-            shutil.rmtree(output)
-        else:
-            print(f"logs: {output}", file=sys.stderr)
-    return passed
+    os.environ["PATH"] = f"{TOOLS}/kubernetes/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+    cluster = directory / "cluster"
+    # Removes the cluster when its input closes, and so even if this process is killed.
+    command = ["sh", "-c", 'read -r _; mv cluster/log kubernetes && "$0" cluster', manual.HERE / "down"]
+    with subprocess.Popen(command, cwd=directory, stdin=subprocess.PIPE, start_new_session=True) as cleanup:
+        run(manual.HERE / "up", cluster, HOSTS)
+        import_images(cluster, selected)
+        yield cluster
+    assert cleanup.returncode == 0, "failed to remove the cluster"
 
 
-def main():
-    options = parse_options()
-    passed = run_scenarios(options) if options.inside else run_in_new_cluster(options)
-    sys.exit(0 if passed else 1)
+def run_scenario(cluster, scenario, helm):
+    python = ["env", f"PYTHONPATH={REPOSITORY}/cli/tests:{manual.HERE.parent}", sys.executable, "-B"]
+    paths = ["--tools", TOOLS, "--previous-source", PREVIOUS_SOURCE, "--inside", cluster, "--output", cluster.parent]
+    # Keep `enter` alive on interruption: the PID namespace cannot end until it has reaped its child.
+    return attempt(cluster / "enter", *python, "-m", "kube", scenario.__name__, helm, *paths, start_new_session=True)
 
 
-if __name__ == "__main__":
-    main()
+@pytest.fixture(scope="module")
+def started(kubernetes, selected, pytestconfig):
+    """Starts scenarios ahead of their cases, because they mostly wait."""
+    parallel = [each for each in selected if each != scenarios.LAST and not pytestconfig.option.alone]
+    with ThreadPoolExecutor(PARALLEL_SCENARIOS) as executor:
+        yield {each: executor.submit(run_scenario, kubernetes, *each) for each in parallel}
+        executor.shutdown(cancel_futures=True)
+
+
+@pytest.mark.parametrize(
+    ("scenario", "helm"), [*scenarios.PARALLEL, scenarios.LAST], ids=lambda value: getattr(value, "__name__", f"helm{value}")
+)
+def test_scenario(kubernetes, started, scenario, helm):
+    future = started.get((scenario, helm))
+    done = future.result() if future else run_scenario(kubernetes, scenario, helm)
+    print(done.stdout + done.stderr)
+    assert done.returncode == 0, f"logs: {kubernetes.parent}"

@@ -1,13 +1,15 @@
-#!/usr/bin/env python3
-"""Checks that the image's bill of materials lists each crate once, with a well-formed SPDX licence expression."""
+"""Checks the image's bill of materials."""
 
 import json
 import re
-import subprocess
 import tomllib
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+import pytest
+
+from harness.paths import REPOSITORY
+from harness.process import run
+
+pytestmark = [pytest.mark.deploy, pytest.mark.no_namespaces]
 
 
 def is_spdx(expression):
@@ -18,16 +20,19 @@ def is_spdx(expression):
     return rest == "x"
 
 
-def main():
-    components = json.loads(subprocess.check_output([ROOT / "deploy/image/sbom"]))["components"]
+@pytest.fixture(scope="module")
+def components():
+    return json.loads(run(REPOSITORY / "deploy/image/sbom"))["components"]
+
+
+def test_crates_are_locked_and_listed_once(components):
     crates = [(component["name"], component["version"]) for component in components]
-    locked = {(package["name"], package["version"]) for package in tomllib.loads((ROOT / "Cargo.lock").read_text())["package"]}
+    lock_file = tomllib.loads((REPOSITORY / "Cargo.lock").read_text())
+    locked = {(package["name"], package["version"]) for package in lock_file["package"]}
     assert "tessera" in dict(crates) and set(crates) <= locked, set(crates) - locked
     assert len(crates) == len(set(crates)), f"duplicates: {[crate for crate in crates if crates.count(crate) > 1]}"
+
+
+def test_licences_are_spdx_expressions(components):
     for component in components:
         assert is_spdx(component["licenses"][0]["expression"]), component
-    print(f"{len(crates)} crates")
-
-
-if __name__ == "__main__":
-    main()

@@ -1,4 +1,4 @@
-# All values with their defaults. `deploy/tests/chart.py readme` generates the table in README.md from the `# --` comments.
+# All values with their defaults. `deploy/tests/chart/readme.py` generates the table in README.md from the `# --` comments.
 
 # -- Number of nodes. 3 tolerate one failure and 5 tolerate two; an even number tolerates no more than the odd number below
 # it.

@@ -4,7 +4,7 @@ import json
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from mock_latency import simulate_latency
+from harness.wait import simulate_latency
 
 # The resource kinds that the chart uses, by API version.
 KINDS = {
@@ -27,6 +27,11 @@ def plural(kind):
 def root(version):
     """Returns the base path of an API version."""
     return f"/api/{version}" if "/" not in version else f"/apis/{version}"
+
+
+class Server(ThreadingHTTPServer):
+    # Helm asks for all API groups at once. A connection that overflows the default queue of 5 waits a second.
+    request_queue_size = 64
 
 
 class Cluster:
@@ -53,7 +58,7 @@ class Cluster:
             def log_message(self, *_):
                 """Suppresses request logging."""
 
-        self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.server = Server(("127.0.0.1", 0), Handler)
 
     def answer(self, path):
         """Returns the response status and body."""

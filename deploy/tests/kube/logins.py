@@ -1,7 +1,6 @@
 """Users who log in through the Service."""
 
 import hashlib
-import hmac
 import http.client
 import json
 import socket
@@ -9,7 +8,8 @@ import ssl
 import time
 import urllib.parse
 
-from tools import wait_for
+from harness.otp import hotp
+from harness.wait import wait_for
 
 PIN = "1234"
 # In seconds.
@@ -21,15 +21,12 @@ class User:
 
     def __init__(self, release, name, keep_alive):
         self.release, self.name, self.keep_alive = release, name, keep_alive
-        self.seed = hashlib.sha1(name.encode()).digest()
+        self.seed = hashlib.sha1(name.encode()).hexdigest()
         self.counter, self.connection, self.retry_connecting = 0, None, False
         self.accepted, self.failures, self.longest = 0, [], 0.0
 
     def password(self, counter):
-        """Returns the PIN and the OTP of RFC 4226 section 5.3."""
-        digest = hmac.digest(self.seed, counter.to_bytes(8, "big"), "sha1")
-        start = digest[-1] & 15
-        return f"{PIN}{(int.from_bytes(digest[start : start + 4], 'big') & 0x7FFFFFFF) % 10**6:06}"
+        return PIN + hotp(self.seed, counter)
 
     def next_password(self):
         self.counter += 1

@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from page_blocks import named_blocks
+from harness.manual import named_blocks
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]

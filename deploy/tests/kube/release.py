@@ -12,16 +12,15 @@ import time
 
 import yaml
 
-import tools
+from harness import wait
 from kube import manual
 from kube.logins import PIN, User
 
 # In seconds. They only guard against hangs.
 COMMAND_TIMEOUT, WAIT_TIMEOUT = 700, 300
-BLOCKS = manual.blocks()
 USERS = "alice:*:1001:1001::/:/bin/sh\nbob:*:1002:1002::/:/bin/sh\n"
 # Poll slowly, because most conditions start a process.
-wait_for = functools.partial(tools.wait_for, timeout=WAIT_TIMEOUT, interval=2)
+wait_for = functools.partial(wait.wait_for, timeout=WAIT_TIMEOUT, interval=2)
 
 
 def is_ready(pod):
@@ -70,7 +69,7 @@ class Release:
 
     def follow(self, block, **options):
         """Runs a block of the manual's Kubernetes pages."""
-        return self.shell(BLOCKS[block], **options)
+        return self.shell(manual.blocks()[block], **options)
 
     def kubectl(self, arguments, **options):
         return self.shell(f"kubectl -n login {arguments}", **options)
@@ -110,7 +109,7 @@ class Release:
         self.shell("tessera resolver add-passwd files /srv/tessera/users")
         self.shell("tessera realm set office --resolver files; tessera realm default office")
         for user in self.users:
-            self.shell(f"tessera token init --otpkey {user.seed.hex()} --owner {user.name} --pin {PIN}")
+            self.shell(f"tessera token init --otpkey {user.seed} --owner {user.name} --pin {PIN}")
         return self.wait_for_voters(3)
 
     def status(self):

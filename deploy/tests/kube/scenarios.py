@@ -1,22 +1,22 @@
 """The scenarios of `./test kubernetes`. Each gets a release that is not installed yet."""
 
+import fcntl
 import json
 import re
-import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from kube import faults, manual
 from kube.release import is_ready, wait_for
 
 REPOSITORY = "registry.example.com/tessera"
-# The manual forwards a fixed port.
-FORWARDED_PORT = threading.Lock()
 
 
 def install(release):
     release.set_values(zoneLabel="topology.kubernetes.io/zone", radius={"enabled": True, "type": "ClusterIP"})
     voters = release.install()
-    with FORWARDED_PORT:
+    # The manual forwards a fixed port.
+    with (release.options.output / "port.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
         table = release.follow("connect")
     assert "NAME" in table and set(voters) <= set(table.split()), table
     release.sign_in()

@@ -7,7 +7,7 @@ import ssl
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from mock_latency import simulate_latency
+from harness.wait import simulate_latency
 
 CONFIG_MAP_BYTES_MAX = 1024 * 1024
 
