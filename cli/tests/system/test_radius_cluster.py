@@ -179,10 +179,10 @@ def relayed(gateway, code):
     """Relays an Access-Reject to radclient with its code replaced and a matching MD5 (CVE-2024-3596)."""
 
     def relay():
-        request, gateway = middle.recvfrom(4096)
+        request, sender = middle.recvfrom(4096)
         middle.sendto(request, RADIUS[0])
         reply = bytes([code]) + middle.recv(4096)[1:]
-        middle.sendto(reply[:4] + response_authenticator(gateway.secret.encode(), reply, request) + reply[20:], gateway)
+        middle.sendto(reply[:4] + response_authenticator(gateway.secret.encode(), reply, request) + reply[20:], sender)
 
     with socket.socket(type=socket.SOCK_DGRAM) as middle:
         middle.bind(("127.0.0.1", 0))
