@@ -16,13 +16,14 @@ import urllib.request
 from pathlib import Path
 from statistics import median
 
+from harness.domain_controller import PASSWORD, dn_of
 from harness.otp import hotps
 from harness.process import run
 from harness.wait import wait_for
-from samba_domain import LOGINS, PASSWORD, create, dn, domain_controller
+from samba_domain import LOGINS, create, domain_controller
 from servers import RELEASE, BenchCluster, cluster
 
-CONDITIONS = {"group": "--owner=group:VPN", "memberOf": f"--owner=#memberOf == {dn('VPN')}"}
+CONDITIONS = {"group": "--owner=group:VPN", "memberOf": f"--owner=#memberOf == {dn_of('VPN')}"}
 
 
 def milliseconds(node: BenchCluster, login: str, otp: str) -> float:

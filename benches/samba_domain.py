@@ -2,22 +2,16 @@
 
 import base64
 import random
-import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from harness.process import Process, run
+from harness.domain_controller import BASE, PASSWORD, dn_of, serve_ldap
+from harness.process import run
 
-BASE = "DC=ad,DC=example,DC=com"
-PASSWORD = "Correct-Horse!"
 GROUPS_PER_USER = 15
 # `member` is in VPN through two other groups. `outsider` is not, and `newcomer` has only the primary group.
 LOGINS = ("member", "outsider", "newcomer")
-
-
-def dn(name: str) -> str:
-    return f"CN={name},CN=Users,{BASE}"
 
 
 def entries(users: int) -> Iterator[str]:
@@ -27,7 +21,7 @@ def entries(users: int) -> Iterator[str]:
     for login in ("tessera", *LOGINS, *others):
         # 66048 is an account whose password never expires, and 544 one that needs no password.
         account = "544" if login.startswith("user") else f"66048\nunicodePwd:: {password}"
-        yield f"dn: {dn(login)}\nobjectClass: user\nsAMAccountName: {login}\nuserAccountControl: {account}\n"
+        yield f"dn: {dn_of(login)}\nobjectClass: user\nsAMAccountName: {login}\nuserAccountControl: {account}\n"
     teams = [f"team{number}" for number in range(max(users * 3 // 20, GROUPS_PER_USER))]
     members: dict[str, list[str]] = {team: [] for team in teams}
     choice = random.Random(1)
@@ -36,8 +30,8 @@ def entries(users: int) -> Iterator[str]:
             members[team].append(login)
     members |= {"Field": ["member"], "Remote": ["Field"], "VPN": ["Remote", *others[::2]]}
     for name, listed in members.items():
-        lines = "".join(f"member: {dn(member)}\n" for member in listed)
-        yield f"dn: {dn(name)}\nobjectClass: group\nsAMAccountName: {name}\n{lines}"
+        lines = "".join(f"member: {dn_of(member)}\n" for member in listed)
+        yield f"dn: {dn_of(name)}\nobjectClass: group\nsAMAccountName: {name}\n{lines}"
 
 
 def create(directory: Path, users: int) -> None:
@@ -57,16 +51,10 @@ def create(directory: Path, users: int) -> None:
 @contextmanager
 def domain_controller(directory: Path, scratch: Path) -> Iterator[list[str]]:
     """Serve the domain, and yield the options that `tessera resolver add` needs for it."""
-    key, certificate, secret, log = (scratch / name for name in ("tls.key", "tls.crt", "secret", "samba.log"))
-    request = "openssl req -x509 -nodes -newkey rsa:2048 -subj /CN=dc1 -addext subjectAltName=IP:127.0.0.1".split()
-    run(*request, "-addext", "basicConstraints=CA:FALSE", "-keyout", key, "-out", certificate)
+    certificate, secret = scratch / "corp-ca.pem", scratch / "secret"
     secret.write_text(PASSWORD)
-    options = {"server services": "ldap", "tls keyfile": key, "tls certfile": certificate, "tls cafile": certificate}
-    options |= {"pid directory": scratch, "ncalrpc dir": scratch / "rpc", "log file": log}
-    command = ["/usr/sbin/samba", "--interactive", "--model=single", f"--configfile={directory}/etc/smb.conf"]
-    command += [f"--option={name}={value}" for name, value in options.items()]
-    # Samba exits when its standard input is closed.
-    with Process(*command, log=log, stdin=subprocess.PIPE) as samba:
-        samba.wait_for_port(636)
+    paths = {"pid directory": scratch, "ncalrpc dir": scratch / "rpc", "log file": scratch / "samba.log"}
+    options = [f"--option={name}={path}" for name, path in paths.items()]
+    with serve_ldap(scratch, "IP:127.0.0.1", "rsa:2048", f"--configfile={directory}/etc/smb.conf", *options):
         server = ["--type=ad", "--server=ldaps://127.0.0.1", f"--ca-certificate={certificate}", f"--base={BASE}"]
-        yield [*server, f"--account={dn('tessera')}", f"--secret-file={secret}"]
+        yield [*server, f"--account={dn_of('tessera')}", f"--secret-file={secret}"]

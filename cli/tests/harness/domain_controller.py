@@ -4,9 +4,7 @@ import base64
 import subprocess
 from pathlib import Path
 
-from harness.client import is_listening
 from harness.process import Process, require, run
-from harness.wait import wait_for
 
 # The NetBIOS name deliberately differs from the first label of the DNS name.
 NETBIOS_NAME, DNS_NAME, BASE = "CORP", "ad.example.com", "DC=ad,DC=example,DC=com"
@@ -28,11 +26,11 @@ def ldif_lines(attribute: str, values: object) -> str:
     return "".join(f"{attribute.replace('_', '-')}:: {value}\n" for value in encoded)
 
 
-def serve_ldap(directory: Path, alternative_name: str, *options: str) -> Process:
+def serve_ldap(directory: Path, alternative_name: str, key_type: str, *options: str) -> Process:
     """Starts Samba with a certificate for the name, from the new CA `corp-ca.pem` in the directory."""
     require("openssl", "/usr/sbin/samba")
     ca, ca_key, key, certificate = (directory / name for name in ("corp-ca.pem", "corp-ca.key", "dc.key", "dc.pem"))
-    request = "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256".split()
+    request = f"openssl req -x509 -nodes -newkey {key_type}".split()
     run(*request, "-subj", "/CN=Corp CA", "-keyout", ca_key, "-out", ca)
     extensions = ["-addext", f"subjectAltName={alternative_name}", "-addext", "basicConstraints=CA:FALSE"]
     run(*request, "-subj", f"/CN={HOST}", "-keyout", key, "-out", certificate, "-CA", ca, "-CAkey", ca_key, *extensions)
@@ -41,8 +39,7 @@ def serve_ldap(directory: Path, alternative_name: str, *options: str) -> Process
     command += [f"--option={name}={value}" for name, value in settings.items()]
     # Samba exits when its standard input is closed.
     samba = Process(*command, log=directory / "samba.log", stdin=subprocess.PIPE)
-    wait_for("the domain controller", lambda: samba.poll() is not None or is_listening(636))
-    samba.check_running()
+    samba.wait_for_port(636)
     return samba
 
 
@@ -62,7 +59,7 @@ class DomainController:
         domain = [f"--realm={DNS_NAME}", f"--domain={NETBIOS_NAME}", "--host-name=dc1", f"--adminpass={PASSWORD}"]
         run("samba-tool", "domain", "provision", *domain, "--dns-backend=NONE", "--option=interfaces=lo")
         self.modify(BASE, lockoutThreshold=LOCKOUT_THRESHOLD)
-        self.process = serve_ldap(directory, f"DNS:{HOST}")
+        self.process = serve_ldap(directory, f"DNS:{HOST}", "ec -pkeyopt ec_paramgen_curve:P-256")
 
     def add(self, name: str, object_class: str, *options: str, **attributes: object) -> None:
         lines = "".join(ldif_lines(*item) for item in {"dn": dn_of(name), "objectClass": object_class, **attributes}.items())

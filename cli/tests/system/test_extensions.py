@@ -11,7 +11,7 @@ import urllib.request
 import pytest
 
 from gateways.site import SIGN_IN_FAILED, PortalSite
-from harness.client import Client, is_listening
+from harness.client import Client
 from harness.cluster import Cluster
 from harness.manual import DOCS, blocks
 from harness.paths import REPOSITORY
@@ -36,7 +36,7 @@ def site(tmp_path):
 
 def start_server(site, port, *command):
     process = Process(*command, cwd=site.directory, log=site.directory / f"{port}.log")
-    wait_for(command, lambda: process.check_running() or is_listening(port))
+    process.wait_for_port(port)
     return process
 
 
