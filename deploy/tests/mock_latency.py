@@ -1,1 +1,0 @@
-../../connectors/tests/it/mock_latency.py
