@@ -63,8 +63,6 @@ const COMMIT_RESERVE: Duration = Duration::from_millis(500);
 /// If fewer than this many questions are pending, an answer that could decide the login causes the request to be
 /// re-evaluated without waiting for the other answers.
 const EAGER_RETRY_LIMIT: usize = 32;
-/// Timeout for a request that fetches long lists from resolvers, and for each resolver query that the request makes.
-const LONG_LIST_TIMEOUT: Duration = Duration::from_secs(60);
 /// A commit may run this far past the request's deadline, so that one that starts late can still succeed.
 const COMMIT_GRACE: Duration = Duration::from_millis(250);
 /// Polling interval while a request waits for a message to leave the outbox.
@@ -337,12 +335,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         job: &mut Job<'_>,
         caller: &Caller,
     ) -> Result<CommittedDecision<S::State>, RunError> {
-        let max_wait = if job.meta.needs_long_timeout {
-            self.request_timeout.max(LONG_LIST_TIMEOUT)
-        } else {
-            self.request_timeout
-        };
-        let mut progress = RequestState::new(max_wait);
+        let mut progress = RequestState::new(job.timeout(self.request_timeout));
         let deadline = progress.deadline;
         lazy_timeout_at(deadline, pin!(self.store.wait_for_time()))
             .await
@@ -433,11 +426,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         let (configuration, keyring) = (self.configuration_of(state), self.keys.keyring_for(state));
         let entropy = entropy::decision_seed().map_err(|error| RunError::Defect(error.into()))?;
         let now = self.store.now().max(state.time());
-        let max_wait = if job.meta.needs_long_timeout {
-            self.answer_timeout.max(LONG_LIST_TIMEOUT)
-        } else {
-            self.answer_timeout
-        };
+        let max_wait = job.timeout(self.answer_timeout);
         let (mut in_flight, mut pending) = (None, Vec::new());
         loop {
             let answers = &progress.answers;

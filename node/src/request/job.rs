@@ -1,8 +1,13 @@
 //! A request while the loop processes it.
 
+use std::time::Duration;
+
 use tessera_core::context::dyn_request::{DynRequest, RequestMeta};
 use tessera_core::decide::messages::undelivered_login::ChallengedLogin;
 use tessera_core::user::TransactionId;
+
+/// Timeout for a request that fetches long lists from resolvers, and for each resolver query that the request makes.
+const LONG_LIST_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) struct Job<'a> {
     pub(super) request: &'a mut dyn DynRequest,
@@ -16,5 +21,9 @@ pub(super) struct Job<'a> {
 impl<'a> Job<'a> {
     pub(super) fn new(request: &'a mut dyn DynRequest) -> Self {
         Self { meta: request.meta(), request, undelivered: Vec::new(), challenged_login: None }
+    }
+
+    pub(super) fn timeout(&self, usual: Duration) -> Duration {
+        if self.meta.needs_long_timeout { usual.max(LONG_LIST_TIMEOUT) } else { usual }
     }
 }
