@@ -155,15 +155,16 @@ class Pod:
         """Runs the probes until the process exits."""
         spec, process = self.container.spec, self.container.process
         started, failures, due = False, dict.fromkeys(["startup", "liveness", "readiness"], 0), {}
+        was_ready = False
         while process.poll() is None:
             kinds = ["liveness", "readiness"] if started else ["startup"]
             for kind in kinds:
                 probe = spec[f"{kind}Probe"]
                 is_due = due.get(kind, 0) <= time.monotonic()
-                if self.ready and not is_due:
+                if not is_due and (was_ready or kind == "liveness"):
                     continue
                 good = self.http_probe(probe)
-                # Extra probes only shorten the wait for a pod, so their failures do not count.
+                # Extra probes only shorten the wait for a new pod, so their failures do not count.
                 if not good and not is_due:
                     continue
                 due[kind] = time.monotonic() + probe.get("periodSeconds", 10)
@@ -171,7 +172,7 @@ class Pod:
                 if kind == "startup":
                     started = good
                 elif kind == "readiness" and good:
-                    self.ready = True
+                    self.ready = was_ready = True
                 if failures[kind] < probe.get("failureThreshold", 3):
                     continue
                 if kind == "readiness":
