@@ -86,7 +86,7 @@ def log_in(cluster):
     tessera("login --user admin --password -", *options, stdin=f"\ufeff{PASSWORD}\r\n")
 
 
-@pytest.fixture(scope="module", autouse=True)
+@pytest.fixture(scope="module")
 def session(directory):
     """Prepares the client's home directory, and yields the path of its session file."""
     require(CLIENT[0])
@@ -108,7 +108,7 @@ def session(directory):
 
 
 @pytest.fixture(scope="module")
-def cluster(new_cluster):
+def cluster(session, new_cluster):
     """Three nodes with a user and her token, both imported by the client."""
     cluster = new_cluster(3, https=True, host="localhost", password=PASSWORD).create().start()
     log_in(cluster)
