@@ -41,8 +41,8 @@ impl LeaderJob for InvitationMailer {
             }
             let Some(job) = self.waiting.pop_front() else { return Ok(Progress::Idle) };
             advance(node, job).await.map_err(|error| {
-                let error = format!("job {job}: {error}");
-                Failure::warning("failed to advance an invitation job, will retry", &error)
+                tracing::warn!(job, %error, "failed to advance an invitation job, will retry");
+                Failure::Logged
             })?;
             Ok(Progress::More)
         })

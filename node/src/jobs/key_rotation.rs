@@ -52,8 +52,11 @@ impl LeaderJob for KeyRotation {
             match reseal_pass(node, current).await {
                 Some(0) => self.done_revision = Some(revision),
                 Some(left) => {
-                    let message = "failed to re-encrypt some secrets that use an old cluster key";
-                    return Err(Failure::warning(message, &format!("{left} cannot be decrypted")));
+                    tracing::warn!(
+                        secrets = left,
+                        "failed to re-encrypt some secrets that use an old cluster key"
+                    );
+                    return Err(Failure::Logged);
                 }
                 // Leadership was lost or the cluster is unavailable. Retry in the next round.
                 None => {}

@@ -46,40 +46,36 @@ pub(crate) enum Progress {
     More,
 }
 
-/// A failed step, as it is logged.
-pub(crate) struct Failure {
-    severity: Severity,
-    message: &'static str,
-    error: String,
-}
-
-enum Severity {
-    Debug,
-    Warning,
-    Error,
+/// A failed step, as it is logged: a message and an error.
+pub(crate) enum Failure {
+    Debug(&'static str, String),
+    Warning(&'static str, String),
+    Error(&'static str, String),
+    /// The job has logged it, with fields of its own.
+    Logged,
 }
 
 impl Failure {
     /// A failure that is routine, as during an election, or that has already been reported.
     pub(crate) fn debug(message: &'static str, error: &dyn Display) -> Self {
-        Self { severity: Severity::Debug, message, error: error.to_string() }
+        Self::Debug(message, error.to_string())
     }
 
     pub(crate) fn warning(message: &'static str, error: &dyn Display) -> Self {
-        Self { severity: Severity::Warning, message, error: error.to_string() }
+        Self::Warning(message, error.to_string())
     }
 
     /// A failure that lasts until an operator acts.
     pub(crate) fn error(message: &'static str, error: &dyn Display) -> Self {
-        Self { severity: Severity::Error, message, error: error.to_string() }
+        Self::Error(message, error.to_string())
     }
 
     fn log(&self) {
-        let Self { severity, message, error } = self;
-        match severity {
-            Severity::Debug => tracing::debug!(%error, "{message}"),
-            Severity::Warning => tracing::warn!(%error, "{message}"),
-            Severity::Error => tracing::error!(%error, "{message}"),
+        match self {
+            Self::Debug(message, error) => tracing::debug!(%error, "{message}"),
+            Self::Warning(message, error) => tracing::warn!(%error, "{message}"),
+            Self::Error(message, error) => tracing::error!(%error, "{message}"),
+            Self::Logged => {}
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Binds the roles that come from an earlier version or from a file to their holders' IDs.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -35,19 +35,17 @@ async fn bind_roles(node: &Node) -> StepResult {
         return Ok(Progress::Idle);
     }
     // The doctor reports these resolvers.
-    let mut unavailable = BTreeMap::new();
+    let mut unavailable = BTreeSet::new();
     for role in unbound_roles(&node.configuration().policies) {
         let resolver = role.holder.resolver().to_owned();
-        if unavailable.contains_key(&resolver) {
+        if unavailable.contains(&resolver) {
             continue;
         }
         let result = node.run_internal("admins/roles/set", BindRole(role)).await;
         if !matches!(result, Ok(Ok(true))) {
-            unavailable.insert(resolver, result);
+            tracing::debug!(resolver, ?result, "failed to bind a role to a user ID, will retry");
+            unavailable.insert(resolver);
         }
     }
-    if unavailable.is_empty() {
-        return Ok(Progress::Idle);
-    }
-    Err(Failure::debug("failed to bind a role to a user ID, will retry", &format!("{unavailable:?}")))
+    if unavailable.is_empty() { Ok(Progress::Idle) } else { Err(Failure::Logged) }
 }
