@@ -1,6 +1,7 @@
 //! Converts failures into error pages.
 
 use http::StatusCode;
+use http::header::RETRY_AFTER;
 use tessera_api_http::error::{self, GENERIC_ERROR_CODE};
 use tessera_api_http::page_request::{ErrorPages, PageRequest, SignedInAdmin};
 use tessera_api_http::reply::{Reply, ReplyOutcome, web_page};
@@ -87,7 +88,12 @@ pub(crate) fn server_error_page(
         StatusCode::INTERNAL_SERVER_ERROR => ErrorKind::Internal,
         _ => return reply,
     };
-    page(configuration, page_request, None, kind, "", 0).status(reply.status).outcome(reply.outcome)
+    let page =
+        page(configuration, page_request, None, kind, "", 0).status(reply.status).outcome(reply.outcome);
+    match reply.headers.get(RETRY_AFTER) {
+        Some(delay) => page.header(RETRY_AFTER, delay.clone()),
+        None => page,
+    }
 }
 
 fn page(
@@ -115,4 +121,17 @@ fn page(
     web_page(
         MinimalLayout { language, brand, site: "Tessera", home: page_request.home() }.page(title, &content),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_page_of_a_busy_node_says_when_to_retry() {
+        let headers =
+            |reply| server_error_page(&Configuration::default(), &PageRequest::default(), reply).headers;
+        assert_eq!(headers(Reply::busy()).get(RETRY_AFTER).unwrap(), "1");
+        assert!(!headers(Reply::unavailable()).contains_key(RETRY_AFTER));
+    }
 }
