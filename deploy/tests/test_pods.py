@@ -75,6 +75,7 @@ def restore_from_backup(world, name):
     for ordinal in list(world.pods):
         world.delete(ordinal, Pod.kill)
     world.claims.clear()
+    world.left.clear()
     # A new release, installed without permission to create roles.
     world.chart.others.clear()
     settings = ["rbac.create=false"]

@@ -145,14 +145,15 @@ class World:
 
         listener, choices = None, random.Random(SERVICE)
         while True:
-            if not self.endpoints():
-                if listener:
-                    listener.close()
-                    listener = None
+            address, is_served = self.service(), bool(self.endpoints())
+            if listener and not (is_served and listener.getsockname()[0] == address):
+                listener.close()
+                listener = None
+            if not is_served:
                 time.sleep(0.1)
                 continue
             if listener is None:
-                listener = socket.create_server((self.service(), 443), family=socket.AF_INET6 if self.ipv6 else socket.AF_INET)
+                listener = socket.create_server((address, 443), family=socket.AF_INET6 if ":" in address else socket.AF_INET)
                 listener.settimeout(0.2)
             try:
                 client, _ = listener.accept()
