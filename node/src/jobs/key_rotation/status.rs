@@ -10,6 +10,7 @@ use crate::keys::hex;
 use crate::keys::key_wrap::WrapMethod;
 use crate::keys::keyring::parse_announcement;
 use crate::node::Node;
+use crate::request::RunError;
 
 /// The keys of a cluster, as one node sees them.
 #[derive(Clone, Debug)]
@@ -32,16 +33,16 @@ impl KeyStatus {
 
 impl Node {
     /// Reports how each key is used and which nodes have it. Scans all records.
-    pub async fn key_status(&self) -> KeyStatus {
+    pub async fn key_status(&self) -> Result<KeyStatus, RunError> {
         let state = self.store().view();
         let usage_scan =
             spawn_blocking(move || (current_key(&*state).map(|(id, _)| id), ClusterKeyUsage::scan(&*state)));
         let (nodes, usage_scan) = (self.store().cluster_status().await, usage_scan.await);
-        let (current, found) = usage_scan.unwrap_or_default();
+        let (current, usage) = usage_scan.map_err(|_| RunError::Unavailable)?;
         let announced_keys = |node: tessera_raft::cluster::NodeStatus| {
             (node.id, node.reachable.then(|| parse_announcement(&node.announcement)))
         };
-        KeyStatus { current, usage: found, nodes: nodes.into_iter().map(announced_keys).collect() }
+        Ok(KeyStatus { current, usage, nodes: nodes.into_iter().map(announced_keys).collect() })
     }
 
     /// Returns how this node's key file is wrapped, or `None` if it is plain.

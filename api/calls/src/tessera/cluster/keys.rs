@@ -47,7 +47,7 @@ struct NodeKeys {
 pub(crate) const STATUS: Doc = Doc::new("Lists the cluster keys and their usage.", &[value::<Status>()]);
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
-    Ok(reply::value(render(&call.shared.node.key_status().await)))
+    Ok(reply::value(render(&call.shared.node.key_status().await?)))
 }
 
 pub(crate) const ROTATE: Doc = Doc::new("Rotates to a new cluster key.", &[value::<Members<u32>>()])

@@ -39,7 +39,7 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
 
 async fn render_page(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Cluster).await?;
-    let status = call.shared.node.key_status().await;
+    let status = call.shared.node.key_status().await?;
     let current = status.current.unwrap_or(KeyId(0));
     let rows = rows(&status);
     let content = ClusterKeysPage {
