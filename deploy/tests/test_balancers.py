@@ -1,5 +1,7 @@
 """Tests the HAProxy and nginx configurations that terminate TLS."""
 
+import json
+
 import pytest
 
 from balancers.checks import check_client_address, check_none_ready
@@ -35,12 +37,19 @@ def reset_hosts(world):
 
 def test_nginx_resends_a_login_whose_response_was_lost(world):
     """A GET login whose node died before answering goes to another node, which still accepts the OTP."""
-    dropper = ResponseDropper(world.address(0))
+    sent = []
+
+    def is_otp_used():
+        (token,) = json.loads(world.tessera("token", "list", "--owner", "alice", "--json"))
+        return token["next_counter"] == len(sent)
+
+    dropper = ResponseDropper(world.address(0), is_otp_used)
     write_hosts(world, first=dropper.ADDRESS)
     with dropper.listener, token_of_alice(world) as otps, Balancer(world, "nginx.conf", wait=False):
         # A request would make nginx avoid the failing node for a while.
         wait_for("nginx to listen", lambda: is_listening(443, PROXY))
         for otp in otps:
+            sent.append(otp)
             assert accepted(ELSEWHERE, f"1234{otp}", method="GET"), "a valid OTP was rejected on retry"
     assert dropper.dropped > 0, "no response was dropped"
 

@@ -6,9 +6,9 @@ import socket
 import socketserver
 import struct
 import threading
-import time
 
 from balancers.proxy import write_hosts
+from harness.wait import wait_for
 
 NAME_SERVER = "10.98.0.1"
 
@@ -18,8 +18,8 @@ class ResponseDropper:
 
     ADDRESS = "10.98.0.1"
 
-    def __init__(self, node):
-        self.node, self.dropped = node, 0
+    def __init__(self, node, is_processed):
+        self.node, self.is_processed, self.dropped = node, is_processed, 0
         self.listener = socket.create_server((self.ADDRESS, 7480))
         threading.Thread(target=self.serve, daemon=True).start()
 
@@ -46,8 +46,8 @@ class ResponseDropper:
                 while len(sent) >= 5 and len(sent) >= (size := 5 + int.from_bytes(sent[3:5], "big")):
                     encrypted += sent[0] == 23
                     sent = sent[size:]
-            # Give the node time to process the request.
-            time.sleep(1)
+            # Data from the node proves nothing, because it may be a session ticket.
+            wait_for("the node to process the request", self.is_processed)
             self.dropped += 1
 
 
