@@ -25,6 +25,9 @@ pub struct Sink {
     /// Whether syslog events are repeated if their connection ends early or closes late.
     #[serde(default)]
     pub strict_confirmation: bool,
+    /// Whether the receiver confirms events. A syslog server cannot, so events may be lost without an `error`.
+    /// `None` from older servers.
+    pub acknowledged: Option<bool>,
     /// The maximum number of events per webhook request.
     pub batch_size: u32,
     /// The selected event types; empty for all.
@@ -35,7 +38,7 @@ pub struct Sink {
     pub ca_certificate: Option<String>,
     /// The names of the secret parameters that are set.
     pub secrets: Vec<String>,
-    /// The sequence number up to which delivery is confirmed.
+    /// The sequence number up to which events were sent without an error.
     pub position: u64,
     /// The number of audit log entries after `position`.
     pub lag: u64,
@@ -88,6 +91,9 @@ pub struct SinkTest {
     /// Whether the receiver is known to have confirmed the event, which a syslog server cannot do.
     #[serde(default)]
     pub acknowledged: bool,
+    /// Whether an unacknowledged event was sent with strict confirmation.
+    #[serde(default)]
+    pub strict_confirmation: bool,
     /// The node that sent the event.
     pub node: String,
     /// Why the event was not delivered.

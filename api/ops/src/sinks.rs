@@ -45,8 +45,10 @@ pub fn read(params: &mut Params) -> Result<SetSink, Refusal> {
 pub enum TestOutcome {
     /// A webhook has accepted it.
     Acknowledged,
-    /// A syslog server has read it, but may not have understood it.
-    Sent,
+    /// It was sent by syslog, which has no acknowledgements.
+    Unconfirmed {
+        is_strict: bool,
+    },
     Failed(String),
 }
 
@@ -55,9 +57,10 @@ pub async fn run_test(call: &Call) -> Result<TestOutcome, Failure> {
     let name = SinkName::from(call.params.required("name")?);
     let sink = call.run_as_action("system/testSink", TestSink(name.clone())).await?;
     let is_webhook = Destination::parse(&sink.url).is_ok_and(|destination| destination.is_webhook);
+    let is_strict = sink.syslog.is_strict;
     Ok(match call.shared.node.send_test_event(name, sink).await {
         Ok(()) if is_webhook => TestOutcome::Acknowledged,
-        Ok(()) => TestOutcome::Sent,
+        Ok(()) => TestOutcome::Unconfirmed { is_strict },
         Err(error) => TestOutcome::Failed(error.to_string()),
     })
 }

@@ -21,14 +21,19 @@ pub(crate) async fn write(text: &mut String, node: &Node, show_names: bool) {
         text,
         LAG,
         MetricType::Gauge,
-        "Age of the oldest audit log entry that an event sink has not confirmed.",
+        "Age of the oldest audit log entry that is still waiting for an event sink.",
     );
     for (label, cursor) in &cursors {
         if let Some(seconds) = node.sink_lag_seconds(cursor.position).await {
             write_sample(text, LAG, &[("sink", label)], seconds);
         }
     }
-    write_family_header(text, FAILING, MetricType::Gauge, "1 if the last delivery to an event sink failed.");
+    write_family_header(
+        text,
+        FAILING,
+        MetricType::Gauge,
+        "1 if the last delivery to an event sink failed. Syslog has no acknowledgements, so 0 does not prove delivery.",
+    );
     for (label, cursor) in &cursors {
         write_sample(text, FAILING, &[("sink", label)], u8::from(cursor.failure.is_some()));
     }

@@ -208,6 +208,29 @@ async fn server_that_closes_late_gets_one_copy_by_default() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn syslog_is_shown_as_unconfirmed() {
+    let check = async |is_strict: bool| {
+        let server = Server::start().await;
+        let admin = server.admin().await;
+        let options = format!("types=token.*&framing=newline&strict_confirmation={is_strict}");
+        let receiver = Receiver::add(&admin, "tcp", &options).await;
+        // Like a proxy without a server, the receiver discards the event.
+        let (test, _) = tokio::join!(admin.post("/system/testSink", "name=siem"), receiver.read_connection());
+        for reply in [test.value(), status(&admin).await] {
+            assert_eq!(
+                json!([reply["error"], reply["acknowledged"], reply["strict_confirmation"]]),
+                json!([null, false, is_strict])
+            );
+        }
+        let page = admin.get("/manage/sinks").await.text();
+        assert!(page.contains(">Unconfirmed<") && !page.contains(">Active<"), "{page}");
+        assert_eq!(page.contains("· Strict confirmation"), is_strict);
+        assert_eq!(page.contains("turn on strict confirmation"), !is_strict);
+    };
+    tokio::join!(Box::pin(check(false)), Box::pin(check(true)));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn backlog_gets_a_new_connection_after_the_framing_is_detected() {
     let server = Server::start().await;
     let admin = server.admin().await;

@@ -20,6 +20,9 @@ pub(crate) enum Sink {
     Set(Box<SinkOptions>),
     /// List event sinks with their lag and last error.
     ///
+    /// The status is `ok`, `failing`, `paused` or `unconfirmed`. A syslog sink without errors is `unconfirmed`, because
+    /// syslog has no acknowledgements. The column STRICT shows whether it uses `--strict-confirmation`.
+    ///
     /// Metrics that are read without an API key identify a sink by its position in this list.
     List,
     /// Send a test event.
@@ -142,8 +145,9 @@ impl Sink {
                 let message = if result.acknowledged {
                     format!("{node} delivered a test event to {name}")
                 } else {
+                    let advice = unconfirmed_advice(&name, result.strict_confirmation);
                     format!(
-                        "{node} sent a test event to {name}; to see whether it was understood, search the receiver for sink.test"
+                        "{node} sent a test event to {name}, unconfirmed: search the receiver for sink.test; {advice}"
                     )
                 };
                 output::result(format, &message, &result)
@@ -203,16 +207,38 @@ impl SinkOptions {
     }
 }
 
+fn unconfirmed_advice(name: &str, is_strict: bool) -> String {
+    if is_strict {
+        "strict confirmation detects most outages behind a proxy, but only a webhook acknowledges events"
+            .to_owned()
+    } else {
+        format!(
+            "syslog has no acknowledgements, so an outage behind a proxy or load balancer can lose events; \
+             if you use one, run `tessera sink set {name} --strict-confirmation`"
+        )
+    }
+}
+
+fn is_acknowledged(sink: &tessera_client::Sink) -> bool {
+    sink.acknowledged.unwrap_or_else(|| sink.url.to_ascii_lowercase().starts_with("http"))
+}
+
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     let sinks = client.sinks().await?;
     if format == Format::Json {
         return output::json(&sinks);
     }
     let rows = sinks.iter().cloned().map(|sink| {
-        let status = match (sink.enabled, sink.error) {
+        let status = match (sink.enabled, &sink.error) {
             (false, _) => "paused",
             (true, Some(_)) => "failing",
-            (true, None) => "ok",
+            (true, None) if is_acknowledged(&sink) => "ok",
+            (true, None) => "unconfirmed",
+        };
+        let strict = match (is_acknowledged(&sink), sink.strict_confirmation) {
+            (true, _) => "",
+            (false, true) => "yes",
+            (false, false) => "no",
         };
         let (types, realms) = (sink.types.join(","), sink.realms.join(","));
         let framing = sink.framing_in_use.unwrap_or_default();
@@ -225,12 +251,16 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
             types,
             realms,
             framing,
+            strict.to_owned(),
         ]
     });
-    output::table(&["NAME", "STATUS", "LAG", "URL", "FORMAT", "TYPES", "REALMS", "FRAMING"], rows);
+    output::table(&["NAME", "STATUS", "LAG", "URL", "FORMAT", "TYPES", "REALMS", "FRAMING", "STRICT"], rows);
     for sink in sinks.iter().filter(|sink| sink.enabled) {
         if let Some(error) = &sink.error {
             output::note(&format!("{}: {error}", sink.name));
+        } else if !is_acknowledged(sink) {
+            let advice = unconfirmed_advice(&sink.name, sink.strict_confirmation);
+            output::note(&format!("{}: {advice}", sink.name));
         }
     }
     Ok(())

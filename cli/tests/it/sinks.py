@@ -155,6 +155,17 @@ def add_sinks(webhook):
         assert (result["delivered"], result["acknowledged"]) == (True, name == "hook"), result
 
 
+def check_only_webhooks_are_ok():
+    tessera("sink set json --strict-confirmation")
+    assert [sink["acknowledged"] for sink in tessera("sink list")] == [False, True, False]
+    listing = cluster.attempt("sink", "list")
+    _, plain, hook, strict = (line.split() for line in listing.stdout.splitlines())
+    assert (plain[1], hook[1], strict[1]) == ("unconfirmed", "ok", "unconfirmed"), listing.stdout
+    assert (plain[-1], strict[-1]) == ("no", "yes"), listing.stdout
+    assert re.findall(r"sink set (\w+) --strict-confirmation", listing.stderr) == ["cef"], listing.stderr
+    assert re.search("unconfirmed.*sink set cef --strict-confirmation", cluster.tessera("sink", "test", "cef"))
+
+
 def log_in(number, accepted):
     """Tries the nodes in turn until one accepts, and appends the ID of that request to `accepted`."""
     attempts = itertools.count()
@@ -230,6 +241,7 @@ def main():
         "confirmation",
         lambda: all(sink["position"] >= sequences[-1] and not sink["error"] for sink in tessera("sink list")),
     )
+    check_only_webhooks_are_ok()
 
 
 with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory), cleanup:

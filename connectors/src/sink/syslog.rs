@@ -1,4 +1,4 @@
-//! Syslog over TCP or TLS, with confirmed delivery.
+//! Syslog over TCP or TLS.
 //!
 //! Syslog has no acknowledgements, and a successful write only means that the local kernel has the data. Delivery is
 //! therefore confirmed in two steps:
@@ -13,7 +13,7 @@
 //! connection that must stay open for twice as long. A slow server passes that test, and the load balancer does not.
 //!
 //! A server that limits the age of its connections fails it too, and nothing tells the two apart. So this strict check
-//! is an option.
+//! is an option. Neither check is proof, so operators see every syslog sink as unconfirmed.
 
 use std::io;
 use std::sync::Arc;

@@ -26,13 +26,15 @@ struct EventSink {
     framing_in_use: Option<&'static str>,
     /// Whether syslog events are repeated if their connection ends early or closes late.
     strict_confirmation: bool,
+    /// Whether the receiver confirms events. A syslog server cannot, so events may be lost without an `error`.
+    acknowledged: bool,
     batch_size: u32,
     types: Vec<String>,
     realms: Vec<String>,
     ca_certificate: Option<String>,
     /// The names of the secret parameters that are set.
     secrets: Vec<&'static str>,
-    /// The sequence number up to which delivery is confirmed.
+    /// The sequence number up to which events were sent without an error.
     position: u64,
     /// The number of audit log entries after `position`.
     lag: u64,
@@ -57,6 +59,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
             framing: sink.syslog.framing.name(),
             framing_in_use: framing_in_use.map(SinkFraming::name),
             strict_confirmation: sink.syslog.is_strict,
+            acknowledged: framing_in_use.is_none(),
             batch_size: sink.batch_size,
             types: sink.filter.types.iter().map(ToString::to_string).collect(),
             realms: sink.filter.realms.iter().map(ToString::to_string).collect(),
@@ -117,6 +120,8 @@ struct SinkTest<'a> {
     delivered: bool,
     /// Whether the receiver confirmed the event, which a syslog server cannot do.
     acknowledged: bool,
+    /// Whether an unacknowledged event was sent with strict confirmation.
+    strict_confirmation: bool,
     /// The node that sent the event.
     node: &'a str,
     error: Option<String>,
@@ -127,14 +132,15 @@ pub(crate) const TEST: Doc =
         .with_params(&[NAME]);
 
 pub(crate) async fn send_test(call: Call) -> Result<Reply, Failure> {
-    let (acknowledged, error) = match run_test(&call).await? {
-        TestOutcome::Acknowledged => (true, None),
-        TestOutcome::Sent => (false, None),
-        TestOutcome::Failed(error) => (false, Some(error)),
+    let (acknowledged, strict_confirmation, error) = match run_test(&call).await? {
+        TestOutcome::Acknowledged => (true, false, None),
+        TestOutcome::Unconfirmed { is_strict } => (false, is_strict, None),
+        TestOutcome::Failed(error) => (false, false, Some(error)),
     };
     Ok(reply::value(SinkTest {
         delivered: error.is_none(),
         acknowledged,
+        strict_confirmation,
         node: call.shared.node.name(),
         error,
     }))

@@ -85,9 +85,11 @@ impl SinksPage<'_> {
         SinkStatus { name, sink, cursor, lag, framing_in_use }: &SinkStatus,
     ) -> Markup {
         let dialog_url = |ask: &str| format!("{PAGE}?ask={ask}&about={}", url_encode(name.as_str()));
+        let is_syslog = framing_in_use.is_some();
         let (style, status) = match (sink.is_enabled, &cursor.failure) {
             (false, _) => (StatusStyle::Off, language.say("Paused", "Pausiert")),
             (true, Some(_)) => (StatusStyle::Error, language.say("Failing", "Gestört")),
+            (true, None) if is_syslog => (StatusStyle::New, language.say("Unconfirmed", "Unbestätigt")),
             (true, None) => (StatusStyle::Healthy, language.say("Active", "Aktiv")),
         };
         let buttons = html! {
@@ -104,12 +106,15 @@ impl SinksPage<'_> {
                     p.soft {
                         (&*sink.url) " · " (sink.format.name().to_uppercase())
                         @if let Some(framing) = framing_in_use { " · Framing " (framing.name()) }
+                        @if sink.syslog.is_strict { " · " (language.say("Strict confirmation", "Strenge Zustellprüfung")) }
                         @if !sink.filter.types.is_empty() { " · " (sink.filter.types.join(", ")) }
                         @for realm in &sink.filter.realms { " · Realm " (realm.as_str()) }
                         @if *lag > 0 { " · " (say!(language, "{lag} waiting", "{lag} ausstehend")) }
                     }
                     @if let Some(failure) = cursor.failure.as_ref().filter(|_| sink.is_enabled) {
                         p.problem lang="en" { (&*failure.message) }
+                    } @else if is_syslog && sink.is_enabled {
+                        p.soft { (unconfirmed_advice(language, sink.syslog.is_strict)) }
                     }
                 }
                 (style.badge(&html! { (status) }))
@@ -165,17 +170,14 @@ impl SinksPage<'_> {
                 ),
                 language.say("Its type is sink.test.", "Es hat den Typ sink.test."),
             ),
-            TestOutcome::Sent => (
-                Tone::Success,
+            TestOutcome::Unconfirmed { is_strict } => (
+                Tone::Info,
                 say!(
                     language,
-                    "{node} sent a test event to {name}",
-                    "{node} hat ein Testereignis an {name} gesendet"
+                    "{node} sent a test event to {name}, unconfirmed: search the receiver for sink.test",
+                    "{node} hat ein Testereignis an {name} gesendet, unbestätigt: Suchen Sie beim Empfänger nach sink.test"
                 ),
-                language.say(
-                    "Syslog has no acknowledgements. Search the receiver for sink.test.",
-                    "Syslog kennt keine Bestätigungen. Suchen Sie beim Empfänger nach sink.test.",
-                ),
+                unconfirmed_advice(language, *is_strict),
             ),
             TestOutcome::Failed(error) => (
                 Tone::Warn,
@@ -291,6 +293,20 @@ impl SinksPage<'_> {
             (field(name, label, if is_stored { keep } else { help }, None, &input))
             @if is_stored { (checkbox(&clear_parameter(kind), "1", form.cleared.contains(&kind), clear)) }
         }
+    }
+}
+
+const fn unconfirmed_advice(language: Language, is_strict: bool) -> &'static str {
+    if is_strict {
+        language.say(
+            "Most outages behind a proxy are detected, but only a webhook acknowledges events.",
+            "Die meisten Ausfälle hinter einem Proxy werden erkannt, aber nur ein Webhook bestätigt Ereignisse.",
+        )
+    } else {
+        language.say(
+            "Syslog has no acknowledgements. Behind a proxy or load balancer, turn on strict confirmation, or an outage can lose events.",
+            "Syslog kennt keine Bestätigungen. Aktivieren Sie hinter einem Proxy oder Load Balancer die strenge Zustellprüfung, sonst können bei einem Ausfall Ereignisse verloren gehen.",
+        )
     }
 }
 
