@@ -122,11 +122,22 @@ async fn a_limit_on_searches_fails_only_if_it_cuts_the_list() {
 #[tokio::test]
 async fn a_single_group_needs_evidence_too() {
     let _clock = Clock::stop();
-    for index in [Index::Ignored, Index::Rejected] {
+    for index in [Index::Ignored, Index::Rejected, Index::Empty] {
         for exclusion in FAULTY.into_iter().chain([Exclusion::Applied]) {
             assert!(!Server { index, exclusion, page_size: |_| 1, ..SERVER }.is_readable(1).await);
             assert!(Server { index, exclusion, memberships: 1, ..SERVER }.is_readable(1).await);
         }
         assert!(Server { index, memberships: 1, other_groups: 0, ..SERVER }.is_readable(1).await);
+    }
+}
+
+#[tokio::test]
+async fn an_empty_second_page_does_not_prove_the_first() {
+    let _clock = Clock::stop();
+    for exclusion in FAULTY.into_iter().chain([Exclusion::Applied]) {
+        let server = Server { index: Index::Empty, exclusion, search_limit: 1000, ..SERVER };
+        assert!(server.is_readable(1).await);
+        assert!(!Server { page_size: |_| 4, ..server }.is_readable(1).await);
+        assert!(!Server { memberships: 105, ..server }.is_readable(1).await);
     }
 }

@@ -44,7 +44,12 @@ async fn lists_are_read_to_the_end_whatever_the_total_says() {
     ] {
         for count in [0, 1, 2, 99, 100, 101, 105, 200, 450] {
             let (_, users) = start(Scim { dialect, page_size, ..Scim::new(uuids(1, count)) }, "direct").await;
-            assert_eq!(users.search(&[]).await, Ok(uuids(1, count)), "{dialect:?}");
+            if (dialect, count) == (Dialect::PageAsTotal, 1) {
+                // The total is false, and one user cannot show that the server pages.
+                assert_eq!(listed(&users).await, Some((1, false)));
+            } else {
+                assert_eq!(users.search(&[]).await, Ok(uuids(1, count)), "{dialect:?}");
+            }
             let (_, users) = start(Scim { dialect, page_size, ..with_groups(count) }, "direct").await;
             assert_eq!(groups_of_anna(&users).await, Ok(uuids(1, count)), "{dialect:?}");
         }
@@ -241,10 +246,10 @@ async fn a_roster_says_if_the_server_hides_the_members() {
 }
 
 #[tokio::test]
-async fn a_login_with_forty_groups_costs_ten_requests() {
+async fn a_login_with_forty_groups_costs_twelve_requests() {
     let _clock = Clock::stop();
-    // The user, two pages of groups, `id ne` and the control; then three that test `or`, and two batches.
-    for (lookup, requests) in [("direct", 5), ("nested", 10)] {
+    // The user, two pages of groups, `id ne`, the last group and the control; then four that test `or`, and two batches.
+    for (lookup, requests) in [("direct", 6), ("nested", 12)] {
         let (server, users) = start(with_groups(40), lookup).await;
         assert_eq!(groups_of_anna(&users).await, Ok(uuids(1, 40)));
         assert_eq!(server.requests("").len(), requests);
@@ -256,7 +261,7 @@ async fn a_login_with_forty_groups_costs_ten_requests() {
 async fn a_misread_or_neither_loses_nor_invents_groups_or_owners() {
     let _clock = Clock::stop();
     for or in FAULTY_OR.into_iter().chain([Or::Applied]) {
-        let mut mock = Scim { or, quota: Quota::new(60, Duration::from_secs(1)), ..with_groups(12) };
+        let mut mock = Scim { or, quota: Quota::new(80, Duration::from_secs(1)), ..with_groups(12) };
         mock.groups.extend(uuids(2, 12).into_iter().zip(uuids(1, 12)));
         let (_, users) = start(mock, "nested").await;
         assert_eq!(groups_of_anna(&users).await, Ok([uuids(1, 12), uuids(2, 12)].concat()), "{or:?}");

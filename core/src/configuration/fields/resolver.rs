@@ -253,15 +253,16 @@ const SCIM: &[Field] = &[
         .details(
             "Omit `/Users`. HTTPS is required, except on a loopback address. Tessera pages by `startIndex` \
              until a page is empty, or else by `cursor`. Without a cursor, it then repeats the last page \
-             with one resource excluded by `id ne`; if a new one appears, the list fails. A server that \
-             supports none of these must show that the list is complete: by the same `totalResults` with a \
+             with one resource excluded by `id ne`; if a new one appears, the list fails. A server without \
+             `id ne` must show that a single page is complete: by applying a `startIndex` within that page, \
+             by the same `totalResults` with a \
              lower `count`, or by a longer page without the filter. Otherwise, a user's groups count as \
              unreadable (if the user is in every group, add an empty group), and a list of all users or \
              groups is used, with a warning, as if truncated. No client can detect resources that the \
-             server omits from every reply and total. If `totalResults` is false, a search also looks \
-             complete when its cursor ends early or, on a server without `id ne`, when no page reaches \
-             beyond a limit on search results. With such a server, use groups only to grant access, not to \
-             restrict it. Token lists search for 25 owners per request, and ask singly for those not found.",
+             server omits from every reply and total, as when it caps both the matches of a search and \
+             `totalResults`, and either pages by cursor or lacks `id ne`. With such a server, use groups \
+             only to grant access. \
+             Token lists search for 25 owners per request, and ask singly for those not found.",
         ),
     Field::new("USERNAME", Text, "Username")
         .role(Role::Account)
@@ -282,9 +283,9 @@ const SCIM: &[Field] = &[
         .details(
             "Groups are read at each login once a policy or role refers to them. Many servers leave \
              `User.groups` empty, so `direct` also searches `/Groups` for `members.value eq \"ID\"`, \
-             which costs up to four requests if the groups fit on one page. `nested` adds one search per 25 \
+             which costs up to five requests if the groups fit on one page. `nested` adds one search per 25 \
              groups and level, and one that tests `or` in filters. If that test fails, it adds one per \
-             group. A search costs one request if it finds nothing, and otherwise two more than its pages, \
+             group. A search costs one request if it finds nothing, and otherwise up to three more than its pages, \
              or up to seven more on a server that does not conform. \
              `attribute` reads only \
              `User.groups`. Use `direct` for AWS IAM Identity Center.",

@@ -48,10 +48,15 @@ pub(super) struct EndedList<'a> {
 impl EndedList<'_> {
     pub(super) async fn judge(&self) -> Result<Completeness> {
         match self.without_one().await? {
-            Completeness::Unknown if self.next == NextPage::Empty => Ok(Completeness::Complete),
+            Completeness::Unknown if self.is_paged_to_end() => Ok(Completeness::Complete),
             Completeness::Unknown => self.judge_without_exclusion().await,
             known @ (Completeness::Complete | Completeness::Truncated) => Ok(known),
         }
+    }
+
+    /// An empty second page proves nothing, because a server without paging may reply so to any later index.
+    fn is_paged_to_end(&self) -> bool {
+        self.next == NextPage::Empty && self.pages.len() != 1
     }
 
     /// Repeats the last page with one resource excluded. Whatever the limit, this makes room for one that was cut off.
@@ -65,7 +70,7 @@ impl EndedList<'_> {
         };
         let verdict = if !rest.is_subset(self.ids) {
             Completeness::Truncated
-        } else if rest.len() + 1 == length && self.next != NextPage::Empty {
+        } else if rest.len() + 1 == length && !self.is_paged_to_end() {
             Completeness::Complete
         } else {
             return Ok(Completeness::Unknown);
@@ -81,7 +86,7 @@ impl EndedList<'_> {
     async fn judge_without_exclusion(&self) -> Result<Completeness> {
         let (count, filter) = (self.ids.len(), self.query.filter());
         let is_one_page = self.pages.len() == 1;
-        let may_apply_index = self.next == NextPage::Rejected || !is_one_page;
+        let may_apply_index = count > 1 && (self.next != NextPage::Repeated || !is_one_page);
         if may_apply_index && let Some(tail) = self.sample(filter, count, 2).await? {
             if !tail.ids.is_subset(self.ids) {
                 return Ok(Completeness::Truncated);
@@ -99,6 +104,9 @@ impl EndedList<'_> {
             if shorter.total > count || count == self.size {
                 return Ok(Completeness::Truncated);
             }
+        } else if count == 1 && self.next == NextPage::Empty {
+            // Nothing contradicts the total, and a server that pages correctly may still not support `count=0`.
+            return Ok(Completeness::Complete);
         }
         if !is_one_page {
             return Ok(Completeness::Truncated);
