@@ -183,13 +183,15 @@ def test_hidden_groups_lift_no_restriction(site, dc):
     for owner in (no_admins, "*, !#memberOf == CN=Partners,DC=other,DC=example"):
         assert admitted(owner) == ["hugo", "olga"], owner
 
-    # Only `tokenGroups` can rule out a group that has a hidden member.
+    # `tokenGroups` has both hidden security groups, but neither the distribution group above them nor Top.
     team, division = f"CN=Team,{unit}", f"CN=Division,{unit}"
     dc.add(team, "group", member=dn_of("olga"))
     dc.add(division, "group", member=team)
     dc.add("Digest", "group", groupType=2, member=division)
-    assert unrestricted("group:Top") == ["olga"]
-    assert unrestricted("group:Digest") == []
+    dc.modify(outer, member=[inner, division])
+    assert unrestricted("group:Top") == unrestricted("group:Digest") == []
+    assert admitted(no_admins) == ["hugo", "olga"]
+    dc.modify(outer, member=[inner])
     deny("olga", f"(OD;;RP;{TOKEN_GROUPS};;{account})")
     assert unrestricted("group:Top") == unrestricted("group:Digest") == []
     assert admitted(no_admins) == ["hugo", "olga"]

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::resolver::roster::Freshness;
+use tessera_core::user::group::GroupKey;
 
 use super::clock::Clock;
 use super::ldap_groups::{values, with_policy_attributes};
@@ -159,6 +160,35 @@ async fn hidden_group_does_not_hide_its_parents() {
     let mut domain = domain();
     domain.entries.remove(&dn("All"));
     assert_eq!(groups(&start(domain).0).await, GROUPS.map(dn));
+}
+
+#[tokio::test]
+async fn hidden_security_group_may_be_in_a_hidden_distribution_group() {
+    let _clock = Clock::stop();
+    let mut domain = domain();
+    for (member, group) in [("bob", "Team"), ("Team", "List"), ("List", "Top")] {
+        join(&mut domain, member, group);
+    }
+    domain.entries.retain(|name, _| ![dn("Team"), dn("List")].contains(name));
+    domain.add("bob", "tokenGroups", sid(1105));
+    domain.add("Newsletter", "objectSid", sid(1104));
+    for (group, id) in [("Top", 1106), ("Admins", 1107)] {
+        domain.add(group, "objectSid", sid(id));
+        // A global security group.
+        domain.add(group, "groupType", "-2147483646");
+    }
+    (0..3000).for_each(|number| join(&mut domain, "eve", &format!("team{number}")));
+    domain.entry("eve").remove("memberOf");
+    let (users, server) = start(domain);
+    let gap = *users.by_login("bob").await.unwrap().unwrap().groups.gaps.values().next().unwrap();
+    for (name, expected) in [("Top", true), ("Admins", false)] {
+        server.lock().unwrap().searches.clear();
+        let (resolver, group) = (users.resolver.clone(), GroupKey::Dn(dn(name).into()));
+        let answer = users.ask(&Question::GroupIsHidden { resolver, group, gap }).await;
+        assert!(matches!(answer, Answer::Verdict(hidden) if hidden == expected), "{name}: {answer:?}");
+        // The group's DN, its member list, and its member.
+        assert_eq!(server.lock().unwrap().searches.len(), 3);
+    }
 }
 
 #[tokio::test]

@@ -43,8 +43,6 @@ pub struct KnownGroups {
 /// What the directory hides about a user's groups, from least to most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GroupGap {
-    /// The entries of groups whose SIDs are known. Other security groups can be ruled out by SID.
-    SecurityGroups,
     /// The entries of any groups. A group can be ruled out only by reading all its members.
     AnyGroups,
     /// Which group is the primary one. No group can be ruled out.

@@ -77,20 +77,14 @@ impl LdapResolver {
             walk.add(missed)?;
             walk.climb(None).await?;
         }
-        let hidden_sids = walk.climb_from_hidden_sids(user, sids).await?;
+        let hides_sids = walk.climb_from_hidden_sids(user, sids).await?;
         let is_blank = |group: &Entry| group.values(SID_ATTR).is_empty() && lacks_member_of(group);
-        let hidden_dns = walk.unlisted.len() + walk.found.values().filter(|group| is_blank(group)).count();
-        // A hidden DN without a SID means a distribution group, and `tokenGroups` omits all groups above it.
-        let has_all_sids = has_token
-            && hidden_dns <= hidden_sids.iter().filter(|sid| Some(*sid) != primary.as_ref()).count();
         let gap = if hides_primary {
             Some(GroupGap::PrimaryGroup)
-        } else if hidden_dns == 0 && hidden_sids.is_empty() {
-            None
-        } else if has_all_sids {
-            Some(GroupGap::SecurityGroups)
-        } else {
+        } else if hides_sids || !walk.unlisted.is_empty() || walk.found.values().any(is_blank) {
             Some(GroupGap::AnyGroups)
+        } else {
+            None
         };
         let hides_token = is_domain && !has_token;
         Ok(AdGroups { found: walk.found.into_values().collect(), unlisted: walk.unlisted, gap, hides_token })
@@ -148,13 +142,13 @@ impl Walk<'_> {
         }
     }
 
-    /// Finds the parents of groups that are known only by SID, and returns those SIDs. Built-in,
+    /// Finds the parents of groups that are known only by SID, and returns true if there are such groups. Built-in,
     /// well-known and foreign SIDs need not have an entry, so they do not count.
     async fn climb_from_hidden_sids(
         &mut self,
         user: &Entry,
         sids: Vec<&[u8]>,
-    ) -> Result<BTreeSet<Vec<u8>>, DirectoryError> {
+    ) -> Result<bool, DirectoryError> {
         let own = user.first_raw_value(SID_ATTR).and_then(<[u8]>::split_last_chunk::<4>);
         let domain = own.map_or(DOMAIN_SID_PREFIX, |(domain, _)| domain);
         let known = self.known_sids();
@@ -166,7 +160,7 @@ impl Walk<'_> {
         // An alternative form of a DN (MS-ADTS 3.1.1.3.1.2.4).
         self.unknown_parents.extend(hidden.iter().map(|sid| format!("<SID={}>", HEXLOWER.encode(sid))));
         self.climb(None).await?;
-        Ok(hidden)
+        Ok(!hidden.is_empty())
     }
 
     fn add(&mut self, groups: Vec<Entry>) -> Result<(), DirectoryError> {

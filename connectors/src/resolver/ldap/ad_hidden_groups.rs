@@ -1,21 +1,21 @@
 //! Rules out a membership for a user who is in a group that the bind account cannot read.
 //!
-//! The in-chain matching rule is no proof, because a server may apply access rights along the chain.
+//! The in-chain matching rule is no proof, because a server may apply access rights along the chain. Neither is
+//! `tokenGroups`: it omits all groups above a distribution group, and any hidden group may be in one.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use tessera_core::user::group::{GroupGap, GroupKey};
 
-use super::config::{MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
+use super::config::{MEMBER_OF, PRIMARY_GROUP_ATTR};
 use super::entry::Entry;
 use super::error::DirectoryError;
 use super::filter::equality_filter;
-use super::groups::{SEARCHABLE_FILTER, id_filter, is_under};
+use super::groups::{GROUP_ATTRS, SEARCHABLE_FILTER, id_filter, is_under};
 use super::{CONDITIONS_MAX, LOOKUP_TIMEOUT, LdapResolver, domain_of};
 
 const MEMBER: &str = "member";
-const GROUP_TYPE: &str = "groupType";
 /// Limits the work for one condition. Active Directory returns no more values of `member` at once.
 const MEMBERS_MAX: usize = 1500;
 /// A connection test starts no further group lookup after this time.
@@ -41,12 +41,8 @@ impl LdapResolver {
         }
         let (base, deadline) = (self.group_base(), Instant::now() + LOOKUP_TIMEOUT);
         let filter = format!("(&{condition}(objectClass=group))");
-        let found = self.find_groups(base, filter, &[SID_ATTR, GROUP_TYPE], deadline).await?;
+        let found = self.find_groups(base, filter, &GROUP_ATTRS, deadline).await?;
         let [group] = found.as_slice() else { return Ok(true) };
-        // The walk has searched for every SID in `tokenGroups`, so it would have found this group.
-        if gap == GroupGap::SecurityGroups && has_security_sid(group) {
-            return Ok(false);
-        }
         self.has_hidden_members(&group.dn, deadline).await
     }
 
@@ -106,10 +102,4 @@ impl LdapResolver {
         }
         None
     }
-}
-
-/// The sign bit of `groupType` marks a security group.
-fn has_security_sid(group: &Entry) -> bool {
-    let kind = group.first_value(GROUP_TYPE).and_then(|kind| kind.parse::<i32>().ok());
-    kind.is_some_and(i32::is_negative) && !group.values(SID_ATTR).is_empty()
 }
