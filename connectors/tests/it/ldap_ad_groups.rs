@@ -1,6 +1,7 @@
 //! Which groups a login finds in Active Directory, and how many requests that takes.
 
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::resolver::roster::Freshness;
@@ -246,4 +247,31 @@ async fn slow_group_search_does_not_block_the_server() {
     assert_eq!(resolver.connectors.status().blocked_servers, 0);
     resolver.resolver.attributes = Arc::default();
     assert!(resolver.by_login("bob").await.unwrap().is_some());
+}
+
+#[tokio::test]
+async fn connection_test_says_if_it_skipped_users() {
+    let _clock = Clock::stop();
+    for (seconds, is_sample) in [(0, false), (1, true)] {
+        let mut domain = domain();
+        domain.add("Newsletter", "objectSid", sid(1104));
+        domain.add("eve", "objectSid", sid(1105));
+        domain.add("eve", "primaryGroupID", "513");
+        domain.add("eve", "tokenGroups", sid(513));
+        let (users, server) =
+            domain.start(&[("LDAPSEARCHFILTER", "(&(sAMAccountName=*)(primaryGroupID=513))")]);
+        let has_started = || server.lock().unwrap().searches.iter().any(|search| search.uses("objectSid"));
+        let delay_first_user = async {
+            while !has_started() {
+                tokio::task::yield_now().await;
+            }
+            tokio::time::advance(Duration::from_secs(seconds)).await;
+            std::future::pending().await
+        };
+        let answer = tokio::select! {
+            answer = users.test() => answer,
+            never = delay_first_user => never,
+        };
+        assert_eq!(format!("{answer:?}").contains("only a sample"), is_sample, "{answer:?}");
+    }
 }

@@ -76,7 +76,7 @@ impl LdapResolver {
 
     /// Returns a warning about the first user with hidden groups. Skips users whose direct groups were all checked.
     pub(super) async fn describe_hidden_groups(&self, users: &[Entry]) -> Option<String> {
-        let (started_at, mut checked) = (Instant::now(), BTreeSet::new());
+        let (started_at, mut checked) = (tokio::time::Instant::now(), BTreeSet::new());
         for user in users {
             if !self.resolves_nested_groups(user) || self.status_of(user).is_system {
                 continue;
@@ -87,6 +87,9 @@ impl LdapResolver {
             if checked.len() == count {
                 continue;
             }
+            if started_at.elapsed() >= SAMPLE_TIME {
+                return Some("only a sample of the users was checked for hidden groups".to_owned());
+            }
             let dn = &user.dn;
             return Some(match Box::pin(self.ad_groups(user, Instant::now() + LOOKUP_TIMEOUT)).await {
                 Ok(groups) if groups.gap.is_some() => format!(
@@ -95,8 +98,7 @@ impl LdapResolver {
                 Ok(groups) if groups.hides_token => format!(
                     "the service account cannot read tokenGroups of {dn}, so policies can miss a hidden group"
                 ),
-                Ok(_) if started_at.elapsed() < SAMPLE_TIME => continue,
-                Ok(_) => break,
+                Ok(_) => continue,
                 Err(error) => format!("failed to read the groups of {dn}: {error}"),
             });
         }
