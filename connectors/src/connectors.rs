@@ -14,6 +14,7 @@ use tessera_core::record::ResolverKind;
 use tessera_core::resolver::failure::ResolverFailure;
 use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::secret::{Keyring, SecretText};
+use tessera_core::user::group::VisibleGroups;
 use tessera_core::user::{UserEntry, UserId};
 use tokio::sync::Semaphore;
 
@@ -194,7 +195,7 @@ impl Connectors {
                 self.rosters.get(resolver, self.resolver(resolver, keyring).await?, *freshness).await
             }
             Question::UserGroups { resolver, user_id } => {
-                Answer::Groups(self.resolver(resolver, keyring).await?.user_groups(user_id).await?)
+                groups_answer(self.resolver(resolver, keyring).await?.user_groups(user_id).await?)
             }
             Question::GroupIsReadable { resolver, id } => {
                 Answer::Verdict(self.resolver(resolver, keyring).await?.can_read_group(id).await?)
@@ -418,6 +419,14 @@ impl Connectors {
 
 fn search_answer((users, is_truncated): (Vec<Arc<UserEntry>>, bool)) -> Answer {
     if is_truncated { Answer::TruncatedUsers(users) } else { Answer::Users(users) }
+}
+
+/// The request may still use the entry of a user who has vanished, so the groups are unknown rather than empty.
+fn groups_answer(groups: Option<VisibleGroups>) -> Answer {
+    groups.map_or_else(
+        || Answer::ResolverFailed(ResolverFailure::other("the user no longer exists")),
+        Answer::Groups,
+    )
 }
 
 fn password_answer(verdict: PasswordVerdict) -> Answer {

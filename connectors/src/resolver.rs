@@ -119,10 +119,11 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
     }
 
     /// Returns all groups of a user, reports a gap or fails, because a partial list could lift a restriction.
-    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, VisibleGroups> {
+    /// Returns `None` if the user no longer exists.
+    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<VisibleGroups>> {
         Box::pin(async move {
-            let list = self.find_by_uid(uid).await?.map(|user| user.groups_from_field()).unwrap_or_default();
-            Ok(VisibleGroups { list, gap: None })
+            let user = self.find_by_uid(uid).await?;
+            Ok(user.map(|user| VisibleGroups { list: user.groups_from_field(), gap: None }))
         })
     }
 

@@ -227,12 +227,11 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
         })
     }
 
-    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, VisibleGroups> {
+    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<VisibleGroups>> {
         self.lookup(move |deadline| async move {
-            let user =
-                self.by_id(uid, deadline).await?.ok_or_else(|| invalid_reply("no user with this ID"))?;
+            let Some(user) = self.by_id(uid, deadline).await? else { return Ok(None) };
             let list = self.group_names.describe(&self.directory.groups_of(&user, deadline).await?);
-            Ok(VisibleGroups { list, gap: None })
+            Ok(Some(VisibleGroups { list, gap: None }))
         })
     }
 

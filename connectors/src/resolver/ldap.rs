@@ -390,7 +390,7 @@ impl UserIdResolver for LdapResolver {
         self.run(self.find_users(uids))
     }
 
-    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, VisibleGroups> {
+    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<VisibleGroups>> {
         self.run(self.all_groups(uid))
     }
 

@@ -9,10 +9,11 @@ use tessera_connectors::password::{PasswordVerdict, UnusableHash};
 use tessera_connectors::resolver::{
     FILE_BYTES_MAX, PasswdConfig, PasswdResolver, ResolverError, UserIdResolver,
 };
-use tessera_core::decision::facts::{ResolverTest, SearchTerm};
+use tessera_core::decision::facts::{Answer, Question, ResolverTest, SearchTerm};
+use tessera_core::record::ResolverKind;
 use tessera_core::user::UserId;
 
-use super::support::TEST_TIMEOUT;
+use super::support::{self, TEST_TIMEOUT, ask_once};
 
 /// Hashes from `openssl passwd -1 -salt abcdefgh`, `-5 -salt saltsalt` and `crypt(3)`; the password is `password`.
 const USERS: &str = "\
@@ -267,4 +268,13 @@ async fn a_locked_password_is_reported_but_does_not_disable_the_account() {
         let account = resolver.find_by_login(login).await.unwrap()[0].account;
         assert_eq!((account.restriction.is_some(), account.is_disabled), (is_locked, false), "{login}");
     }
+}
+
+#[tokio::test]
+async fn the_groups_of_a_vanished_user_are_unknown() {
+    let users = support::resolver(ResolverKind::Passwd, &[("content".into(), "bob::8:1:\n".into())].into());
+    let groups_of = |id: &str| Question::UserGroups { resolver: users.clone(), user_id: id.into() };
+    assert!(matches!(ask_once(&groups_of("8")).await, Answer::Groups(_)));
+    let answer = ask_once(&groups_of("9")).await;
+    assert_eq!(answer.resolver_failure().unwrap().message, "the user no longer exists");
 }

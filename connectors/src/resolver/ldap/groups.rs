@@ -47,12 +47,11 @@ impl LdapResolver {
         self.config().is_active_directory() || primary_group_sid(user).is_some()
     }
 
-    pub(super) async fn all_groups(&self, uid: &UserId) -> Result<VisibleGroups, DirectoryError> {
+    pub(super) async fn all_groups(&self, uid: &UserId) -> Result<Option<VisibleGroups>, DirectoryError> {
         let started_at = Instant::now();
         let deadline = started_at + LOOKUP_TIMEOUT;
         self.group_cache.enable();
-        let user = self.find_entry_by_uid(uid.as_str(), deadline).await?;
-        let user = user.ok_or(DirectoryError::InvalidResponse("no entry for the user's ID"))?;
+        let Some(user) = self.find_entry_by_uid(uid.as_str(), deadline).await? else { return Ok(None) };
         let (found, gap) = if self.resolves_nested_groups(&user) {
             let groups = self.ad_groups(&user, deadline).await?;
             (
@@ -70,7 +69,7 @@ impl LdapResolver {
             groups.extend(try_join_all(reads).await?.into_iter().map(Arc::new));
         }
         self.remember_groups(&user, &groups, started_at).await;
-        Ok(VisibleGroups { list: groups, gap })
+        Ok(Some(VisibleGroups { list: groups, gap }))
     }
 
     /// Caches a user's groups, and finds out for which of them `memberOf` is enough.
