@@ -38,6 +38,8 @@ struct Server {
     /// The page size at each offset.
     page_size: fn(usize) -> usize,
     search_limit: usize,
+    /// Whether the total of an unfiltered list is correct.
+    counts_lists: bool,
     index: Index,
     exclusion: Exclusion,
 }
@@ -47,6 +49,7 @@ const SERVER: Server = Server {
     other_groups: 3,
     page_size: |_| 100,
     search_limit: 100,
+    counts_lists: false,
     index: Index::Applied,
     exclusion: Exclusion::Applied,
 };
@@ -80,7 +83,8 @@ impl Server {
         let size = (self.page_size)(offset).min(request.param("count").parse().unwrap());
         let page: Vec<_> =
             ids.iter().skip(offset).take(size).map(|id| json!({ "id": id, "displayName": id })).collect();
-        (OK, json!({ "totalResults": offset + page.len(), "Resources": page }))
+        let total = if self.counts_lists && filter.is_empty() { ids.len() } else { offset + page.len() };
+        (OK, json!({ "totalResults": total, "Resources": page }))
     }
 
     /// Returns whether the lookup succeeds, which it may only with all groups.
@@ -139,5 +143,15 @@ async fn an_empty_second_page_does_not_prove_the_first() {
         assert!(server.is_readable(1).await);
         assert!(!Server { page_size: |_| 4, ..server }.is_readable(1).await);
         assert!(!Server { memberships: 105, ..server }.is_readable(1).await);
+    }
+}
+
+#[tokio::test]
+async fn a_correct_list_does_not_vouch_for_a_search_with_a_false_total() {
+    let _clock = Clock::stop();
+    for index in [Index::Ignored, Index::Rejected, Index::Empty] {
+        let server =
+            Server { index, exclusion: Exclusion::Rejected, counts_lists: true, search_limit: 4, ..SERVER };
+        assert!(!server.is_readable(1).await);
     }
 }

@@ -97,7 +97,8 @@ impl EndedList<'_> {
         }
         // A total that stays the same on a shorter page is not just the page's length.
         let shorter = self.sample(filter, 1, usize::from(count > 1)).await?;
-        if let Some(shorter) = shorter.filter(|shorter| shorter.ids.len() < count) {
+        let shorter = shorter.filter(|shorter| shorter.ids.len() < count);
+        if let Some(shorter) = &shorter {
             if shorter.total == count {
                 return Ok(Completeness::Complete);
             }
@@ -113,8 +114,11 @@ impl EndedList<'_> {
         }
         // A page of the requested size had room only if the server ignores that size.
         let full = count + usize::from(count == self.size);
-        let had_room = filter.is_some()
-            && self.sample(None, 1, count + 1).await?.is_some_and(|all| all.ids.len() > full);
+        // A server with false totals only in searches treats those differently, so their limit may differ too.
+        let has_false_total = count > 1 && shorter.is_some();
+        let shows_room =
+            |all: Sample| all.ids.len() > full && !(has_false_total && all.total > all.ids.len());
+        let had_room = filter.is_some() && self.sample(None, 1, count + 1).await?.is_some_and(shows_room);
         Ok(if had_room { Completeness::Complete } else { Completeness::Unknown })
     }
 
