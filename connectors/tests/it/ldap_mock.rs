@@ -170,7 +170,8 @@ fn equality_tests(filter: &StructureTag) -> Vec<(String, Vec<u8>)> {
     match filter.id {
         0 | 1 => parts(filter).iter().flat_map(equality_tests).collect(),
         3 => vec![(String::from_utf8(bytes(&parts(filter)[0])).unwrap(), bytes(&parts(filter)[1]))],
-        7 => Vec::new(),
+        // Negation and presence.
+        2 | 7 => Vec::new(),
         other => panic!("unsupported filter type {other}"),
     }
 }
