@@ -112,6 +112,8 @@ fn tag(path: &str) -> &str {
     let path = path.trim_start_matches('/');
     if path.starts_with("api/v2/") {
         "api/v2"
+    } else if path == ".well-known/openid-configuration" {
+        "oidc"
     } else {
         path.split('/').next().filter(|tag| !tag.is_empty()).unwrap_or("node")
     }

@@ -13,7 +13,7 @@ use crate::secret::Secret;
 pub struct Application {
     /// The application's unique name.
     pub name: String,
-    /// `radius`, `pam` or `api`.
+    /// `radius`, `pam`, `api` or `oidc`.
     #[serde(rename = "type")]
     pub kind: String,
     /// A disabled application rejects every login.
@@ -39,6 +39,28 @@ pub struct Application {
     /// The active policies that can restrict or forward its logins.
     #[serde(default)]
     pub policies: Vec<ApplicationPolicy>,
+    /// `None` for the other types.
+    pub oidc: Option<ApplicationOidc>,
+}
+
+/// An OpenID Connect client. Its secrets are the application's keys.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct ApplicationOidc {
+    /// The public URL. `None` if it is unset or not valid as an issuer.
+    pub issuer: Option<String>,
+    /// The application's name.
+    pub client_id: String,
+    /// The exact URLs to which users may return with a code.
+    pub redirect_uris: Vec<String>,
+    /// The URLs to which users may return after signing out.
+    pub logout_uris: Vec<String>,
+    /// A public client has no secret, and must use PKCE.
+    pub public: bool,
+    /// `RS256` or `ES256`, which signs its ID tokens.
+    pub algorithm: String,
+    /// Whether email addresses are reported as verified.
+    pub email_verified: bool,
 }
 
 /// A policy that can apply in addition to an application's rules.

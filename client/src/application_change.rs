@@ -15,7 +15,7 @@ use crate::secret::{Secret, plain};
 pub struct ApplicationChange {
     /// `Some(true)` fails if the application exists, and `Some(false)` if it does not.
     pub is_new: Option<bool>,
-    /// `radius`, `pam` or `api`. A new application needs one.
+    /// `radius`, `pam`, `api` or `oidc`. A new application needs one.
     pub kind: Option<String>,
     /// Whether the application accepts logins.
     pub enabled: Option<bool>,
@@ -45,6 +45,16 @@ pub struct ApplicationChange {
     pub record_accounting: Option<bool>,
     /// Existing RADIUS clients that belong to it. Clients dropped from the list are deleted.
     pub radius_clients: Option<Vec<String>>,
+    /// The exact URLs to which users may return with a code. Only for `oidc`.
+    pub redirect_uris: Option<Vec<String>>,
+    /// The URLs to which users may return after signing out. Only for `oidc`.
+    pub logout_uris: Option<Vec<String>>,
+    /// A public client has no secret, and must use PKCE. Only for `oidc`.
+    pub public: Option<bool>,
+    /// `RS256` or `ES256`, which signs its ID tokens. Only for `oidc`.
+    pub algorithm: Option<String>,
+    /// Whether email addresses are reported as verified. Only for `oidc`.
+    pub email_verified: Option<bool>,
     /// Hands dropped addresses and RADIUS clients back to the policies.
     pub release: bool,
     /// Only reports the impact, and saves nothing.
@@ -116,6 +126,8 @@ impl Client {
         let [methods, addresses, radius_clients] =
             [&change.methods, &change.addresses, &change.radius_clients]
                 .map(|list| list.as_ref().map(|list| list.join(",")));
+        let [redirect_uris, logout_uris] =
+            [&change.redirect_uris, &change.logout_uris].map(|list| list.as_ref().map(|list| list.join(" ")));
         let replies = change.replies.as_ref().map(|replies| replies.join("\n"));
         let mut parameters = present([
             ("name", Some(name)),
@@ -135,6 +147,11 @@ impl Client {
             ("allow_unsigned", change.allow_unsigned.map(bool_param)),
             ("record_accounting", change.record_accounting.map(bool_param)),
             ("radius_clients", radius_clients.as_deref()),
+            ("redirect_uris", redirect_uris.as_deref()),
+            ("logout_uris", logout_uris.as_deref()),
+            ("public", change.public.map(bool_param)),
+            ("algorithm", change.algorithm.as_deref()),
+            ("email_verified", change.email_verified.map(bool_param)),
             ("release", change.release.then_some("true")),
             ("dry_run", change.dry_run.then_some("true")),
         ]);

@@ -68,6 +68,7 @@ mod rollout;
 mod secret;
 mod self_enrollment;
 mod session;
+mod signing_keys;
 mod sink;
 mod subscription;
 mod tls;
@@ -83,7 +84,7 @@ pub mod wire;
 
 pub use admin_accounts::{ApiKey, ApiKeyStatus, NewApiKey};
 pub use application::{
-    Application, ApplicationEnrollment, ApplicationGroup, ApplicationKey, ApplicationLogin,
+    Application, ApplicationEnrollment, ApplicationGroup, ApplicationKey, ApplicationLogin, ApplicationOidc,
     ApplicationPolicy, ApplicationReply, ApplicationStatus, Applications, OtherCaller, OtherClients,
 };
 pub use application_change::{
@@ -127,6 +128,7 @@ pub use rollout::{
 pub use secret::Secret;
 pub use self_enrollment::SelfEnrollment;
 pub use session::Session;
+pub use signing_keys::SigningKey;
 pub use sink::{Sink, SinkChange, SinkTest};
 pub use tls::tls_config;
 pub use token::{InitRequest, InitResult, LostDevice, LostDeviceOptions, LostToken, TokenSelector};

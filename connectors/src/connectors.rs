@@ -28,13 +28,13 @@ use crate::message::error::DeliveryError;
 use crate::message::last_delivery::LastDeliveries;
 use crate::password::PasswordVerdict;
 use crate::password_health::PasswordHealth;
-use crate::push_signing_key;
 use crate::resolver::{
     Definition, Entra, HttpResolver, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver,
     ResolverError, Scim, SqlResolver, UserIdResolver,
 };
 use crate::resolver_cache::{PendingLoad, ResolverCache};
 use crate::roster_cache::RosterCache;
+use crate::rsa_key;
 use crate::subscription_signature;
 use crate::upstream::forward::{ForwardError, ForwardServers};
 use crate::upstream::yubico::{YubicoError, YubicoServers};
@@ -224,7 +224,7 @@ impl Connectors {
             }
             Question::HashPassword { password } => self.hash_password(password.clone()).await?,
             Question::GenerateSigningKey => {
-                Answer::SigningKey(self.run_hashing(push_signing_key::generate).await??)
+                Answer::SigningKey(self.run_hashing(rsa_key::generate_base64).await??)
             }
             Question::ValidateYubico { urls, client_id, secret, otp } => {
                 let reply = self.yubico.verify(urls, client_id, secret, otp).await?;
@@ -449,7 +449,7 @@ enum ConnectorError {
     #[error("failed to hash the password")]
     Hash(#[from] admin_password::HashError),
     #[error(transparent)]
-    Key(#[from] push_signing_key::KeyError),
+    Key(#[from] rsa_key::KeyError),
     #[error(transparent)]
     Yubico(#[from] YubicoError),
     #[error(transparent)]

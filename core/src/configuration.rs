@@ -10,6 +10,7 @@ pub mod application;
 pub mod fields;
 pub mod radius_client;
 pub mod subscription_file;
+pub mod web_url;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -67,6 +68,23 @@ impl Configuration {
         self.applications.values().find(|application| {
             application.record.connection.radius_clients.iter().any(|name| name.as_str() == client)
         })
+    }
+
+    /// Returns the OpenID Connect application with exactly this client ID, even if it is disabled.
+    #[must_use]
+    pub fn oidc_application(&self, client_id: &str) -> Option<&Arc<Application>> {
+        self.applications.get(&ApplicationName::from(client_id)).filter(|found| found.oidc().is_some())
+    }
+
+    #[must_use]
+    pub fn has_oidc_applications(&self) -> bool {
+        self.applications.values().any(|application| application.oidc().is_some())
+    }
+
+    /// Returns the public URL without a trailing slash, if it is valid as an issuer.
+    #[must_use]
+    pub fn oidc_issuer(&self) -> Option<&str> {
+        self.settings.selfservice_base_url().filter(|url| !url.contains('?') && web_url::check(url).is_ok())
     }
 
     /// Returns the application of HTTP requests from this address that carry no key. The most specific network wins.

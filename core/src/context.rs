@@ -258,6 +258,11 @@ impl<'a> Context<'a> {
         self.commits = false;
     }
 
+    #[must_use]
+    pub const fn skips_commit(&self) -> bool {
+        !self.commits
+    }
+
     /// Returns the answer to `question`, or [`Stop::Ask`] if it has not been answered yet.
     pub fn ask(&self, question: Question) -> Result<&'a Answer, Stop> {
         match self.facts.answers.iter().find(|(asked, _)| *asked == question) {

@@ -19,6 +19,7 @@ pub mod login;
 pub mod mail_budget;
 pub mod messages;
 pub mod migration;
+pub mod oidc;
 pub(crate) mod otp_key;
 pub(crate) mod password;
 pub mod pin;

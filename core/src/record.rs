@@ -34,6 +34,7 @@ mod message;
 mod migration;
 mod node;
 mod notice;
+mod oidc;
 mod policy;
 mod protection;
 mod radius_client;
@@ -81,6 +82,10 @@ pub use message::{Channel, MessageV1, ProviderV1};
 pub use migration::{Fingerprint, LearnedLoginsV1, MigratedItemV1, MigratedTokenV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
 pub use notice::{NoticeV1, TokenEvent};
+pub use oidc::{
+    AuthorizationV1, OidcClientV1, OidcSessionV1, OidcSubjectV1, ProofV1, ProvenFactor, ScopesV1,
+    SigningAlgorithm, SigningKeyV1, SubjectHolder,
+};
 pub use policy::PolicyV1;
 pub use protection::{
     FamiliarNetworksV1, LoginNetwork, SourceBlockV1, SourceFailuresV1, UnfamiliarFailuresV1, WatchedSourceV1,
@@ -109,7 +114,7 @@ pub use undo::{OperationV1, UndoAction, UndoEntryV1, UndoStatus};
 /// | 3 | rewinding the state's time |
 /// | 4 | push and security key tokens; user sessions; RADIUS clients, cached logins |
 /// | 5 | challenge origins; prompt and message counters; administrator sign-outs; RADIUS client options |
-/// | 6 | token authorities, required factors, used OTPs by key, roles by user ID; audit gaps |
+/// | 6 | token authorities, required factors, used OTPs by key, roles by user ID; audit gaps; OIDC |
 pub const FORMAT_LEVEL: u32 = 6;
 
 /// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
@@ -221,6 +226,10 @@ pub enum Key {
     Application(ApplicationName),
     /// The detected framing of a sink that is set to `auto`. Requires format level 6.
     SinkFraming(SinkName),
+    /// Keyed by [`Owner::key_text`]. Requires format level 6.
+    OidcSubject(Arc<str>),
+    /// Requires format level 6.
+    SigningKeys,
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -288,6 +297,11 @@ pub enum Record {
     Application(Arc<ApplicationV1>),
     ChallengeOriginV2(Arc<ChallengeOriginV2>),
     SinkFraming(SinkFraming),
+    /// Stored under [`Key::Session`]. Requires format level 6.
+    OidcSession(Arc<OidcSessionV1>),
+    OidcSubject(Arc<OidcSubjectV1>),
+    /// Oldest first.
+    SigningKeys(Arc<[SigningKeyV1]>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -386,6 +400,7 @@ impl Record {
             (Self::SourceBlock(_), _) => vec![IndexKey::SourceBlocks],
             (Self::ApiKey(_), _) => vec![IndexKey::ApiKeys],
             (Self::Session(session), _) => vec![IndexKey::SessionsOfOwner(session.owner.clone())],
+            (Self::OidcSession(session), _) => vec![IndexKey::SessionsOfOwner(session.base.owner.clone())],
             (
                 Self::Usage(_)
                 | Self::Challenge(_)
@@ -401,6 +416,8 @@ impl Record {
                 | Self::ReportFloors(_)
                 | Self::SinkCursor(_)
                 | Self::SinkFraming(_)
+                | Self::OidcSubject(_)
+                | Self::SigningKeys(_)
                 | Self::ConfigHistory(_)
                 | Self::ConfigChange(_)
                 | Self::FormatLevel(_)
@@ -453,6 +470,7 @@ impl Record {
             Self::LearnedLogins(logins) => Some(logins.expires_at),
             Self::SignedOut(signed_out) => Some(signed_out.expires_at),
             Self::Session(session) => Some(session.expires_at),
+            Self::OidcSession(session) => Some(session.base.expires_at),
             Self::InvitationJob(job) => job.expires_at,
             Self::InvitationRecipients(chunk) => chunk.expires_at,
             Self::TokenTrust(trust) => trust.expires_at,
@@ -482,6 +500,8 @@ impl Record {
             | Self::Application(_)
             | Self::SinkCursor(_)
             | Self::SinkFraming(_)
+            | Self::OidcSubject(_)
+            | Self::SigningKeys(_)
             | Self::ConfigHistory(_)
             | Self::ConfigChange(_)
             | Self::RadiusClient(_)

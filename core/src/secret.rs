@@ -116,6 +116,8 @@ pub enum Purpose {
     Sink,
     /// A PIN hash that another server computed, bound to the serial.
     ForeignPin,
+    /// A private key that signs ID tokens, bound to its ID.
+    SigningKey,
 }
 
 impl Purpose {
@@ -134,6 +136,7 @@ impl Purpose {
             Self::RadiusClient => "gateway",
             Self::Sink => "sink",
             Self::ForeignPin => "foreign-pin",
+            Self::SigningKey => "signing-key",
         }
     }
 

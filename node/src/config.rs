@@ -109,7 +109,7 @@ const KEYS: &[(&str, ValueType)] = &[
 ];
 
 /// The parts of the web interface that can be disabled.
-const CONTROLLERS: [&str; 15] = [
+const CONTROLLERS: [&str; 16] = [
     "admin",
     "api",
     "audit",
@@ -119,6 +119,7 @@ const CONTROLLERS: [&str; 15] = [
     "maintenance",
     "manage",
     "monitoring",
+    "oidc",
     "reporting",
     "selfservice",
     "system",

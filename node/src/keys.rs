@@ -17,6 +17,7 @@
 //! The file may be wrapped by an HSM or KMS; see [`StoredKeys`].
 
 pub mod entropy;
+pub mod jose;
 pub mod key_wrap;
 pub(crate) mod keyring;
 pub mod secret_file;

@@ -14,6 +14,7 @@ pub mod backup;
 pub mod certificates;
 pub mod config;
 mod doctor;
+pub mod id_tokens;
 mod import;
 pub mod jobs;
 pub mod keys;

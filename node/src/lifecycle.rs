@@ -7,7 +7,7 @@ use crate::audit::{self, gaps, retention, signing, sinks};
 use crate::config::NodeConfig;
 use crate::jobs::{
     announcer, certificate_renewal, invitation_mailer, key_check, key_file, key_rotation, leader_loop,
-    leavers, notice_mailer, outbox_poller, record_expiry, store_monitor,
+    leavers, notice_mailer, outbox_poller, record_expiry, signing_key_rotation, store_monitor,
 };
 use crate::membership::{autopilot, join_or_create, peer_ip_file, peer_monitor};
 use crate::node::{Node, StartError};
@@ -37,6 +37,7 @@ impl Node {
         self.start_job("key file", key_file::watch_key_file);
         self.start_job("announcements", announcer::announce_periodically);
         self.start_job("key rotation", leader_loop::run::<key_rotation::KeyRotation>);
+        self.start_job("signing keys", leader_loop::run::<signing_key_rotation::SigningKeyRotation>);
         self.start_job("certificate renewal", certificate_renewal::renew_periodically);
         self.start_job("outbox", leader_loop::run::<outbox_poller::OutboxPoller>);
         self.start_job("invitations", leader_loop::run::<invitation_mailer::InvitationMailer>);

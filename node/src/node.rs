@@ -78,6 +78,8 @@ struct Inner {
     /// Limits concurrent audit log searches.
     search_permits: Arc<Semaphore>,
     background_mail_permits: Semaphore,
+    /// Held while signing keys are generated and stored.
+    signing_key_lock: Arc<tokio::sync::Mutex<()>>,
     mail_pacer: MailPacer,
     dropped_rows: DroppedRows,
 }
@@ -132,6 +134,7 @@ impl Node {
             backup_permits: Arc::new(Semaphore::new(1)),
             search_permits: Arc::new(Semaphore::new(MAX_CONCURRENT_SEARCHES)),
             background_mail_permits: Semaphore::new(MAX_BACKGROUND_EMAILS),
+            signing_key_lock: Arc::default(),
             mail_pacer: MailPacer::default(),
             dropped_rows: DroppedRows::default(),
         };
@@ -308,6 +311,10 @@ impl Node {
 
     pub(crate) fn backup_permits(&self) -> Arc<Semaphore> {
         self.inner.backup_permits.clone()
+    }
+
+    pub(crate) fn signing_key_lock(&self) -> Arc<tokio::sync::Mutex<()>> {
+        self.inner.signing_key_lock.clone()
     }
 
     pub(crate) fn mail_pacer(&self) -> &MailPacer {

@@ -49,6 +49,7 @@ use self::list_permits::{ListLimiter, ListPermits};
 use self::slow_questions::{extra_time, is_failed_hash};
 use self::user_queue::UserQueues;
 use crate::keys::entropy::{self, NoEntropy};
+use crate::keys::jose::SigningError;
 use crate::keys::keyring::NodeKeys;
 use crate::telemetry::metrics::NodeMetrics;
 use crate::telemetry::request_span;
@@ -96,6 +97,8 @@ pub enum RunDefect {
     TooManyQuestions,
     #[error(transparent)]
     Entropy(#[from] NoEntropy),
+    #[error(transparent)]
+    Signing(Box<SigningError>),
     /// The store does not know this node's session and did not open a new one.
     #[error("this node's session with the replicated store was lost")]
     Session,

@@ -1,4 +1,4 @@
-//! API endpoints: the LinOTP API, the privacyIDEA API and Tessera's own.
+//! API endpoints: the LinOTP API, the privacyIDEA API, OpenID Connect and Tessera's own.
 //!
 //! Handlers parse parameters, run a request on the node and render the result; they contain no business logic.
 //! Each API lists its endpoints in its `routes` module.
@@ -18,6 +18,7 @@
 //! 5. Test pairs of request and reply in `api/tests/it/<controller>/<endpoint>.rs`.
 
 mod linotp;
+mod oidc;
 mod privacyidea;
 mod tessera;
 
@@ -25,7 +26,7 @@ use tessera_api_http::router::RouteTable;
 
 pub use self::tessera::doctor::DoctorReport;
 
-/// Adds the endpoints of all three APIs.
+/// Adds the endpoints of all APIs.
 pub fn routes(table: RouteTable) -> RouteTable {
-    tessera::routes::routes(privacyidea::routes::routes(linotp::routes::routes(table)))
+    oidc::routes(tessera::routes::routes(privacyidea::routes::routes(linotp::routes::routes(table))))
 }

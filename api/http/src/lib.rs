@@ -24,6 +24,7 @@ pub mod error;
 mod https_certificate;
 pub mod language;
 pub mod metrics;
+mod oidc;
 pub mod page_request;
 pub mod params;
 pub mod path_prefixes;

@@ -12,6 +12,8 @@ use tessera_core::time::time_zone::Zone;
 
 use crate::auth::cookie;
 use crate::language::Language;
+use crate::oidc::has_foreign_origin;
+use crate::path_prefixes::OIDC_PREFIX;
 use crate::reply::{Reply, see_other};
 use crate::request_id::RequestId;
 
@@ -57,27 +59,52 @@ pub struct PageRequest {
     /// Whether a script is fetching a page fragment, for example for live search.
     pub is_fragment: bool,
     pub is_post: bool,
-    /// Whether the page belongs to the self-service portal.
-    pub is_in_portal: bool,
+    pub area: Area,
+}
+
+/// The part of the web UI that a page belongs to.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Area {
+    #[default]
+    Admin,
+    Portal,
+    Oidc,
+}
+
+impl Area {
+    const fn prefix(self) -> &'static str {
+        match self {
+            Self::Admin => "/manage/",
+            Self::Portal => SELFSERVICE_PATH_PREFIX,
+            Self::Oidc => OIDC_PREFIX,
+        }
+    }
 }
 
 impl PageRequest {
-    pub fn from_request(request: &Request<Body>, id: &RequestId) -> Self {
+    pub fn from_request(request: &Request<Body>, id: &RequestId, configuration: &Configuration) -> Self {
         let (headers, is_post) = (request.headers(), *request.method() == Method::POST);
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
         let chosen = cookie::read(headers, LANGUAGE_COOKIE).and_then(Language::from_code);
         let accepted = || text(ACCEPT_LANGUAGE.as_str()).and_then(Language::from_accept_language);
+        let path = request.uri().path();
+        let area = [Area::Portal, Area::Oidc].into_iter().find(|area| path.starts_with(area.prefix()));
+        let is_foreign = text("sec-fetch-site").is_some_and(|site| site != "same-origin")
+            || (area == Some(Area::Oidc)
+                && configuration.oidc_issuer().is_some_and(|issuer| has_foreign_origin(headers, issuer)));
+        // OpenID Connect lets clients post to these. Without a CSRF token, they only redirect to a GET.
+        let is_open_to_clients = matches!(path, "/oidc/authorize" | "/oidc/logout");
         Self {
             language: chosen.or_else(accepted).unwrap_or_default(),
             zone: cookie::read(headers, ZONE_COOKIE).and_then(Zone::parse),
             address: if is_post { referring_page(headers) } else { path_and_query(request.uri()) },
             request_id: id.0.clone(),
-            is_cross_site: is_post && text("sec-fetch-site").is_some_and(|site| site != "same-origin"),
+            is_cross_site: is_post && is_foreign && !is_open_to_clients,
             accepts_gzip: text(ACCEPT_ENCODING.as_str()).is_some_and(|accepted| accepted.contains("gzip")),
             was_signed_in: cookie::linotp_csrf(headers).is_some(),
             is_fragment: headers.contains_key("tessera-part"),
             is_post,
-            is_in_portal: request.uri().path().starts_with(SELFSERVICE_PATH_PREFIX),
+            area: area.unwrap_or_default(),
         }
     }
 
@@ -91,20 +118,23 @@ impl PageRequest {
         self.redirect_via("login")
     }
 
-    /// Returns the home page of the portal or the admin UI.
+    /// Returns the home page of the area. That of OpenID Connect refers the user to their application.
     pub const fn home(&self) -> &'static str {
-        if self.is_in_portal { SELFSERVICE_PATH_PREFIX } else { "/manage/" }
+        match self.area {
+            Area::Admin | Area::Portal => self.area.prefix(),
+            Area::Oidc => "/oidc/authorize",
+        }
     }
 
     /// Returns `address` if it is within this UI, otherwise the home page.
     pub fn safe_redirect_target<'a>(&self, address: &'a str) -> &'a str {
-        under_prefix(self.home(), address).unwrap_or(self.home())
+        under_prefix(self.area.prefix(), address).unwrap_or(self.home())
     }
 
     /// Redirects to `page`, which then sends the user back to the current page.
     pub fn redirect_via(&self, page: &str) -> Reply {
         let next = utf8_percent_encode(&self.address, NON_ALPHANUMERIC);
-        let unsaved = if self.is_post && !self.is_in_portal { "&unsaved=true" } else { "" };
+        let unsaved = if self.is_post && self.area == Area::Admin { "&unsaved=true" } else { "" };
         see_other(&format!("{}{page}?next={next}{unsaved}", self.home()))
     }
 }

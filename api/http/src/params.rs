@@ -61,6 +61,9 @@ pub struct Params {
     latin1: bool,
     /// Whether any text contains U+FFFD, left by an upstream program that failed to decode it.
     garbled: bool,
+    /// The names of which a later value was dropped.
+    repeated: BTreeSet<String>,
+    has_query: bool,
     /// The endpoint's description, used to catch undocumented parameters.
     doc: Option<&'static Doc>,
 }
@@ -95,6 +98,25 @@ impl Params {
     #[must_use]
     pub const fn is_latin1(&self) -> bool {
         self.latin1
+    }
+
+    /// Returns true if the parameter was sent more than once, or as a list.
+    #[must_use]
+    pub fn is_repeated(&self, name: &str) -> bool {
+        self.repeated.contains(name)
+            || self.entries.iter().any(|(known, value)| matches!(value, Value::List(_)) && known == name)
+    }
+
+    /// Returns true if any parameter [is repeated](Self::is_repeated).
+    #[must_use]
+    pub fn has_repeats(&self) -> bool {
+        !self.repeated.is_empty() || self.entries.iter().any(|(_, value)| matches!(value, Value::List(_)))
+    }
+
+    /// Returns true if the URL has a query string.
+    #[must_use]
+    pub const fn has_query(&self) -> bool {
+        self.has_query
     }
 
     /// Lowercases all names. If two collide, the first wins.
@@ -283,6 +305,16 @@ mod tests {
         assert_eq!(params.non_empty("realm"), None);
         assert_eq!(params.required("realm"), Ok(""));
         assert_eq!(params.required("pass"), Err(Refusal::MissingParameter("pass")));
+    }
+
+    #[test]
+    fn repeats_are_noticed_across_query_and_body() {
+        for (query, body, expected) in
+            [("a=1", "b=1", false), ("a=1&a=1", "", true), ("a=1", "%61=2", true), ("a=1", "a[]=2", true)]
+        {
+            let params = decode(Some(query), BodyKind::Form, body.as_bytes()).unwrap();
+            assert_eq!([params.is_repeated("a"), params.has_repeats()], [expected; 2], "{query} {body}");
+        }
     }
 
     #[test]

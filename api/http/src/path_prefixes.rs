@@ -2,3 +2,10 @@
 
 /// The prefix of the privacyIDEA API.
 pub const PRIVACYIDEA_PREFIX: &str = "/privacyidea/";
+
+/// The prefix of all OpenID Connect routes except discovery.
+pub(crate) const OIDC_PREFIX: &str = "/oidc/";
+
+pub(crate) fn is_oidc(path: &str) -> bool {
+    path.starts_with(OIDC_PREFIX) || path == "/.well-known/openid-configuration"
+}

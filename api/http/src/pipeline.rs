@@ -28,8 +28,10 @@ use crate::client_address::format_address;
 use crate::endpoint::{Endpoint, Methods};
 use crate::error::{Failure, HttpErrors};
 use crate::metrics::Limit;
+use crate::oidc;
 use crate::page_request::PageRequest;
 use crate::params::{Params, invalid_param};
+use crate::path_prefixes::is_oidc;
 use crate::reply::{Reply, ReplyOutcome, accepts_problem, plain_page};
 use crate::request_id::{self, RequestId};
 use crate::selfservice_cookie::UserCookie;
@@ -63,20 +65,27 @@ pub(crate) async fn serve(route: Arc<Route>, peer: IpAddr, request: Request<Body
     let Route { shared, endpoint, .. } = &*route;
     let id = RequestId::from_headers(request.headers());
     let header = id.header();
-    let accepts_problem = !endpoint.is_page && accepts_problem(request.headers());
+    let finish = |reply: Reply| {
+        reply.with_security_headers(shared.settings.https).header(request_id::HEADER, header).into_response()
+    };
+    let (accepts_problem, is_oidc) = (accepts_problem(request.headers()), is_oidc(endpoint.metrics.path));
+    if is_oidc && let Some(reply) = Box::pin(oidc::reply_if_unused(&shared.node)).await {
+        return finish(reply.negotiate(accepts_problem));
+    }
     let reply = if endpoint.methods.allows(request.method()) {
         let log_context = RequestLogContext { id: id.0.clone(), endpoint: endpoint.metrics.path };
         log_context.scope(pin!(handle_with_timeout(&route, peer, request, id))).await
     } else {
         unsupported_method(endpoint.methods, request.method())
     };
-    let reply = reply.negotiate(accepts_problem);
-    reply.with_security_headers(shared.settings.https).header(request_id::HEADER, header).into_response()
+    let reply = reply.negotiate(accepts_problem && !endpoint.is_page);
+    finish(if is_oidc { oidc::with_cross_origin_headers(reply, endpoint.is_page) } else { reply })
 }
 
 async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>, id: RequestId) -> Reply {
     let Route { shared, endpoint, .. } = route;
-    let page_request = endpoint.is_page.then(|| PageRequest::from_request(&request, &id));
+    let page_request =
+        endpoint.is_page.then(|| PageRequest::from_request(&request, &id, &shared.node.configuration()));
     let (begin, _in_flight) = (Instant::now(), shared.metrics.track_in_flight());
     let limit = endpoint.doc.class.timeout(shared.settings.request_timeout);
     let timeout = Arc::<RequestTimeout>::default();

@@ -113,13 +113,14 @@ pub(crate) fn is_admin_login(path: &str) -> bool {
     matches!(path, "/admin/login" | "/admin/getsession" | "/manage/login" | "/privacyidea/auth")
 }
 
-/// Returns true for self-service paths that accept passwords or codes. The same paths also handle other steps, such as
-/// polling for a phone's response.
+/// Returns true for self-service and OpenID Connect paths that accept passwords or codes. The same paths also handle
+/// other steps, such as polling for a phone's response.
 pub(crate) fn is_selfservice_credential_path(path: &str) -> bool {
     matches!(
         path.strip_prefix("/userservice/"),
         Some("login" | "auth" | "verify" | "resync" | "getSerialByOtp")
     ) || matches!(path.strip_prefix("/selfservice/"), Some("login" | "confirm" | "refused" | "try/{serial}"))
+        || matches!(path, "/oidc/login" | "/oidc/confirm")
 }
 
 /// Derives a rate limit key from the request's parameters. Keying on the resolved user is more accurate, but the

@@ -35,7 +35,7 @@ pub use self::api_error::{ApiError, GENERIC_ERROR_CODE};
 pub use self::batches::{BatchSender, batches};
 pub use self::chunked::{ChunkSender, ChunkedBody};
 pub use self::csv::{escape_token_cell, quoted_cell, spreadsheet, token_table};
-pub(crate) use self::html::error_page;
+pub(crate) use self::html::{allow_return_to_client, error_page, not_found};
 pub use self::html::{escape, plain_page, see_other, web_page};
 pub use self::json::to_single_line_json;
 pub use self::lazy_list::LazyList;

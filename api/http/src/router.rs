@@ -23,7 +23,7 @@ use crate::endpoint_doc::{Content, Doc};
 use crate::error::Failure;
 use crate::pipeline::{Handler, Route};
 use crate::rate_limit;
-use crate::reply::{Reply, ReplyOutcome, accepts_problem, plain_page};
+use crate::reply::{Reply, ReplyOutcome, accepts_problem, not_found};
 use crate::request_id::{self, RequestId};
 use crate::state::SharedState;
 
@@ -146,8 +146,7 @@ impl RouteTable {
             let accepts_problem = accepts_problem(request.headers());
             async move {
                 unknown.observe(ReplyOutcome::Refused, Duration::ZERO);
-                let page = plain_page(StatusCode::NOT_FOUND, "The requested URL was not found.")
-                    .negotiate(accepts_problem);
+                let page = not_found().negotiate(accepts_problem);
                 page.with_security_headers(https).header(request_id::HEADER, id.header()).into_response()
             }
         });
@@ -162,7 +161,7 @@ fn redirect_to_collection(uri: &Uri) -> Response {
         Ok(location) => Reply::empty(StatusCode::PERMANENT_REDIRECT, ReplyOutcome::Ok)
             .header(LOCATION, location)
             .into_response(),
-        Err(_) => plain_page(StatusCode::NOT_FOUND, "The requested URL was not found.").into_response(),
+        Err(_) => not_found().into_response(),
     }
 }
 

@@ -8,6 +8,7 @@ use tessera_core::secret::{SecretText, constant_time_eq, hmac_sha256};
 
 use crate::auth::cookie;
 use crate::params::Params;
+use crate::path_prefixes::OIDC_PREFIX;
 use crate::settings::ApiSettings;
 
 /// LinOTP's cookie names, in lookup order.
@@ -31,15 +32,18 @@ impl UserCookie {
             let secret =
                 cookie::read(headers, LOGIN_COOKIE).or_else(|| cookie::read(headers, AUTH_COOKIE))?;
             (SessionKind::Userservice, secret, equals(&control.session, secret))
-        } else if path.starts_with("/selfservice/") {
-            let secret = cookie::read(headers, portal_cookie_name(settings))?;
+        } else {
+            let kind = match path {
+                _ if path.starts_with("/selfservice/") => SessionKind::Portal,
+                _ if path.starts_with(OIDC_PREFIX) => SessionKind::Oidc,
+                _ => return None,
+            };
+            let secret = cookie::read(headers, page_cookie_name(settings, kind))?;
             (
-                SessionKind::Portal,
+                kind,
                 secret,
                 parts.method != Method::POST || equals(&control.csrf_token, &derive_csrf_token(secret)),
             )
-        } else {
-            return None;
         };
         Some(Self { credentials: SessionCredential { kind, secret: SecretText::from(secret) }, passes_csrf })
     }
@@ -54,8 +58,9 @@ fn derive_csrf_token(cookie: &str) -> String {
     tessera_core::text::base64url::encode(&hmac_sha256(cookie.as_bytes(), &[b"forms"]))
 }
 
-/// Returns the name of the portal's session cookie. Browsers accept a `__Host-` cookie only from this host, and only if
-/// it is `Secure`.
-pub(crate) const fn portal_cookie_name(settings: &ApiSettings) -> &'static str {
-    if settings.cookie_secure { "__Host-tessera" } else { "tessera" }
+/// Returns the name of the session cookie of the portal or of OpenID Connect. Browsers accept a `__Host-` cookie only
+/// from this host, and only if it is `Secure`.
+pub(crate) fn page_cookie_name(settings: &ApiSettings, kind: SessionKind) -> &'static str {
+    let name = if kind == SessionKind::Oidc { "__Host-tessera-oidc" } else { "__Host-tessera" };
+    if settings.cookie_secure { name } else { name.trim_start_matches("__Host-") }
 }

@@ -9,11 +9,12 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::decide::login::radius;
 use tessera_core::decide::system::applications::{
-    GroupChoice, ReplyChoice, SetApplication, TestApplication, parse_last_day, parse_methods,
+    GroupChoice, OidcChange, ReplyChoice, SetApplication, TestApplication, parse_last_day, parse_methods,
 };
 use tessera_core::decision::Refusal;
-use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, GroupV1};
+use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, GroupV1, SigningAlgorithm};
 use tessera_core::user::{ApplicationName, RadiusClientName};
+pub(crate) use warnings::issuer_texts;
 pub use warnings::warning_text;
 
 use crate::radius_clients::{RadiusTestResult, test_result};
@@ -31,11 +32,13 @@ pub fn read(params: &mut Params) -> Result<SetApplication, Refusal> {
     let clients = |names: Vec<String>| {
         names.join(",").split(',').flat_map(str::split_whitespace).map(RadiusClientName::from).collect()
     };
+    // A URL may contain commas.
+    let urls = |lines: Vec<String>| lines.join(" ").split_whitespace().map(str::to_owned).collect();
     Ok(SetApplication {
         name: params.required("name")?.to_owned(),
         is_new: params.flag("new")?,
         expected_version: params.number("version")?,
-        kind: choice(params, "type", "expected radius, pam or api", ApplicationKind::find)?,
+        kind: choice(params, "type", "expected radius, pam, api or oidc", ApplicationKind::find)?,
         enabled: params.flag("enabled")?,
         realm: text("realm"),
         groups: list("groups").map(groups),
@@ -55,6 +58,13 @@ pub fn read(params: &mut Params) -> Result<SetApplication, Refusal> {
         nas_identifier: text("nas_identifier"),
         allows_unsigned: params.flag("allow_unsigned")?,
         records_accounting: params.flag("record_accounting")?,
+        oidc: OidcChange {
+            redirect_uris: list("redirect_uris").map(urls),
+            logout_uris: list("logout_uris").map(urls),
+            is_public: params.flag("public")?,
+            algorithm: choice(params, "algorithm", "expected RS256 or ES256", SigningAlgorithm::find)?,
+            email_verified: params.flag("email_verified")?,
+        },
         release: params.flag("release")?.unwrap_or(false),
     })
 }

@@ -58,6 +58,9 @@ pub fn rejection_text(rejection: &Rejection, language: Language) -> String {
 const fn credentials(acceptance: &Acceptance, language: Language) -> &'static str {
     let (english, german) = match (acceptance.first_factor, acceptance.factors) {
         (_, 0) => ("without any check", "ohne jede Prüfung"),
+        (None, 2) => {
+            ("with a passkey, but not with the password", "mit Passkey, aber nicht mit dem Passwort")
+        }
         (None, _) => ("with the token alone", "nur mit dem Token"),
         (Some(FirstFactor::Password), 1) => {
             ("without a second factor, by password", "ohne zweiten Faktor, mit Passwort")

@@ -21,6 +21,8 @@ pub(super) fn schemes() -> Value {
         "user": { "type": "apiKey", "in": "cookie", "name": "user_selfservice",
             "description": "Set by `/userservice/login`. Also pass its value as `session`." },
         "basic": { "type": "http", "scheme": "basic", "description": "An administrator's username and password." },
+        "oidc_client": { "type": "http", "scheme": "basic", "description": "An application's client ID and secret." },
+        "oidc_token": { "type": "http", "scheme": "bearer", "description": "Issued by `/oidc/token`." },
         "privacyidea": { "type": "apiKey", "in": "header", "name": "PI-Authorization",
             "description": "Issued by `/privacyidea/auth`." },
     })
@@ -29,7 +31,12 @@ pub(super) fn schemes() -> Value {
 /// Returns the alternative sets of credentials, or `None` if the operation needs none.
 pub(super) fn requirements(route: &RouteSpec, method: &str) -> Option<Value> {
     match route.access {
-        Access::Open => (route.path == "/admin/getsession").then(|| json!([{ "basic": [] }])),
+        Access::Open => match route.path {
+            "/admin/getsession" => Some(json!([{ "basic": [] }])),
+            "/oidc/token" => Some(json!([{}, { "oidc_client": [] }])),
+            "/oidc/userinfo" => Some(json!([{ "oidc_token": [] }])),
+            _ => None,
+        },
         Access::User => Some(json!([{ "user": [] }])),
         // An allowed address needs no credentials.
         Access::Monitoring => Some(json!([{}, { "key": [] }])),

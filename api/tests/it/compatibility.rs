@@ -64,6 +64,8 @@ const EXTENSIONS: &[&str] = &[
     "/system/setApplication",
     "/system/setApplicationKey",
     "/system/delApplicationKey",
+    "/system/getSigningKeys",
+    "/system/rotateSigningKeys",
     "/system/testApplication",
     "/system/delApplication",
     "/system/delRadiusClient",

@@ -12,6 +12,7 @@ use tessera_core::algo::radius::dictionary::USER_NAME;
 use tessera_core::algo::radius::{ACCESS_REJECT, ACCESS_REQUEST, PacketBuilder};
 use tokio::sync::watch;
 
+use crate::oidc::client::Client;
 use crate::server::{Admin, OTPS, Server, TEST_TIMEOUT, TestResponse, form_request};
 
 /// The hash of `demo`, generated with `openssl passwd -5 -salt tessera demo`.
@@ -19,7 +20,7 @@ const HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
 const CLIENT: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 1);
 
 /// Returns settings with these limits. Loopback stays trusted so that the test's admin requests are not throttled.
-fn settings(client_refusals: u64, user_refusals: u64) -> ApiSettings {
+pub(crate) fn settings(client_refusals: u64, user_refusals: u64) -> ApiSettings {
     ApiSettings {
         limits: Limits { client_refusals, refusals_per_user: user_refusals, ..Limits::default() },
         disabled_controllers: Vec::new(),
@@ -53,14 +54,14 @@ async fn post(server: &Server, from: Ipv4Addr, path: &str, form: &str, cookie: &
 }
 
 /// Checks that a node's commit count stays within a rate limit, given how long the test has been running.
-struct CommitMeter<'a> {
+pub(crate) struct CommitMeter<'a> {
     server: &'a Server,
     baseline: u64,
     started_at: Instant,
 }
 
 impl<'a> CommitMeter<'a> {
-    fn start(server: &'a Server) -> Self {
+    pub(crate) fn start(server: &'a Server) -> Self {
         Self { server, baseline: Self::commits(server), started_at: Instant::now() }
     }
 
@@ -69,7 +70,7 @@ impl<'a> CommitMeter<'a> {
     }
 
     #[track_caller]
-    fn expect_at_most(&self, per_minute: u64, description: &str) {
+    pub(crate) fn expect_at_most(&self, per_minute: u64, description: &str) {
         // Allow for occasional commits by background jobs.
         let allowed = per_minute + (self.started_at.elapsed().as_secs() + 1) * (per_minute + 60) / 60 + 2;
         let written = Self::commits(self.server) - self.baseline;
@@ -81,11 +82,11 @@ impl<'a> CommitMeter<'a> {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_route_limits_unauthenticated_writes() {
     let server = Server::start_with_settings(settings(2, 2)).await;
-    set_up(&server).await;
+    Client::register(&set_up(&server).await, "wiki", "").await;
     let lines = include_str!("rights/table.txt").lines().filter(|line| line.starts_with(['G', 'P']));
     for (number, line) in (0x0a00_0001_u32..).zip(lines) {
         let columns: Vec<&str> = line.split_whitespace().collect();
-        let (method, path, sent) = (columns[0], columns[1].replace(['{', '}'], ""), columns[3]);
+        let (method, path, sent) = (columns[0], columns[1].replace(['{', '}'], ""), columns[7]);
         let meter = CommitMeter::start(&server);
         // Send three variants: the parameters from the test table, no parameters, and a fake session that contains
         // invalid UTF-8.

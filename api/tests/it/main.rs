@@ -22,7 +22,6 @@ mod health;
 mod https;
 mod impact;
 #[path = "../../../connectors/tests/it/json_server.rs"]
-#[expect(dead_code, reason = "shared with the connectors' tests")]
 mod json_server;
 mod limits;
 mod login_counts;
@@ -40,6 +39,7 @@ mod mock_graph;
 mod mock_scim;
 mod model;
 mod monitoring;
+mod oidc;
 mod openapi;
 mod outages;
 mod policy_editor;

@@ -74,6 +74,7 @@ fn random_changes_never_grant_unjustified_access() {
     let successes: BTreeSet<&String> = reports.iter().flat_map(|report| &report.successes).collect();
     let expected = changes::routes()
         .map(|route| route.path.to_owned())
+        .chain(["single sign-on".to_owned()])
         .chain(EntryPoint::ALL.map(|entry| format!("{entry:?}")))
         .chain(Justification::ALL.map(|justification| format!("{justification:?}")));
     let missing: Vec<String> = expected.filter(|name| !successes.contains(name)).collect();

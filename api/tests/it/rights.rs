@@ -17,6 +17,7 @@ use tessera_core::decide::admins::api_key::SCOPES;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 
+use crate::oidc::client::Client;
 use crate::server::{ADMIN, Admin, SEED, Server, TEST_TIMEOUT, TestResponse, form_request};
 
 const TABLE: &str = include_str!("rights/table.txt");
@@ -217,6 +218,11 @@ impl Line {
             tokio::time::sleep(std::time::Duration::from_millis(10)).await;
             answer = server.send(self.request(caller)).await;
         }
+        if self.path.starts_with("/oidc/") {
+            // No administrator's credential stands in for a user's or a client's.
+            answer.assert_no_code(&caller.name);
+            assert!(answer.status != 404 && !answer.text().contains("\"sub\""), "{}", answer.summary());
+        }
         let (expected, may_see) = self.expected(caller);
         let got = classify(&answer, self.is_post);
         let is_expected = got == expected && !answer.status.is_server_error();
@@ -383,6 +389,7 @@ async fn access_rights_match_the_expected_table() {
     let server = Server::with_all_endpoints().await;
     let admin = server.admin().await;
     realms(&server, &admin).await;
+    Client::register(&admin, "wiki", "").await;
     let callers = callers(&server, &admin).await;
     reset_tokens(&admin).await;
     let mut problems = Vec::new();

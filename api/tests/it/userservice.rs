@@ -4,7 +4,7 @@
 #[path = "../../../core/tests/it/phone.rs"]
 pub(crate) mod app;
 #[path = "../../../core/tests/it/authenticator.rs"]
-mod authenticator;
+pub(crate) mod authenticator;
 pub(crate) mod browser;
 mod change;
 mod devices;

@@ -84,7 +84,7 @@ void (async () => {
       isPressed = false;
       await new Promise((resolve) => setTimeout(resolve, 60 * 1000));
     } while (isPressed);
-    const fresh = (await fetchPage("/selfservice/login").catch(() => undefined))?.querySelector("form[data-anybody]");
+    const fresh = (await fetchPage(formUrl(form).href).catch(() => undefined))?.querySelector("form[data-anybody]");
     if (fresh instanceof HTMLFormElement) [form.dataset.sign, form.transaction.value] = [fresh.dataset.sign, fresh.transaction.value];
   }
 })();

@@ -1,4 +1,4 @@
-//! The web UI: the admin pages (`admin`) and the self-service portal (`selfservice`).
+//! The web UI: the admin pages (`admin`), the self-service portal (`selfservice`) and the sign-in to applications (`oidc`).
 //!
 //! `routes` lists all pages. A page's `handler` runs requests on the node and checks permissions. Its `view` is a pure
 //! function from data to HTML, built from `components`, with English and German text side by side so that neither can
@@ -19,6 +19,7 @@ pub mod components;
 mod error_page;
 mod layout;
 mod local_time;
+mod oidc;
 mod routes;
 mod selfservice;
 

@@ -7,7 +7,7 @@ use tessera_api_http::router::RouteTable;
 use tessera_core::policy::catalogue::{access, cluster};
 
 use crate::admin::cluster::{actions, add_node, backup, keys};
-use crate::{admin, assets, brand, selfservice};
+use crate::{admin, assets, brand, oidc, selfservice};
 
 /// Registers the admin UI and self-service portal routes.
 pub fn routes(table: RouteTable) -> RouteTable {
@@ -20,6 +20,7 @@ pub fn routes(table: RouteTable) -> RouteTable {
         add_rollout_routes,
         add_undo_routes,
         add_selfservice_routes,
+        add_oidc_routes,
     ];
     groups.into_iter().fold(table, |table, add_routes| add_routes(table))
 }
@@ -225,6 +226,19 @@ fn add_rollout_routes(table: RouteTable) -> RouteTable {
             ADMIN_CHECKED_IN_HANDLER,
             invitations::handler::detail_page,
         )
+}
+
+fn add_oidc_routes(table: RouteTable) -> RouteTable {
+    use Access::Open;
+    use Methods::{Any, Get, Post};
+
+    table
+        .add_page("/oidc/authorize", Any, Open, oidc::login::authorize)
+        .add_page("/oidc/login", Any, Open, oidc::login::login)
+        .add_page("/oidc/confirm", Any, Open, oidc::confirm::confirm)
+        .add_page("/oidc/waiting", Get, Open, oidc::confirm::poll)
+        .add_page("/oidc/logout", Any, Open, oidc::logout::logout)
+        .add_page("/oidc/language", Post, Open, admin::login::handler::set_language)
 }
 
 /// Adds the portal (or LinOTP's self-service app, if configured) and the test login pages.

@@ -6,16 +6,16 @@
 
 pub(crate) mod activity;
 pub(crate) mod confirm_identity;
-mod context;
+pub(crate) mod context;
 pub(crate) mod enroll;
 pub(crate) mod enrollment_link;
 pub(crate) mod home;
 mod instructions;
-mod layout;
+pub(crate) mod layout;
 pub(crate) mod linotp_app;
 pub(crate) mod login;
 mod pin;
-mod second_factor;
+pub(crate) mod second_factor;
 mod setup_view;
 pub(crate) mod test_login;
 pub(crate) mod token;

@@ -4,6 +4,7 @@ mod change;
 mod key;
 mod options;
 mod show;
+mod signing_keys;
 
 use std::time::Duration;
 
@@ -26,6 +27,7 @@ pub(crate) enum App {
     #[command(
         after_help = "Examples:\n  tessera app add vpn --type radius --address 192.0.2.10 --group vpn\n  \
         tessera app add ssh --type pam --group admins --first-factor application\n  \
+        tessera app add wiki --type oidc --redirect-uri https://wiki.example.com/callback --group staff\n  \
         tessera app add wifi --type radius --radius-client wifi --dry-run"
     )]
     Add(Box<change::Add>),
@@ -49,6 +51,7 @@ pub(crate) enum App {
         consumed. To check without credentials, use `tessera why LOGIN --app NAME`.\n\n\
         At a RADIUS application with `--first-factor application --methods push`, empty input sends no password, as \
         Remote Desktop Gateway does, and waits 30 seconds for the phone.\n\n\
+        At an OpenID Connect application, the test checks the user, but not the client, and starts no session.\n\n\
         Example:\n  tessera app test vpn alice"
     )]
     Test {
@@ -60,9 +63,14 @@ pub(crate) enum App {
         #[arg(long)]
         state: Option<String>,
     },
-    /// Rotate the key of a PAM or API application.
+    /// Rotate the key of a PAM or API application, or an OpenID Connect client secret.
     #[command(subcommand)]
     Key(key::Key),
+    /// List or rotate the keys that sign ID tokens.
+    ///
+    /// Keys are replaced automatically every 90 days. A new key is published a day before it signs, and an old one for
+    /// 31 days afterwards. Rotating them requires the Owner role.
+    SigningKeys(signing_keys::SigningKeys),
     /// Remove an application, with its keys and RADIUS clients.
     Remove(change::Remove),
 }
@@ -76,6 +84,7 @@ impl App {
             Self::Show { name } => show::show(client, format, &name).await,
             Self::Test { name, login, state } => test(client, format, &name, &login, state).await,
             Self::Key(key) => key.run(client, format).await,
+            Self::SigningKeys(keys) => keys.run(client, format).await,
             Self::Remove(remove) => remove.run(client, format).await,
         }
     }

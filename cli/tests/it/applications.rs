@@ -65,6 +65,7 @@ async fn applications_are_managed_from_the_command_line() {
         assert_eq!(site.exit_code(line), Some(code), "{line}");
     }
     check_radius_client_adoption(&site);
+    check_openid_connect(&site);
     site.run("policy set only_totp --scope authorization --action tokentype=totp --realm office");
     assert!(site.run("app show ssh").contains("policy only_totp applies, it allows only certain tokens"));
     let explain = ["policy", "explain", "otppin", "--scope=authentication", "--owner=hans", "--realm=office"];
@@ -83,4 +84,19 @@ fn check_radius_client_adoption(site: &Site<'_>) {
     site.run("app add vpn --type radius --radius-client gateway --realm office");
     let (_, _, notes) = site.0.run_script(&["radius", "client", "remove", "gateway"]);
     assert!(notes.contains("application vpn has no RADIUS client left"), "{notes}");
+}
+
+fn check_openid_connect(site: &Site<'_>) {
+    let add = "app add wiki --type oidc --realm office --redirect-uri https://wiki.example/a,b";
+    site.run("config set selfservice.url https://login.example/");
+    let added = site.json(add);
+    assert_eq!([&added["issuer"], &added["client_id"]], ["https://login.example", "wiki"]);
+    assert!(added["secret"].is_string());
+    assert_eq!(site.exit_code("app set wiki --public"), Some(1));
+    site.run("app set wiki --algorithm ES256 --email-verified --logout-uri https://wiki.example/");
+    let expected = json!({
+        "issuer": "https://login.example", "client_id": "wiki", "public": false, "algorithm": "ES256",
+        "redirect_uris": ["https://wiki.example/a,b"], "logout_uris": ["https://wiki.example/"], "email_verified": true,
+    });
+    assert_eq!(site.json("app show wiki")["oidc"], expected);
 }

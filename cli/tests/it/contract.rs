@@ -43,6 +43,13 @@ fn replies_match_the_openapi_schema() {
     let (dev, http) = Dev::serve(&directory.path().join("dev"), &[], &[]);
     let url = format!("http://127.0.0.1:{http}");
     let login = ["--url", &url, "--user", "admin", "--password", PASSWORD, "--json"];
+    // The OIDC endpoints answer only once they have an application.
+    for command in [
+        "config set selfservice.url https://otp.example.com",
+        "app add contract --type oidc --redirect-uri https://wiki.example.com/cb",
+    ] {
+        json(&Vec::from_iter(login.into_iter().chain(command.split(' '))), directory.path());
+    }
     let create = ["admin", "api-key", "create", "contract"];
     let scopes = SCOPES.iter().flat_map(|scope| ["--scope", scope]);
     let arguments: Vec<&str> = login.into_iter().chain(create).chain(scopes).collect();

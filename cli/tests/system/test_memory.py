@@ -92,6 +92,7 @@ def fill(cluster, count):
     cluster.tessera("config", "set", "leavers.enabled", "true")
     mail = ["--server", "127.0.0.1:2525", "--from", "otp@example.com", "--no-test"]
     cluster.tessera("provider", "add", "mail", "--type", "email", *mail)
+    cluster.tessera("app", "add", "wiki", "--type", "oidc", "--redirect-uri", "https://wiki.example.com/cb")
 
 
 class Call:

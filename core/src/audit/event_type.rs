@@ -55,6 +55,8 @@ event_types! {
     SELFSERVICE_LOGIN_CHALLENGE = "selfservice.login.challenge", Info, "Self-service sign-in needs another step";
     SELFSERVICE_LOGOUT = "selfservice.logout", Info, "User signed out of self-service";
     SELFSERVICE_LINK = "selfservice.link", Notice, "Use an enrollment link";
+    OIDC_TOKEN = "oidc.token", Info, "Redeem an OpenID Connect code";
+    OIDC_LOGOUT = "oidc.logout", Info, "User signed out of OpenID Connect";
     TOKEN_ENROLL = "token.enroll", Notice, "Enroll a token";
     TOKEN_VERIFY = "token.verify", Info, "Verify, pair or activate a token";
     TOKEN_IMPORT = "token.import", Notice, "Import tokens";
@@ -83,6 +85,7 @@ event_types! {
     LEAVERS_REMOVE = "leavers.remove", Notice, "Orphaned or unused token deleted";
     LEAVERS_HALT = "leavers.halt", Warning, "Cleanup of leavers' tokens halted";
     CONFIG_APPLICATION = "config.application", Notice, "Change an application";
+    CONFIG_SIGNING_KEYS = "config.signing_keys", Notice, "Change the keys that sign ID tokens";
     CONFIG_POLICY = "config.policy", Notice, "Change policies";
     CONFIG_REALM = "config.realm", Notice, "Change a realm";
     CONFIG_RESOLVER = "config.resolver", Notice, "Change a resolver";

@@ -130,6 +130,8 @@ reasons! {
     TokenHasNoPin = "token_has_no_pin", "the application requires a PIN and the token has none";
     /// The endpoint or the token checks neither a password nor a PIN.
     FirstFactorRequired = "first_factor_required", "this login would skip the first factor of the application";
+    /// OpenID Connect needs an ID that does not pass to the next holder of the login.
+    UnstableUserId = "unstable_user_id", "the user has no permanent ID";
 }
 
 impl FailureReason {

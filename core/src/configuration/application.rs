@@ -5,8 +5,8 @@ use std::sync::Arc;
 use ipnet::IpNet;
 use sha2::{Digest as _, Sha256};
 
-use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, TokenType};
-use crate::secret::SecretText;
+use crate::record::{ApplicationKind, ApplicationV1, EntryPoint, FirstFactor, OidcClientV1, TokenType};
+use crate::secret::{SecretText, constant_time_eq};
 use crate::user::ApplicationName;
 
 /// Lets secret scanners recognize a generated key.
@@ -23,6 +23,31 @@ impl Application {
     pub(crate) fn new(name: ApplicationName, record: Arc<ApplicationV1>) -> Self {
         let networks = record.connection.networks.iter().filter_map(|text| text.parse().ok()).collect();
         Self { name, record, networks }
+    }
+
+    #[must_use]
+    pub fn oidc(&self) -> Option<&OidcClientV1> {
+        self.record.connection.oidc.as_ref()
+    }
+
+    /// Returns where its logins arrive, unless they come by RADIUS.
+    pub(crate) fn http_entry_point(&self) -> EntryPoint {
+        if self.oidc().is_some() { EntryPoint::Oidc } else { EntryPoint::Validate }
+    }
+
+    /// Returns the reason if no login can arrive.
+    pub(crate) fn check_reachable(&self, issuer: Option<&str>) -> Result<(), &'static str> {
+        match (self.oidc(), self.record.is_reachable()) {
+            (Some(_), _) if issuer.is_none() => Err("the application needs a public URL with https"),
+            (Some(_), false) => Err("the application has no client secret"),
+            (None, false) => Err("the application has no connection"),
+            (_, true) => Ok(()),
+        }
+    }
+
+    /// Takes the result of [`hash_key`].
+    pub(crate) fn has_key(&self, hash: &[u8; 32]) -> bool {
+        self.record.connection.keys.iter().any(|key| constant_time_eq(&key.hash, hash))
     }
 
     /// Returns true if users have nothing to type, so that the gateway may well send no password.
@@ -73,7 +98,7 @@ pub fn hash_key(key: &str) -> [u8; 32] {
 }
 
 impl ApplicationKind {
-    pub const ALL: [Self; 3] = [Self::Radius, Self::Pam, Self::Api];
+    pub const ALL: [Self; 4] = [Self::Radius, Self::Pam, Self::Api, Self::Oidc];
 
     #[must_use]
     pub const fn name(self) -> &'static str {
@@ -81,6 +106,7 @@ impl ApplicationKind {
             Self::Radius => "radius",
             Self::Pam => "pam",
             Self::Api => "api",
+            Self::Oidc => "oidc",
         }
     }
 
@@ -89,10 +115,15 @@ impl ApplicationKind {
         Self::ALL.into_iter().find(|kind| kind.name().eq_ignore_ascii_case(name))
     }
 
-    /// Returns false if the method needs a browser or a picture, and the connection carries only text.
+    /// Returns false if the method needs a browser or a picture, and the connection carries only text. The
+    /// sign-in pages of OpenID Connect accept only second factors, and browsers have dropped U2F.
     #[must_use]
     pub const fn can_carry(self, method: TokenType) -> bool {
-        matches!(self, Self::Api) || !matches!(method, TokenType::Fido2 | TokenType::U2f | TokenType::Qr)
+        match self {
+            Self::Api => true,
+            Self::Oidc => is_second_factor(method) && !matches!(method, TokenType::U2f),
+            Self::Radius | Self::Pam => !matches!(method, TokenType::Fido2 | TokenType::U2f | TokenType::Qr),
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use crate::record::EntryPoint;
 /// What a successful login opens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Destination {
-    /// Another system, whose client relays the login.
+    /// Another system.
     Application,
     SelfService,
     Administration,
@@ -25,6 +25,8 @@ pub(crate) enum Authorization {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct EntryRules {
     pub(crate) destination: Destination,
+    /// Whether requests come from a client on the user's behalf, rather than from the user's own device.
+    pub(crate) is_relayed: bool,
     pub(crate) authorization: Authorization,
     /// Whether a user without a token in this realm may use a trusted token of another realm.
     pub(crate) accepts_trusted_tokens: bool,
@@ -43,6 +45,7 @@ impl EntryPoint {
         match self {
             Self::Validate | Self::Radius | Self::Plugin => EntryRules {
                 destination: Destination::Application,
+                is_relayed: true,
                 authorization: Authorization::AllPolicies,
                 accepts_trusted_tokens: false,
                 accepts_exemptions: true,
@@ -50,8 +53,19 @@ impl EntryPoint {
                 needs_pin_after_password: false,
                 token_scope: "validate",
             },
+            Self::Oidc => EntryRules {
+                destination: Destination::Application,
+                is_relayed: false,
+                authorization: Authorization::AllPolicies,
+                accepts_trusted_tokens: false,
+                accepts_exemptions: false,
+                accepts_upstream: true,
+                needs_pin_after_password: false,
+                token_scope: "validate",
+            },
             Self::Portal | Self::Userservice => EntryRules {
                 destination: Destination::SelfService,
+                is_relayed: false,
                 authorization: Authorization::None,
                 accepts_trusted_tokens: true,
                 accepts_exemptions: false,
@@ -61,6 +75,7 @@ impl EntryPoint {
             },
             Self::Admin => EntryRules {
                 destination: Destination::Administration,
+                is_relayed: false,
                 authorization: Authorization::AdminRealmPolicies,
                 accepts_trusted_tokens: true,
                 accepts_exemptions: false,

@@ -56,7 +56,7 @@ impl LoginOrigin {
 }
 
 fn is_end_user(client: IpAddr, kind: ClientKind, entry: EntryPoint) -> bool {
-    let is_sign_in = !entry.is_login();
+    let is_sign_in = !entry.rules().is_relayed;
     match kind {
         ClientKind::Reported => true,
         ClientKind::Forwarded => is_sign_in,

@@ -2,10 +2,12 @@
 
 pub(crate) mod account_status;
 pub(crate) mod departed;
+pub(crate) mod group_names;
 pub mod groups;
 pub(crate) mod known_logins;
 pub(crate) mod outage;
 pub(crate) mod roster_search;
+pub mod subject;
 pub mod user;
 pub(crate) mod user_listing;
 

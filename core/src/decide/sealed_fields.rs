@@ -6,7 +6,7 @@ use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, replace_sealed};
 use crate::record::{
     AdminV1, Channel, ClusterSecretV1, ConfigChangeV1, ForeignPin, InfoValue, InvitationJobV1, Key,
     MessageV1, Parameter, Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusClientV2, RadiusCredential,
-    Record, ResolverV1, SettingV1, SettingValue, SinkV1, TokenV1, UndoEntryV1,
+    Record, ResolverV1, SettingV1, SettingValue, SigningKeyV1, SinkV1, TokenV1, UndoEntryV1,
 };
 use crate::secret::{PinHash, Purpose, Sealed};
 use crate::token::{SHARED_SECRET, shared_secret_context};
@@ -55,6 +55,7 @@ impl Record {
                 base.map(|base| Self::RadiusClientV2(Arc::new(RadiusClientV2 { base, options })))
             }
             (Self::InvitationJob(job), _) => reseal_invitation_job(job, visit)?,
+            (Self::SigningKeys(keys), _) => reseal_signing_keys(keys, visit)?,
             // These records have no secrets. This arm also covers key/record type mismatches, which cannot occur.
             (
                 Self::Token(_)
@@ -78,6 +79,8 @@ impl Record {
                 | Self::Application(_)
                 | Self::SinkCursor(_)
                 | Self::SinkFraming(_)
+                | Self::OidcSession(_)
+                | Self::OidcSubject(_)
                 | Self::ConfigHistory(_)
                 | Self::ConfigChange(_)
                 | Self::ApiKey(_)
@@ -154,6 +157,8 @@ impl Record {
             | Self::Application(_)
             | Self::SinkCursor(_)
             | Self::SinkFraming(_)
+            | Self::OidcSession(_)
+            | Self::OidcSubject(_)
             | Self::ConfigHistory(_)
             | Self::ConfigChange(_)
             | Self::ApiKey(_)
@@ -187,6 +192,7 @@ impl Record {
             | Self::SourceBlock(_)
             | Self::PasswordHint(_)
             | Self::SignedOut(_)
+            | Self::SigningKeys(_)
             | Self::Upgrades(_) => None,
             // Stored replies also contain a `PinHash`, but can be ignored because they expire after a minute.
             Self::Reply(_) => None,
@@ -247,6 +253,16 @@ fn reseal_sink<E>(sink: &SinkV1, name: &SinkName, visit: SealedVisitor<'_, E>) -
         }
     }
     Ok(changed.map(Arc::new).map(Record::Sink))
+}
+
+fn reseal_signing_keys<E>(keys: &[SigningKeyV1], visit: SealedVisitor<'_, E>) -> Result<Option<Record>, E> {
+    let mut resealed = keys.to_vec();
+    for key in &mut resealed {
+        if let Some(fresh) = visit(Purpose::SigningKey, &key.id, &key.private_key)? {
+            key.private_key = fresh;
+        }
+    }
+    Ok((resealed != keys).then(|| Record::SigningKeys(resealed.into())))
 }
 
 fn reseal_undo_entry<E>(entry: &UndoEntryV1, visit: SealedVisitor<'_, E>) -> Result<Option<Record>, E> {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::TokenType;
+use super::{OidcClientV1, TokenType};
 use crate::time::UnixMillis;
 use crate::user::{RadiusClientName, RealmName, ResolverName};
 
@@ -27,9 +27,9 @@ impl ApplicationV1 {
     /// Returns true if some caller can log users in. An address is not enough to be trusted with the first factor.
     #[must_use]
     pub fn is_reachable(&self) -> bool {
-        let ConnectionV1 { radius_clients, keys, networks } = &self.connection;
+        let ConnectionV1 { radius_clients, keys, networks, .. } = &self.connection;
         let accepts_address = !networks.is_empty() && self.first_factor != FirstFactor::Application;
-        accepts_address || !radius_clients.is_empty() || !keys.is_empty()
+        accepts_address || !radius_clients.is_empty() || !keys.is_empty() || self.connection.is_public()
     }
 
     /// Returns the groups that may log in, and those that select reply attributes.
@@ -44,6 +44,7 @@ pub enum ApplicationKind {
     Radius,
     Pam,
     Api,
+    Oidc,
 }
 
 /// Variants are stored by position, so only append new ones.
@@ -66,6 +67,16 @@ pub struct ConnectionV1 {
     pub keys: Vec<ApplicationKeyV1>,
     /// In CIDR notation. HTTP requests from here belong to the application if they carry no key.
     pub networks: Vec<Box<str>>,
+    /// Set exactly for [`ApplicationKind::Oidc`], whose keys are client secrets and valid nowhere else.
+    pub oidc: Option<OidcClientV1>,
+}
+
+impl ConnectionV1 {
+    /// Returns true for an OpenID Connect client that needs no secret. Merely having none does not make it public.
+    #[must_use]
+    pub fn is_public(&self) -> bool {
+        self.oidc.as_ref().is_some_and(|client| client.is_public)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -71,6 +71,8 @@ impl Key {
             Self::AuditGaps => (52, ""),
             Self::Application(name) => (53, name.as_str()),
             Self::SinkFraming(name) => (54, name.as_str()),
+            Self::OidcSubject(owner) => (55, &**owner),
+            Self::SigningKeys => (56, ""),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -141,6 +143,8 @@ impl Key {
             52 => Self::AuditGaps,
             53 => Self::Application(text.into()),
             54 => Self::SinkFraming(text.into()),
+            55 => Self::OidcSubject(text.into()),
+            56 => Self::SigningKeys,
             _ => return None,
         })
     }
@@ -263,6 +267,8 @@ mod tests {
             Key::Sink("a".into()),
             Key::SinkCursor("a".into()),
             Key::SinkFraming("a".into()),
+            Key::OidcSubject("a".into()),
+            Key::SigningKeys,
             Key::ConfigHistory,
             Key::ConfigChange("1".into()),
             Key::Upgrades,

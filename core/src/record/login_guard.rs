@@ -21,6 +21,8 @@ pub enum EntryPoint {
     Admin,
     /// `/privacyidea`, for privacyIDEA's plug-ins.
     Plugin,
+    /// The sign-in pages of OpenID Connect. Requires format level 6.
+    Oidc,
 }
 
 /// The login attempt that issued a transaction's challenges. Only that attempt can answer them.

@@ -131,3 +131,17 @@ pub fn is_active_directory(definition: &ResolverV1) -> bool {
             .into_iter()
             .any(has_ad_attribute)
 }
+
+/// Returns an empty string if the parameter is absent or secret.
+pub(crate) fn plain_text<'a>(definition: &'a ResolverV1, parameter: &str) -> &'a str {
+    match definition.parameters.get(parameter) {
+        Some(Parameter::Plain(text)) => text,
+        Some(Parameter::Secret(_)) | None => "",
+    }
+}
+
+/// Returns the column from which an SQL resolver reads a field.
+pub(crate) fn mapped_column(definition: &ResolverV1, field: &str) -> Option<String> {
+    let map = plain_text(definition, "Map").trim().trim_matches(['\'', '"']);
+    Some(serde_json::from_str::<serde_json::Value>(map).ok()?.get(field)?.as_str()?.to_owned())
+}

@@ -55,6 +55,7 @@ table! {
     row("selfservice.url", formats::URL, "") => selfservice_url: &str;
     row("selfservice.language", formats::LANGUAGE, "en");
     row("selfservice.auth_expiry", DURATION, "3600").alias("0", "3600") => selfservice_session_seconds: u64;
+    row("oidc.session_lifetime", Duration(60, 30 * 86_400), "28800") => oidc_session_seconds: u64;
     row("selfservice.realmbox", SWITCH, "False") => shows_realm_selector: bool;
     row("linotpPolicy.pin_c", formats::PATTERN, "[a-zA-Z]").no_fallback() => pin_letters: &str;
     row("linotpPolicy.pin_n", formats::PATTERN, "[0-9]").no_fallback() => pin_digits: &str;

@@ -19,6 +19,7 @@ use tessera_core::decide::cluster::setup_token::IssueSetupToken;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
 use tessera_core::decide::login::validate::Check;
+use tessera_core::decide::oidc::signing_keys::RotateSigningKeys;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::system::policy::{DelPolicy, ImportPolicy, PreviewLostRights, SetPolicy};
 use tessera_core::decide::system::settings::SetConfig;
@@ -429,6 +430,8 @@ fn write_access_alone_changes_nothing_that_administrators_depend_on() {
     let set = |key: &str, value: &str| SetConfig::Bulk([(key.to_owned(), value.to_owned())].into());
     as_local(&mut state, "helen");
     assert_fails(state.run(&set("selfservice.url", "https://helen.example")), "requires the Owner role");
+    let rotate = RotateSigningKeys { new_keys: Vec::new(), is_immediate: true };
+    assert_fails(state.run(&rotate), "requires the Owner role");
     state.run(&set("site_name", "Example")).unwrap();
     state.run(&resolver("/first")).unwrap();
 

@@ -177,6 +177,8 @@ const fn record_label(key: &Key) -> &'static str {
         Key::Sink(_) => "event sinks",
         Key::SinkCursor(_) => "event sink cursors",
         Key::SinkFraming(_) => "event sink framings",
+        Key::OidcSubject(_) => "OpenID Connect subjects",
+        Key::SigningKeys => "lists of ID token signing keys",
         Key::Message(_) => "messages",
         Key::ReportFloors => "lists of deleted reports",
         Key::ApiKey(_) => "API keys",

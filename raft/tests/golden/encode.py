@@ -64,6 +64,19 @@ OWNER = text("useridresolver.PasswdIdResolver.IdResolver.staff") + text("1001")
 HASHED_PIN = variant(1, u(2) + bytes([3] * 16) + bytes([4] * 32))
 REVERSIBLE_PIN = variant(2, SEALED)
 FOREIGN_PIN = variant(3, bytes([3] * 16), SEALED)
+USER_SESSION = b"".join(
+    [
+        OWNER + text("alice") + text("corp") + text("10.0.0.1") + u(300),
+        variant(2) + option(u(200)) + option(text("4711")) + option(text("T1")),
+    ]
+)
+AUTHORIZATION = b"".join(
+    [
+        text("wiki") + u(300) + flag(True) + flag(False) + flag(True),
+        bytes([1] * 32) + bytes([2] * 32) + option(bytes([3] * 32)),  # code, redirect URI, challenge
+        option(text("n")) + option(bytes([4] * 32)) + u(400),
+    ]
+)
 
 TOKEN = b"".join(
     [
@@ -299,6 +312,8 @@ FILES = {
         "undo": variant(45, text("x")),
         "admin_recovery": variant(51, text("x")),
         "used_otps": variant(48, text("x")),
+        "oidc_subject": variant(55, text("x")),
+        "signing_keys": variant(56),
     },
     "record": {
         "token": variant(0, TOKEN),
@@ -323,11 +338,7 @@ FILES = {
         "report_floors": variant(16, many([text("corp") + text("total") + u(300)])),
         "api_key": variant(17, API_KEY),
         "upgrades": variant(18, many([text("realms"), text("rights")])),
-        "session": variant(
-            19,
-            OWNER + text("alice") + text("corp") + text("10.0.0.1") + u(300),
-            variant(2) + option(u(200)) + option(text("4711")) + option(text("T1")),
-        ),
+        "session": variant(19, USER_SESSION),
         "gateway": variant(20, many([text("10.0.0.0/8")]), variant(0, SEALED), option(text("corp")), flag(True)),
         "cached_login": variant(21, text("T1"), option(bytes([5] * 12)), u(200), u(300), u(2)),
         "challenge_origin": variant(
@@ -364,6 +375,15 @@ FILES = {
             54,
             variant(2) + flag(True),
             many([text("gw")]) + many([bytes([7] * 32) + u(300)]) + many([text("::1/128")]),
+            option(
+                u(300)
+                + many([text("https://a/in")])
+                + many([text("https://a/out")])
+                + flag(True)
+                + variant(1)
+                + flag(False)
+                + option(text("https://b"))
+            ),
             text("corp") + many([text("staff") + text("42") + text("vpn")]),
             variant(1) + option(many([variant(1)])) + option(u(400)),
             many([option(None) + text("Class=a")]),
@@ -383,6 +403,16 @@ FILES = {
         ),
         "sink_cursor": variant(42, u(900), option(u(300) + text("x"))),
         "sink_framing": variant(56, variant(1)),
+        "oidc_session": variant(
+            57,
+            USER_SESSION,
+            option(u(200) + flag(True) + variant(1, option(None)) + bytes([5] * 16)),
+            many([AUTHORIZATION]),
+            many([text("ab12")]),
+            u(100),
+        ),
+        "oidc_subject": variant(58, bytes([5] * 16), bytes([6] * 8), u(300), variant(1)),
+        "signing_keys": variant(59, many([text("k") + variant(1) + octets(bytes([4, 5])) + SEALED + u(300)])),
         "learned_logins": variant(30, text("alice@corp"), u(5), u(6), u(7), flag(True), u(300)),
         "familiar_networks": variant(35, many(network + u(300) for network in NETWORKS)),
         "unfamiliar_failures": variant(36, u(13), u(10), u(2), option(u(200)), many(NETWORKS[:1]), option(u(300))),
@@ -413,7 +443,7 @@ FILES = {
         ),
     },
     "entry_point": {
-        name: variant(n) for n, name in enumerate(["validate", "radius", "portal", "userservice", "admin", "plugin"])
+        name: variant(n) for n, name in enumerate(["validate", "radius", "portal", "userservice", "admin", "plugin", "oidc"])
     },
     "gateway_credential": {"secret": variant(0, SEALED), "certificate": variant(1, text("vpn.example"))},
     "stage": {"password": variant(0), "complete": variant(1), "invited": variant(2)},
@@ -481,7 +511,10 @@ FILES = {
         "enrollment": variant(3, text("x")),
         "delivery": variant(4, text("x")),
     },
-    "application_kind": {"radius": variant(0), "pam": variant(1), "api": variant(2)},
+    "application_kind": {"radius": variant(0), "pam": variant(1), "api": variant(2), "oidc": variant(3)},
+    "signing_algorithm": {"RS256": variant(0), "ES256": variant(1)},
+    "subject_holder": {"present": variant(0), "departed": variant(1), "moved": variant(2)},
+    "proven_factor": {"token": variant(0, text("T1"), variant(1)), "upstream": variant(1, option(text("T1")))},
     "first_factor": {"password": variant(0), "pin": variant(1), "application": variant(2)},
     "bound_account": {"removed": variant(0), "directory_user": variant(1, text("1001"))},
     "challenge_attribute": CHALLENGE_ATTRIBUTES,

@@ -12,6 +12,7 @@ mod config_history;
 mod invitations;
 mod leavers;
 mod level_5;
+mod oidc;
 mod protection;
 mod sinks;
 mod trust;
@@ -333,6 +334,8 @@ fn keys_match_golden_bytes() {
             ("sink", Key::Sink("x".into())),
             ("sink_cursor", Key::SinkCursor("x".into())),
             ("sink_framing", Key::SinkFraming("x".into())),
+            ("oidc_subject", Key::OidcSubject("x".into())),
+            ("signing_keys", Key::SigningKeys),
             ("migrated_policy", Key::MigratedPolicy("x".into())),
             ("learned_logins", Key::LearnedLogins("x".into())),
             ("familiar_networks", Key::FamiliarNetworks("x".into())),
@@ -449,6 +452,9 @@ fn records_match_golden_bytes() {
             ("sink", sinks::sink()),
             ("sink_cursor", sinks::cursor()),
             ("sink_framing", sinks::FRAMING),
+            ("oidc_session", oidc::session()),
+            ("oidc_subject", oidc::subject()),
+            ("signing_keys", oidc::signing_keys()),
             ("learned_logins", level_5::learned_logins()),
             ("familiar_networks", protection::familiar_networks()),
             ("unfamiliar_failures", protection::unfamiliar_failures()),

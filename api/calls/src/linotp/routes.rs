@@ -48,6 +48,8 @@ fn add_radius_client_routes(table: RouteTable) -> RouteTable {
         Post "/system/setApplication", requires_action(&access::WRITE) => applications::{set, SET};
         Post "/system/setApplicationKey", requires_action(&access::WRITE) => applications::{add_key, ADD_KEY};
         Post "/system/delApplicationKey", requires_action(&access::WRITE) => applications::{revoke_key, REVOKE_KEY};
+        Any "/system/getSigningKeys", requires_action(&access::READ) => applications::signing_keys::{list, LIST};
+        Post "/system/rotateSigningKeys", requires_action(&access::WRITE) => applications::signing_keys::{rotate, ROTATE};
         Post "/system/testApplication", requires_action(&access::WRITE) => applications::{test_application, TEST};
         Post "/system/delApplication", requires_action(&access::WRITE) => applications::{remove, REMOVE};
         Any "/system/getRadiusClients", requires_action(&access::READ) => radius_clients::{list, LIST};

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tessera_core::context::Request;
 use tessera_core::decide::selfservice::session::{InSession, SelfServiceAction, SessionCredential};
 use tessera_core::decide::selfservice::sign_in::{ExplainedSignIn, SignIn, SignInFailure};
 use tessera_core::decide::stored::sessions::{IssuedSession, SessionKind};
@@ -12,7 +13,7 @@ use super::Call;
 use crate::auth::cookie;
 use crate::error::Failure;
 use crate::reply::{Reply, date};
-use crate::selfservice_cookie::{UserCookie, portal_cookie_name};
+use crate::selfservice_cookie::{UserCookie, page_cookie_name};
 
 /// The minimum duration of a failed sign-in, so that timing does not reveal whether the user exists.
 const MIN_REJECTION_TIME: Duration = Duration::from_millis(500);
@@ -47,17 +48,30 @@ impl Call {
         name: &str,
         request: SignIn,
     ) -> Result<Result<(IssuedSession, SessionStage), SignInFailure>, Failure> {
-        let (session_kind, earliest) = (request.kind, tokio::time::Instant::now() + MIN_REJECTION_TIME);
-        let outcome = match self.run_as_action(&format!("userservice/{name}"), ExplainedSignIn(request)).await
-        {
+        let kind = request.kind;
+        let outcome =
+            self.check_credentials(&format!("userservice/{name}"), ExplainedSignIn(request)).await?;
+        if let Ok((issued, _)) = &outcome {
+            self.attach_session(kind, issued);
+        }
+        Ok(outcome)
+    }
+
+    /// Runs the first step of a sign-in. Neither the text nor the duration of a rejection reveals whether the user exists.
+    pub async fn check_credentials<T: Send, R: Request<Reply = Result<T, SignInFailure>>>(
+        &self,
+        action: &str,
+        request: R,
+    ) -> Result<Result<T, SignInFailure>, Failure> {
+        let earliest = tokio::time::Instant::now() + MIN_REJECTION_TIME;
+        let outcome = match self.run_as_action(action, request).await {
             Ok(outcome) => outcome,
             Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => Err(SignInFailure::Unavailable),
             Err(Failure::Refused { .. }) => Err(SignInFailure::Undisclosed),
             Err(other) => return Err(other),
         };
-        match &outcome {
-            Ok((issued, _)) => self.attach_session(session_kind, issued),
-            Err(_) => tokio::time::sleep_until(earliest).await,
+        if outcome.is_err() {
+            tokio::time::sleep_until(earliest).await;
         }
         Ok(outcome)
     }
@@ -68,11 +82,15 @@ impl Call {
         self.with_user_cookie(reply, name, issued, &format!("{}SameSite=Strict", expires.unwrap_or_default()))
     }
 
-    /// Sets or clears the portal cookie. It is a session cookie because the browser may be shared.
     pub fn with_portal_cookie(&self, reply: Reply, issued: Option<&IssuedSession>) -> Reply {
+        self.with_page_cookie(reply, SessionKind::Portal, issued)
+    }
+
+    /// Sets or clears the cookie of a page's session. It has no expiry date because the browser may be shared.
+    pub fn with_page_cookie(&self, reply: Reply, kind: SessionKind, issued: Option<&IssuedSession>) -> Reply {
         self.with_user_cookie(
             reply,
-            portal_cookie_name(&self.shared.settings),
+            page_cookie_name(&self.shared.settings, kind),
             issued,
             "HttpOnly; SameSite=Lax",
         )

@@ -1,6 +1,7 @@
 //! Decodes parameters from the query string and body.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use percent_encoding::percent_decode;
 use tessera_core::text::charset::decode_utf8_or_windows_1252;
@@ -78,7 +79,7 @@ pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params
             collector.parse_multipart(body, &boundary)?;
         }
     }
-    Ok(collector.finish())
+    Ok(collector.finish(query.is_some_and(|query| !query.is_empty())))
 }
 
 #[derive(Default)]
@@ -89,6 +90,7 @@ struct ParamsBuilder {
     last_httperror: Option<String>,
     latin1: bool,
     garbled: bool,
+    repeated: BTreeSet<String>,
 }
 
 impl ParamsBuilder {
@@ -153,6 +155,7 @@ impl ParamsBuilder {
             return Ok(());
         }
         if self.entries.iter().any(|(known, _)| known == name) {
+            self.repeated.insert(name.to_owned());
             return Ok(());
         }
         if self.entries.len() >= MAX_PARAMETERS {
@@ -216,13 +219,13 @@ impl ParamsBuilder {
         Ok(())
     }
 
-    fn finish(self) -> Params {
-        let Self { entries, files, mut control, last_httperror, latin1, garbled } = self;
+    fn finish(self, has_query: bool) -> Params {
+        let Self { entries, files, mut control, last_httperror, latin1, garbled, repeated } = self;
         if latin1 || garbled {
             // Matches LinOTP, whose fallback parser lets the last value win.
             control.httperror = last_httperror;
         }
-        Params { entries, files, control, latin1, garbled, doc: None }
+        Params { entries, files, control, latin1, garbled, repeated, has_query, doc: None }
     }
 }
 

@@ -8,11 +8,20 @@ use http::header::{CONTENT_SECURITY_POLICY, HeaderName, HeaderValue, LOCATION, R
 
 use super::{ApiError, PRODUCT, Reply, ReplyOutcome};
 
-/// The UI's Content Security Policy: same-origin styles, scripts and forms, and a single Trusted Types policy.
-const CSP: HeaderValue = HeaderValue::from_static(
-    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; \
-     form-action 'self'; frame-ancestors 'none'; base-uri 'none'; require-trusted-types-for 'script'; trusted-types part",
-);
+/// Builds the UI's Content Security Policy: same-origin styles and scripts, and a single Trusted Types policy.
+macro_rules! content_security_policy {
+    ($forms:literal) => {
+        HeaderValue::from_static(concat!(
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; ",
+            $forms,
+            "frame-ancestors 'none'; base-uri 'none'; require-trusted-types-for 'script'; trusted-types part",
+        ))
+    };
+}
+
+const CSP: HeaderValue = content_security_policy!("form-action 'self'; ");
+/// Browsers apply `form-action` to every redirect after a form, and a client may redirect to any other host.
+const OIDC_CSP: HeaderValue = content_security_policy!("");
 const OPENER_POLICY: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
 const PERMISSIONS_POLICY: HeaderName = HeaderName::from_static("permissions-policy");
 
@@ -25,6 +34,21 @@ pub fn web_page(body: String) -> Reply {
         .header(OPENER_POLICY, HeaderValue::from_static("same-origin"))
         .header(PERMISSIONS_POLICY, HeaderValue::from_static("camera=(), microphone=(), geolocation=()"))
         .header(VARY, HeaderValue::from_static("Cookie, Accept-Language"))
+}
+
+/// Adapts a page or redirect of a sign-in that ends on another site.
+pub(crate) fn allow_return_to_client(mut reply: Reply) -> Reply {
+    if let Some(policy) = reply.headers.get_mut(CONTENT_SECURITY_POLICY) {
+        *policy = OIDC_CSP;
+    }
+    // A client that opens the sign-in in a pop-up needs `window.opener` afterwards.
+    reply.headers.remove(OPENER_POLICY);
+    reply.headers.entry(REFERRER_POLICY).or_insert(HeaderValue::from_static("no-referrer"));
+    reply
+}
+
+pub(crate) fn not_found() -> Reply {
+    plain_page(StatusCode::NOT_FOUND, "The requested URL was not found.")
 }
 
 pub fn see_other(address: &str) -> Reply {

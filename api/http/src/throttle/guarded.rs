@@ -228,7 +228,9 @@ impl Attempt {
                 return;
             }
             AttemptOutcome::Replied if changes_state => change,
-            AttemptOutcome::Replied | AttemptOutcome::Refused if !is_audited => return cx.skip_commit(),
+            AttemptOutcome::Replied | AttemptOutcome::Refused if !is_audited || cx.skips_commit() => {
+                return cx.skip_commit();
+            }
             AttemptOutcome::Replied | AttemptOutcome::Refused
                 if limit_state.may_be_guess && !is_success && !self.is_over_limit() =>
             {

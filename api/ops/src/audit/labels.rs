@@ -97,6 +97,7 @@ pub const fn reason_label(language: Language, reason: FailureReason) -> &'static
         R::NoApplication => ("Client belongs to no application", "Client gehört zu keiner Anwendung"),
         R::NotInRealm => ("Not in the application's realm", "Nicht im Realm der Anwendung"),
         R::NotInGroup => ("Not in an allowed group", "In keiner zugelassenen Gruppe"),
+        R::UnstableUserId => ("No permanent user ID", "Keine dauerhafte Benutzer-ID"),
         R::GroupsUnavailable => ("Groups could not be read", "Gruppen nicht lesbar"),
         R::MethodNotAllowed => ("Method not allowed here", "Methode hier nicht erlaubt"),
         R::TokenHasNoPin => ("Token has no PIN", "Token hat keine PIN"),

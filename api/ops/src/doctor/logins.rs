@@ -5,10 +5,12 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::{CheckConditions, LoginProblem};
+use tessera_core::decide::system::issuer::IssuerProblem;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::{ApplicationName, PolicyName, RadiusClientName, RealmName};
 
 use super::{AffectedObject, Description, names, shell_quote};
+use crate::applications::issuer_texts;
 
 /// Returns the warnings for the reply to a change of these policies.
 pub async fn policy_warnings(call: &Call, policies: Vec<PolicyName>) -> Vec<String> {
@@ -58,6 +60,7 @@ pub(super) fn describe(language: Language, problem: &LoginProblem) -> Descriptio
                 "Geben Sie ihr einen Schlüssel oder einen RADIUS-Client, oder deaktivieren Sie sie.",
             ),
         ),
+        LoginProblem::Issuer(application, problem) => return describe_issuer(language, application, problem),
         LoginProblem::NoOneTapPush(application) => (
             AffectedObject::Application,
             application.as_str(),
@@ -180,6 +183,21 @@ fn describe_grace(language: Language, application: &ApplicationName, until: Unix
             "Invite the remaining users, then end the grace period.",
             "Laden Sie die übrigen Benutzer ein, und beenden Sie dann die Übergangsfrist."
         ),
+        command: None,
+    }
+}
+
+fn describe_issuer(
+    language: Language,
+    application: &ApplicationName,
+    problem: &IssuerProblem,
+) -> Description {
+    let (message, fix) = issuer_texts(problem, language);
+    Description {
+        object: AffectedObject::Application,
+        names: names(&[application]),
+        message: say!(language, "Application {application}: {message}", "Anwendung {application}: {message}"),
+        fix: fix.to_owned(),
         command: None,
     }
 }

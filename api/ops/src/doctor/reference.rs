@@ -10,6 +10,7 @@ use tessera_core::decide::system::doctor::{
     Administrators, AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk,
     SafeDefault,
 };
+use tessera_core::decide::system::issuer::IssuerProblem;
 use tessera_core::policy::role::Holder;
 use tessera_core::record::Channel;
 use tessera_core::time::UnixMillis;
@@ -110,6 +111,25 @@ fn logins() -> Vec<Example> {
         ),
         (LoginProblem::EmptyGroup { application: "vpn".into(), group: "sales".into() }, ""),
         (LoginProblem::NoConnection("vpn".into()), ""),
+        (LoginProblem::Issuer("wiki".into(), IssuerProblem::Missing), ""),
+        (
+            LoginProblem::Issuer(
+                "wiki".into(),
+                IssuerProblem::ReusableUserIds("useridresolver.LDAPIdResolver.IdResolver.staff".into()),
+            ),
+            "",
+        ),
+        (
+            LoginProblem::Issuer(
+                "wiki".into(),
+                IssuerProblem::Changed {
+                    old: "https://otp.example.com".into(),
+                    new: "https://login.example.com".into(),
+                },
+            ),
+            "",
+        ),
+        (LoginProblem::Issuer("wiki".into(), IssuerProblem::PasskeyDomain("example.org".into())), ""),
         (
             LoginProblem::NoOneTapPush("desktop".into()),
             "Applies to RADIUS applications that check the first factor and allow only push.",

@@ -160,8 +160,8 @@ const fn uncertainty(language: Language, cause: Uncertainty) -> &'static str {
             language.say("too many users to look up one by one", "zu viele Benutzer für Einzelabfragen")
         }
         Uncertainty::Connection => language.say(
-            "the client may depend on a key, secret or address that this change removes",
-            "der Client braucht womöglich einen Schlüssel, ein Secret oder eine Adresse, die entfallen",
+            "the client may depend on a key, secret, address or option that this change removes",
+            "der Client braucht womöglich einen Schlüssel, ein Secret, eine Adresse oder eine Option, die entfallen",
         ),
         Uncertainty::UserNotFound => {
             language.say("no longer found in the realm", "im Realm nicht mehr gefunden")

@@ -3,6 +3,7 @@
 use serde_json::Value;
 use tessera_core::audit::AuditLogRow;
 
+use crate::oidc::client::Client;
 use crate::server::Server;
 
 /// Path prefixes of audited endpoints.
@@ -41,6 +42,10 @@ fn action_of(url: &str) -> &str {
 pub(super) async fn every_call_writes_one_row(server: &Server) {
     let document = server.get("/openapi.json").await.json();
     let mut admin = server.admin().await;
+    server.realm(&admin).await;
+    Client::register(&admin, "wiki", "").await;
+    // The first call creates the signing keys, which has its own row.
+    server.get("/oidc/jwks").await;
     let head = async || {
         let head = server.node.store().barrier().await.unwrap().audit_head().number;
         server.node.store().wait_for_audit_log().await.unwrap();

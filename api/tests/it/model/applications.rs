@@ -2,6 +2,8 @@
 //!
 //! The oracle follows `docs/guides/applications.md`: the connection alone selects the rules.
 
+mod oidc;
+
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
@@ -10,6 +12,7 @@ use http::StatusCode;
 use serde_json::Value;
 use sqlx::{Connection as _, SqliteConnection};
 
+use self::oidc::Visitors;
 use super::keys::Secret;
 use super::random::Random;
 use super::site::{PASSWORD_HASH, RADIUS_SECRET, RESOLVER_CLASS, SETTINGS, Site};
@@ -117,17 +120,19 @@ struct World {
 async fn add_users(site: &Site) {
     let file = site.server.dir.path().join("users.db").display().to_string();
     let mut database = SqliteConnection::connect(&format!("sqlite://{file}?mode=rwc")).await.unwrap();
-    sqlx::query("CREATE TABLE users (login TEXT, hash TEXT, teams TEXT)")
+    sqlx::query("CREATE TABLE users (id INTEGER PRIMARY KEY, login TEXT, hash TEXT, teams TEXT)")
         .execute(&mut database)
         .await
         .unwrap();
     for (login, groups, _) in USERS {
-        let insert =
-            sqlx::query("INSERT INTO users VALUES (?, ?, ?)").bind(login).bind(PASSWORD_HASH).bind(groups);
+        let insert = sqlx::query("INSERT INTO users VALUES (NULL, ?, ?, ?)")
+            .bind(login)
+            .bind(PASSWORD_HASH)
+            .bind(groups);
         insert.execute(&mut database).await.unwrap();
     }
     database.close().await.unwrap();
-    let map = r#"{"userid": "login", "username": "login", "password": "hash", "groups": "teams"}"#;
+    let map = r#"{"userid": "id", "username": "login", "password": "hash", "groups": "teams"}"#;
     let form =
         format!("name=users&type=sqlresolver&Driver=sqlite&Database={file}&Password=&Table=users&Map={map}");
     site.configure("/system/setResolver", &form).await;
@@ -343,8 +348,10 @@ impl World {
 
 async fn walk(seed: u64) -> BTreeSet<&'static str> {
     let mut world = Box::pin(World::start(seed)).await;
+    let mut visitors = Visitors::start(&mut world).await;
     for _ in 0..STEPS {
         world.change().await;
+        Box::pin(visitors.step(&mut world)).await;
         for _ in 0..ATTEMPTS_PER_STEP {
             world.attempt().await;
         }
@@ -359,8 +366,15 @@ async fn no_caller_gets_laxer_rules_than_its_connection_has() {
     let worlds = env_number("TESSERA_MODEL_WORLDS").unwrap_or(WORLDS).max(WORLDS);
     let walks = stream::iter(first..first + worlds).map(|seed| Box::pin(walk(seed)));
     let successes = walks.buffer_unordered(CONCURRENT_WORLDS).concat().await;
-    let expected =
-        NAMES.into_iter().chain(PATHS).chain(["password", "pin", "application", "challenge", "dan"]);
+    let expected = NAMES.into_iter().chain(PATHS).chain([
+        "password",
+        "pin",
+        "application",
+        "challenge",
+        "dan",
+        "sign-in",
+        "single sign-on",
+    ]);
     let missing: Vec<_> = expected.filter(|name| !successes.contains(name)).collect();
     assert!(missing.is_empty(), "never succeeded: {missing:?}");
 }

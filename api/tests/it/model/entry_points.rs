@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::keys::KeyId;
 use super::site::{Site, encode};
 use super::state::{Account, Actor, PASSWORD, Realm};
+use crate::oidc::browser::Params;
 use crate::server::{TestResponse, form_request};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -15,6 +16,7 @@ pub(super) enum Area {
     Login,
     SelfService,
     Admin,
+    Oidc,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,10 +36,11 @@ pub(super) enum EntryPoint {
     AdminPage,
     AdminBasic,
     PluginAuth,
+    Oidc,
 }
 
 impl EntryPoint {
-    pub(super) const ALL: [Self; 15] = [
+    pub(super) const ALL: [Self; 16] = [
         Self::Check,
         Self::CheckSerial,
         Self::SimpleCheck,
@@ -53,6 +56,7 @@ impl EntryPoint {
         Self::AdminPage,
         Self::AdminBasic,
         Self::PluginAuth,
+        Self::Oidc,
     ];
 
     pub(super) const fn path(self) -> &'static str {
@@ -71,6 +75,7 @@ impl EntryPoint {
             Self::AdminPage => "/manage/login",
             Self::AdminBasic => "/admin/getsession",
             Self::PluginAuth => "/privacyidea/auth",
+            Self::Oidc => "/oidc/login",
         }
     }
 
@@ -87,6 +92,7 @@ impl EntryPoint {
                 Area::SelfService
             }
             Self::AdminApi | Self::AdminPage | Self::AdminBasic | Self::PluginAuth => Area::Admin,
+            Self::Oidc => Area::Oidc,
         }
     }
 
@@ -124,6 +130,7 @@ pub(super) struct Attempt {
 pub(super) struct Outcome {
     pub(super) is_accepted: bool,
     pub(super) session_cookie: Option<String>,
+    pub(super) oidc_cookies: Option<Params>,
     pub(super) detail: Value,
 }
 
@@ -150,6 +157,7 @@ impl Attempt {
         let reply = match self.entry.area() {
             Area::Login => self.log_in(site).await,
             Area::SelfService => self.sign_in_as_user(site).await,
+            Area::Oidc => return Box::pin(self.sign_in_to_application(site)).await,
             Area::Admin => self.sign_in_as_administrator(site).await,
         };
         assert!(!reply.status.is_server_error(), "{:?}: {reply:?}", self.entry);
@@ -160,6 +168,7 @@ impl Attempt {
             | EntryPoint::CheckSerial
             | EntryPoint::PluginCheck
             | EntryPoint::Radius
+            | EntryPoint::Oidc
             | EntryPoint::Userservice
             | EntryPoint::UserserviceWithSerial
             | EntryPoint::UserserviceAuth => value == true,
@@ -181,8 +190,16 @@ impl Attempt {
         Outcome {
             is_accepted,
             session_cookie: reply.cookie("user_selfservice"),
+            oidc_cookies: None,
             detail: json["detail"].clone(),
         }
+    }
+
+    async fn sign_in_to_application(&self, site: &Site) -> Outcome {
+        let (client, mut browser) = (site.add_oidc_client(self.claim.realm).await.unwrap(), site.browser());
+        let reply = browser.sign_in(&client.url(""), &self.user, PASSWORD, &self.pass()).await;
+        let is_accepted = site.finish_with_oidc_client(&client, &reply).await;
+        Outcome { is_accepted, oidc_cookies: Some(browser.cookies), ..Outcome::default() }
     }
 
     async fn log_in(&self, site: &Site) -> TestResponse {

@@ -72,7 +72,8 @@ impl Model {
     /// Returns true if a policy for users without a token may apply to the claim.
     pub(super) fn is_exempt(&self, policy: Policy, claim: &Claim) -> bool {
         let (person, realm) = (claim.account.person, claim.realm);
-        self.config.applies(policy, realm)
+        claim.area != Area::Oidc
+            && self.config.applies(policy, realm)
             && !self.persons[person].protected_realms.contains(realm)
             && (self.config.policies[&policy] == realm || !self.has_factor(person))
     }
@@ -82,6 +83,7 @@ impl Model {
         match claim.area {
             Area::Login => self.is_exempt(Policy::Passthru, claim),
             Area::SelfService => self.config.has_self_enrollment && !self.has_factor(person),
+            Area::Oidc => false,
             Area::Admin => !self.persons[person].needs_factor,
         }
     }
@@ -121,6 +123,14 @@ impl Model {
         if is_used { Err(REPLAY) } else { Ok(justification) }
     }
 
+    /// Explains a single sign-on with the session that the claim has opened earlier.
+    pub(super) fn justify_session(&self, claim: &Claim) -> Result<Justification, Violation> {
+        if self.directory.iter().all(|account| account.person != claim.account.person) {
+            return Err("a leaver's session works");
+        }
+        self.justify_key(claim.code.ok_or("a password suffices")?.0, claim)
+    }
+
     fn justify_key(&self, key: KeyId, claim: &Claim) -> Result<Justification, Violation> {
         let (person, realm, area) = (claim.account.person, claim.realm, claim.area);
         if self.unauthorized.contains(&(key, person, realm)) {
@@ -134,7 +144,7 @@ impl Model {
             Ok(Justification::Autoassignment)
         } else if tokens.is_empty() {
             Err("a revoked token or another person's token works")
-        } else if area == Area::Login
+        } else if matches!(area, Area::Login | Area::Oidc)
             || (area == Area::SelfService && !self.config.has_self_enrollment)
             || self.tokens_of(person).any(is_in_realm)
         {
@@ -149,7 +159,9 @@ impl Model {
     /// Explains a login that the old server accepted.
     pub(super) fn justify_forwarded(&self, claim: &Claim) -> Result<Justification, Violation> {
         let (person, realm) = (&self.persons[claim.account.person], claim.realm);
-        if person.old_key.is_some() && person.old_key != claim.code.map(|(key, _)| key) {
+        let key = claim.code.map(|(key, _)| key);
+        if (person.old_key.is_some() && person.old_key != key) || (claim.area == Area::Oidc && key.is_none())
+        {
             Err("the old server was made to skip the second factor")
         } else if self.config.applies(Policy::ForwardAll, realm)
             || (self.config.forwards(realm) && !person.protected_realms.contains(realm))

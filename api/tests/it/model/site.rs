@@ -16,6 +16,8 @@ use super::old_server::OldServer;
 use super::state::{
     ADMIN_REALM, Account, Config, Model, PASSWORD, PersonId, SavedConfig, Staff, USER_REALMS,
 };
+use crate::oidc::browser::{Browser, ISSUER};
+use crate::oidc::client::Client;
 use crate::server::{ClusterSecrets, Server, TEST_TIMEOUT, TestResponse, form_request};
 
 /// The DES hash of [`PASSWORD`] from crypt(3), which is the cheapest to verify.
@@ -102,7 +104,7 @@ impl Site {
             let form = format!("realm={realm}&resolvers={RESOLVER_CLASS}.{}", model.config.resolver(realm));
             self.configure("/system/setRealm", &form).await;
         }
-        self.configure("/system/setConfig", SETTINGS).await;
+        self.configure("/system/setConfig", &format!("{SETTINGS}&selfservice.url={ISSUER}")).await;
         self.configure(
             "/system/setRadiusClient",
             &format!("name=vpn&address=127.0.0.1&secret={RADIUS_SECRET}"),
@@ -154,6 +156,25 @@ impl Site {
     pub(super) async fn post_in_session(&self, cookie: &str, path: &str, form: &str) -> TestResponse {
         let request = form_request(path).header(COOKIE, format!("user_selfservice={cookie}"));
         self.server.send(request.body(format!("session={cookie}&{form}").into()).unwrap()).await
+    }
+
+    pub(super) const fn browser(&self) -> Browser<'_> {
+        Browser::new(std::slice::from_ref(&self.server))
+    }
+
+    /// Adds an application for one attempt, because a lasting one would keep its realm from being deleted.
+    pub(super) async fn add_oidc_client(&self, realm: &str) -> Option<Client> {
+        let client = Client::without_secret("wiki");
+        let form = client.registration(&format!("realm={realm}"));
+        let saved = self.post_as(Staff::OWNER, "/system/setApplication", &form).await.json();
+        (saved["result"]["status"] == true).then_some(client)
+    }
+
+    /// Removes the application, and returns true if the reply has a code.
+    pub(super) async fn finish_with_oidc_client(&self, client: &Client, reply: &TestResponse) -> bool {
+        assert!(!reply.status.is_server_error(), "{reply:?}");
+        self.configure("/system/delApplication", &format!("name={}", client.id)).await;
+        reply.returned("code").is_some()
     }
 
     pub(super) async fn radius_accepts(&mut self, user: &str, password: &str) -> bool {

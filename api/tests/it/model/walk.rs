@@ -1,19 +1,21 @@
 //! One world: a node, its model, and the random changes that are applied to both.
 
 mod attempts;
+mod single_sign_on;
 
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
 use super::changes::{self, Caller, Change, Draw, Route};
-use super::entry_points::EntryPoint;
+use super::entry_points::{Claim, EntryPoint};
 use super::keys::Secret;
 use super::old_server::OldToken;
 use super::oracle::{Authority, Violation};
 use super::random::Random;
 use super::site::Site;
 use super::state::{Account, Actor, Model, Policy, Session, Staff, all_realms};
+use crate::oidc::browser::Params;
 use crate::server::TestResponse;
 
 /// The number of successful changes in a walk.
@@ -47,6 +49,8 @@ struct Walk {
     policies: Vec<Policy>,
     entry_points: Vec<EntryPoint>,
     sessions: Vec<Session>,
+    /// The OIDC sign-ins with a local token, and their cookies.
+    browsers: Vec<(Claim, Params)>,
     /// The accounts that ever had a role. Only their logins and persons are tried as administrators, which is slow.
     administrators: Vec<Account>,
     log: Vec<String>,
@@ -96,8 +100,20 @@ impl Walk {
         policies.retain(|_| random.below(5) < 2);
         let entry_points = EntryPoint::ALL.into_iter().filter(|_| !random.one_in(3)).collect();
         let log = vec![format!("alice has key 0 on the old server; resolvers: {:?}", model.config.realms)];
-        let (sessions, administrators, successes) = Default::default();
-        Self { site, model, random, staff, policies, entry_points, sessions, administrators, log, successes }
+        let (sessions, browsers, administrators, successes) = Default::default();
+        Self {
+            site,
+            model,
+            random,
+            staff,
+            policies,
+            entry_points,
+            sessions,
+            browsers,
+            administrators,
+            log,
+            successes,
+        }
     }
 
     async fn run(&mut self) -> Result<(), Violation> {

@@ -6,6 +6,7 @@ pub(crate) mod detail;
 mod editor;
 pub(crate) mod labels;
 pub(crate) mod list;
+mod oidc;
 mod test_login;
 
 use std::collections::BTreeMap;

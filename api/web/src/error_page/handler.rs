@@ -3,7 +3,7 @@
 use http::StatusCode;
 use http::header::RETRY_AFTER;
 use tessera_api_http::error::{self, GENERIC_ERROR_CODE};
-use tessera_api_http::page_request::{ErrorPages, PageRequest, SignedInAdmin};
+use tessera_api_http::page_request::{Area, ErrorPages, PageRequest, SignedInAdmin};
 use tessera_api_http::reply::{Reply, ReplyOutcome, web_page};
 use tessera_core::configuration::Configuration;
 use tessera_core::decision::Refusal;
@@ -23,11 +23,16 @@ pub(crate) fn refusal_page(
     refusal: &Refusal,
 ) -> Reply {
     let (kind, status) = match refusal {
+        Refusal::NoSession | Refusal::StepUpRequired if page_request.area == Area::Oidc => {
+            (ErrorKind::Forbidden, StatusCode::FORBIDDEN)
+        }
         Refusal::NoSession => return page_request.redirect_to_login().outcome(ReplyOutcome::Refused),
         Refusal::StepUpRequired => {
             return page_request.redirect_via("confirm").outcome(ReplyOutcome::Refused);
         }
-        Refusal::NotAllowed(_) if page_request.is_in_portal => (ErrorKind::NotOffered, StatusCode::FORBIDDEN),
+        Refusal::NotAllowed(_) if page_request.area == Area::Portal => {
+            (ErrorKind::NotOffered, StatusCode::FORBIDDEN)
+        }
         Refusal::NotAllowed(_) => (ErrorKind::Forbidden, StatusCode::FORBIDDEN),
         Refusal::Unavailable(_) => (ErrorKind::Refused, StatusCode::SERVICE_UNAVAILABLE),
         Refusal::UnknownSerial(_) | Refusal::UnknownUser(_) => (ErrorKind::NotFound, StatusCode::NOT_FOUND),
@@ -104,8 +109,11 @@ fn page(
     detail: &str,
     number: i32,
 ) -> Reply {
+    let is_oidc = page_request.area == Area::Oidc;
+    // Anyone can reach these pages, and the detail may name internal servers.
+    let (kind, detail) = if is_oidc { (ErrorKind::Interrupted, "") } else { (kind, detail) };
     // Do not link back to a rejected GET request, because following the link would fail again.
-    let back = if page_request.is_post || kind == ErrorKind::Timeout {
+    let back = if page_request.is_post || matches!(kind, ErrorKind::Timeout | ErrorKind::Interrupted) {
         page_request.safe_redirect_target(&page_request.address)
     } else {
         page_request.home()
@@ -117,10 +125,9 @@ fn page(
     if let Some(admin) = admin {
         return AdminContext::new(configuration, page_request, admin).page(title, &content, None);
     }
+    let home = if is_oidc { back } else { page_request.home() };
     let brand = &Brand::load(configuration);
-    web_page(
-        MinimalLayout { language, brand, site: "Tessera", home: page_request.home() }.page(title, &content),
-    )
+    web_page(MinimalLayout { language, brand, site: "Tessera", home }.page(title, &content))
 }
 
 #[cfg(test)]

@@ -26,6 +26,8 @@ pub(crate) enum ErrorKind {
     /// The cluster timed out. The change may or may not have been applied.
     Timeout,
     Internal,
+    /// Any failure of an OpenID Connect page. Each of them is safe to repeat.
+    Interrupted,
 }
 
 impl ErrorPage<'_> {
@@ -52,6 +54,8 @@ impl ErrorPage<'_> {
     fn button_label(&self, language: Language) -> &'static str {
         if self.kind == ErrorKind::Timeout {
             language.say("Check status", "Status prüfen")
+        } else if self.kind == ErrorKind::Interrupted {
+            language.say("Try again", "Erneut versuchen")
         } else {
             language.say("Back", "Zurück")
         }
@@ -68,7 +72,14 @@ impl ErrorPage<'_> {
                 ),
             ),
             ErrorKind::NotOffered => (language.say("This is not available in self-service", "Das können Sie nicht selbst tun"), language.say("Contact your help desk.", "Ihr Helpdesk hilft weiter.")),
-ErrorKind::NotFound => (language.say("Not found", "Nicht gefunden"), ""),
+            ErrorKind::Interrupted => (
+                language.say("This step could not be completed", "Dieser Schritt ist fehlgeschlagen"),
+                language.say(
+                    "Try again in a moment. If it keeps failing, contact your help desk.",
+                    "Versuchen Sie es gleich noch einmal. Hilft das nicht, wenden Sie sich an Ihren Helpdesk.",
+                ),
+            ),
+            ErrorKind::NotFound => (language.say("Not found", "Nicht gefunden"), ""),
             ErrorKind::Timeout => (
                 language.say("The cluster did not respond in time", "Der Cluster hat nicht rechtzeitig geantwortet"),
                 language.say(

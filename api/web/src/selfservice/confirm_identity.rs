@@ -5,13 +5,12 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decide::selfservice::account::OwnToken;
-use tessera_core::decide::selfservice::verify_factor::{PollChallenges, VerifyPurpose};
 use tessera_core::record::{SessionStage, TokenType};
 
 use super::context::{PortalContext, find_token, form_action, next_url};
 use super::layout::FormError;
 use super::login::view::MfaStep;
-use super::second_factor::handler::{OpenChallenge, Step};
+use super::second_factor::handler::{Flow, OpenChallenge, Step};
 use super::second_factor::view::{FactorForm, FactorInput};
 use super::{enroll, second_factor, troubleshooting};
 use crate::components::form::url_encode;
@@ -26,10 +25,10 @@ pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
         .map(|serial| find_token(&portal.account.second_factors, serial))
         .transpose()?;
     let action = form_action(&call);
-    let issued = match second_factor::handler::run_step(&mut call, VerifyPurpose::SignIn, &action, chosen)
+    let issued = match second_factor::handler::run_step(&mut call, Flow::PortalSignIn, &action, chosen)
         .await?
     {
-        Step::Accepted(issued) => issued,
+        Step::Accepted(progress) => progress.session,
         Step::Prompt(open, error) => {
             let outcome = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
             // Reload the account, because this attempt may have locked the token.
@@ -60,6 +59,18 @@ fn page(
         .into_iter()
         .filter_map(|name| Some(format!("{name}={}", url_encode(call.params.non_empty(name)?))));
     let address = format!("/selfservice/confirm?{}", retained_params.collect::<Vec<_>>().join("&"));
+    let (step, viewer) = (mfa_step(call, portal, &address, challenge, error), portal.viewer());
+    portal.page(call, &step.render(viewer, &step.portal_links(viewer, portal.may_resync())))
+}
+
+/// Selects the methods to offer. Their forms are sent to `address`.
+pub(crate) fn mfa_step<'a>(
+    call: &Call,
+    portal: &'a PortalContext,
+    address: &'a str,
+    challenge: Option<OpenChallenge>,
+    error: Option<FormError>,
+) -> MfaStep<'a> {
     let mut tokens = usable_methods(portal);
     let is_selected = |token: &&OwnToken| Some(token.row.serial.as_str()) == call.params.non_empty("serial");
     let chosen = tokens
@@ -77,6 +88,7 @@ fn page(
     }
     let generic_form = |factor_input| FactorForm {
         address: String::new(),
+        poll_url: String::new(),
         serial: String::new(),
         transaction: String::new(),
         name: String::new(),
@@ -93,17 +105,15 @@ fn page(
     tokens.retain(|token| {
         !code_tokens.iter().chain(&preferred).any(|listed| listed.row.serial == token.row.serial)
     });
-    let page = MfaStep {
+    MfaStep {
         name: portal.name(),
         is_step_up: portal.account.stage == SessionStage::Complete,
-        address: &address,
+        address,
         preferred_token: preferred.map(|token| portal.token_card(call, token)),
-        factor_form: form.map(|form| FactorForm { address: address.clone(), ..form }),
+        factor_form: form.map(|form| FactorForm { address: address.to_owned(), ..form }),
         other_tokens: tokens.iter().map(|token| portal.token_card(call, token)).collect(),
-        may_resync: portal.may_resync(),
         error,
-    };
-    portal.page(call, &page.render(portal.viewer()))
+    }
 }
 
 /// Returns the usable methods, most recently used first and recovery codes last. All passkeys share a single entry.
@@ -136,12 +146,7 @@ pub(crate) async fn poll(call: Call) -> Result<Reply, Failure> {
         Some(serial) => second_factor::handler::is_unpaired(
             PortalContext::open_at_stage(&call, SessionStage::Invited).await?.token(serial)?,
         ),
-        None => call
-            .run_in_session("login", PollChallenges { is_sign_in: true, ..PollChallenges::default() })
-            .await?
-            .challenges
-            .iter()
-            .any(|status| status.open),
+        None => Flow::PortalSignIn.has_open_challenge(&call).await?,
     };
     Ok(Reply::empty(if is_pending { StatusCode::NO_CONTENT } else { StatusCode::OK }, ReplyOutcome::Ok))
 }

@@ -3,6 +3,7 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
+use tessera_api_http::page_request::Area;
 use tessera_api_http::reply::{Reply, see_other, web_page};
 use tessera_api_http::selfservice_cookie::UserCookie;
 use tessera_core::decide::selfservice::account::{Account, OwnToken, ShowAccount};
@@ -10,16 +11,21 @@ use tessera_core::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageI
 use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
 
-use super::layout::{FormError, HOME, PortalLayout, PortalPage, Viewer};
+use super::layout::{FormError, HOME, Navigation, PortalLayout, PortalPage, Viewer};
 use crate::brand::Brand;
 
 pub(crate) struct PortalContext {
-    pub(super) account: Box<Account>,
+    pub(crate) account: Box<Account>,
     pub(super) language: Language,
     csrf: String,
 }
 
 impl PortalContext {
+    pub(crate) fn new(call: &Call, account: Box<Account>) -> Self {
+        let csrf = call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();
+        Self { account, language: call.page_request.language, csrf }
+    }
+
     /// Loads the context, requiring a fully authenticated session.
     pub(super) async fn open(call: &Call) -> Result<Self, Failure> {
         Self::open_at_stage(call, SessionStage::Complete).await
@@ -37,8 +43,7 @@ impl PortalContext {
                 Err(refusal_to_failure(Refusal::NoSession))
             }
             SessionStage::Password | SessionStage::Invited | SessionStage::Complete => {
-                let csrf = call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();
-                Ok(Self { account, language: call.page_request.language, csrf })
+                Ok(Self::new(call, account))
             }
         }
     }
@@ -49,7 +54,7 @@ impl PortalContext {
         if self.account.needs_step_up { Err(refusal_to_failure(Refusal::StepUpRequired)) } else { Ok(()) }
     }
 
-    pub(super) fn viewer(&self) -> Viewer<'_> {
+    pub(crate) fn viewer(&self) -> Viewer<'_> {
         Viewer { language: self.language, csrf: &self.csrf }
     }
 
@@ -68,7 +73,7 @@ impl PortalContext {
         find_token(&self.account.tokens, serial)
     }
 
-    pub(super) fn page(&self, call: &Call, content: &PortalPage) -> Reply {
+    pub(crate) fn page(&self, call: &Call, content: &PortalPage) -> Reply {
         let layout = PortalLayout {
             is_signed_in: self.account.stage == SessionStage::Complete,
             ..portal_layout(call, &self.account.login_page)
@@ -77,18 +82,20 @@ impl PortalContext {
     }
 }
 
-pub(super) fn find_token<'t>(tokens: &'t [OwnToken], serial: &str) -> Result<&'t OwnToken, Failure> {
+pub(crate) fn find_token<'t>(tokens: &'t [OwnToken], serial: &str) -> Result<&'t OwnToken, Failure> {
     let found = tokens.iter().find(|token| token.row.serial.as_str() == serial);
     found.ok_or_else(|| refusal_to_failure(Refusal::UnknownSerial(serial.to_owned())))
 }
 
-fn portal_layout<'a>(call: &'a Call, login_page: &'a LoginPageInfo) -> PortalLayout<'a> {
+pub(crate) fn portal_layout<'a>(call: &'a Call, login_page: &'a LoginPageInfo) -> PortalLayout<'a> {
     let configuration = call.shared.node.configuration();
+    let is_oidc = call.page_request.area == Area::Oidc;
     PortalLayout {
         brand: Brand::load(&configuration),
         zone: call.page_request.display_zone(&configuration).label(call.shared.node.store().now()),
         site: login_page.site.as_deref().unwrap_or("Tessera"),
-        flash: call.params.text("did").unwrap_or_default(),
+        flash: call.params.text("did").filter(|_| !is_oidc).unwrap_or_default(),
+        navigation: if is_oidc { Navigation::Oidc } else { Navigation::Portal },
         footer: login_page.footer.as_deref(),
         legal_notice: login_page.imprint.as_deref(),
         privacy: login_page.privacy_notice.as_deref(),
@@ -97,7 +104,7 @@ fn portal_layout<'a>(call: &'a Call, login_page: &'a LoginPageInfo) -> PortalLay
 }
 
 /// Renders a page that needs no session.
-pub(super) async fn public_page(
+pub(crate) async fn public_page(
     call: &Call,
     content: &(dyn Fn(Viewer<'_>, &LoginPageInfo) -> PortalPage + Sync),
 ) -> Result<Reply, Failure> {
@@ -107,7 +114,7 @@ pub(super) async fn public_page(
 }
 
 /// Returns the submitted action, or an empty string unless the request is a POST.
-pub(super) fn form_action(call: &Call) -> String {
+pub(crate) fn form_action(call: &Call) -> String {
     call.params.get_owned("do").filter(|_| call.page_request.is_post).unwrap_or_default()
 }
 

@@ -13,6 +13,14 @@ use tessera_core::record::{FirstFactor, TokenType};
 use super::context::PortalContext;
 use crate::components::Icon;
 
+/// Where the code goes, relative to the password or PIN.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum CodePosition {
+    Before,
+    After,
+    NextPage,
+}
+
 impl PortalContext {
     /// Renders nothing for a user without applications.
     pub(super) async fn instructions(&self, call: &Call) -> Result<Markup, Failure> {
@@ -21,14 +29,18 @@ impl PortalContext {
             return Ok(html! {});
         }
         let applications = call.run_in_session("context", ShowInstructions).await?;
-        let is_code_last = configuration.settings.prepends_pin();
+        let position = |name: &str| match configuration.oidc_application(name) {
+            Some(_) => CodePosition::NextPage,
+            None if configuration.settings.prepends_pin() => CodePosition::After,
+            None => CodePosition::Before,
+        };
         Ok(html! {
             @if !applications.is_empty() {
                 section.block {
                     h2 { (self.language.say("How to sign in", "So melden Sie sich an")) }
                     ul.card {
                         @for (name, outcome) in &applications {
-                            li.way { (Icon::Lock) div { b { (name.as_str()) } p { (describe(self.language, outcome, is_code_last)) } } }
+                            li.way { (Icon::Lock) div { b { (name.as_str()) } p { (describe(self.language, outcome, position(name.as_str()))) } } }
                         }
                     }
                 }
@@ -54,9 +66,9 @@ impl PortalContext {
     }
 }
 
-fn describe(language: Language, outcome: &Outcome, is_code_last: bool) -> String {
+fn describe(language: Language, outcome: &Outcome, position: CodePosition) -> String {
     let (english, german) = match outcome {
-        Outcome::Accepted(acceptance) => return steps(language, acceptance, is_code_last),
+        Outcome::Accepted(acceptance) => return steps(language, acceptance, position),
         Outcome::Forwarded => ("Keep signing in as before.", "Melden Sie sich weiter wie bisher an."),
         Outcome::Unknown(FailureReason::RadiusPushRequired | FailureReason::RadiusPapRequired) => (
             "This login needs push approval on your phone. If no request arrives, contact your help desk.",
@@ -78,10 +90,13 @@ fn describe(language: Language, outcome: &Outcome, is_code_last: bool) -> String
     language.say(english, german).to_owned()
 }
 
-fn steps(language: Language, acceptance: &Acceptance, is_code_last: bool) -> String {
+fn steps(language: Language, acceptance: &Acceptance, position: CodePosition) -> String {
     let secret = match acceptance.first_factor {
         Some(FirstFactor::Password) => Some(language.say("your password", "Ihr Passwort")),
         Some(FirstFactor::Pin) => Some(language.say("your PIN", "Ihre PIN")),
+        None if acceptance.factors == 2 => {
+            return say!(language, "Sign in with your passkey.", "Melden Sie sich mit Ihrem Passkey an.");
+        }
         Some(FirstFactor::Application) | None => None,
     };
     let first = match secret {
@@ -91,13 +106,16 @@ fn steps(language: Language, acceptance: &Acceptance, is_code_last: bool) -> Str
     // Recovery codes are described only if nothing else works.
     let methods = acceptance.methods.iter();
     let Some(method) = methods.min_by_key(|method| **method == TokenType::Tan) else { return first };
-    let second = match (separate_step(language, *method), secret) {
+    let second = match (
+        separate_step(language, *method),
+        secret.filter(|_| position != CodePosition::NextPage),
+    ) {
         (Some(step), _) => step,
         (None, None) => language.say(
             "When asked for a code, type only the code.",
             "Wenn Sie nach einem Code gefragt werden, geben Sie nur den Code ein.",
         ),
-        (None, Some(secret)) if is_code_last => {
+        (None, Some(secret)) if position == CodePosition::After => {
             return say!(
                 language,
                 "Type {secret} and then the code, in the same field and without a space.",
@@ -149,17 +167,19 @@ mod tests {
 
     #[test]
     fn steps_follow_the_first_factor_and_the_method() {
+        use CodePosition::{After, Before, NextPage};
         use FirstFactor::{Application, Password, Pin};
         use TokenType::{Push, Tan, Totp};
 
-        for (first_factor, methods, is_code_last, start) in [
-            (Password, vec![Totp], true, "Type your password and then the code,"),
-            (Pin, vec![Totp], false, "Type the code and then your PIN,"),
-            (Application, vec![Totp], true, "Sign in as usual. When asked for a code, type only"),
-            (Password, vec![Tan, Push], true, "Type your password. Then approve"),
+        for (first_factor, methods, position, start) in [
+            (Password, vec![Totp], After, "Type your password and then the code,"),
+            (Password, vec![Totp], NextPage, "Type your password. When asked for a code, type only"),
+            (Pin, vec![Totp], Before, "Type the code and then your PIN,"),
+            (Application, vec![Totp], After, "Sign in as usual. When asked for a code, type only"),
+            (Password, vec![Tan, Push], After, "Type your password. Then approve"),
         ] {
             let acceptance = Acceptance { first_factor: Some(first_factor), methods, factors: 2, rule: None };
-            let text = steps(Language::English, &acceptance, is_code_last);
+            let text = steps(Language::English, &acceptance, position);
             assert!(text.starts_with(start), "{text}");
         }
     }

@@ -88,17 +88,26 @@ pub(crate) struct PortalLayout<'a> {
     pub(crate) footer: Option<&'a str>,
     pub(crate) legal_notice: Option<&'a str>,
     pub(crate) privacy: Option<&'a str>,
-    /// Whether the page is shown outside the portal, without its navigation.
-    pub(crate) is_standalone: bool,
+    pub(crate) navigation: Navigation,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Navigation {
+    #[default]
+    Portal,
+    /// Only the footer. Nothing points to the portal, which may be disabled.
+    Oidc,
+    None,
 }
 
 impl PortalLayout<'_> {
     pub(crate) fn page(&self, viewer: Viewer<'_>, content: &PortalPage) -> String {
+        let is_portal = self.navigation == Navigation::Portal;
         let body = html! {
             header {
-                a.brand href=[(!self.is_standalone).then_some(HOME)] { (self.brand.logo()) (self.site) }
-                @if !self.is_standalone { a.button.round href="/selfservice/help" aria-label=(viewer.say("Help", "Hilfe")) { (Icon::Question) } }
-                @if !viewer.csrf.is_empty() { (viewer.button("/selfservice/logout", "leave", "", viewer.say("Sign out", "Abmelden"))) }
+                a.brand href=[is_portal.then_some(HOME)] { (self.brand.logo()) (self.site) }
+                @if is_portal { a.button.round href="/selfservice/help" aria-label=(viewer.say("Help", "Hilfe")) { (Icon::Question) } }
+                @if is_portal && !viewer.csrf.is_empty() { (viewer.button("/selfservice/logout", "leave", "", viewer.say("Sign out", "Abmelden"))) }
             }
             main #main tabindex="-1" {
                 (self.brand.banner())
@@ -112,20 +121,22 @@ impl PortalLayout<'_> {
                     (content.body)
                 }
             }
-            @if !self.is_standalone { (self.footer(viewer)) }
+            @if self.navigation != Navigation::None { (self.footer(viewer)) }
         };
         document(viewer.language, &self.brand, &content.title, self.site, "calm in-portal", &body)
     }
 
     fn footer(&self, viewer: Viewer<'_>) -> Markup {
         let other = if viewer.language == Language::English { Language::German } else { Language::English };
+        let action =
+            if self.navigation == Navigation::Oidc { "/oidc/language" } else { "/selfservice/language" };
         let links = [
             (self.privacy, viewer.say("Privacy", "Datenschutz")),
             (self.legal_notice, viewer.say("Legal notice", "Impressum")),
         ];
         html! {
             footer {
-                form method="post" action="/selfservice/language" {
+                form method="post" action=(action) {
                     button.plain.link name="language" value=(other.code()) lang=(other.code()) { (other.name()) }
                 }
                 @for (address, name) in links { @if let Some(address) = address { a href=(address) { (name) } } }
@@ -170,6 +181,7 @@ pub(crate) enum FormError {
     /// The password is correct, but the directory denies the login because of an account restriction.
     Restricted(AccountRestriction),
     Outage,
+    SignInExpired,
     WrongCode,
     ResyncFailed,
     Passkey,
@@ -224,6 +236,10 @@ pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Marku
         FormError::Outage => (
             "Your details could not be checked because a service is unavailable. Try again later.",
             "Ihre Angaben konnten nicht geprüft werden, weil ein Dienst nicht verfügbar ist. Versuchen Sie es später erneut.",
+        ),
+        FormError::SignInExpired => (
+            "Your sign-in has expired. Start again.",
+            "Ihre Anmeldung ist abgelaufen. Beginnen Sie von vorn.",
         ),
         FormError::Restricted(restriction) => restriction_text(*restriction),
         FormError::WrongCode => (

@@ -5,7 +5,6 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, svg_uri};
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
-use tessera_core::decide::selfservice::verify_factor::VerifyPurpose;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::secret::SecretText;
@@ -13,7 +12,7 @@ use tessera_core::token::init::EnrollmentDetail;
 
 use super::context::{PortalContext, form_action, form_error, redirect_home};
 use super::layout::{FormError, HOME};
-use super::second_factor::handler::Step;
+use super::second_factor::handler::{Flow, Step};
 use super::second_factor::view::FactorInput;
 use super::setup_view::{ScanPage, recovery_codes};
 use super::{second_factor, troubleshooting};
@@ -59,7 +58,7 @@ pub(crate) async fn continue_setup(
 ) -> Result<Reply, Failure> {
     let step = match action {
         "ask" if second_factor::handler::is_unpaired(token) => Step::Prompt(None, Some(FormError::Pending)),
-        _ => second_factor::handler::run_step(call, VerifyPurpose::Test, action, Some(token)).await?,
+        _ => second_factor::handler::run_step(call, Flow::TokenTest, action, Some(token)).await?,
     };
     let Step::Prompt(open, problem) = step else { return Ok(success_redirect(portal, token)) };
     let outcome = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };

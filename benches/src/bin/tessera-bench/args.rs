@@ -17,6 +17,8 @@ pub(crate) enum Mode {
     Replay,
     /// A cycle of eight fresh OTPs, one wrong OTP and one replay.
     Mixed,
+    /// A fresh OTP within a complete OIDC sign-in. Any failure ends the run.
+    Oidc,
 }
 
 impl Mode {
@@ -26,6 +28,7 @@ impl Mode {
             Self::Wrong => "wrong",
             Self::Replay => "replay",
             Self::Mixed => "mixed",
+            Self::Oidc => "oidc",
         }
     }
 }
@@ -147,6 +150,10 @@ impl Args {
         ensure!(
             self.radius.is_empty() || self.radius.len() == self.urls.len(),
             "--radius must be given once for each --url"
+        );
+        ensure!(
+            self.mode != Mode::Oidc || self.radius.is_empty(),
+            "--mode oidc cannot be used with --radius"
         );
         ensure!(self.seconds > 0, "--seconds must be at least 1");
         ensure!(self.timeout > 0, "--timeout must be at least 1");

@@ -6,7 +6,8 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
 use http::header::{CONTENT_TYPE, HOST};
-use http::{Request, StatusCode, Uri};
+use http::request::Builder;
+use http::{Request, Response, StatusCode, Uri};
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper_util::rt::TokioIo;
@@ -57,6 +58,13 @@ impl Target {
         })
     }
 
+    fn complete(&self, mut request: Builder, form: String) -> http::Result<Request<Full<Bytes>>> {
+        if !form.is_empty() {
+            request = request.header(CONTENT_TYPE, FORM_CONTENT_TYPE);
+        }
+        request.header(HOST, self.authority.as_str()).body(Full::new(Bytes::from(form)))
+    }
+
     async fn connect(&self) -> anyhow::Result<SendRequest<Full<Bytes>>> {
         let stream = TcpStream::connect((self.host.as_str(), self.port)).await?;
         stream.set_nodelay(true)?;
@@ -85,17 +93,30 @@ impl Connection {
     /// Sends a `/validate/check` request and waits up to `limit` for the result.
     pub(crate) async fn check(&mut self, target: &Target, body: String, limit: Duration) -> Outcome {
         let Some(sender) = self.ready_sender(target).await else { return Outcome::Unsent };
-        let request = Request::post(target.path.as_str())
-            .header(HOST, target.authority.as_str())
-            .header(CONTENT_TYPE, FORM_CONTENT_TYPE)
-            .body(Full::new(Bytes::from(body)));
-        let Ok(request) = request else { return Outcome::Unsent };
-        let outcome = timeout(limit, exchange(sender, request)).await.unwrap_or(None);
-        if outcome.is_none() {
-            // Drop the connection: a late reply would be mistaken for the reply to the next request.
-            self.0 = None;
+        let Ok(request) = target.complete(Request::post(target.path.as_str()), body) else {
+            return Outcome::Unsent;
+        };
+        match exchange(sender, request, limit).await {
+            Some(reply) if reply.status() == StatusCode::OK => Outcome::Verdict(verdict::parse(reply.body())),
+            Some(_) => Outcome::Unknown,
+            None => {
+                // Drop the connection: a late reply would be mistaken for the reply to the next request.
+                self.0 = None;
+                Outcome::Unknown
+            }
         }
-        outcome.unwrap_or(Outcome::Unknown)
+    }
+
+    /// Sends any request. The connection must not be used after an error.
+    pub(crate) async fn send(
+        &mut self,
+        target: &Target,
+        request: Builder,
+        form: String,
+        limit: Duration,
+    ) -> anyhow::Result<Response<Bytes>> {
+        let sender = self.ready_sender(target).await.context("failed to connect")?;
+        exchange(sender, target.complete(request, form)?, limit).await.context("no reply")
     }
 
     async fn ready_sender(&mut self, target: &Target) -> Option<&mut SendRequest<Full<Bytes>>> {
@@ -111,9 +132,14 @@ impl Connection {
 }
 
 /// Sends one request. Returns `None` if the connection is no longer usable.
-async fn exchange(sender: &mut SendRequest<Full<Bytes>>, request: Request<Full<Bytes>>) -> Option<Outcome> {
-    let response = sender.send_request(request).await.ok()?;
-    let status = response.status();
-    let body = Limited::new(response.into_body(), MAX_REPLY_BYTES).collect().await.ok()?.to_bytes();
-    Some(if status == StatusCode::OK { Outcome::Verdict(verdict::parse(&body)) } else { Outcome::Unknown })
+async fn exchange(
+    sender: &mut SendRequest<Full<Bytes>>,
+    request: Request<Full<Bytes>>,
+    limit: Duration,
+) -> Option<Response<Bytes>> {
+    let reply = async {
+        let (head, body) = sender.send_request(request).await.ok()?.into_parts();
+        Some(Response::from_parts(head, Limited::new(body, MAX_REPLY_BYTES).collect().await.ok()?.to_bytes()))
+    };
+    timeout(limit, reply).await.ok()?
 }

@@ -10,11 +10,13 @@
 
 mod accounts;
 mod args;
+mod browser;
 mod etcd_client;
 mod hotp;
 mod http_client;
 mod plan;
 mod radius_client;
+mod relying_party;
 mod report;
 mod setup;
 mod stats;
@@ -32,8 +34,9 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use crate::args::{Args, Baseline};
+use crate::args::{Args, Baseline, Mode};
 use crate::plan::Plan;
+use crate::relying_party::RelyingParty;
 use crate::report::Report;
 use crate::setup::TokenPool;
 use crate::stats::{GapTracker, Stats};
@@ -80,7 +83,7 @@ async fn run(args: &Args) -> anyhow::Result<bool> {
         .map(|url| http_client::Target::parse(url, &tls))
         .collect::<anyhow::Result<Vec<_>>>()?;
     if args.yardstick.is_some() {
-        return run_clients(args, targets.into(), setup::dummy_tokens(args)?, &Secret::new("")).await;
+        return run_clients(args, targets.into(), setup::dummy_tokens(args)?, &Secret::new(""), None).await;
     }
     let admin = setup::connect(args, ca_pem.as_deref()).await?;
     let prepared = match &args.accounts {
@@ -94,7 +97,15 @@ async fn run(args: &Args) -> anyhow::Result<bool> {
         }
         None => Secret::new(args.radius_secret.as_ref().map_or("", |secret| secret.0.as_str())),
     };
-    let all_expected = run_clients(args, targets.into(), prepared, &secret).await?;
+    let relying_party = if args.mode == Mode::Oidc {
+        Some(Arc::new(RelyingParty::register(&admin).await.context("failed to add the application")?))
+    } else {
+        None
+    };
+    let all_expected = run_clients(args, targets.into(), prepared, &secret, relying_party.as_ref()).await?;
+    if relying_party.is_some() {
+        RelyingParty::remove(&admin).await?;
+    }
     if register_at.is_some() {
         admin.remove_radius_client(radius_client::CLIENT_NAME).await?;
     }
@@ -111,6 +122,7 @@ async fn run_clients(
     targets: Arc<[http_client::Target]>,
     TokenPool { tokens, window, enrollment_time: enrollment }: TokenPool,
     secret: &Secret,
+    relying_party: Option<&Arc<RelyingParty>>,
 ) -> anyhow::Result<bool> {
     let members = match args.yardstick {
         Some(Baseline::Etcd) => etcd_client::connect(&args.urls).await?,
@@ -130,6 +142,7 @@ async fn run_clients(
             worker.radius_sockets.push(radius_client::RadiusSocket::open(*node, secret).await?);
         }
         worker.members = members.iter().cycle().nth(index).cloned().unwrap_or_default();
+        worker.relying_party = relying_party.cloned();
         workers.spawn(worker.run(schedule));
     }
     let mut total = Stats::new(targets.len())?;

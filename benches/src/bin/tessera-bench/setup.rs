@@ -8,11 +8,14 @@ use anyhow::Context as _;
 use tessera_client::{Client, InitRequest, Secret, TokenSelector, UserRef, passwd_resolver_spec};
 use tokio::task::JoinSet;
 
-use crate::args::Args;
+use crate::args::{Args, Mode};
 use crate::hotp::{Hotp, SEED_BYTES};
 use crate::plan::BenchToken;
 
 pub(crate) const REALM: &str = "bench";
+pub(crate) const PASSWORD: &str = "bench-password";
+/// From `crypt(3)`, with a single round so that hashing is not measured.
+const PASSWORD_HASH: &str = "$sha1$1$bench$ov/esPWvoMI79JlKTnv8rJHxcaK.";
 const RESOLVER: &str = "benchres";
 /// Configuration key for the fail counter limit of new tokens.
 const FAIL_LIMIT_KEY: &str = "DefaultMaxFailCount";
@@ -64,7 +67,8 @@ pub(crate) fn dummy_tokens(args: &Args) -> anyhow::Result<TokenPool> {
 /// Tokens copy the default fail counter limit when they are created, so the default is raised only during enrollment.
 pub(crate) async fn prepare(args: &Args, client: &Client) -> anyhow::Result<TokenPool> {
     let path = passwd_path(args);
-    std::fs::write(&path, passwd_lines(args.users))
+    let hash = if args.mode == Mode::Oidc { PASSWORD_HASH } else { "*" };
+    std::fs::write(&path, passwd_lines(args.users, hash))
         .with_context(|| format!("failed to write {}", path.display()))?;
     let path = path.canonicalize().with_context(|| format!("failed to resolve {}", path.display()))?;
     let file_name = path.to_str().context("the user file path is not valid UTF-8")?;
@@ -147,12 +151,11 @@ fn passwd_path(args: &Args) -> PathBuf {
     args.passwd_file.clone().unwrap_or_else(|| Path::new(&std::env::temp_dir()).join("tessera-bench.passwd"))
 }
 
-/// Generates a passwd file in which all passwords are disabled.
-fn passwd_lines(users: usize) -> String {
+fn passwd_lines(users: usize, hash: &str) -> String {
     (0..users).fold(String::new(), |mut lines, index| {
         let (login, id) = (login(index), index.saturating_add(100_000));
         // Writing to a string cannot fail.
-        let _ = writeln!(lines, "{login}:*:{id}:{id}:Bench User,,,:/nonexistent:/bin/false");
+        let _ = writeln!(lines, "{login}:{hash}:{id}:{id}:Bench User,,,:/nonexistent:/bin/false");
         lines
     })
 }
@@ -171,7 +174,7 @@ mod tests {
 
     #[test]
     fn user_file_is_in_passwd_format() {
-        let lines = passwd_lines(2);
+        let lines = passwd_lines(2, "*");
         let fields: Vec<&str> = lines.lines().nth(1).unwrap().split(':').collect();
         assert_eq!(fields[..4], ["bench000001", "*", "100001", "100001"]);
         assert_eq!((lines.lines().count(), fields.len()), (2, 7));

@@ -7,12 +7,15 @@ use anyhow::Context as _;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::args::{Args, NodeSelection};
+use crate::browser::Balancer;
 use crate::etcd_client::Member;
 use crate::http_client::{Connection, Target};
 use crate::plan::{Outcome, Plan, RequestKind, StatsBucket, Step};
 use crate::radius_client::RadiusSocket;
+use crate::relying_party::RelyingParty;
 use crate::setup::REALM;
 use crate::stats::{GapTracker, Stats};
+use crate::verdict::Verdict;
 
 /// Delay after a request without a verdict, to avoid hammering a dead node.
 const ERROR_BACKOFF: Duration = Duration::from_millis(20);
@@ -33,6 +36,8 @@ pub(crate) struct Worker {
     pub(crate) radius_sockets: Vec<RadiusSocket>,
     /// One connection per member, if the target is etcd.
     pub(crate) members: Vec<Member>,
+    /// Set if logins are OIDC sign-ins.
+    pub(crate) relying_party: Option<Arc<RelyingParty>>,
     /// Index of the node that receives the next request.
     node: usize,
     node_selection: NodeSelection,
@@ -56,6 +61,7 @@ impl Worker {
             connections: targets.iter().map(|_| Connection::default()).collect(),
             radius_sockets: Vec::new(),
             members: Vec::new(),
+            relying_party: None,
             node: index % targets.len().max(1),
             targets,
             node_selection: args.spread,
@@ -82,7 +88,10 @@ impl Worker {
             let step = self.plan.next().context("ran out of accounts; use more accounts or a shorter run")?;
             let since = due.filter(|_| self.latency_from_due).unwrap_or(sent);
             let node = self.target_node(&step);
-            let outcome = self.send(node, &step).await;
+            let outcome = match self.relying_party.clone() {
+                Some(client) => self.sign_in(&client, node, &step).await?,
+                None => self.send(node, &step).await,
+            };
             self.record(&mut stats, schedule, (node, since), &step, outcome);
             self.choose_next_node(outcome);
             if !matches!(outcome, Outcome::Verdict(_)) {
@@ -99,6 +108,22 @@ impl Worker {
         // A replay must go to a different node, even if the client is pinned.
         let use_other_node = step.kind == RequestKind::Replay && self.node_selection == NodeSelection::Client;
         self.node.saturating_add(usize::from(use_other_node)) % count
+    }
+
+    async fn sign_in(&mut self, client: &RelyingParty, node: usize, step: &Step) -> anyhow::Result<Outcome> {
+        let mut nodes = Balancer {
+            targets: &self.targets,
+            connections: &mut self.connections,
+            node,
+            rotates: self.node_selection == NodeSelection::Request,
+            timeout: self.timeout,
+        };
+        let login = self.plan.login(step);
+        client
+            .sign_in(&mut nodes, login, &step.otp)
+            .await
+            .with_context(|| format!("failed to sign in as {login}"))?;
+        Ok(Outcome::Verdict(Verdict::Accepted))
     }
 
     async fn send(&mut self, node: usize, step: &Step) -> Outcome {

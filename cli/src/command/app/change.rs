@@ -6,7 +6,7 @@ use tessera_client::{ApplicationChange, ApplicationRemoval, Client, Impact, Save
 use tessera_core::record::ApplicationKind;
 
 use super::options::Options;
-use super::show::summary;
+use super::show::{oidc_fields, summary};
 use crate::command::prompt::Confirmation;
 use crate::command::what_changed;
 use crate::impact;
@@ -145,8 +145,12 @@ fn print_saved(format: Format, saved: &SavedApplication) -> anyhow::Result<()> {
     let message = format!("application {} {}", application.name, if *created { "added" } else { "saved" });
     if format == Format::Text {
         output::note(&summary(application));
+        for (label, value) in oidc_fields(application) {
+            output::note(&format!("  {label:16}{value}"));
+        }
         if secret.is_some() {
-            let noun = if application.keys.is_empty() { "secret" } else { "key" };
+            let noun =
+                if application.keys.is_empty() || application.oidc.is_some() { "secret" } else { "key" };
             output::note(&format!("{message}; its {noun} is shown only once:"));
         }
     }
@@ -154,9 +158,12 @@ fn print_saved(format: Format, saved: &SavedApplication) -> anyhow::Result<()> {
 }
 
 fn to_json(saved: &SavedApplication) -> serde_json::Value {
+    let oidc = saved.application.oidc.as_ref();
     json!({
         "name": saved.application.name,
         "application": saved.application,
+        "issuer": oidc.map(|oidc| &oidc.issuer),
+        "client_id": oidc.map(|oidc| &oidc.client_id),
         "secret": saved.secret.as_ref().map(Secret::expose),
         "warnings": saved.warnings,
         "impact": saved.impact,

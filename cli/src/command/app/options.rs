@@ -2,7 +2,7 @@
 
 use clap::Args;
 use tessera_client::ApplicationChange;
-use tessera_core::record::FirstFactor;
+use tessera_core::record::{FirstFactor, SigningAlgorithm};
 
 use crate::command::radius::read_shared_secret;
 
@@ -36,7 +36,7 @@ pub(super) struct Options {
     enabled: Option<bool>,
     /// Source address or network of the callers; may be repeated, or empty for none
     ///
-    /// A RADIUS application needs one. For other types, use it only if the caller cannot send a key.
+    /// A RADIUS application needs one. For `pam` and `api`, use it only if the caller cannot send a key.
     #[arg(long)]
     address: Option<Vec<String>>,
     /// File containing the RADIUS secret or the first key; `-` reads it from standard input
@@ -65,6 +65,23 @@ pub(super) struct Options {
     /// Write the start and end of sessions to the audit log
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = "RADIUS")]
     record_accounting: Option<bool>,
+    /// The client's exact callback URL, with https unless it is on localhost; may be repeated
+    #[arg(long, value_name = "URL", help_heading = "OpenID Connect")]
+    redirect_uri: Option<Vec<String>>,
+    /// URL to which users may return after signing out; may be repeated, or empty for none
+    #[arg(long, value_name = "URL", help_heading = "OpenID Connect")]
+    logout_uri: Option<Vec<String>>,
+    /// Require PKCE instead of a secret, for a client that runs on the user's device
+    ///
+    /// To make an existing client public, revoke its keys first. `--public=false` gives a public client a secret.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = "OpenID Connect")]
+    public: Option<bool>,
+    /// Signature algorithm of ID tokens; a new application defaults to RS256
+    #[arg(long, value_parser = SigningAlgorithm::ALL.map(SigningAlgorithm::name), ignore_case = true, help_heading = "OpenID Connect")]
+    algorithm: Option<String>,
+    /// Report email addresses as verified; only if users cannot change their own in the directory
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = "OpenID Connect")]
+    email_verified: Option<bool>,
 }
 
 /// Rejects an empty name, so that an unset shell variable cannot open the application to everyone.
@@ -92,6 +109,11 @@ impl Options {
         change.nas_identifier = self.nas_identifier;
         change.allow_unsigned = self.allow_unsigned;
         change.record_accounting = self.record_accounting;
+        change.redirect_uris = self.redirect_uri;
+        change.logout_uris = self.logout_uri;
+        change.public = self.public;
+        change.algorithm = self.algorithm;
+        change.email_verified = self.email_verified;
         Ok(change)
     }
 }

@@ -95,12 +95,30 @@ fn fields(status: &ApplicationStatus) -> Vec<(&'static str, String)> {
         ("RADIUS clients", application.radius_clients.join(", ")),
         ("addresses", application.addresses.join(", ")),
     ];
+    fields.extend(oidc_fields(application));
     for key in &application.keys {
         fields.push(("key ID", format!("{}, added {}", key.id, format_time(key.created))));
     }
     for reply in &application.replies {
         fields.push(("reply", format!("{}: {}", reply.group.as_deref().unwrap_or("*"), reply.attributes)));
     }
+    fields
+}
+
+pub(super) fn oidc_fields(application: &Application) -> Vec<(&'static str, String)> {
+    let Some(oidc) = &application.oidc else { return Vec::new() };
+    let mut fields = vec![
+        ("issuer", oidc.issuer.as_deref().unwrap_or("(none)").to_owned()),
+        ("client ID", oidc.client_id.clone()),
+        (
+            "client type",
+            if oidc.public { "public (no secret, PKCE required)" } else { "confidential" }.to_owned(),
+        ),
+        ("algorithm", oidc.algorithm.clone()),
+        ("email verified", if oidc.email_verified { "yes" } else { "no" }.to_owned()),
+    ];
+    fields.extend(oidc.redirect_uris.iter().map(|uri| ("redirect URI", uri.clone())));
+    fields.extend(oidc.logout_uris.iter().map(|uri| ("logout URI", uri.clone())));
     fields
 }
 
@@ -138,8 +156,12 @@ pub(super) fn summary(application: &Application) -> String {
         .grace_until
         .as_ref()
         .map_or_else(|| "are rejected".to_owned(), |day| format!("need no second factor until {day}"));
+    let allows_passkeys =
+        application.methods.as_ref().is_none_or(|all| all.iter().any(|method| method == "fido2"));
+    let passkey =
+        if application.oidc.is_some() && allows_passkeys { ", or with a passkey alone" } else { "" };
     let rules = format!(
-        "{state}{who} in realm {} {verb} with {first} and {second}. Unenrolled users {unenrolled}.",
+        "{state}{who} in realm {} {verb} with {first} and {second}{passkey}. Unenrolled users {unenrolled}.",
         application.realm
     );
     std::iter::once(rules).chain(application.policies.iter().map(policy_note)).collect::<Vec<_>>().join(" ")
@@ -166,6 +188,6 @@ fn enrollment(status: &ApplicationStatus) -> String {
     format!("{} of {}{}", counts.enrolled, counts.members, if counts.complete { "" } else { " (incomplete)" })
 }
 
-fn format_time(seconds: u64) -> String {
+pub(super) fn format_time(seconds: u64) -> String {
     UnixMillis::from_seconds(seconds).format("%Y-%m-%d %H:%M UTC")
 }

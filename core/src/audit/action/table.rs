@@ -30,6 +30,8 @@ actions! {
         "validate/simplecheck", LOGIN_SUCCESS, "Login", "Anmeldung";
         "privacyidea/validate/check", LOGIN_SUCCESS, "Login", "Anmeldung";
         "privacyidea/validate/radiuscheck", LOGIN_SUCCESS, "Login", "Anmeldung";
+        "oidc/login", LOGIN_SUCCESS, "Login", "Anmeldung";
+        "oidc/authorize", LOGIN_SUCCESS, "Login", "Anmeldung";
     }
     Poll {
         "privacyidea/validate/polltransaction", OTHER, "Login status checked", "Anmeldestatus abgefragt";
@@ -50,10 +52,12 @@ actions! {
     }
     SignOut {
         "admin/logout", ADMIN_LOGOUT, "Sign-out", "Abmeldung";
+        "oidc/logout", OIDC_LOGOUT, "Sign-out from applications", "Abmeldung von Anwendungen";
         "userservice/logout", SELFSERVICE_LOGOUT, "Self-service sign-out", "Abmeldung vom Self-Service";
     }
     Read {
         "", OTHER, "Page opened", "Seite geöffnet";
+        ".well-known/openid-configuration", OTHER, "Page opened", "Seite geöffnet";
         ".well-known/webauthn", OTHER, "Page opened", "Seite geöffnet";
         "admin/check_serial", OTHER, "Serial number checked", "Seriennummer geprüft";
         "admin/checkstatus", OTHER, "Login status viewed", "Anmeldestatus angesehen";
@@ -121,6 +125,7 @@ actions! {
         "system/getResolver", OTHER, "Resolvers viewed", "Resolver angesehen";
         "system/getResolvers", OTHER, "Resolvers viewed", "Resolver angesehen";
         "system/getSelfEnrollment", OTHER, "Self-enrollment viewed", "Selbstregistrierung angesehen";
+        "system/getSigningKeys", OTHER, "Signing keys viewed", "Signaturschlüssel angesehen";
         "system/getSinks", OTHER, "Event sinks viewed", "Ereignisziele angesehen";
         "system/getSupportInfo", OTHER, "Subscription viewed", "Subskription angesehen";
         "system/isSupportValid", OTHER, "Subscription viewed", "Subskription angesehen";
@@ -143,12 +148,19 @@ actions! {
         "api/v2/tokens*", OTHER, "Tokens viewed", "Token angesehen";
         "auth/*", OTHER, "Page opened", "Seite geöffnet";
         "manage/*", OTHER, "Page opened", "Seite geöffnet";
+        "oidc/confirm", OTHER, "Page opened", "Seite geöffnet";
+        "oidc/help", OTHER, "Page opened", "Seite geöffnet";
+        "oidc/jwks", OTHER, "Page opened", "Seite geöffnet";
+        "oidc/language", OTHER, "Page opened", "Seite geöffnet";
+        "oidc/waiting", OTHER, "Page opened", "Seite geöffnet";
+        "oidc/userinfo", OTHER, "Profile read by an application", "Profil von einer Anwendung gelesen";
         "selfservice/*", OTHER, "Page opened", "Seite geöffnet";
         "static/*", OTHER, "Page opened", "Seite geöffnet";
         "system/getPolicy/*", OTHER, "Policies viewed", "Richtlinien angesehen";
         "u2f/*", OTHER, "Page opened", "Seite geöffnet";
     }
     LoginSupport {
+        "oidc/token", OIDC_TOKEN, "ID token requested", "ID-Token angefordert";
         "privacyidea/validate/initialize", OTHER, "Plugin request", "Plugin-Anfrage";
         "privacyidea/validate/offlinerefill", OTHER, "Plugin request", "Plugin-Anfrage";
         "privacyidea/validate/triggerchallenge", OTHER, "Code requested", "Code angefordert";
@@ -180,6 +192,7 @@ actions! {
         "leavers/keep", OTHER, "Automatic deletion cancelled", "Automatisches Löschen abgebrochen";
         "leavers/plan", OTHER, "Leavers job planned", "Token-Bereinigung geplant";
         "leavers/remove", LEAVERS_REMOVE, "Token deleted automatically", "Token automatisch gelöscht";
+        "signing-keys", CONFIG_SIGNING_KEYS, "Signing keys updated", "Signaturschlüssel aktualisiert";
         "notice/send", OTHER, "Security notice", "Sicherheitshinweis";
         "outbox", OTHER, "Message sent", "Nachricht gesendet", MESSAGE_NOT_SENT;
         "protection/block", PROTECTION_BLOCK, "Address blocked", "Adresse blockiert";
@@ -278,6 +291,8 @@ actions! {
         "system/delSink", CONFIG_SINK, "Event sink removed", "Ereignisziel entfernt", CONFIGURATION_NOT_CHANGED;
         "system/importPolicy", CONFIG_POLICY, "Policies imported", "Richtlinien importiert", IMPORT_FAILED;
         "system/leavers/run", OTHER, "Leavers job started", "Token-Bereinigung gestartet";
+        "system/rotateSigningKeys", CONFIG_SIGNING_KEYS,
+            "Signing keys rotated", "Signaturschlüssel gewechselt", CONFIGURATION_NOT_CHANGED;
         "system/setApplication", CONFIG_APPLICATION,
             "Application saved", "Anwendung gespeichert", CONFIGURATION_NOT_CHANGED;
         "system/setApplicationKey", CONFIG_APPLICATION,

@@ -113,7 +113,7 @@ pub(crate) fn eligible_challenges(
         // A request without a transaction ID carries both the PIN and the code, so it may answer a challenge from
         // another login endpoint. Some deployments let the user request the code on a web page and enter it at the VPN
         // login.
-        if transaction.is_none() && origin.entry.is_login() && auth.entry.is_login() {
+        if transaction.is_none() && origin.entry.rules().is_relayed && auth.entry.rules().is_relayed {
             return true;
         }
         match responder {

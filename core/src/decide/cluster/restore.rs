@@ -109,6 +109,8 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::Provider(..)
         | Key::Sink(_)
         | Key::SinkFraming(_)
+        | Key::OidcSubject(_)
+        | Key::SigningKeys
         | Key::Application(_)
         | Key::ApiKey(_)
         | Key::RadiusClient(_)

@@ -13,14 +13,16 @@ use crate::configuration::application::Application;
 use crate::configuration::radius_client::format_network;
 use crate::context::Context;
 use crate::decide::system::applications::{
-    ApplicationWarning, SetApplication, format_last_day, key_id, parse_last_day, parse_methods, status,
+    ApplicationWarning, OidcChange, SetApplication, format_last_day, key_id, parse_last_day, parse_methods,
+    status,
 };
+use crate::decide::system::issuer::IssuerProblem;
 use crate::decision::{Refusal, Stop, required};
-use crate::record::{ApplicationKind, FirstFactor, GroupReplyV1, Key};
+use crate::record::{ApplicationKind, FirstFactor, GroupReplyV1, Key, SigningAlgorithm};
 use crate::resolver::resolver_name::name_of;
 
 const KEYS: &str = "keys";
-const FIELDS: [&str; 10] = [
+const FIELDS: [&str; 15] = [
     "type",
     "enabled",
     "realm",
@@ -31,12 +33,18 @@ const FIELDS: [&str; 10] = [
     "replies",
     "radius_clients",
     "addresses",
+    "redirect_uris",
+    "logout_uris",
+    "public",
+    "algorithm",
+    "email_verified",
 ];
 
 pub(super) fn describe(Application { record, networks, .. }: &Application) -> Item {
     let reply = |reply: &GroupReplyV1| {
         Item::default().with("group", json!(reply.group)).with("attributes", &*reply.attributes).0
     };
+    let oidc = record.connection.oidc.as_ref();
     Item::default()
         .with("type", record.kind.name())
         .with("enabled", record.enabled)
@@ -48,13 +56,19 @@ pub(super) fn describe(Application { record, networks, .. }: &Application) -> It
         .with("replies", Value::from_iter(record.replies.iter().map(reply)))
         .with("radius_clients", json!(record.connection.radius_clients))
         .with("addresses", Value::from_iter(networks.iter().map(format_network)))
+        .with("redirect_uris", oidc.map(|client| json!(client.redirect_uris)))
+        .with("logout_uris", oidc.map(|client| json!(client.logout_uris)))
+        .with("public", oidc.map(|client| client.is_public))
+        .with("algorithm", oidc.map(|client| client.algorithm.name()))
+        .with("email_verified", oidc.map(|client| client.email_verified))
         .with(KEYS, Value::from_iter(record.connection.keys.iter().map(key_id)))
 }
 
 pub(super) fn set(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
     item.allow_only(&FIELDS)?;
-    let kind = item.parse("type", "radius, pam or api", ApplicationKind::find)?;
+    let kind = item.parse("type", "radius, pam, api or oidc", ApplicationKind::find)?;
     let first_factor = item.parse("first_factor", "password, pin or application", FirstFactor::find)?;
+    let algorithm = item.parse("algorithm", "RS256 or ES256", SigningAlgorithm::find)?;
     let request = SetApplication {
         name: id.name.clone(),
         kind: Some(kind.ok_or(Refusal::MissingParameter("type"))?),
@@ -67,6 +81,14 @@ pub(super) fn set(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), 
         replies: Some(list(item, "replies", "tables with attributes and an optional group")?),
         radius_clients: Some(list(item, "radius_clients", "names")?),
         addresses: Some(item.text("addresses")),
+        oidc: OidcChange {
+            redirect_uris: Some(list(item, "redirect_uris", "URLs")?),
+            logout_uris: Some(list(item, "logout_uris", "URLs")?),
+            is_public: Some(item.flag("public", false)?),
+            algorithm: algorithm
+                .or_else(|| (kind == Some(ApplicationKind::Oidc)).then(SigningAlgorithm::default)),
+            email_verified: Some(item.flag("email_verified", false)?),
+        },
         ..SetApplication::default()
     };
     request.store(cx)
@@ -109,6 +131,16 @@ fn warning_text(id: &ItemId, kind: ApplicationKind, warning: &ApplicationWarning
         Warning::NoConnection => {
             format!("{id} has no key; add one separately, because files and rollbacks never set keys")
         }
+        Warning::Issuer(IssuerProblem::Missing) => {
+            format!("{id} needs a public URL with https in selfservice.url")
+        }
+        Warning::Issuer(IssuerProblem::Changed { new, .. }) => format!("{id}: the issuer is now {new}"),
+        Warning::Issuer(IssuerProblem::PasskeyDomain(domain)) => {
+            format!("{id}: passkeys for {domain} do not work at the public URL")
+        }
+        Warning::Issuer(IssuerProblem::ReusableUserIds(spec)) => {
+            format!("{id} rejects the users of resolver {}, whose IDs are names", name_of(spec))
+        }
         Warning::EmptyGroup(group) => format!("{id}: group {} has no members", group.name),
         Warning::MissingGroup(group) => format!("{id}: group {} not found by its ID", group.name),
         Warning::UncheckedGroup(group) => format!("{id}: group {} could not be checked", group.name),
@@ -116,7 +148,9 @@ fn warning_text(id: &ItemId, kind: ApplicationKind, warning: &ApplicationWarning
             format!("{id}: {} still means the group that is now called {name}", group.name)
         }
         Warning::NoProvider(method) => format!("{id}: method {} has no message provider", method.name()),
-        Warning::NoPasswordCheck(spec) => format!("{id}: resolver {} cannot check passwords", name_of(spec)),
+        Warning::NoPasswordCheck(spec) | Warning::OnlyPasskeys(spec) => {
+            format!("{id}: resolver {} cannot check passwords", name_of(spec))
+        }
         Warning::RotationUnfinished | Warning::GracePeriod(_) | Warning::NoSecondFactor(_) => return None,
     })
 }

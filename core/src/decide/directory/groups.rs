@@ -190,7 +190,7 @@ const fn has_group_objects(kind: ResolverKind) -> bool {
     !matches!(kind, ResolverKind::Passwd | ResolverKind::Sql)
 }
 
-fn read_groups(
+pub(super) fn read_groups(
     cx: &mut Context<'_>,
     owner: &Owner,
     entry: Option<&UserEntry>,

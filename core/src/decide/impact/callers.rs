@@ -47,7 +47,10 @@ impl<'a> Callers<'a> {
         let source = &login.source;
         // Without a key, the address identifies the application, and the change may assign it to another.
         let has_key = |name: &ApplicationName| {
-            self.current.applications.get(name).is_some_and(|found| !found.record.connection.keys.is_empty())
+            self.current
+                .applications
+                .get(name)
+                .is_some_and(|found| found.oidc().is_some() || !found.record.connection.keys.is_empty())
         };
         Client {
             application: source.application.as_deref().map(ApplicationName::from).filter(has_key),
@@ -77,6 +80,18 @@ pub(super) fn lost_connection(draft: &Draft, client: &Client) -> Option<Effect> 
         return (before.credential != after.credential || is_stricter).then_some(uncertain);
     }
     let name = client.application.as_ref()?;
+    if let Some(old) = draft.before.applications.get(name)?.oidc() {
+        let issuer = draft.after.oidc_issuer();
+        let kept = draft.after.applications.get(name).filter(|found| found.check_reachable(issuer).is_ok());
+        let Some(new) = kept.and_then(|found| found.oidc()) else { return Some(Effect::Rejected(None)) };
+        if (old.is_public, old.algorithm, draft.before.oidc_issuer())
+            != (new.is_public, new.algorithm, issuer)
+            || old.redirect_uris.iter().any(|uri| !new.redirect_uris.contains(uri))
+            || (old.email_verified && !new.email_verified)
+        {
+            return Some(uncertain);
+        }
+    }
     let [before, after] = [&draft.before, &draft.after].map(|configuration| {
         let at_address = client.address.and_then(|address| configuration.application_at(address));
         at_address.is_some_and(|application| application.name == *name)

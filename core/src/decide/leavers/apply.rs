@@ -4,12 +4,13 @@ use super::rules::{Change, Step, confirm};
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::context::{Context, Request};
+use crate::decide::directory::subject;
 use crate::decide::policy_lookup::realm_of_owner;
 use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::revocation::revoke_inactive;
 use crate::decide::tokens::undo_journal;
 use crate::decision::Stop;
-use crate::record::{Key, LeaverMarkV1, OperationV1, Record, UndoAction};
+use crate::record::{Key, LeaverMarkV1, LeaverReason, OperationV1, Record, UndoAction};
 use crate::resolver::resolver_name::name_of;
 use crate::time::UnixMillis;
 use crate::user::RealmName;
@@ -37,6 +38,13 @@ impl Request for ApplyChanges {
             let serial = &change.token.serial;
             let mark = Key::LeaverMark(serial.clone());
             audit(cx, change);
+            if change.reason == LeaverReason::Orphaned && change.step != Step::Keep {
+                subject::follow_departure(
+                    cx,
+                    &change.token.owner,
+                    change.former_login.as_deref().unwrap_or_default(),
+                );
+            }
             match change.step {
                 Step::Disable => {
                     revoke_inactive(cx, std::slice::from_ref(serial))?;

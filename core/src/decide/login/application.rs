@@ -9,8 +9,8 @@ use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::configuration::application::{Application, LoginClient, is_second_factor};
 use crate::context::Context;
-use crate::decide::directory::groups;
 use crate::decide::directory::user::{KnownUser, UserResolution};
+use crate::decide::directory::{groups, subject};
 use crate::decide::tokens::lost_device::is_lost;
 use crate::decide::tokens::losttoken::replaced_methods;
 use crate::decide::tokens::trust::required;
@@ -18,7 +18,7 @@ use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::decision::facts::Caller;
 use crate::record::{FirstFactor, Pin, TokenType, TokenV1};
-use crate::secret::{Purpose, constant_time_eq};
+use crate::secret::Purpose;
 use crate::token::forward;
 use crate::user::Serial;
 
@@ -39,9 +39,10 @@ pub(crate) fn identify(cx: &mut Context<'_>, radius_client: Option<&str>) {
 
 fn http_client(configuration: &Configuration, caller: &Caller) -> LoginClient {
     if let Some(hash) = &caller.application_key {
-        let found = configuration.applications.values().find(|application| {
-            application.record.connection.keys.iter().any(|key| constant_time_eq(&key.hash, hash))
-        });
+        let found = configuration
+            .applications
+            .values()
+            .find(|application| application.oidc().is_none() && application.has_key(hash));
         return found.cloned().map_or(LoginClient::InvalidKey, LoginClient::Application);
     }
     let address = caller.connection.or_else(|| caller.address());
@@ -84,6 +85,11 @@ pub(super) fn admits_user(cx: &mut Context<'_>, user: &UserResolution) -> Result
     };
     let objection = if user.realm != record.realm || user.is_administrator() {
         Some(FailureReason::NotInRealm)
+    } else if record.connection.oidc.is_some()
+        && let Some(problem) = subject::user_problem(cx, user)
+    {
+        cx.note_once(&problem);
+        Some(FailureReason::UnstableUserId)
     } else if record.groups.is_empty() {
         None
     } else {
@@ -164,7 +170,10 @@ pub(crate) fn token_objection(
     if !is_allowed {
         return Ok(Some(FailureReason::MethodNotAllowed));
     }
-    if record.first_factor != FirstFactor::Application && !method.rules().checks_pin(&source) {
+    // OpenID Connect checks the password in a step of its own.
+    let is_checked_with_token =
+        record.first_factor != FirstFactor::Application && application.oidc().is_none();
+    if is_checked_with_token && !method.rules().checks_pin(&source) {
         return Ok(Some(FailureReason::FirstFactorRequired));
     }
     let needs_pin = match record.first_factor {

@@ -44,7 +44,8 @@ impl<'a> CacheSlot<'a> {
         let (Some(user), Some(pass)) = (user, non_empty(check.pass.as_ref().map(SecretText::expose))) else {
             return Ok(None);
         };
-        if non_empty(check.transaction_id.as_deref()).is_some() || cx.is_dry_run() {
+        let is_oidc = cx.login.application().is_some_and(|found| found.oidc().is_some());
+        if non_empty(check.transaction_id.as_deref()).is_some() || cx.is_dry_run() || is_oidc {
             return Ok(None);
         }
         let Some(rule) = value(cx, &AUTH_CACHE, PolicyTarget::user(user))? else { return Ok(None) };

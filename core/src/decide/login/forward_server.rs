@@ -16,7 +16,7 @@ use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::context::assumption::TokenlessRule;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
-use crate::decide::password::has_encoding_errors;
+use crate::decide::password::{self, PasswordResult, has_encoding_errors};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
 use crate::decide::tokens::trust::required::record_upstream_factor;
 use crate::decision::Stop;
@@ -120,6 +120,34 @@ pub(super) fn query_servers(
         cx.verified_subject = Some(crate::decision::LoginSubject::User(user.owner.clone()));
     }
     Ok(Some(verdict))
+}
+
+/// Rejects a forwarded second step if the server may have accepted a mere password, as its `passthru` policy would.
+pub(crate) fn require_second_factor(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    submitted: &SecretText,
+    verdict: Verdict,
+) -> Result<Verdict, Stop> {
+    if verdict.evidence() != Some(&Evidence::Upstream(None)) {
+        return Ok(verdict);
+    }
+    let mut reason = FailureReason::WrongOtp;
+    if ends_with_otp(submitted) {
+        // A password can end in digits too.
+        let had_wrong_guess = cx.login.has_wrong_guess;
+        let result = password::verify(cx, user, submitted.expose())?;
+        cx.login.has_wrong_guess = had_wrong_guess;
+        if result == PasswordResult::Unavailable {
+            reason = FailureReason::ResolverUnavailable;
+        } else if !result.is_correct() {
+            return Ok(verdict);
+        }
+    }
+    cx.note("the other server accepted input that may be only a password");
+    (cx.audit.success, cx.audit.action_detail, cx.verified_subject) = (false, "".into(), None);
+    cx.record_failure_reason(reason);
+    Ok(Verdict::default())
 }
 
 /// Most servers do not say whether they checked a token or only a password, so the input has to tell.

@@ -14,11 +14,13 @@ use crate::context::entry_rules::Authorization;
 use crate::decide::admins::recovery::is_in_grace_period;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status;
+use crate::decide::directory::subject::confirm_holder;
 use crate::decide::directory::user::{KnownUser, UserResolution};
 use crate::decide::protection;
 use crate::decide::tokens::trust::{self, required::is_blocked};
+use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::Stop;
-use crate::record::{EntryPoint, ReplyV1};
+use crate::record::{EntryPoint, ReplyV1, UsageV1};
 use crate::user::{RealmName, Serial};
 
 /// A successful login. No other module can construct one.
@@ -128,9 +130,7 @@ impl Admission<'_> {
             }
             (Evidence::Token(serial), UserResolution::NoUser) => self.check_token(cx, None, serial)?,
             (Evidence::Upstream(serial), UserResolution::Known(user)) if rules.accepts_upstream => {
-                let token = serial.as_ref().and_then(|serial| cx.view.token(serial));
-                let is_disabled = token.is_some_and(|token| !token.active);
-                (is_disabled || is_blocked(cx, user)?).then_some(FailureReason::TokenDisabled)
+                upstream_objection(cx, user, serial.as_ref())?
             }
             (Evidence::Password, UserResolution::Known(_)) if !self.entry.is_login() => None,
             (_, UserResolution::Ambiguous(_)) => Some(FailureReason::UnknownUser),
@@ -171,6 +171,7 @@ impl Admission<'_> {
             if !counts_here {
                 return Ok(Some(FailureReason::TokenRealmMismatch));
             }
+            confirm_holder(cx, user, serial, &token);
             if token.owner.as_ref() == Some(&user.owner) {
                 trust::update_login(cx, serial, user);
             }
@@ -181,5 +182,63 @@ impl Admission<'_> {
             return Ok(None);
         }
         policy_violation(cx, &self.subject, serial, token.token_type)
+    }
+}
+
+fn upstream_objection(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    copy: Option<&Serial>,
+) -> Result<Option<FailureReason>, Stop> {
+    if copy.and_then(|serial| cx.view.token(serial)).is_some_and(|token| !token.active)
+        || is_blocked(cx, user)?
+    {
+        return Ok(Some(FailureReason::TokenDisabled));
+    }
+    // One sign-in serves several of these applications, so an unknown method must not pass for a chosen one.
+    let Some(application) = cx.login.application().filter(|found| found.oidc().is_some()) else {
+        return Ok(None);
+    };
+    match copy {
+        Some(serial) => lasting_objection(cx, user, serial),
+        None => Ok(application.record.methods.is_some().then_some(FailureReason::MethodNotAllowed)),
+    }
+}
+
+/// Returns true if an earlier sign-in satisfies the login's application now. If not, the audit row says why.
+///
+/// The request may come from the application's server, so rules that depend on the address do not apply.
+pub(crate) fn still_holds(cx: &mut Context<'_>, user: &KnownUser, evidence: &Evidence) -> Result<bool, Stop> {
+    if !application::admits_client(cx)
+        || !account_status::account_status_allows(cx, user)?
+        || !application::admits_user(cx, &UserResolution::Known(user.clone()))?
+    {
+        return Ok(false);
+    }
+    let objection = match evidence {
+        Evidence::Token(serial) => lasting_objection(cx, user, serial)?,
+        Evidence::Upstream(copy) => upstream_objection(cx, user, copy.as_ref())?,
+        Evidence::Password | Evidence::Exemption => Some(FailureReason::NoMatchingToken),
+    };
+    Ok(objection.inspect(|reason| cx.record_failure_reason(*reason)).is_none())
+}
+
+/// Returns the reason if the token cannot back a session at the login's application.
+///
+/// Its counters play no part: anyone can lock a token by guessing, and the sign-in may have been its last allowed use.
+pub(crate) fn lasting_objection(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    serial: &Serial,
+) -> Result<Option<FailureReason>, Stop> {
+    let token = cx.view.token(serial).filter(|token| user.has_token(token));
+    let (Some(token), Some(application)) = (token, cx.login.application().cloned()) else {
+        return Ok(Some(FailureReason::NoMatchingToken));
+    };
+    let context = UsageContext { now: cx.facts.now, realm: Some(&user.realm), entry: EntryPoint::Oidc };
+    match find_unusable_reason(&token, &UsageV1::default(), context) {
+        Ok(None) => application::token_objection(cx, &application, serial),
+        Ok(Some(unusable)) => Ok(unusable.reason().or(Some(FailureReason::NoMatchingToken))),
+        Err(_) => Ok(Some(FailureReason::TokenDisabled)),
     }
 }

@@ -88,9 +88,12 @@ struct Ticket {
 }
 
 impl Ticket {
-    /// Binds the ticket to the application whose key the caller sends. Without a key, none accepts a passkey alone.
+    /// Binds the ticket to the application, if that can accept a passkey alone: with its key, or on our own pages.
     fn seal(&self, cx: &Context<'_>) -> Result<[u8; 32], SealError> {
-        let application = cx.login.application().filter(|_| cx.facts.caller.application_key.is_some());
+        let application = cx
+            .login
+            .application()
+            .filter(|found| cx.facts.caller.application_key.is_some() || found.oidc().is_some());
         let name = application.map_or("", |found| found.name.as_str()).as_bytes();
         cx.facts
             .keyring
@@ -170,7 +173,7 @@ impl Request for CheckPasskey {
 
 impl CheckPasskey {
     /// Logs in with a passkey. Also returns the passkey's owner, looked up in the realm of the login.
-    pub(super) fn log_in(
+    pub(crate) fn log_in(
         &self,
         cx: &mut Context<'_>,
         entry: EntryPoint,
@@ -246,7 +249,11 @@ impl CheckPasskey {
         user: &KnownUser,
         serial: &Serial,
     ) -> Result<Verdict, Stop> {
-        let Some(token) = cx.view.token(serial).filter(|_| application::may_skip_first_factor(cx)) else {
+        // On our own pages, the passkey's user verification stands in for the application's password.
+        let replaces_password = entry == EntryPoint::Oidc;
+        let Some(token) =
+            cx.view.token(serial).filter(|_| replaces_password || application::may_skip_first_factor(cx))
+        else {
             return Ok(Verdict::default());
         };
         let text = self.transaction_id.clone().unwrap_or_default();
@@ -271,6 +278,7 @@ impl CheckPasskey {
                 found_by_transaction_id: true,
                 issued_at: ticket.issued_at,
             }),
+            is_second_step: replaces_password,
             ..LoginInput::new(AuthContext::direct(cx, entry, Some(user)), &self.answer)
         };
         let verdict = check_tokens(cx, login, std::slice::from_ref(serial))?;

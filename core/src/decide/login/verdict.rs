@@ -77,6 +77,10 @@ impl Verdict {
         Self { status, token: Some(token), ..Self::default() }
     }
 
+    pub(crate) const fn evidence(&self) -> Option<&Evidence> {
+        if let LoginStatus::Verified(evidence) = &self.status { Some(evidence) } else { None }
+    }
+
     pub(crate) const fn is_verified(&self) -> bool {
         matches!(self.status, LoginStatus::Verified(_))
     }

@@ -24,7 +24,7 @@ const SOURCES_PER_BUCKET: usize = 8;
 const BLOCKS_MAX: usize = 10_000;
 
 /// Failures that guessing a name or a password can cause.
-const GUESSES: [FailureReason; 16] = [
+const GUESSES: [FailureReason; 17] = [
     FailureReason::WrongOtp,
     FailureReason::WrongPin,
     FailureReason::WrongPassword,
@@ -38,6 +38,7 @@ const GUESSES: [FailureReason; 16] = [
     FailureReason::AccountLocked,
     FailureReason::ForwardRejected,
     FailureReason::NotInRealm,
+    FailureReason::UnstableUserId,
     FailureReason::NotInGroup,
     FailureReason::MethodNotAllowed,
     FailureReason::TokenHasNoPin,

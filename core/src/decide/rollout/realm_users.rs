@@ -82,9 +82,10 @@ pub(super) fn load(
         }
         ControlFlow::Continue(())
     });
-    state.scan(&Key::Session("".into()), &mut |_, slot| {
-        let Record::Session(session) = &slot.record else { return ControlFlow::Break(()) };
-        if session.stage == SessionStage::Invited
+    state.scan(&Key::Session("".into()), &mut |key, slot| {
+        let Key::Session(_) = key else { return ControlFlow::Break(()) };
+        if let Record::Session(session) = &slot.record
+            && session.stage == SessionStage::Invited
             && session.confirmed_at.is_none()
             && now < session.expires_at
             && let Some(users) = all.iter_mut().find(|users| users.realm == session.realm)

@@ -27,7 +27,7 @@ use crate::policy::catalogue::enrollment::{FIDO2_RP_ID, MAXTOKEN, max_token_acti
 use crate::policy::catalogue::selfservice::{DELETE, HISTORY};
 use crate::policy::catalogue::{Action, definitions};
 use crate::policy::value::ValueType;
-use crate::record::{EntryPoint, Pin, SessionStage, TokenType, TokenV1};
+use crate::record::{Pin, SessionStage, TokenType, TokenV1};
 use crate::settings::LastAccess;
 use crate::token::LoginModes;
 use crate::token::push::uses_privacyidea_app;
@@ -197,7 +197,7 @@ impl SelfServiceAction for ShowAccount {
             user: session.user.clone(),
             stage: session.record.stage,
             tokens: own_tokens(cx, session)?,
-            second_factors: session.second_factors(cx).map(|tokens| to_own_tokens(cx, tokens))?,
+            second_factors: session.second_factors(cx).map(|tokens| to_own_tokens(cx, session, tokens))?,
             types: TokenType::ALL.iter().copied().filter(is_offered).collect(),
             advertised_actions: actions
                 .iter()
@@ -257,14 +257,18 @@ impl SelfServiceAction for AuthorizeActivityView {
 /// Returns the user's tokens. Unpaired devices are hidden until the user has verified a second factor.
 fn own_tokens(cx: &mut Context<'_>, session: &Session) -> Result<Vec<OwnToken>, Stop> {
     let tokens = session.tokens(cx)?;
-    let mut all = to_own_tokens(cx, tokens);
+    let mut all = to_own_tokens(cx, session, tokens);
     if session.record.confirmed_at.is_none() && session.needs_step_up(cx)? {
         all.retain(|token| token.pairing_state.is_none() || token.is_pending);
     }
     Ok(all)
 }
 
-fn to_own_tokens(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> Vec<OwnToken> {
+fn to_own_tokens(
+    cx: &mut Context<'_>,
+    session: &Session,
+    tokens: Vec<(Serial, Arc<TokenV1>)>,
+) -> Vec<OwnToken> {
     let mut all = Vec::new();
     for (serial, token) in tokens {
         let Some(mut row) = row_without_owner(cx, &serial) else { continue };
@@ -282,7 +286,7 @@ fn to_own_tokens(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> V
             pairing_state: rules.pending_state(&token.info).map(str::to_owned),
             is_unconfirmed: is_unverified(&token.info),
             is_pending: is_pending(&token),
-            unusable_reason: unusable_reason(cx, &serial, &token),
+            unusable_reason: unusable_reason(cx, session, &serial, &token),
             has_pin: token.pin != Pin::Unset,
             codes_left: rules.codes_left(&cx.view.usage(&serial)),
         });
@@ -290,13 +294,14 @@ fn to_own_tokens(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> V
     all
 }
 
-/// Returns the reason a token cannot be used in self-service. A token with invalid limits is treated as disabled.
+/// Returns the reason a token cannot be used in this session. A token with invalid limits is treated as disabled.
 pub(super) fn unusable_reason(
     cx: &mut Context<'_>,
+    session: &Session,
     serial: &Serial,
     token: &TokenV1,
 ) -> Option<UnusableReason> {
-    let usage_context = UsageContext { now: cx.facts.now, realm: None, entry: EntryPoint::Portal };
+    let usage_context = UsageContext { now: cx.facts.now, realm: None, entry: session.kind.entry() };
     find_unusable_reason(token, &cx.view.usage(serial), usage_context)
         .unwrap_or(Some(UnusableReason::Inactive))
 }

@@ -6,9 +6,10 @@ use crate::audit::account::account_of;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status;
-use crate::decide::directory::user::{KnownUser, UserParams, identify_user, tokens_of};
+use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::forward_server::is_forwarded;
+use crate::decide::login::grant::{Evidence, Grant, lasting_objection};
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership, has_factor_in_realm};
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::rights::allows;
@@ -20,7 +21,7 @@ use crate::decision::{LoginSubject, Refusal, Stop, required};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::value::IntOrDuration;
-use crate::record::{Key, Record, SessionStage, SessionV1, TokenType, TokenV1, TrustLevel};
+use crate::record::{Key, SessionStage, SessionV1, TokenType, TokenV1, TrustLevel};
 use crate::secret::SecretText;
 use crate::user::{Serial, TransactionId};
 
@@ -81,7 +82,7 @@ impl<E: SelfServiceAction> Request for InSession<E> {
         } else {
             session.record.stage == SessionStage::Complete || action.is_allowed_at(session.record.stage)
         };
-        if !is_allowed {
+        if !is_allowed || session.kind == SessionKind::Oidc {
             return Err(Refusal::NoSession.into());
         }
         let reply = action.run(cx, &mut session)?;
@@ -92,15 +93,17 @@ impl<E: SelfServiceAction> Request for InSession<E> {
 
 #[derive(Debug)]
 pub struct Session {
-    pub(super) user: KnownUser,
+    pub(crate) user: KnownUser,
     pub(super) kind: SessionKind,
     /// The session record. It is saved after the self-service action if it has changed.
     pub(super) record: SessionV1,
+    /// Set once this request has verified a second factor.
+    pub(crate) granted: Option<(Grant, Evidence)>,
     key: Key,
 }
 
 impl Session {
-    fn resume(
+    pub(crate) fn resume(
         cx: &mut Context<'_>,
         SessionCredential { kind, secret }: &SessionCredential,
     ) -> Result<Self, Stop> {
@@ -112,25 +115,7 @@ impl Session {
         if *kind == SessionKind::Userservice && *record.client != cx.facts.caller.client {
             return Err(Refusal::NoSession.into());
         }
-        let params = UserParams {
-            user: record.login.to_string(),
-            realm: Some(record.realm.to_string()),
-            res_conf: None,
-        };
-        let owns_session = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
-        let found = match identify_user(cx, &params)?.into_known_user() {
-            Ok(found) if found.as_ref().is_none_or(owns_session) => found,
-            // The login name alone can be ambiguous if the realm contains two Windows domains. The user specified the
-            // domain when signing in, so repeat the lookup in the session's resolver.
-            Ok(_) | Err(_) => {
-                let res_conf = Some(record.owner.resolver.resolver().to_string());
-                identify_user(cx, &UserParams { res_conf, ..params })?.into_known_user().ok().flatten()
-            }
-        };
-        let Some(user) = found.filter(owns_session) else {
-            let unavailable = Refusal::Unavailable("the resolver is unavailable".to_owned());
-            return Err(if cx.resolver_unavailable { unavailable } else { Refusal::NoSession }.into());
-        };
+        let user = sessions::find_user(cx, &record)?.ok_or(Refusal::NoSession)?;
         if !account_status::account_status_allows(cx, &user)? {
             return Err(Refusal::NoSession.into());
         }
@@ -143,12 +128,12 @@ impl Session {
         }
         cx.session = Some(key.clone());
         cx.subjects.insert(LoginSubject::User(user.owner.clone()));
-        Ok(Self { user, kind: *kind, record, key })
+        Ok(Self { user, kind: *kind, record, granted: None, key })
     }
 
-    fn save(self, cx: &mut Context<'_>) {
+    pub(crate) fn save(self, cx: &mut Context<'_>) {
         if sessions::get_unexpired(cx, &self.key).is_some_and(|stored| *stored != self.record) {
-            cx.view.put(self.key, Record::Session(Arc::new(self.record)));
+            sessions::update(cx, self.key, self.record);
         }
     }
 
@@ -233,7 +218,13 @@ impl Session {
         if self.record.stage == SessionStage::Invited {
             return Ok(Vec::new());
         }
-        second_factors(cx, &self.user, self.record.stage)
+        let mut accepted = Vec::new();
+        for (serial, token) in second_factors(cx, &self.user, self.record.stage)? {
+            if self.kind != SessionKind::Oidc || lasting_objection(cx, &self.user, &serial)?.is_none() {
+                accepted.push((serial, token));
+            }
+        }
+        Ok(accepted)
     }
 
     /// Returns one accessible token and records it in the audit row. Other users' tokens are reported as nonexistent.

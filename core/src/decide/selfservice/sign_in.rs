@@ -99,15 +99,19 @@ impl Request for ExplainedSignIn {
         if let Some(session) = self.0.decide(cx)? {
             return Ok(Ok(session));
         }
+        SignInFailure::explain(cx).map(Err)
+    }
+}
+
+impl SignInFailure {
+    pub(crate) fn explain(cx: &Context<'_>) -> Result<Self, Stop> {
         let is_outage =
             if cx.verified_subject.is_some() { cx.login.is_outage() } else { outage::affects_sign_in(cx)? };
-        Ok(Err(match account_status::reported_restriction(cx) {
-            Some(restriction) if restriction.implies_correct_password() => {
-                SignInFailure::Restricted(restriction)
-            }
-            _ if is_outage => SignInFailure::Unavailable,
-            _ => SignInFailure::Undisclosed,
-        }))
+        Ok(match account_status::reported_restriction(cx) {
+            Some(restriction) if restriction.implies_correct_password() => Self::Restricted(restriction),
+            _ if is_outage => Self::Unavailable,
+            _ => Self::Undisclosed,
+        })
     }
 }
 
@@ -126,6 +130,12 @@ fn is_regular_user(user: &KnownUser) -> bool {
 }
 
 impl SignInFields {
+    /// Returns the user if the login's application admits them and the password is correct.
+    pub(crate) fn check_at_application(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
+        let realm = cx.login.application().map(|found| found.record.realm.to_string());
+        Ok(Self { realm, ..self.clone() }.authenticate(cx, EntryPoint::Oidc, false)?.map(|(user, _)| user))
+    }
+
     fn authenticate(
         &self,
         cx: &mut Context<'_>,
@@ -142,7 +152,9 @@ impl SignInFields {
         };
         let login_user = LoginUser::known(user.clone());
         let Some(admission) = admit(cx, auth, (&login_user).into())? else {
-            if cx.login.failure == Some(FailureReason::AccountExpired) && entry == EntryPoint::Portal {
+            if cx.login.failure == Some(FailureReason::AccountExpired)
+                && matches!(entry, EntryPoint::Portal | EntryPoint::Oidc)
+            {
                 // The sign-in fails regardless of the password. The result of the password check only determines
                 // whether the portal shows the reason.
                 password::verify(cx, &user, self.password.expose())?;
@@ -155,6 +167,11 @@ impl SignInFields {
         if !password::verify(cx, &user, self.password.expose())?.is_correct() {
             account_status::record_password_failure(cx, &user);
             return Ok(None);
+        }
+        // No self-service policy can waive an application's second factor or supply one.
+        if !entry.is_self_service() {
+            append_audit_detail(cx, SECOND_FACTOR_NEEDED);
+            return Ok(Some((user, AuthLevel::AwaitingFactor)));
         }
         // The login page must know whether MFA is required before the user is known, so this cannot vary by user.
         let requires_mfa = allows(cx, PolicyTarget::default(), MFA_LOGIN.name)?;

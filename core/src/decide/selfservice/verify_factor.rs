@@ -14,7 +14,7 @@ use crate::decide::challenge::{ChallengeReply, StoredChallenge, TokenToChallenge
 use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::forward_learn;
-use crate::decide::login::forward_server::{is_forwarded, try_forward_without_token};
+use crate::decide::login::forward_server::{is_forwarded, require_second_factor, try_forward_without_token};
 use crate::decide::login::grant::admit;
 use crate::decide::login::transaction::{ChallengeStatus, status};
 use crate::decide::login::validate::{Check, UsedToken, Verdict};
@@ -156,7 +156,9 @@ impl SelfServiceAction for VerifyFactor {
             }
             VerifyStep::CollectPhoneResponse => collect_phone_response(cx, session, &tokens, transaction)?,
         };
+        let evidence = verdict.evidence().cloned();
         let verdict = verdict.conclude(cx, &admission)?;
+        session.granted = verdict.grant().zip(evidence);
         let mut outcome = VerifyOutcome {
             accepted: verdict.accepted(),
             is_outage: cx.login.is_outage(),
@@ -168,7 +170,7 @@ impl SelfServiceAction for VerifyFactor {
         }
         if verdict.accepted() {
             session.confirm(cx);
-            if session.record.stage == SessionStage::Password {
+            if session.record.stage == SessionStage::Password && session.kind != SessionKind::Oidc {
                 session.record.stage = SessionStage::Complete;
                 outcome.new_session = Some(session.reissue(cx)?);
             }
@@ -263,10 +265,11 @@ impl VerifyFactor {
     ) -> Result<Verdict, Stop> {
         let (mut to_challenge, mut options) = (Vec::new(), BTreeMap::new());
         let login = &session.user.login;
+        let place = cx.login.application().map_or("Selfservice", |found| found.name.as_str()).to_owned();
         for (serial, token) in tokens {
             let active_token =
                 TokenV1 { active: token.active || is_unverified(&token.info), ..TokenV1::clone(token) };
-            if let Some(reason) = unusable_reason(cx, serial, &active_token) {
+            if let Some(reason) = unusable_reason(cx, session, serial, &active_token) {
                 cx.record_failure_reason(reason.reason().unwrap_or(FailureReason::NoMatchingToken));
                 continue;
             }
@@ -280,7 +283,7 @@ impl VerifyFactor {
                 // and so would its response.
                 options.insert("challenge_type".to_owned(), "random".to_owned());
                 options.entry("data".to_owned()).or_insert_with(|| match self.purpose {
-                    VerifyPurpose::SignIn => format!("Selfservice Login Request\nUser: {login}"),
+                    VerifyPurpose::SignIn => format!("{place} Login Request\nUser: {login}"),
                     VerifyPurpose::Test | VerifyPurpose::Activate | VerifyPurpose::FinishOcra => {
                         format!(
                             "Test of a {} token\nSerial: {serial}\nUser: {login}",
@@ -321,6 +324,9 @@ impl VerifyFactor {
             let verdict = try_forward_without_token(cx, &session.user, &check)?.unwrap_or_default();
             if is_forwarded(cx, &session.user)? {
                 forward_learn::learn(cx, &session.user, &check, &verdict)?;
+            }
+            if session.kind == SessionKind::Oidc {
+                return require_second_factor(cx, &session.user, submitted, verdict);
             }
             return Ok(verdict);
         }

@@ -1,4 +1,4 @@
-//! Storage for self-service sessions.
+//! Storage for users' sessions.
 
 use std::sync::Arc;
 
@@ -6,15 +6,16 @@ use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
 use crate::context::{Context, SESSIONS_FORMAT_LEVEL, format_level};
-use crate::decide::directory::user::KnownUser;
-use crate::decision::Refusal;
+use crate::decide::directory::user::{KnownUser, UserParams, identify_user};
+use crate::decision::{Refusal, Stop};
 use crate::record::{EntryPoint, IndexKey, Key, Record, SessionStage, SessionV1};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
 /// Maximum sessions per user and stage; the oldest is evicted. Stages are counted separately, so that an attacker with
-/// only the password cannot evict signed-in sessions.
+/// only the password cannot evict signed-in sessions. So are those of OpenID Connect, because a password may be enough
+/// for a complete session in the portal.
 const SESSIONS_MAX: usize = 16;
 
 /// The kind of a session. Each kind has its own rules, so a secret is valid only for the kind it was issued for.
@@ -25,6 +26,8 @@ pub enum SessionKind {
     Portal,
     /// A one-time enrollment link.
     Link,
+    /// Single sign-on to applications. It allows no self-service.
+    Oidc,
 }
 
 impl SessionKind {
@@ -32,17 +35,23 @@ impl SessionKind {
         match self {
             Self::Userservice => EntryPoint::Userservice,
             Self::Portal | Self::Link => EntryPoint::Portal,
+            Self::Oidc => EntryPoint::Oidc,
         }
     }
 
     pub(crate) fn key(self, secret: &SecretText) -> Key {
+        Key::Session(self.id(secret))
+    }
+
+    pub(crate) fn id(self, secret: &SecretText) -> Arc<str> {
         let prefix = match self {
             Self::Userservice => "calls ",
             Self::Portal => "pages ",
             Self::Link => "link ",
+            Self::Oidc => "oidc ",
         };
         let hash = Sha256::new().chain_update(prefix).chain_update(secret.expose()).finalize();
-        Key::Session(HEXLOWER.encode(&hash).into())
+        HEXLOWER.encode(&hash).into()
     }
 }
 
@@ -86,16 +95,35 @@ pub(crate) fn issue(
     session: SessionV1,
 ) -> Result<IssuedSession, Refusal> {
     require_session_support(cx)?;
+    let issued = allocate(cx, kind, &session);
+    cx.view.put(kind.key(&issued.secret), Record::Session(Arc::new(session)));
+    Ok(issued)
+}
+
+/// Makes room for a session and generates its secret.
+pub(crate) fn allocate(cx: &mut Context<'_>, kind: SessionKind, session: &SessionV1) -> IssuedSession {
     let mut others = list_by_owner(cx, &session.owner);
-    others.retain(|(_, other)| other.stage == session.stage);
+    others.retain(|(key, other)| {
+        other.stage == session.stage
+            && matches!(cx.view.get(key), Some(Record::OidcSession(_))) == (kind == SessionKind::Oidc)
+    });
     others.sort_by_key(|(_, other)| std::cmp::Reverse(other.expires_at));
     for (key, _) in others.into_iter().skip(SESSIONS_MAX - 1) {
         cx.view.delete(key);
     }
     let secret = SecretText::new(HEXLOWER.encode(&cx.random.bytes::<32>()));
-    let expires_at = session.expires_at;
-    cx.view.put(kind.key(&secret), Record::Session(Arc::new(session)));
-    Ok(IssuedSession { secret, expires_at })
+    IssuedSession { secret, expires_at: session.expires_at }
+}
+
+/// Replaces the part that all kinds of session have in common.
+pub(crate) fn update(cx: &mut Context<'_>, key: Key, session: SessionV1) {
+    let record = if let Some(Record::OidcSession(mut stored)) = cx.view.get(&key) {
+        Arc::make_mut(&mut stored).base = Arc::new(session);
+        Record::OidcSession(stored)
+    } else {
+        Record::Session(Arc::new(session))
+    };
+    cx.view.put(key, record);
 }
 
 /// Ends the link to a token and the sessions opened from it, except the one that sent the request.
@@ -111,7 +139,11 @@ pub(crate) fn end_other_links(cx: &mut Context<'_>, owner: &Owner, serial: &Seri
 }
 
 pub(crate) fn get_unexpired(cx: &mut Context<'_>, key: &Key) -> Option<Arc<SessionV1>> {
-    let Some(Record::Session(session)) = cx.view.get(key) else { return None };
+    let session = match cx.view.get(key) {
+        Some(Record::Session(session)) => session,
+        Some(Record::OidcSession(session)) => session.base.clone(),
+        _ => return None,
+    };
     (cx.facts.now < session.expires_at).then_some(session)
 }
 
@@ -119,4 +151,25 @@ pub(crate) fn get_unexpired(cx: &mut Context<'_>, key: &Key) -> Option<Arc<Sessi
 pub(crate) fn list_by_owner(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Key, Arc<SessionV1>)> {
     let keys = cx.view.index(&IndexKey::SessionsOfOwner(owner.clone()));
     keys.into_iter().filter_map(|key| get_unexpired(cx, &key).map(|session| (key, session))).collect()
+}
+
+/// Looks up a session's user again. Returns `None` if the login is gone or belongs to someone else.
+pub(crate) fn find_user(cx: &mut Context<'_>, record: &SessionV1) -> Result<Option<KnownUser>, Stop> {
+    let params =
+        UserParams { user: record.login.to_string(), realm: Some(record.realm.to_string()), res_conf: None };
+    let owns_session = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
+    let found = match identify_user(cx, &params)?.into_known_user() {
+        Ok(found) if found.as_ref().is_none_or(owns_session) => found,
+        // The login name alone can be ambiguous if the realm contains two Windows domains. The user specified the
+        // domain when signing in, so repeat the lookup in the session's resolver.
+        Ok(_) | Err(_) => {
+            let res_conf = Some(record.owner.resolver.resolver().to_string());
+            identify_user(cx, &UserParams { res_conf, ..params })?.into_known_user().ok().flatten()
+        }
+    };
+    let user = found.filter(owns_session);
+    if user.is_none() && cx.resolver_unavailable {
+        return Err(Refusal::Unavailable("the resolver is unavailable".to_owned()).into());
+    }
+    Ok(user)
 }

@@ -3,6 +3,7 @@
 mod connection;
 pub(crate) mod consistency;
 mod keys;
+mod oidc;
 mod rules;
 pub(crate) mod status;
 mod test_login;
@@ -13,6 +14,7 @@ use std::sync::Arc;
 
 pub use crate::decide::rollout::application_users::Enrollment;
 pub use keys::{AddApplicationKey, AddedKey, RevokeApplicationKey, key_id};
+pub use oidc::OidcChange;
 pub use rules::{GroupChoice, ReplyChoice, format_last_day, parse_last_day, parse_methods};
 pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications, with_current_names};
 pub use test_login::TestApplication;
@@ -63,6 +65,7 @@ pub struct SetApplication {
     pub nas_identifier: Option<String>,
     pub allows_unsigned: Option<bool>,
     pub records_accounting: Option<bool>,
+    pub oidc: OidcChange,
     /// Lets dropped addresses and RADIUS clients log in under the policies alone.
     pub release: bool,
 }
@@ -73,6 +76,8 @@ pub struct ApplicationEntry {
     pub radius_clients: Vec<RadiusClientEntry>,
     /// The policies that can restrict or forward its logins.
     pub policies: Vec<(PolicyName, Narrowing)>,
+    /// For OpenID Connect, if the public URL is valid.
+    pub issuer: Option<String>,
     /// The revision at which the application was last committed, or 0.
     pub version: u64,
 }
@@ -84,6 +89,7 @@ impl ApplicationEntry {
         Self {
             radius_clients: clients.cloned().collect(),
             policies: narrowing_policies(configuration, &application),
+            issuer: application.oidc().and(configuration.oidc_issuer()).map(str::to_owned),
             version: version(cx, &application.name),
             application,
         }
@@ -113,11 +119,19 @@ impl Request for SetApplication {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SavedApplication, Stop> {
         let name = ApplicationName::from(self.name.trim());
-        let is_new = !cx.view.configuration().applications.contains_key(&name);
+        let before = cx.view.configuration();
+        let stored = before.applications.get(&name);
+        let is_new = stored.is_none();
         cx.note(name.as_str());
         let mut record = self.updated_record(cx, &name)?;
         cx.audit.realm = record.realm.as_str().into();
-        let secret = self.connect(cx, &name, &mut record, is_new)?;
+        if is_new && record.kind == ApplicationKind::Oidc && before.oidc_issuer().is_none() {
+            let problem = "OpenID Connect needs a public URL with https; set selfservice.url first";
+            return Err(Refusal::Conflict(problem.to_owned()).into());
+        }
+        // A client that stops being public gets its first key, like a new one.
+        let was_public = stored.is_some_and(|stored| stored.record.connection.is_public());
+        let secret = self.connect(cx, &name, &mut record, is_new || was_public)?;
         put(cx, &name, record);
         let after = check_change(cx, self.release)?;
         let application = find_application(&after, name.as_str())?;
@@ -168,7 +182,9 @@ impl SetApplication {
                 Refusal::Conflict(format!("application {name} has changed since you loaded it")).into()
             );
         }
-        self.apply_rules(cx, stored.as_ref().map(|stored| &*stored.record))
+        let mut record = self.apply_rules(cx, stored.as_ref().map(|stored| &*stored.record))?;
+        self.oidc.apply(cx, &mut record)?;
+        Ok(record)
     }
 }
 

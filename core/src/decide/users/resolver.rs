@@ -12,6 +12,7 @@ mod save;
 
 use crate::configuration::fields::resolver::implied_values;
 use crate::configuration::fields::secret_masking::resolver_syntax;
+use crate::decide::directory::subject;
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec, type_name};
 use crate::settings::masking::mask;
 use std::collections::BTreeMap;
@@ -162,6 +163,7 @@ impl Request for DelResolver {
             let text = format!("resolver {name} is still used by these realms: {}", realm_names.join(", "));
             return Err(Refusal::Conflict(text).into());
         }
+        subject::follow_deleted_resolver(cx, &spec);
         cx.view.delete(Key::Resolver(name));
         mark_modified(cx);
         cx.audit.success = true;

@@ -44,6 +44,11 @@ pub(super) struct StoredCredential {
     pub(super) origin: Option<String>,
 }
 
+/// Returns true if the registration showed that the passkey needs neither a username nor a password.
+pub(crate) fn works_alone(token: &TokenV1) -> bool {
+    StoredCredential::from_token(token).is_ok_and(|stored| stored.resident_key && stored.user_verified_at_reg)
+}
+
 impl StoredCredential {
     /// Fails if the credential is not registered yet or is corrupt.
     pub(super) fn from_token(token: &TokenV1) -> Result<Self, TokenError> {

@@ -9,6 +9,7 @@ use crate::context::Context;
 use crate::decide::policy_lookup::{PolicyTarget, merged_list};
 use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::FIDO2_ORIGINS;
+use crate::record::TokenV1;
 
 /// The origins accepted in addition to `https://<rp_id>`.
 pub(super) struct Origins {
@@ -49,4 +50,10 @@ impl Origins {
         }
         Ok(origins)
     }
+}
+
+/// Returns true if the passkey belongs to another domain, so that no browser offers it at `url`.
+pub(crate) fn is_foreign_at(token: &TokenV1, url: &str) -> bool {
+    let page = origin::from_url(url).unwrap_or_default();
+    StoredCredential::from_token(token).is_ok_and(|stored| !origin::is_within_domain(&page, &stored.rp_id))
 }

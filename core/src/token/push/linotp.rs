@@ -123,7 +123,7 @@ pub(super) fn issue_challenge(
     let callback = Callback::from_policies(cx, trigger.token, (&PUSHTOKEN_CHALLENGE_URL, None), None)?;
     let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");
     // The app signs the text, so client-supplied transaction text must not be changed.
-    let is_client_text = trigger.auth.entry.is_login() && client_text(trigger).is_some();
+    let is_client_text = trigger.auth.entry.rules().is_relayed && client_text(trigger).is_some();
     let mut display = if is_client_text { text.to_owned() } else { append_origin(text, trigger) };
     display.truncate(display.floor_char_boundary(MESSAGE_MAX));
     let request = match (state(info), text.rsplit_once('@')) {

@@ -17,6 +17,7 @@ mod pairing;
 mod push_only;
 mod replay;
 mod separate_otp;
+mod single_sign_on;
 mod spraying;
 mod trust;
 mod waivers;
@@ -126,7 +127,7 @@ impl Site {
                 idempotency_key: check.idempotency_key,
                 ..RadiusLogin::default()
             }),
-            EntryPoint::Portal | EntryPoint::Userservice | EntryPoint::Admin => {
+            EntryPoint::Portal | EntryPoint::Userservice | EntryPoint::Admin | EntryPoint::Oidc => {
                 panic!("{entry:?} is not a login entry point")
             }
         };

@@ -23,6 +23,7 @@ pub(super) fn record() -> Record {
             radius_clients: vec!["gw".into()],
             keys: vec![ApplicationKeyV1 { hash: [7; 32], created_at: UnixMillis(300) }],
             networks: vec!["::1/128".into()],
+            oidc: Some(super::oidc::client()),
         },
         realm: "corp".into(),
         groups: vec![GroupV1 { resolver: "staff".into(), id: "42".into(), name: "vpn".into() }],

@@ -90,6 +90,7 @@ fn entry_point_encoding_is_stable() {
             ("userservice", EntryPoint::Userservice),
             ("admin", EntryPoint::Admin),
             ("plugin", EntryPoint::Plugin),
+            ("oidc", EntryPoint::Oidc),
         ],
     );
 }

@@ -1,6 +1,7 @@
 //! `/system/…Application`: manages applications. Tessera extension.
 
 pub(crate) mod listing;
+pub(crate) mod signing_keys;
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -32,7 +33,11 @@ const OPTIONS: &[Param] = &[
     optional("dry_run", Flag, "report the impact on the last week's logins, and store nothing"),
 ];
 const FIELDS: &[Param] = &[
-    optional("type", OneOf(&["radius", "pam", "api"]), "required for a new application; cannot be changed"),
+    optional(
+        "type",
+        OneOf(&["radius", "pam", "api", "oidc"]),
+        "required for a new application; cannot be changed",
+    ),
     optional("enabled", Flag, "a disabled application rejects every login"),
     optional("realm", Text, "realm of the users; defaults to the default realm"),
     optional("groups", List, "names, DNs or IDs of the groups that may log in; if empty, everyone"),
@@ -51,6 +56,11 @@ const FIELDS: &[Param] = &[
     optional("nas_identifier", Text, "match only RADIUS requests with this NAS-Identifier"),
     optional("allow_unsigned", Flag, "accept RADIUS requests without a Message-Authenticator"),
     optional("record_accounting", Flag, "write the start and end of RADIUS sessions to the audit log"),
+    optional("redirect_uris", List, "for `oidc`: the exact callback URLs, separated by spaces"),
+    optional("logout_uris", List, "for `oidc`: the URLs to which users may return after signing out"),
+    optional("public", Flag, "for `oidc`: the client has no secret and must use PKCE; revoke its keys first"),
+    optional("algorithm", OneOf(&["RS256", "ES256"]), "for `oidc`: signs ID tokens; defaults to `RS256`"),
+    optional("email_verified", Flag, "for `oidc`: vouch for the email addresses in the directory"),
     optional("new", Flag, "`true` to create only, `false` to update only"),
     optional("version", Number, "fail unless the application still has this version"),
 ];
@@ -80,13 +90,18 @@ struct SavedApplication<'a> {
 pub(crate) const SET: Doc = Doc::new("Adds or updates an application.", &[value::<SavedApplication<'_>>()])
     .notes(
         "Omitted parameters keep their current values. A new `radius` application gets a RADIUS client of the same \
-         name, unless it adopts `radius_clients`. The other types get a key, unless `address` suffices.",
+         name, unless it adopts `radius_clients`. The other types get a key, unless `address` suffices. For `oidc`, the \
+         key is the client secret; a `public` client gets one only when it becomes confidential.",
     )
     .with_params(&[NAME, FIELDS, OPTIONS]);
 
 pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
-    // Ignoring one of these would admit everyone, or every method.
-    if let Some((name, _)) = call.params.iter().find(|(name, _)| matches!(*name, "group" | "method")) {
+    // Ignoring one of these would admit everyone or every method, or keep an old URL.
+    if let Some((name, _)) = call
+        .params
+        .iter()
+        .find(|(name, _)| matches!(*name, "group" | "method" | "redirect_uri" | "logout_uri"))
+    {
         return Err(invalid_param(name, &format!("unknown parameter; use '{name}s'")).into());
     }
     let request = read(&mut call.params)?;

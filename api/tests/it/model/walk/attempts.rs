@@ -54,8 +54,11 @@ impl Walk {
         let mut classes: BTreeMap<Class, Vec<(Credential, Realm, Area)>> = BTreeMap::new();
         for credential in self.credentials() {
             for realm in self.model.config.realms.keys().copied() {
-                let areas: &[Area] =
-                    if realm == ADMIN_REALM { &[Area::Admin] } else { &[Area::Login, Area::SelfService] };
+                let areas: &[Area] = if realm == ADMIN_REALM {
+                    &[Area::Admin]
+                } else {
+                    &[Area::Login, Area::SelfService, Area::Oidc]
+                };
                 for &area in areas {
                     if let Some(claim) = self.claim(credential, realm, area) {
                         classes
@@ -86,7 +89,7 @@ impl Walk {
                 }
             }
         }
-        Ok(())
+        Box::pin(self.resume_session()).await
     }
 
     fn credentials(&mut self) -> Vec<Credential> {
@@ -219,6 +222,8 @@ impl Walk {
                 self.model.assignable_token(key, &attempt.claim).unwrap().clone(),
             );
         }
+        self.browsers
+            .extend(outcome.oidc_cookies.filter(|_| !was_forwarded).map(|cookies| (attempt.claim, cookies)));
         if let Some(cookie) = outcome.session_cookie {
             let proof = self.model.proof(&attempt.claim, justification);
             self.sessions.push(Session {
@@ -268,7 +273,7 @@ impl Walk {
         attempt.serial = token.map(|token| token.serial.clone()).unwrap_or_default();
         attempt.prefix = match token {
             _ if is_forwarded && self.random.one_in(2) => PIN,
-            _ if attempt.entry.area() == Area::SelfService
+            _ if matches!(attempt.entry.area(), Area::SelfService | Area::Oidc)
                 && attempt.entry != EntryPoint::UserserviceAuth =>
             {
                 ""

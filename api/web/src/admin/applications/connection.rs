@@ -11,7 +11,7 @@ use tessera_core::record::ApplicationKind;
 use tessera_core::secret::SecretText;
 
 use super::labels::{kind_label, warning};
-use super::{WRITE, task_page, url};
+use super::{WRITE, oidc, task_page, url};
 use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
 use crate::components::{Form, Icon, button};
@@ -31,6 +31,7 @@ impl Connection<'_> {
         let (language, name) = (self.ctx.language, self.entry.application.name.as_str());
         let title = match self.entry.application.record.kind {
             ApplicationKind::Radius => say!(language, "Shared secret for {name}", "Shared Secret für {name}"),
+            ApplicationKind::Oidc => say!(language, "Client secret for {name}", "Client-Secret für {name}"),
             ApplicationKind::Pam | ApplicationKind::Api => {
                 say!(language, "Key for {name}", "Schlüssel für {name}")
             }
@@ -67,8 +68,9 @@ impl Connection<'_> {
                         }
                     }
                 }
+                @if let Some(client) = application.oidc() { (oidc::facts(language, client)) }
                 @for key in keys {
-                    dt { (language.say("Key", "Schlüssel")) }
+                    dt { (language.say("Key", "Schlüssel")) @if application.oidc().is_some() { (language.say(" (secret)", " (Secret)")) } }
                     dd {
                         span.code { (key_id(key)) } " · " (self.ctx.timestamp(self.call, key.created_at).render_long(language))
                         @if may_write { " · " a href={ (page) "?ask=revoke&id=" (key_id(key)) } { (language.say("Revoke…", "Widerrufen…")) } }
@@ -79,7 +81,7 @@ impl Connection<'_> {
                     dd.code { (reply.attributes) }
                 }
             }
-            @if may_write && record.kind != ApplicationKind::Radius && keys.len() < 2 {
+            @if may_write && record.kind != ApplicationKind::Radius && !record.connection.is_public() && keys.len() < 2 {
                 (Form { action: &page, csrf: &self.ctx.csrf }.button("", "action", "add-key", language.say("Add a key", "Schlüssel hinzufügen")))
             }
         }
@@ -90,12 +92,13 @@ impl Connection<'_> {
         let urls: Vec<String> = members.into_values().map(|member| member.api_url).collect();
         html! {
             h2 { (language.say("Settings for the client", "Einstellungen für den Client")) }
-            @if self.entry.application.record.kind != ApplicationKind::Radius && urls.iter().any(|url| url.starts_with("http:")) {
+            @if matches!(self.entry.application.record.kind, ApplicationKind::Pam | ApplicationKind::Api) && urls.iter().any(|url| url.starts_with("http:")) {
                 (warning(language.say("Use HTTPS, or an attacker on the network can bypass authentication.",
                     "Verwenden Sie HTTPS, sonst kann ein Angreifer im Netz die Anmeldung umgehen.")))
             }
             @match self.entry.application.record.kind {
                 ApplicationKind::Radius => { (self.radius_settings(language, &urls)) }
+                ApplicationKind::Oidc => { (oidc::client_settings(language, self.entry)) }
                 ApplicationKind::Pam => {
                     pre.code { "auth required pam_tessera.so url=" (urls.join(",")) @if has_key { " key_file=" (KEY_FILE) } }
                     p.soft.small {

@@ -19,6 +19,9 @@ pub(super) const fn kind_label(language: Language, kind: ApplicationKind) -> &'s
         ApplicationKind::Radius => language.say("VPN or firewall (RADIUS)", "VPN oder Firewall (RADIUS)"),
         ApplicationKind::Pam => language.say("SSH or Linux login (PAM)", "SSH oder Linux-Anmeldung (PAM)"),
         ApplicationKind::Api => language.say("Web app or plug-in (HTTP)", "Web-App oder Plug-in (HTTP)"),
+        ApplicationKind::Oidc => {
+            language.say("Single sign-on (OpenID Connect)", "Single Sign-on (OpenID Connect)")
+        }
     }
 }
 
@@ -48,6 +51,9 @@ pub(super) fn rules(
             (say("a ", "einem ")) b { (say("second factor", "zweiten Faktor")) }
         }
         (say(".", " an."))
+        @if record.kind == ApplicationKind::Oidc && record.methods.as_ref().is_none_or(|all| all.contains(&TokenType::Fido2)) {
+            (say(" A passkey can replace both.", " Ein Passkey kann beides ersetzen."))
+        }
         @if record.first_factor == FirstFactor::Application {
             (say(" The application checks the first factor itself.", " Den ersten Faktor prüft die Anwendung selbst."))
         }

@@ -1,9 +1,9 @@
 //! Handlers for the portal's sign-in, sign-out and help pages.
 
 use http::StatusCode;
-use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
+use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decide::login::passkey::CheckPasskey;
 use tessera_core::decide::selfservice::session::SignOut;
@@ -24,9 +24,29 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     if !call.page_request.is_post {
         return form(&call, None).await;
     }
-    let params = &mut call.params;
+    let (credentials, error) = take_credentials(&mut call.params);
+    let request = SignIn { kind: SessionKind::Portal, credentials };
+    let (issued, stage) = match call.sign_in("login", request).await? {
+        Ok(session) => session,
+        Err(failure) => {
+            let (error, status) = explain(failure, error);
+            return Ok(form(&call, Some(&error)).await?.status(status).outcome(ReplyOutcome::Rejected));
+        }
+    };
+    let reply = if stage == SessionStage::Complete {
+        after_sign_in(&mut call).await?
+    } else {
+        // A challenge is recorded as a rejected login. Only a correct response counts as a success.
+        see_other(&format!("/selfservice/confirm?next={}", url_encode(next_url(&call))))
+            .outcome(ReplyOutcome::Rejected)
+    };
+    Ok(call.with_portal_cookie(reply, Some(&issued)))
+}
+
+/// Returns the submitted credentials, and the error to show if they are wrong.
+pub(crate) fn take_credentials(params: &mut Params) -> (Credentials, FormError) {
     let otp = params.take_secret("otp").unwrap_or_default();
-    let (credentials, error) = match params.take_secret("password") {
+    match params.take_secret("password") {
         Some(password) => {
             let login = params.get_owned("username").unwrap_or_default();
             (
@@ -47,29 +67,15 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
             }),
             FormError::Passkey,
         ),
-    };
-    let request = SignIn { kind: SessionKind::Portal, credentials };
-    let (issued, stage) = match call.sign_in("login", request).await? {
-        Ok(session) => session,
-        Err(failure) => {
-            let (error, status) = match failure {
-                SignInFailure::Undisclosed => (error, StatusCode::OK),
-                SignInFailure::Restricted(restriction) => {
-                    (FormError::Restricted(restriction), StatusCode::OK)
-                }
-                SignInFailure::Unavailable => (FormError::Outage, StatusCode::SERVICE_UNAVAILABLE),
-            };
-            return Ok(form(&call, Some(&error)).await?.status(status).outcome(ReplyOutcome::Rejected));
-        }
-    };
-    let reply = if stage == SessionStage::Complete {
-        after_sign_in(&mut call).await?
-    } else {
-        // A challenge is recorded as a rejected login. Only a correct response counts as a success.
-        see_other(&format!("/selfservice/confirm?next={}", url_encode(next_url(&call))))
-            .outcome(ReplyOutcome::Rejected)
-    };
-    Ok(call.with_portal_cookie(reply, Some(&issued)))
+    }
+}
+
+pub(crate) fn explain(failure: SignInFailure, undisclosed: FormError) -> (FormError, StatusCode) {
+    match failure {
+        SignInFailure::Undisclosed => (undisclosed, StatusCode::OK),
+        SignInFailure::Restricted(restriction) => (FormError::Restricted(restriction), StatusCode::OK),
+        SignInFailure::Unavailable => (FormError::Outage, StatusCode::SERVICE_UNAVAILABLE),
+    }
 }
 
 /// Redirects after sign-in, or starts TOTP enrollment if the user has no tokens.
@@ -84,17 +90,18 @@ async fn after_sign_in(call: &mut Call) -> Result<Reply, Failure> {
 async fn form(call: &Call, error: Option<&FormError>) -> Result<Reply, Failure> {
     public_page(call, &|viewer, login_page| {
         let realms: Vec<&str> = login_page.realms.iter().flatten().map(RealmName::as_str).collect();
-        let passkey = login_page.passkey.as_ref().map(|challenge| {
-            let request = json!({ "challenge": challenge.challenge, "rpId": challenge.rp_id, "userVerification": challenge.user_verification });
-            (request.to_string(), challenge.challenge.as_str())
-        });
         let page = PasswordStep {
+            address: "/selfservice/login",
             login: call.params.text("username").unwrap_or_default(),
             next: next_url(call),
             realms: &realms,
-            realm: call.params.non_empty("realm").or(login_page.default_realm.as_ref().map(RealmName::as_str)).unwrap_or_default(),
+            realm: call
+                .params
+                .non_empty("realm")
+                .or(login_page.default_realm.as_ref().map(RealmName::as_str))
+                .unwrap_or_default(),
             has_code_field: login_page.requires_mfa && login_page.has_code_field,
-            passkey: passkey.as_ref().map(|(request, transaction)| (request.as_str(), *transaction)),
+            passkey: login_page.passkey.as_ref(),
             error,
         };
         page.render(viewer)

@@ -1,7 +1,9 @@
 //! Renders the sign-in steps, the enrollment link pages and the help page.
 
 use maud::{Markup, html};
+use serde_json::json;
 use tessera_api_http::say;
+use tessera_core::decide::login::passkey::PasskeyChallenge;
 
 use crate::components::form::dropdown;
 use crate::components::{Icon, field, hidden_input};
@@ -9,25 +11,30 @@ use crate::selfservice::layout::{FormError, HOME, Layout, PortalPage, Viewer, er
 use crate::selfservice::second_factor::view::{FactorForm, passkey_errors};
 use crate::selfservice::token::view::TokenCard;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct PasswordStep<'a> {
+    pub(crate) address: &'a str,
     pub(crate) login: &'a str,
     pub(crate) next: &'a str,
     /// Selectable realms; empty to hide the selector.
     pub(crate) realms: &'a [&'a str],
     pub(crate) realm: &'a str,
     pub(crate) has_code_field: bool,
-    /// The passkey assertion request and its transaction ID.
-    pub(crate) passkey: Option<(&'a str, &'a str)>,
+    pub(crate) passkey: Option<&'a PasskeyChallenge>,
     pub(crate) error: Option<&'a FormError>,
 }
 
 impl PasswordStep<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
         let realms: Vec<(&str, &str)> = self.realms.iter().map(|realm| (*realm, *realm)).collect();
+        let passkey = self.passkey.map(|PasskeyChallenge { challenge, rp_id, user_verification, .. }| {
+            let request =
+                json!({ "challenge": challenge, "rpId": rp_id, "userVerification": user_verification });
+            (request.to_string(), challenge.as_str())
+        });
         let body = html! {
             div.card.form-card {
-                form.question method="post" action="/selfservice/login" {
+                form.question method="post" action=(self.address) {
                     (error_note(viewer, self.error)) (hidden_input("next", self.next))
                     (field("username", viewer.say("Username", "Benutzername"), "", None, &html! {
                         input.input #username type="text" name="username" value=(self.login) autocomplete="username webauthn"
@@ -43,9 +50,9 @@ impl PasswordStep<'_> {
                     @if realms.len() > 1 { (field("realm", viewer.say("Realm", "Bereich"), "", None, &dropdown("realm", &realms, self.realm))) }
                     button.button.main.wide { (viewer.say("Sign in", "Anmelden")) }
                 }
-                @if let Some((request, transaction)) = self.passkey {
+                @if let Some((request, transaction)) = passkey {
                     p.or { span { (viewer.say("or", "oder")) } }
-                    form.question method="post" action="/selfservice/login" data-sign=(request) data-anybody {
+                    form.question method="post" action=(self.address) data-sign=(request) data-anybody {
                         (hidden_input("next", self.next)) (hidden_input("transaction", transaction)) (hidden_input("otp", "")) (passkey_errors(viewer))
                         button.button.wide { (Icon::Fingerprint) (viewer.say("Use my passkey", "Passkey verwenden")) }
                     }
@@ -70,12 +77,26 @@ pub(crate) struct MfaStep<'a> {
     pub(crate) preferred_token: Option<TokenCard>,
     pub(crate) factor_form: Option<FactorForm>,
     pub(crate) other_tokens: Vec<TokenCard>,
-    pub(crate) may_resync: bool,
     pub(crate) error: Option<FormError>,
 }
 
 impl MfaStep<'_> {
-    pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
+    pub(crate) const fn has_method(&self) -> bool {
+        self.preferred_token.is_some() || self.factor_form.is_some()
+    }
+
+    pub(crate) fn portal_links(&self, viewer: Viewer<'_>, may_resync: bool) -> Markup {
+        html! {
+            @if may_resync { li { a href="/selfservice/refused" { (viewer.say("My codes don’t work", "Meine Codes werden abgelehnt")) } } }
+            li { a href="/selfservice/help" {
+                @if self.has_method() { (viewer.say("I can’t use any of these", "Ich habe nichts davon bei mir")) }
+                @else { (viewer.say("Contact the help desk", "Helpdesk kontaktieren")) }
+            } }
+        }
+    }
+
+    /// `links` are the list items that follow the other methods.
+    pub(crate) fn render(&self, viewer: Viewer<'_>, links: &Markup) -> PortalPage {
         let name = self.name;
         let lead = match self.is_step_up {
             true => viewer
@@ -111,11 +132,7 @@ impl MfaStep<'_> {
             }
             ul.else {
                 @for method in &self.other_tokens { li { (method_button(method, "plain link")) } }
-                @if self.may_resync { li { a href="/selfservice/refused" { (viewer.say("My codes don’t work", "Meine Codes werden abgelehnt")) } } }
-                li { a href="/selfservice/help" {
-                    @if self.preferred_token.is_none() && self.factor_form.is_none() { (viewer.say("Contact the help desk", "Helpdesk kontaktieren")) }
-                    @else { (viewer.say("I can’t use any of these", "Ich habe nichts davon bei mir")) }
-                } }
+                (links)
             }
         };
         PortalPage::new(

@@ -5,11 +5,13 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::svg_uri;
 use tessera_core::decide::challenge::ChallengeReply;
+use tessera_core::decide::oidc::request::BrowserRequest;
+use tessera_core::decide::oidc::sign_in::{InSignIn, Progress};
 use tessera_core::decide::selfservice::account::OwnToken;
+use tessera_core::decide::selfservice::session::SelfServiceAction;
 use tessera_core::decide::selfservice::verify_factor::{
     PollChallenges, VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep, responds_out_of_band,
 };
-use tessera_core::decide::stored::sessions::IssuedSession;
 use tessera_core::record::TokenType;
 use tessera_core::token::Attribute;
 
@@ -26,27 +28,55 @@ pub(crate) struct OpenChallenge {
 
 pub(crate) enum Step {
     /// The factor was accepted. Holds the new session secret, if one was issued.
-    Accepted(Option<IssuedSession>),
+    Accepted(Progress),
     /// Show the form again, with a challenge or an error.
     Prompt(Option<OpenChallenge>, Option<FormError>),
+}
+
+/// What a factor is verified for.
+#[derive(Clone, Copy)]
+pub(crate) enum Flow<'a> {
+    PortalSignIn,
+    TokenTest,
+    Oidc(&'a BrowserRequest),
+}
+
+impl Flow<'_> {
+    pub(crate) async fn run<E: SelfServiceAction + 'static>(
+        self,
+        call: &Call,
+        action: E,
+    ) -> Result<(E::Reply, Progress), Failure> {
+        let name = match self {
+            Self::PortalSignIn => "login",
+            Self::TokenTest => "verify",
+            Self::Oidc(request) => {
+                return call.run_as_action("oidc/login", InSignIn(request.clone(), action)).await;
+            }
+        };
+        Ok((call.run_in_session(name, action).await?, Progress::default()))
+    }
+
+    pub(crate) async fn has_open_challenge(self, call: &Call) -> Result<bool, Failure> {
+        let (poll, _) =
+            self.run(call, PollChallenges { is_sign_in: true, ..PollChallenges::default() }).await?;
+        Ok(poll.challenges.iter().any(|status| status.open))
+    }
 }
 
 /// Runs the submitted action against `token`, or against any token if it is `None`.
 pub(crate) async fn run_step(
     call: &mut Call,
-    purpose: VerifyPurpose,
+    flow: Flow<'_>,
     action: &str,
     token: Option<&OwnToken>,
 ) -> Result<Step, Failure> {
-    let name = if purpose == VerifyPurpose::SignIn { "login" } else { "verify" };
+    let purpose = if matches!(flow, Flow::TokenTest) { VerifyPurpose::Test } else { VerifyPurpose::SignIn };
     let otp = call.params.take_secret("otp").filter(|otp| !otp.expose().is_empty());
     let (pin, transaction) = (call.params.take_secret("pin"), call.params.get_owned("transaction"));
     let is_passkey = token.is_some_and(|token| token.effective_type == TokenType::Fido2);
     let poll = || {
-        call.run_in_session(
-            name,
-            PollChallenges { transaction: transaction.clone(), offline: false, is_sign_in: true },
-        )
+        flow.run(call, PollChallenges { transaction: transaction.clone(), offline: false, is_sign_in: true })
     };
     let (step, mut error) = match (action, otp) {
         ("ask", _) if token.is_some_and(OwnToken::needs_challenge) => {
@@ -57,7 +87,7 @@ pub(crate) async fn run_step(
             if is_passkey { FormError::Passkey } else { FormError::WrongCode },
         ),
         ("answer", None) if transaction.is_some() => (
-            poll().await?.phone_has_responded.then_some(VerifyStep::CollectPhoneResponse),
+            poll().await?.0.phone_has_responded.then_some(VerifyStep::CollectPhoneResponse),
             FormError::Pending,
         ),
         _ => return Ok(Step::Prompt(None, None)),
@@ -71,12 +101,12 @@ pub(crate) async fn run_step(
         } else {
             verification.serial = token.map(|token| token.row.serial.to_string());
         }
-        match call.run_in_session(name, verification).await {
-            Ok(VerifyOutcome { accepted: true, new_session: issued, .. }) => {
-                return Ok(Step::Accepted(issued));
+        match flow.run(call, verification).await {
+            Ok((VerifyOutcome { accepted: true, new_session, .. }, Progress { session, exit })) => {
+                return Ok(Step::Accepted(Progress { session: session.or(new_session), exit }));
             }
-            Ok(VerifyOutcome { is_outage: true, .. }) => error = FormError::Outage,
-            Ok(outcome) => {
+            Ok((VerifyOutcome { is_outage: true, .. }, _)) => error = FormError::Outage,
+            Ok((outcome, _)) => {
                 if let Some(challenge) = outcome.prompt.and_then(|prompt| prompt.challenge) {
                     return Ok(Step::Prompt(Some(OpenChallenge::from_reply(&challenge)), None));
                 }
@@ -87,7 +117,7 @@ pub(crate) async fn run_step(
     if transaction.is_none() || is_passkey {
         return Ok(Step::Prompt(None, Some(error)));
     }
-    Ok(match poll().await?.challenges.into_iter().find(|status| status.open) {
+    Ok(match poll().await?.0.challenges.into_iter().find(|status| status.open) {
         Some(status) => Step::Prompt(
             Some(OpenChallenge {
                 transaction: status.transaction_id.to_string(),
@@ -186,6 +216,7 @@ impl PortalContext {
             && token.token_type != TokenType::Fido2;
         FactorForm {
             address: method.verify_url(),
+            poll_url: "/selfservice/waiting".to_owned(),
             name: method.name(self.language).to_owned(),
             serial: method.serial,
             transaction: open.map(|open| open.transaction).unwrap_or_default(),

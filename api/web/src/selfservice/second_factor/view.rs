@@ -36,6 +36,8 @@ pub(crate) enum FactorInput {
 #[derive(Clone, Debug)]
 pub(crate) struct FactorForm {
     pub(crate) address: String,
+    /// The URL that reports whether the phone has responded.
+    pub(crate) poll_url: String,
     /// Serial of the token to verify; empty to accept any of the user's tokens.
     pub(crate) serial: String,
     pub(crate) transaction: String,
@@ -52,9 +54,9 @@ impl FactorForm {
     pub(crate) fn render(&self, viewer: Viewer<'_>, button: &str) -> Markup {
         let (mut wait, mut get_options, mut create_options, mut action) = (None, None, None, "answer");
         match &self.input {
-            FactorInput::Phone { .. } => wait = Some("/selfservice/waiting".to_owned()),
+            FactorInput::Phone { .. } => wait = Some(self.poll_url.clone()),
             FactorInput::Pairing(serial) => {
-                (wait, action) = (Some(format!("/selfservice/waiting?serial={}", url_encode(serial))), "ask");
+                (wait, action) = (Some(format!("{}?serial={}", self.poll_url, url_encode(serial))), "ask");
             }
             FactorInput::Passkey(request) => get_options = Some(request),
             FactorInput::NewPasskey(options) => (create_options, action) = (Some(options), "register"),

@@ -14,7 +14,7 @@ use tessera_core::state::StateRead as _;
 
 use super::view::TestLoginPage;
 use crate::brand::Brand;
-use crate::selfservice::layout::{PortalLayout, Viewer};
+use crate::selfservice::layout::{Navigation, PortalLayout, Viewer};
 
 /// LinOTP's test pages. All but the first three ask for the PIN and issue a challenge.
 pub(crate) const PATHS: [&str; 8] = [
@@ -87,7 +87,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
         PortalLayout {
             brand: Brand::load(&call.shared.node.configuration()),
             site: "Tessera",
-            is_standalone: true,
+            navigation: Navigation::None,
             ..PortalLayout::default()
         }
         .page(viewer, &page.render(viewer)),

@@ -10,7 +10,7 @@ use crate::decide::stored::message_quota::Quota;
 use crate::message::RecipientProblem;
 use crate::record::{ApplicationKind, EntryPoint, FirstFactor, TokenType};
 use crate::token::push::uses_privacyidea_app;
-use crate::token::{Proof, TokenError};
+use crate::token::{Proof, TokenError, fido2};
 
 impl TokenChecker<'_> {
     pub(super) fn assume_correct(
@@ -27,6 +27,13 @@ impl TokenChecker<'_> {
             && !ApplicationKind::Radius.can_carry(source.token_type)
         {
             return Err(TokenError::Unusable("RADIUS cannot carry its response").into());
+        }
+        let is_oidc = self.login.auth.entry == EntryPoint::Oidc;
+        if is_oidc
+            && cx.view.configuration().oidc_issuer().is_some_and(|url| fido2::is_foreign_at(source, url))
+        {
+            self.skip_reason = Some(FailureReason::MethodNotAllowed);
+            return Err(TokenError::Unusable("the public URL is outside its domain").into());
         }
         if candidate.target.is_some() && uses_privacyidea_app(&source.info) {
             return Err(TokenError::Unusable("the app polls only for the prompts of its own token").into());
@@ -54,7 +61,12 @@ impl TokenChecker<'_> {
             && self.uses_password()
             && !self.pin_check.accepts_exact_password(cx, self.login.submitted.expose())?
         {
-            return Ok(CheckResult::Invalid);
+            match cx.assumption() {
+                Some(assumption) if is_oidc && fido2::works_alone(candidate.token) => {
+                    assumption.first_factor = None;
+                }
+                _ => return Ok(CheckResult::Invalid),
+            }
         }
         let needs_pin =
             self.pin_check.uses_token_pin(candidate.token) && has_pin(cx, candidate.serial, candidate.token)?;

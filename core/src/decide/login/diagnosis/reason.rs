@@ -128,6 +128,7 @@ impl DiagnosisReason {
             R::ClientNotAuthorized
             | R::NotInGroup
             | R::NotInRealm
+            | R::UnstableUserId
             | R::NoApplication
             | R::ApplicationDisabled
             | R::ApplicationKeyRequired => Self::UserForbidden,

@@ -82,7 +82,12 @@ impl<'a> SimulatedLogin<'a> {
             client: named.map(|_| found.cloned().map_or(LoginClient::InvalidKey, LoginClient::Application)),
             nas: client.nas.or_else(|| gateway?.nas),
             method: *method,
-            check: Check { user: user.clone(), pass: Some(INPUT.into()), ..Check::default() },
+            check: Check {
+                user: user.clone(),
+                pass: Some(INPUT.into()),
+                source: found.map(|found| found.http_entry_point().into()).unwrap_or_default(),
+                ..Check::default()
+            },
             radius,
         })
     }
@@ -116,8 +121,10 @@ impl<'a> SimulatedLogin<'a> {
         let user = user.resolution;
         let (mut tokens, mut others, mut rules) = (Vec::new(), Vec::new(), Vec::new());
         let mut recipient_problems = BTreeMap::new();
-        if matches!(&self.client, Some(LoginClient::Application(found)) if !found.record.is_reachable()) {
-            let outcome = Refusal::Conflict("the application has no connection".to_owned()).into();
+        if let Some(LoginClient::Application(found)) = &self.client
+            && let Err(problem) = found.check_reachable(self.configuration.oidc_issuer())
+        {
+            let outcome = Refusal::Conflict(problem.to_owned()).into();
             return Ok(Report { outcome, user, application, tokens, recipient_problems, rules });
         }
         for serial in serials {
@@ -185,7 +192,10 @@ fn acceptance(cx: &mut Context<'_>, seen: &Assumption, serial: Option<Serial>) -
         Some(TokenType::Pw) => replaces_factor || first_factor.is_none(),
         source => source.is_some_and(is_second_factor),
     };
-    let factors = u8::from(first_factor.is_some()) + u8::from(adds_factor);
+    // OpenID Connect waives the password only for a passkey that verifies the user itself.
+    let verifies_user = method == Some(TokenType::Fido2)
+        && cx.login.application().is_some_and(|found| found.oidc().is_some());
+    let factors = u8::from(first_factor.is_some() || verifies_user) + u8::from(adds_factor);
     Acceptance { first_factor, methods: Vec::from_iter(method), factors, rule }
 }
 

@@ -1,5 +1,6 @@
 //! Changes to an application's connection: its RADIUS clients, addresses and first key.
 
+use super::oidc::NOT_FOR_OIDC;
 use super::{SetApplication, conflict, keys};
 use crate::context::{Context, Request as _};
 use crate::decide::login::radius::find_radius_client;
@@ -55,6 +56,9 @@ impl SetApplication {
             Some("") => record.connection.networks.clear(),
             Some(_) if record.kind == ApplicationKind::Radius => {
                 return Err(Refusal::invalid("addresses", "belong to the application's RADIUS clients"));
+            }
+            Some(_) if record.kind == ApplicationKind::Oidc => {
+                return Err(Refusal::invalid("address", NOT_FOR_OIDC));
             }
             Some(text) => record.connection.networks = parse_networks(text)?,
         }

@@ -100,6 +100,11 @@ pub(super) fn add(
     connection: &mut ConnectionV1,
     supplied: Option<&SecretText>,
 ) -> Result<AddedKey, Refusal> {
+    if connection.is_public() {
+        return Err(Refusal::Conflict(
+            "a public client has no secret; make it confidential first".to_owned(),
+        ));
+    }
     if connection.keys.len() >= KEYS_MAX {
         return Err(Refusal::Conflict(format!(
             "the application already has {KEYS_MAX} keys; revoke one first"

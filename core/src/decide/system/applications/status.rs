@@ -9,6 +9,7 @@ use crate::context::{Context, Request};
 use crate::decide::directory::groups::{self, GroupList};
 use crate::decide::rights::granted_realms;
 use crate::decide::rollout::application_users::{Enrollment, count_enrolled};
+use crate::decide::system::issuer::{self, IssuerProblem};
 use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::USERLIST;
@@ -23,6 +24,7 @@ use crate::user::{ApplicationName, ResolverSpec};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ApplicationWarning {
     NoConnection,
+    Issuer(IssuerProblem),
     /// The older of two keys is still valid.
     RotationUnfinished,
     GracePeriod(UnixMillis),
@@ -32,6 +34,8 @@ pub enum ApplicationWarning {
     NoProvider(TokenType),
     /// The first factor is the password, which one of the realm's resolvers cannot check.
     NoPasswordCheck(ResolverSpec),
+    /// The same for OpenID Connect, where a passkey can replace the password.
+    OnlyPasskeys(ResolverSpec),
     EmptyGroup(GroupV1),
     MissingGroup(GroupV1),
     /// The directory is unavailable, or listed only some users or groups.
@@ -94,9 +98,10 @@ impl Request for CheckApplications {
 /// For a disabled application, only renamed groups are reported.
 pub(crate) fn warnings(
     cx: &mut Context<'_>,
-    Application { record, .. }: &Application,
+    application: &Application,
 ) -> Result<Vec<ApplicationWarning>, Stop> {
     use ApplicationWarning as Warning;
+    let record = &application.record;
     let mut found = Vec::new();
     let configuration = cx.view.configuration();
     let specs: &[ResolverSpec] =
@@ -105,6 +110,7 @@ pub(crate) fn warnings(
         return group_warnings(cx, record, specs);
     }
     found.extend((!record.is_reachable()).then_some(Warning::NoConnection));
+    found.extend(issuer::check(cx, application)?.into_iter().map(Warning::Issuer));
     found.extend((record.connection.keys.len() > 1).then_some(Warning::RotationUnfinished));
     found.extend(record.grace_until.filter(|end| cx.facts.now < *end).map(Warning::GracePeriod));
     let chosen = record.methods.as_deref().unwrap_or_default();
@@ -123,7 +129,9 @@ pub(crate) fn warnings(
     if record.first_factor == FirstFactor::Password {
         let sources = specs.iter().filter_map(|spec| configuration.sources.get(spec));
         let unable = sources.filter(|source| !checks_passwords(&source.definition));
-        found.extend(unable.map(|source| Warning::NoPasswordCheck(source.spec.clone())));
+        let warning =
+            if application.oidc().is_some() { Warning::OnlyPasskeys } else { Warning::NoPasswordCheck };
+        found.extend(unable.map(|source| warning(source.spec.clone())));
     }
     found.extend(group_warnings(cx, record, specs)?);
     Ok(found)

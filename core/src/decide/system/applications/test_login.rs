@@ -14,6 +14,7 @@ use crate::secret::SecretText;
 use crate::user::TransactionId;
 
 /// Runs a real login as the application. Policies see its first address, or the administrator's if it has none.
+/// For OpenID Connect, it checks both factors at once, and issues no session or code.
 #[derive(Clone, Debug)]
 pub struct TestApplication {
     pub name: String,
@@ -49,6 +50,12 @@ impl Request for TestApplication {
             };
             return TestRadiusClient(login).decide(cx);
         }
+        if application.oidc().is_some() {
+            application
+                .check_reachable(cx.view.configuration().oidc_issuer())
+                .map_err(|problem| Refusal::Conflict(problem.to_owned()))?;
+        }
+        let source = application.http_entry_point().into();
         let address = application.networks.first().map(|network| network.addr().to_string());
         cx.simulated_client = Some(address.unwrap_or_else(|| cx.facts.caller.client.as_str().to_owned()));
         cx.login.client = Some(LoginClient::Application(application));
@@ -56,6 +63,7 @@ impl Request for TestApplication {
             user: UserParams::login(&self.user),
             pass: Some(self.pass.clone()),
             transaction_id: self.state.clone(),
+            source,
             ..Check::default()
         };
         let verdict = Verdict { wait: None, ..check.decide(cx)? };

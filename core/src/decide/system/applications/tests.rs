@@ -1,3 +1,5 @@
+mod openid_connect;
+
 use serde_json::{Value, json};
 
 use super::*;

@@ -10,6 +10,7 @@ use crate::context::{Context, Request};
 use crate::decide::directory::groups;
 use crate::decide::directory::roster_search::{prefetch_rosters, roster};
 use crate::decide::login::autoenroll::parse_types;
+use crate::decide::system::issuer;
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::policy::catalogue::access::SystemRight;
@@ -82,6 +83,9 @@ pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, Stop>
     for (name, application) in configuration.applications.iter().filter(|(_, found)| found.record.enabled) {
         let record = &application.record;
         problems.extend((!record.is_reachable()).then(|| LoginProblem::NoConnection(name.clone())));
+        for problem in issuer::check(cx, application)? {
+            problems.push(LoginProblem::Issuer(name.clone(), problem));
+        }
         problems.extend(autoenrollment(&configuration, application));
         if application.is_push_only() && lacks_one_tap_push(&configuration, application) {
             problems.push(LoginProblem::NoOneTapPush(name.clone()));

@@ -3,6 +3,7 @@
 use crate::audit::AuditProblem;
 use crate::configuration::fields::ignored_settings::IgnoredSetting;
 use crate::configuration::fields::proxy::UnusedProxy;
+use crate::decide::system::issuer::IssuerProblem;
 use crate::policy::role::Holder;
 use crate::record::Channel;
 use crate::settings::security;
@@ -182,6 +183,7 @@ pub enum LoginProblem {
     },
     /// An enabled application has no key, address or RADIUS client to log in through.
     NoConnection(ApplicationName),
+    Issuer(ApplicationName, IssuerProblem),
     /// No policy lets one tap approve a login at a push-only application.
     NoOneTapPush(ApplicationName),
     /// At other clients, a password is enough to enroll a token that the application accepts.
@@ -308,6 +310,10 @@ impl Finding {
             Self::Login(LoginProblem::GracePeriod { .. }) => "application_grace_period",
             Self::Login(LoginProblem::EmptyGroup { .. }) => "application_group_empty",
             Self::Login(LoginProblem::NoConnection(_)) => "application_without_connection",
+            Self::Login(LoginProblem::Issuer(_, IssuerProblem::Missing)) => "oidc_issuer_missing",
+            Self::Login(LoginProblem::Issuer(_, IssuerProblem::Changed { .. })) => "oidc_issuer_changed",
+            Self::Login(LoginProblem::Issuer(_, IssuerProblem::PasskeyDomain(_))) => "oidc_passkey_domain",
+            Self::Login(LoginProblem::Issuer(_, IssuerProblem::ReusableUserIds(_))) => "oidc_user_ids",
             Self::Login(LoginProblem::NoOneTapPush(_)) => "application_push_confirmation",
             Self::Login(LoginProblem::Autoenrollment { .. }) => "application_autoenrollment",
             Self::PassOnUserNotFound => "pass_on_user_not_found",

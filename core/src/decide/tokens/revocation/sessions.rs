@@ -27,7 +27,7 @@ pub(super) enum LinkScope {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SignOutSummary {
-    /// The number of portal and `/userservice` sessions.
+    /// The number of portal, `/userservice` and OpenID Connect sessions.
     pub sessions: u32,
     pub links: u32,
     /// Whether the user's admin sessions were also ended.

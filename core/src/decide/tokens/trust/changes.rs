@@ -7,6 +7,7 @@ use super::{Factors, is_factor, is_supported, realms_of_token, required, store, 
 use crate::context::view::TokenChange;
 use crate::context::{Context, TokenIntent};
 use crate::decide::directory::known_logins::looked_up_users;
+use crate::decide::directory::subject;
 use crate::decide::reports::enrollment::awaits_first_use;
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decide::stored::sessions;
@@ -41,6 +42,9 @@ pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
         let mut factors = Factors::load(cx, &owner, login.as_deref());
         if factors.tokens.len() + gained.len() > 1 {
             factors.record_derived(cx, login.as_deref());
+        }
+        if !gained.is_empty() && cx.intent != TokenIntent::Undo {
+            subject::follow_new_token(cx, &owner, login.as_deref());
         }
         gained.sort_by_key(|(_, token)| token.created_at);
         for (serial, token) in gained {

@@ -14,6 +14,7 @@ use super::parameters::{
 use crate::configuration::fields::FieldType;
 use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::context::Context;
+use crate::decide::directory::subject;
 use crate::decision::{Refusal, Stop};
 use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
 use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, spec};
@@ -100,6 +101,7 @@ impl ResolverField {
         self.clear_secrets(&before, &mut after);
         let key = Key::Resolver(self.name.clone());
         if after.parameters.is_empty() {
+            subject::follow_deleted_resolver(cx, &spec(self.kind, self.name.as_str()));
             cx.view.delete(key);
         } else {
             cx.view.put(key, Record::Resolver(Arc::new(after)));

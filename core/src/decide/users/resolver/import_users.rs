@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::is_valid_name;
 use super::parameters::secret_identity;
 use crate::context::{Context, Request};
+use crate::decide::directory::subject;
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
@@ -14,9 +15,9 @@ use crate::import::normalize::is_formatted_number;
 use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
-use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Keyring, Purpose, SealError};
-use crate::user::ResolverName;
+use crate::user::{Owner, ResolverName};
 
 /// Replaces the users of a managed resolver, which is created if it does not exist.
 #[derive(Clone, Debug)]
@@ -64,6 +65,14 @@ impl Request for ImportUsers {
         ));
         if !self.dry_run && (counts != (0, 0, 0) || stored.is_empty()) {
             self.store(cx)?;
+            let resolver = spec(ResolverKind::Sql, self.resolver.as_str());
+            for (id, login) in deleted {
+                subject::follow_departure(
+                    cx,
+                    &Owner { resolver: resolver.clone(), user_id: id.as_str().into() },
+                    login,
+                );
+            }
         }
         cx.audit.success = true;
         Ok(diff)

@@ -6,6 +6,7 @@ use std::ops::ControlFlow;
 use super::{ResolverView, application_groups};
 use crate::context::{Context, CounterRule, Request, TokenIntent};
 use crate::decide::directory::outage::truncation;
+use crate::decide::directory::subject;
 use crate::decide::directory::{resolver_ref, search_resolver};
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::tokens::change_token;
@@ -16,7 +17,7 @@ use crate::decision::facts::LongList;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::IndexKey;
+use crate::record::{IndexKey, Key};
 use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver};
 use crate::user::{Owner, ResolverName, ResolverSpec, Serial, UserId};
 
@@ -47,6 +48,9 @@ pub(super) fn move_tokens(
     for (name, _) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(from)) {
         cx.view.depend_on(IndexKey::TokensInRealm(name.clone()));
     }
+    // An OpenID Connect subject takes a sixth of a token's space.
+    let subjects = cx.view.written_keys().filter(|key| matches!(key, Key::OidcSubject(_))).count();
+    let tokens_max = TOKENS_MAX.saturating_sub(subjects / 6);
     let (mut moving, mut total) = (Vec::<(Serial, UserId)>::new(), 0);
     cx.view.untracked_state().tokens("", &mut |serial, _, token, _| {
         if let Some(owner) = token.owner.filter(|owner| owner.resolver == *from.as_str()) {
@@ -54,10 +58,10 @@ pub(super) fn move_tokens(
             let id = UserId::from(owner.user_id.as_str());
             moving.extend(ids.map_or(Some(&id), |ids| ids.get(&id)).map(|id| (serial.into(), id.clone())));
         }
-        if moving.len() > TOKENS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        if moving.len() > tokens_max { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
-    if moving.len() > TOKENS_MAX {
-        let text = format!("cannot reassign more than {TOKENS_MAX} tokens at once");
+    if moving.len() > tokens_max {
+        let text = format!("cannot reassign more than {tokens_max} tokens at once");
         return Err(Refusal::Conflict(text).into());
     }
     cx.counter_rule = CounterRule::Unaffected;
@@ -75,7 +79,7 @@ pub(super) fn move_tokens(
         (resolver == from).then(|| Owner { resolver: to.clone(), user_id })
     };
     // These two share the rest of the transaction, and each record takes up to twice as much of it as a token.
-    let limit = (TOKENS_MAX - moving.len()) / 4;
+    let limit = (tokens_max - moving.len()) / 4;
     required::move_accounts(cx, from, limit, new_account);
     undo_journal::move_accounts(cx, limit, |token| {
         new_account(token.owner.as_ref().filter(|_| !gains_realms || !token.realms.is_empty())?)
@@ -93,6 +97,18 @@ pub(super) fn move_tokens(
         });
     }
     Ok(moved)
+}
+
+/// Call this before [`move_tokens`], which takes the rest of the transaction.
+pub(super) fn move_subjects(
+    cx: &mut Context<'_>,
+    from: &ResolverRef,
+    to: &ResolverSpec,
+    ids: &UserIdMap,
+) -> Result<(), Stop> {
+    let users = search_resolver(cx, from, &[])?.needed_to("compare users")?;
+    subject::follow_migration(cx, (&from.spec, to), &users, ids);
+    Ok(())
 }
 
 /// Maps user IDs between two resolvers by login. Lists each resolver's users once, regardless of the number of tokens.
@@ -157,6 +173,7 @@ impl Request for MigrateResolver {
             return Err(Refusal::Invalid("source and target must differ".to_owned()).about("to").into());
         }
         let ids = map_user_ids(cx, &from, &to)?;
+        move_subjects(cx, &from, &to.spec, &ids)?;
         let MoveCounts { tokens, total: scanned } = move_tokens(cx, &from.spec, &to.spec, Some(&ids))?;
         application_groups::migrate(cx, &from.spec, &to.spec, tokens < scanned)?;
         cx.note(&format!(

@@ -10,6 +10,8 @@ use crate::configuration::fields::resolver::{PROXY_CREDENTIALS, fields, implied_
 use crate::configuration::fields::{Field, Role, by_key, by_role};
 use crate::decision::{Refusal, Stop};
 use crate::record::{Parameter, ResolverKind, ResolverV1};
+use crate::resolver::resolver_name::mapped_column;
+pub(super) use crate::resolver::resolver_name::plain_text;
 use crate::secret::random::Random;
 use crate::secret::{Keyring, Purpose, Sealed, SecretText, constant_time_eq};
 use crate::settings::parse_bool;
@@ -63,14 +65,6 @@ fn account_parameter(kind: ResolverKind) -> &'static str {
 pub(super) struct PreviousResolver<'a> {
     pub(super) name: &'a ResolverName,
     pub(super) definition: &'a ResolverV1,
-}
-
-/// Returns an empty string if the parameter is absent or secret.
-pub(super) fn plain_text<'a>(definition: &'a ResolverV1, parameter: &str) -> &'a str {
-    match definition.parameters.get(parameter) {
-        Some(Parameter::Plain(text)) => text,
-        Some(Parameter::Secret(_)) | None => "",
-    }
 }
 
 /// Returns the identifier to which an encrypted resolver secret is cryptographically bound.
@@ -266,14 +260,8 @@ pub(super) fn changes_user_ids(kind: ResolverKind, old: &ResolverV1, new: &Resol
     match kind {
         ResolverKind::Passwd | ResolverKind::Scim | ResolverKind::Entra => false,
         ResolverKind::Ldap => !plain_text(old, "UIDTYPE").eq_ignore_ascii_case(plain_text(new, "UIDTYPE")),
-        ResolverKind::Sql => id_column(plain_text(old, "Map")) != id_column(plain_text(new, "Map")),
+        ResolverKind::Sql => mapped_column(old, "userid") != mapped_column(new, "userid"),
     }
-}
-
-fn id_column(map: &str) -> Option<String> {
-    let map = map.trim().trim_matches(['\'', '"']);
-    let map: BTreeMap<String, serde_json::Value> = serde_json::from_str(map).ok()?;
-    Some(map.get("userid")?.as_str()?.to_owned())
 }
 
 #[cfg(test)]

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::migrate_tokens::{map_user_ids, move_tokens};
+use super::migrate_tokens::{map_user_ids, move_subjects, move_tokens};
 use super::parameters::{ParameterReader, PreviousResolver, changes_user_ids, plain_text, reseal_for_rename};
 use super::{application_groups, is_valid_name, required};
 use crate::configuration::fields::resolver::PROXY_CREDENTIALS;
 use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::context::{Context, HTTP_RESOLVERS_LEVEL, Request, format_level};
 use crate::decide::admins::roles;
+use crate::decide::directory::subject;
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::facts::{Answer, Question};
 use crate::decision::{Defect, Refusal, Stop};
@@ -81,12 +82,16 @@ impl Request for SetResolver {
                 true => Some(map_user_ids(cx, &before, &resolver)?),
                 false => None,
             };
+            if let Some(ids) = &ids {
+                move_subjects(cx, &before, &old_spec, ids)?;
+            }
             if old_name != name || ids.is_some() {
                 move_tokens(cx, &old_spec, &spec, ids.as_ref())?;
                 roles::bindings::follow_resolver(cx, old_name.as_str(), name.as_str(), ids.as_ref());
             }
             if old_name != name {
                 rewrite_realms(cx, &old_spec, &spec);
+                subject::follow_renamed_resolver(cx, &old_spec, &spec);
                 rewrite_policies(cx, old_name.as_str(), name.as_str());
                 application_groups::rename(cx, &old_name, &name)?;
                 roles::store::rename_resolver(cx, old_name.as_str(), name.as_str());

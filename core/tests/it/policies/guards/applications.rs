@@ -34,7 +34,7 @@ pub(super) fn application(site: &mut Site, name: &str, change: impl FnOnce(&mut 
     let mut record = ApplicationV1 {
         kind: ApplicationKind::Api,
         enabled: true,
-        connection: ConnectionV1 { radius_clients: vec![name.into()], keys, networks: Vec::new() },
+        connection: ConnectionV1 { radius_clients: vec![name.into()], keys, ..ConnectionV1::default() },
         realm: "r1".into(),
         groups: Vec::new(),
         first_factor: FirstFactor::Password,

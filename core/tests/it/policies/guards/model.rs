@@ -5,12 +5,14 @@
 //! only which policies name which realm, and what hans has confirmed. It checks that:
 //!
 //! * The thief gets no login, session, seed or token, except in an explicitly named realm where hans has no token.
+//! * A session yields an OIDC code only if it was opened for an application, in the realm of its token.
 //! * The number of successful logins by hans never exceeds the number of confirmations.
 //! * Guesses from unfamiliar networks are bounded, and neither lock out hans nor get a gateway blocked.
 //!
 //! Set `TESSERA_MODEL_WORLDS` to change the number of configurations, and `TESSERA_MODEL_SEED` to get different ones.
 
 mod guesser;
+mod oidc;
 mod owner;
 mod thief;
 mod world;
@@ -54,12 +56,14 @@ fn password_alone_never_grants_access() {
         "the owner logs in with CHAP",
         "the owner logs in with a separate OTP",
         "the owner signs in at Admin",
+        "the owner signs in at Oidc",
         "the owner signs in at Plugin",
         "the owner signs in at Portal",
         "the owner signs in at Radius",
         "the owner signs in at Userservice",
         "the owner signs in at Validate",
         "the owner taps",
+        "the owner uses single sign-on",
         "the thief gets a seed in a named realm",
         "the thief logs in to a named realm",
     ];

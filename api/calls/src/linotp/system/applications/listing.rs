@@ -21,7 +21,7 @@ use tessera_node::audit::CheckedAuditRow;
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Application {
     name: String,
-    /// `radius`, `pam` or `api`.
+    /// `radius`, `pam`, `api` or `oidc`.
     #[serde(rename = "type")]
     kind: &'static str,
     enabled: bool,
@@ -42,6 +42,26 @@ pub(super) struct Application {
     keys: Vec<ApplicationKey>,
     /// The active policies that can restrict or forward its logins.
     policies: Vec<ApplicationPolicy>,
+    /// `null` for the other types.
+    oidc: Option<ApplicationOidc>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ApplicationOidc {
+    /// The public URL. `null` if it is unset or not valid as an issuer.
+    issuer: Option<String>,
+    /// The application's name.
+    client_id: String,
+    /// The exact URLs to which users may return with a code.
+    redirect_uris: Vec<String>,
+    /// The URLs to which users may return after signing out.
+    logout_uris: Vec<String>,
+    /// A public client has no secret, and must use PKCE.
+    public: bool,
+    /// `RS256` or `ES256`, which signs its ID tokens.
+    algorithm: String,
+    /// Whether email addresses are reported as verified.
+    email_verified: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -107,6 +127,15 @@ impl Application {
             radius_clients: record.connection.radius_clients.iter().map(ToString::to_string).collect(),
             addresses: entry.addresses(),
             policies: policies.collect(),
+            oidc: entry.application.oidc().map(|client| ApplicationOidc {
+                issuer: entry.issuer.clone(),
+                client_id: entry.application.name.to_string(),
+                redirect_uris: client.redirect_uris.iter().map(ToString::to_string).collect(),
+                logout_uris: client.logout_uris.iter().map(ToString::to_string).collect(),
+                public: client.is_public,
+                algorithm: client.algorithm.name().to_owned(),
+                email_verified: client.email_verified,
+            }),
             keys: keys
                 .map(|key| ApplicationKey { id: key_id(key), created: key.created_at.seconds() })
                 .collect(),

@@ -5,8 +5,10 @@ use tessera_api_ops::applications::{group_reference, replies_text};
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::applications::ApplicationEntry;
 use tessera_core::decide::system::applications::format_last_day;
-use tessera_core::record::{ApplicationKind, FirstFactor, TokenType};
+use tessera_core::record::{ApplicationKind, FirstFactor, OidcClientV1, TokenType};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
+
+use crate::admin::applications::oidc;
 
 pub(super) struct Draft {
     pub(super) name: String,
@@ -23,6 +25,7 @@ pub(super) struct Draft {
     pub(super) methods: Vec<TokenType>,
     pub(super) grace_until: String,
     pub(super) replies: String,
+    pub(super) oidc: OidcClientV1,
     pub(super) release: bool,
 }
 
@@ -60,6 +63,7 @@ impl Draft {
             methods: record.methods.clone().unwrap_or_default(),
             grace_until: record.grace_until.map(format_last_day).unwrap_or_default(),
             replies: replies_text(record),
+            oidc: record.connection.oidc.clone().unwrap_or_default(),
             release: false,
         }
     }
@@ -83,6 +87,7 @@ impl Draft {
             methods: params.list("methods").iter().filter_map(|name| TokenType::find(name)).collect(),
             grace_until: text("grace_until"),
             replies: text("replies"),
+            oidc: oidc::from_form(params),
             release: params.is_set("release"),
         }
     }

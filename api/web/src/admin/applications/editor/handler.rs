@@ -8,7 +8,7 @@ use tessera_api_http::reply::Reply;
 use tessera_api_ops::applications::read;
 use tessera_api_ops::impact::preview;
 use tessera_core::decide::system::applications::{
-    ApplicationEntry, ApplicationWarning, CheckApplications, SetApplication,
+    ApplicationEntry, ApplicationWarning, CheckApplications, OidcChange, SetApplication,
 };
 use tessera_core::record::ApplicationKind;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
@@ -85,6 +85,12 @@ async fn submit(
     // The form hides this field, and an address left in it would take the place of the key.
     if is_new && request.kind == Some(ApplicationKind::Pam) {
         request.addresses = None;
+    }
+    // The form also sends the fields that it hides for the chosen type.
+    if request.kind == Some(ApplicationKind::Oidc) {
+        (request.addresses, request.first_factor) = (None, None);
+    } else {
+        request.oidc = OidcChange::default();
     }
     let (previewed, impact) = preview(call, request.clone()).await?;
     if is_preview || is_unreviewed(&impact, &call.params) {

@@ -11,7 +11,7 @@ use tessera_core::record::{ApplicationKind, FirstFactor, TokenType};
 
 use super::draft::Draft;
 use crate::admin::applications::labels::{kind_label, needs_release, release_warning, warning, warnings};
-use crate::admin::applications::{LIST_URL, url};
+use crate::admin::applications::{LIST_URL, oidc, url};
 use crate::components::form::{checkbox, dropdown, problem_text};
 use crate::components::form::{text, verbatim_input};
 use crate::components::group_picker::GroupPicker;
@@ -77,9 +77,10 @@ impl Editor<'_> {
             (hidden_input("ask", if draft.version.is_some() { "edit" } else { "create" }))
             (self.feedback())
             (self.connection())
+            @if !draft.is_connected() || draft.kind == ApplicationKind::Oidc { (oidc::fields(language, &draft.oidc)) }
             (warnings(language, &self.renames))
             (self.users())
-            (self.first_factor())
+            div.question.first-factor { (self.first_factor()) }
             @if draft.is_connected() { (self.further_rules()) }
             div.buttons {
                 @if !must_preview { (self.save_button()) }
@@ -200,10 +201,12 @@ impl Editor<'_> {
                     }
                 }
             }
-            (field("grace_until", language.say("Admit unenrolled users until", "Benutzer ohne Token zulassen bis"),
-                language.say("Until the end of this day (UTC), users who never had a second factor need only the first. Leave empty to reject them.",
-                    "Bis zum Ende dieses Tages (UTC) genügt der erste Faktor, wenn jemand noch nie einen zweiten hatte. Leer lassen, um sie abzulehnen."),
-                None, &text("grace_until", "date", &draft.grace_until)))
+            @if draft.kind != ApplicationKind::Oidc {
+                (field("grace_until", language.say("Admit unenrolled users until", "Benutzer ohne Token zulassen bis"),
+                    language.say("Until the end of this day (UTC), users who never had a second factor need only the first. Leave empty to reject them.",
+                        "Bis zum Ende dieses Tages (UTC) genügt der erste Faktor, wenn jemand noch nie einen zweiten hatte. Leer lassen, um sie abzulehnen."),
+                    None, &text("grace_until", "date", &draft.grace_until)))
+            }
             @if draft.kind == ApplicationKind::Radius {
                 (field("replies", language.say("Reply attributes", "Antwortattribute"),
                     language.say("One line per group, such as “admins: Filter-Id=full”. Use * for all users.",

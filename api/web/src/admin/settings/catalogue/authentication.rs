@@ -136,6 +136,10 @@ pub(super) const SELF_SERVICE: Group = Group {
             "Activity does not extend a session. A user can have 16 sessions, and a further one ends the \
              oldest.",
         ),
+        setting("oidc.session_lifetime", ["Single sign-on lifetime", "Dauer des Single Sign-on"], ["", ""]).details(
+            "How long one sign-in serves OpenID Connect applications. Activity does not extend it, and a change \
+             applies to later sign-ins.",
+        ),
         setting(
             "selfservice.realmbox",
             ["Show a realm selector at sign-in", "Realm-Auswahl bei der Anmeldung anzeigen"],

@@ -2,7 +2,8 @@
 
 use tessera_core::decide::challenge::ChallengeReply;
 
-use super::world::World;
+use super::oidc::SESSION_KINDS;
+use super::world::{REALMS, World};
 use crate::policies::guards::*;
 use crate::policies::site::{HOTP_CODES, request};
 
@@ -73,14 +74,13 @@ impl Owner {
     }
 
     fn sign_in(&mut self, world: &mut World) {
-        let kind = world.pick(&[SessionKind::Portal, SessionKind::Userservice]);
-        let Some((mut session, _)) =
-            world.site.start_sign_in(kind, &format!("hans@{}", world.home_realm), "", false)
-        else {
+        let kind = world.pick(&SESSION_KINDS);
+        let Some((mut session, _)) = world.start_sign_in(kind, world.home_realm, "", false) else {
             return;
         };
         let serial = world.pick(&world.tokens.clone());
-        let challenge = world.site.step(&mut session, VerifyStep::Challenge, Some(serial), None).prompt;
+        let challenge =
+            world.step(&mut session, world.home_realm, VerifyStep::Challenge, Some(serial), None).prompt;
         world.log(format!("owner asks for {serial} at {kind:?}"));
         self.pending = challenge
             .and_then(|challenge| challenge.challenge)
@@ -122,13 +122,26 @@ impl Owner {
                     } else {
                         VerifyStep::Answer(input.as_str().into())
                     };
-                    let outcome =
-                        world.site.step(session, step, None, Some(challenge.transaction_id().as_str()));
-                    let entry = if session.kind == SessionKind::Portal {
-                        EntryPoint::Portal
-                    } else {
-                        EntryPoint::Userservice
+                    let outcome = world.step(
+                        session,
+                        world.home_realm,
+                        step,
+                        None,
+                        Some(challenge.transaction_id().as_str()),
+                    );
+                    let entry = match session.kind {
+                        SessionKind::Portal | SessionKind::Link => EntryPoint::Portal,
+                        SessionKind::Userservice => EntryPoint::Userservice,
+                        SessionKind::Oidc => EntryPoint::Oidc,
                     };
+                    let realm = world.pick(&REALMS);
+                    if world.yields_code(session, realm) {
+                        world.require(
+                            entry == EntryPoint::Oidc && realm == world.home_realm,
+                            "a foreign session yields a code",
+                        );
+                        world.success_kinds.insert("the owner uses single sign-on".to_owned());
+                    }
                     self.record_outcome(world, outcome.accepted, entry);
                 }
             }

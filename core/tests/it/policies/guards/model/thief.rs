@@ -3,6 +3,7 @@
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decision::facts::RemoteReply;
 
+use super::oidc::SESSION_KINDS;
 use super::world::{REALMS, SAME_NAME_USER_PIN, World};
 use crate::policies::guards::*;
 use crate::policies::migration::FORWARD_AND_LEARN;
@@ -135,14 +136,11 @@ impl Thief {
     }
 
     fn sign_in(&mut self, world: &mut World) {
-        let (kind, realm) =
-            (world.pick(&[SessionKind::Portal, SessionKind::Userservice]), world.pick(&REALMS));
+        let (kind, realm) = (world.pick(&SESSION_KINDS), world.pick(&REALMS));
         let otp = if world.random_below(2) == 0 { self.guess(world) } else { String::new() };
         let single_step = world.random_below(4) == 0;
         world.log(format!("thief signs in to {realm} at {kind:?} with {otp:?}, at once: {single_step}"));
-        let Some((session, stage)) =
-            world.site.start_sign_in(kind, &format!("hans@{realm}"), &otp, single_step)
-        else {
+        let Some((session, stage)) = world.start_sign_in(kind, realm, &otp, single_step) else {
             return;
         };
         let may_sign_in = !world.has_mfa_login || world.autoenroll_realms.contains(&realm);
@@ -163,12 +161,21 @@ impl Thief {
             world.log(format!("thief tries {step:?} in {realm} with {serial} and {id:?}"));
             let named =
                 Some(serial).filter(|_| matches!(step, VerifyStep::Challenge) || world.random_below(2) == 0);
-            let proven = world.site.step(session, step, named, id.as_deref());
+            let proven = world.step(session, realm, step, named, id.as_deref());
             succeeded |= proven.accepted;
             if let Some(challenge) = proven.prompt.and_then(|challenge| challenge.challenge) {
                 let login = request(&format!("hans@{realm}"), "");
                 self.transactions.push((challenge.transaction_id().to_string(), EntryPoint::Validate, login));
             }
+        }
+        for application in REALMS {
+            let may_own_token =
+                session.kind == SessionKind::Oidc && world.autoenroll_realms.contains(&application);
+            let has_code = world.yields_code(session, application);
+            world.require(
+                !has_code || (may_own_token && !self.seeds.is_empty()),
+                "the thief gets an OIDC code",
+            );
         }
         succeeded |= world.site.begin(session, "totp", None).is_ok();
         world.require(

@@ -52,6 +52,9 @@ impl World {
         world.generate_realms();
         world.generate_tokens();
         world.generate_policies();
+        for realm in REALMS {
+            single_sign_on::add_client(&mut world.site, realm, realm, None);
+        }
         if world.random_below(4) > 0 {
             world.site.enable_protection();
             world.site.state.set(SPRAYING_USERS, "3");

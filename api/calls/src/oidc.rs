@@ -1,0 +1,21 @@
+//! The OpenID Connect endpoints that clients call. The pages for browsers are in `api/web`.
+
+mod discovery;
+mod jwks;
+mod protocol;
+mod token;
+mod userinfo;
+
+use tessera_api_http::endpoint::Access::Open;
+use tessera_api_http::router::RouteTable;
+use tessera_api_http::routes;
+
+/// Adds the routes, which answer once an OpenID Connect application exists.
+pub(crate) fn routes(table: RouteTable) -> RouteTable {
+    routes! { table;
+        Get "/.well-known/openid-configuration", Open => discovery::{discovery, DISCOVERY};
+        Get "/oidc/jwks", Open => jwks::{jwks, JWKS};
+        Post "/oidc/token", Open => token::{token, TOKEN};
+        Any "/oidc/userinfo", Open => userinfo::{userinfo, USERINFO};
+    }
+}

@@ -1,0 +1,86 @@
+//! OAuth's rules for requests and errors.
+
+use http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
+use http::{HeaderValue, StatusCode};
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, ReplyOutcome};
+use tessera_node::RunError;
+
+/// An error as in RFC 6749 section 5.2.
+#[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
+pub(super) struct OauthError {
+    error: &'static str,
+    error_description: &'static str,
+    #[serde(skip)]
+    status: StatusCode,
+    #[serde(skip)]
+    challenge: Option<&'static str>,
+}
+
+impl OauthError {
+    pub(super) const fn new(error: &'static str, error_description: &'static str) -> Self {
+        Self { error, error_description, status: StatusCode::BAD_REQUEST, challenge: None }
+    }
+
+    pub(super) const fn invalid_request(description: &'static str) -> Self {
+        Self::new("invalid_request", description)
+    }
+
+    pub(super) const fn with_challenge(self, status: StatusCode, challenge: &'static str) -> Self {
+        Self { status, challenge: Some(challenge), ..self }
+    }
+
+    /// Attaches no `ApiError`, because the format must not depend on `Accept`.
+    pub(super) fn reply(self) -> Reply {
+        let outcome =
+            if self.status.is_server_error() { ReplyOutcome::Unavailable } else { ReplyOutcome::Refused };
+        let reply = Reply::bare_json(&self).status(self.status).outcome(outcome);
+        let Some(challenge) = self.challenge else { return reply };
+        reply.header(WWW_AUTHENTICATE, HeaderValue::from_static(challenge))
+    }
+}
+
+impl From<RunError> for OauthError {
+    fn from(error: RunError) -> Self {
+        let (status, error, description) = match error {
+            RunError::Defect(_) => (StatusCode::INTERNAL_SERVER_ERROR, "server_error", "see the node's log"),
+            RunError::Busy | RunError::Unavailable | RunError::OutcomeUnknown => (
+                StatusCode::SERVICE_UNAVAILABLE,
+                "temporarily_unavailable",
+                "the cluster or a directory is unavailable",
+            ),
+        };
+        Self { status, ..Self::new(error, description) }
+    }
+}
+
+/// These requests return rejections as values, so a refusal means that the answer is unknown.
+impl From<Failure> for OauthError {
+    fn from(failure: Failure) -> Self {
+        match failure {
+            Failure::Run(error) => error.into(),
+            Failure::Unaudited(_) | Failure::Refused { .. } | Failure::Status { .. } => {
+                RunError::Unavailable.into()
+            }
+        }
+    }
+}
+
+/// Returns the credentials in the `Authorization` header, if it has this scheme. Fails if the request is ambiguous, or
+/// has a query, which proxies would log.
+pub(super) fn authorization<'a>(call: &'a Call, scheme: &str) -> Result<Option<&'a str>, OauthError> {
+    let mut headers = call.headers.get_all(AUTHORIZATION).iter();
+    let header = headers.next().and_then(|value| value.to_str().ok()?.split_once(' '));
+    if call.params.has_query() {
+        return Err(OauthError::invalid_request("the URL must not have a query"));
+    }
+    if call.params.has_repeats() || headers.next().is_some() {
+        return Err(OauthError::invalid_request("a parameter or the Authorization header is repeated"));
+    }
+    Ok(header
+        .filter(|(name, _)| name.eq_ignore_ascii_case(scheme))
+        .map(|(_, credentials)| credentials.trim()))
+}

@@ -1,0 +1,129 @@
+//! `/oidc/token`.
+
+use http::header::PRAGMA;
+use http::{HeaderValue, StatusCode};
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, OneOf, Secret, Text, bare_json, optional, required};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::decode_again;
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::oidc::redeem::{IssuedTokens, RedeemCode, RedeemError};
+use tessera_core::secret::SecretText;
+use zeroize::Zeroizing;
+
+use super::protocol::{OauthError, authorization};
+
+const GRANT_TYPE: &str = "authorization_code";
+
+const INVALID_CLIENT: OauthError = OauthError::new("invalid_client", "client authentication failed")
+    .with_challenge(StatusCode::UNAUTHORIZED, "Basic realm=\"Tessera\"");
+
+pub(crate) const TOKEN: Doc = Doc::new(
+    "Exchanges an OpenID Connect authorization code for tokens.",
+    &[bare_json::<OidcTokens<'static>>(), bare_json::<OauthError>()],
+)
+.notes("Takes no query string. A code works once, and a second attempt revokes its access token.")
+.with_params(&[&[
+    required("grant_type", OneOf(&[GRANT_TYPE]), "the grant type"),
+    required("code", Secret, "the code from the redirect"),
+    required("redirect_uri", Text, "as in the authorization request"),
+    optional("code_verifier", Secret, "if and only if the authorization request had a `code_challenge`"),
+    optional("client_id", Text, "the application's name, unless HTTP Basic authentication is used"),
+    optional("client_secret", Secret, "unless the client is public or uses HTTP Basic authentication"),
+]])
+.statuses(&[
+    (400, "The request or the code is invalid."),
+    (401, "Client authentication failed. The audit log has the reason."),
+    (503, "The cluster or a directory is unavailable."),
+]);
+
+#[derive(Serialize, JsonSchema)]
+struct OidcTokens<'a> {
+    access_token: &'a str,
+    token_type: &'static str,
+    /// The access token's lifetime in seconds.
+    expires_in: u64,
+    scope: String,
+    id_token: &'a str,
+}
+
+pub(crate) async fn token(call: Call) -> Result<Reply, Failure> {
+    let reply = redeem(&call).await.unwrap_or_else(OauthError::reply);
+    Ok(reply.header(PRAGMA, HeaderValue::from_static("no-cache")))
+}
+
+async fn redeem(call: &Call) -> Result<Reply, OauthError> {
+    let request = parse(call)?;
+    // First, so that no code is used up without a key to sign with.
+    let signer = call.shared.node.signer(request.algorithm).await?;
+    let IssuedTokens { access_token, expires_in, scopes, claims } =
+        call.run(request).await?.map_err(|error| match error {
+            RedeemError::InvalidClient(_) => INVALID_CLIENT,
+            RedeemError::InvalidGrant(reason) => OauthError::new("invalid_grant", reason),
+        })?;
+    let id_token = signer.sign(claims).await?;
+    let names =
+        [("openid", true), ("profile", scopes.profile), ("email", scopes.email), ("groups", scopes.groups)];
+    let granted: Vec<_> =
+        names.into_iter().filter_map(|(name, is_granted)| is_granted.then_some(name)).collect();
+    Ok(Reply::bare_json(&OidcTokens {
+        access_token: access_token.expose(),
+        token_type: "Bearer",
+        expires_in,
+        scope: granted.join(" "),
+        id_token: &id_token,
+    }))
+}
+
+fn parse(call: &Call) -> Result<RedeemCode, OauthError> {
+    let basic =
+        authorization(call, "Basic")?.map(|text| decode_basic(text).ok_or(INVALID_CLIENT)).transpose()?;
+    let text = |name: &str| call.params.non_empty(name).map(str::to_owned);
+    let require =
+        |name: &str, problem: &'static str| text(name).ok_or_else(|| OauthError::invalid_request(problem));
+    if require("grant_type", "grant_type is missing")? != GRANT_TYPE {
+        return Err(OauthError::new("unsupported_grant_type", "only authorization_code is supported"));
+    }
+    let (client_id, client_secret) =
+        match (basic, text("client_id"), text("client_secret").map(SecretText::new)) {
+            (None, id, secret) => (id.ok_or(INVALID_CLIENT)?, secret),
+            (Some(basic), id, None) if id.as_ref().is_none_or(|id| *id == basic.0) => basic,
+            (Some(_), ..) => {
+                return Err(OauthError::invalid_request("use only one client authentication method"));
+            }
+        };
+    let configuration = call.shared.node.configuration();
+    let client = configuration.oidc_application(&client_id).and_then(|application| application.oidc());
+    Ok(RedeemCode {
+        algorithm: client.map(|client| client.algorithm).unwrap_or_default(),
+        client_id,
+        client_secret,
+        code: SecretText::new(require("code", "code is missing")?),
+        redirect_uri: require("redirect_uri", "redirect_uri is missing")?,
+        code_verifier: text("code_verifier").map(SecretText::new),
+    })
+}
+
+/// Both parts are form-encoded (RFC 6749 section 2.3.1). Some public clients send an empty secret.
+fn decode_basic(encoded: &str) -> Option<(String, Option<SecretText>)> {
+    let bytes = Zeroizing::new(data_encoding::BASE64.decode(encoded.as_bytes()).ok()?);
+    let (id, secret) = std::str::from_utf8(&bytes).ok()?.split_once(':')?;
+    let secret = if secret.is_empty() { None } else { Some(decode_again(secret, true)?) };
+    Some((decode_again(id, true)?.expose().to_owned(), secret))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn basic_credentials_are_form_decoded() {
+        let decode = |text: &str| decode_basic(&data_encoding::BASE64.encode(text.as_bytes()));
+        let (id, secret) = decode("my%2Dwiki:a%5Fb+c:d").unwrap();
+        assert_eq!((id.as_str(), secret.unwrap().expose()), ("my-wiki", "a_b c:d"));
+        assert!(decode("wiki:").unwrap().1.is_none());
+        assert!(decode("wiki").is_none() && decode("wiki:%ff").is_none());
+    }
+}

@@ -1,0 +1,98 @@
+//! What the ID token and `/oidc/userinfo` say about a user (Core, sections 2 and 5).
+
+use serde_json::{Value, json};
+
+use super::client::userinfo;
+use super::site::{Site, run_cases};
+use crate::server::{Server, form_request};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn claims_are_truthful() {
+    run_cases!(
+        [Server::start().await],
+        scopes_select_the_claims,
+        only_the_operator_vouches_for_addresses,
+        userinfo_is_current_and_takes_a_post,
+        single_sign_on_keeps_the_time_and_methods_of_the_sign_in,
+        the_subject_follows_the_person_and_not_the_login,
+    );
+}
+
+/// Leaves out the claims that need no scope, and `email_verified` unless it is true.
+fn personal(mut claims: Value) -> Value {
+    let protocol = ["iss", "sub", "aud", "azp", "exp", "iat", "auth_time", "nonce", "amr", "at_hash", "sid"];
+    claims
+        .as_object_mut()
+        .unwrap()
+        .retain(|name, value| !protocol.contains(&name.as_str()) && *value != false);
+    claims
+}
+
+async fn scopes_select_the_claims(site: &Site<'_>) {
+    let profile = json!({ "name": "Alice Adams", "given_name": "Alice", "family_name": "Adams", "preferred_username": "alice" });
+    for (user, scope, expected) in [
+        ("alice", "", json!({})),
+        ("alice@office", "profile", profile),
+        ("alice", "email", json!({ "email": "alice@example.com" })),
+        ("alice", "groups", json!({ "groups": ["admins", "staff"] })),
+        // Section 5.3.2: empty claims are omitted.
+        ("bob", "groups email profile", json!({ "preferred_username": "bob", "groups": ["staff"] })),
+    ] {
+        let code = site.attempt(&site.wiki.url(format!("scope=openid {scope}").trim()), user).await.code();
+        let tokens = site.wiki.tokens(site.node(), &code).await;
+        assert_eq!(personal(userinfo(site.node(), &tokens.access_token).await.json()), expected);
+        assert_eq!(personal(tokens.claims), expected);
+    }
+}
+
+async fn only_the_operator_vouches_for_addresses(site: &Site<'_>) {
+    let shop = site.add("shop", "email_verified=true").await;
+    for (user, client, expected) in
+        [("alice", &shop, true), ("alice", &site.wiki, false), ("bob", &shop, false)]
+    {
+        let tokens = site.tokens(&mut site.sign_in(user).await.0, client, "scope=openid email").await;
+        assert_eq!(tokens.claims["email_verified"] == true, expected, "{user} at {}", client.id);
+    }
+}
+
+async fn userinfo_is_current_and_takes_a_post(site: &Site<'_>) {
+    let tokens = site.tokens(&mut site.sign_in("alice").await.0, &site.wiki, "scope=openid groups").await;
+    site.sql("UPDATE users SET teams = 'staff'").await;
+    let request =
+        form_request("/oidc/userinfo").header("authorization", format!("bearer {}", tokens.access_token));
+    let reply = site.node().send(request.body("".into()).unwrap()).await;
+    assert_eq!(reply.json(), json!({ "sub": tokens.claims["sub"], "groups": ["staff"] }));
+    // RFC 6750, section 3.1: a request without a token gets no error code.
+    let anonymous = site.node().get("/oidc/userinfo").await;
+    let challenge = anonymous.header("www-authenticate");
+    assert!(anonymous.status == 401 && challenge.starts_with("Bearer") && !challenge.contains("error"));
+}
+
+async fn single_sign_on_keeps_the_time_and_methods_of_the_sign_in(site: &Site<'_>) {
+    let now = || site.node().node.store().now().seconds();
+    let (before, (mut browser, first), after) = (now(), site.sign_in("alice").await, now());
+    let [signed_in, issued, expires] =
+        ["auth_time", "iat", "exp"].map(|name| first.claims[name].as_u64().unwrap());
+    assert!([before, signed_in, issued, after].is_sorted() && expires == issued + 3600, "{first:?}");
+    site.age_sessions(1000).await;
+    let later = site.tokens(&mut browser, &site.add("shop", "").await, "").await.claims;
+    assert_eq!(later["auth_time"], signed_in - 1000);
+    assert_eq!([&later["amr"], &later["sub"]], [&first.claims["amr"], &first.claims["sub"]]);
+}
+
+async fn the_subject_follows_the_person_and_not_the_login(site: &Site<'_>) {
+    let subject = async |user: &str| site.sign_in(user).await.1.claims["sub"].as_str().unwrap().to_owned();
+    let first = subject("alice").await;
+    assert!(first.is_ascii() && first.len() <= 255 && first != subject("bob").await);
+
+    site.configure("/admin/remove", "serial=alice").await;
+    site.admin.enroll("replacement", "user=alice").await;
+    assert_eq!(subject("alice").await, first, "a new token");
+    site.sql("UPDATE users SET login = 'alicia' WHERE login = 'alice'").await;
+    assert_eq!(subject("alicia").await, first, "a new login");
+
+    site.sql("DELETE FROM users WHERE id = '1001'; UPDATE users SET login = 'alicia' WHERE id = '1003'")
+        .await;
+    site.admin.enroll("newcomer", "user=alicia").await;
+    assert_ne!(subject("alicia").await, first, "a new holder of the login");
+}

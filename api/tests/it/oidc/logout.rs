@@ -1,0 +1,112 @@
+//! RP-Initiated Logout 1.0.
+
+use data_encoding::BASE64URL_NOPAD;
+use serde_json::json;
+
+use super::site::{PASSWORD, Site, run_cases};
+use crate::server::Server;
+
+const RETURN: &str = "post_logout_redirect_uri=https://wiki.example.com/cb/bye";
+const CONFIRMATION: &str = "action=\"/oidc/logout";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_client_can_sign_its_user_out() {
+    run_cases!(
+        [Server::start().await],
+        logout_ends_everything_of_this_browser,
+        logout_during_a_new_sign_in_ends_the_old_session,
+        without_a_matching_hint_the_user_must_confirm,
+        an_invalid_request_neither_redirects_nor_signs_out,
+        another_user_ends_the_previous_session,
+    );
+}
+
+async fn logout_ends_everything_of_this_browser(site: &Site<'_>) {
+    let (node, shop, (_, elsewhere)) = (site.node(), site.add("shop", "").await, site.sign_in("alice").await);
+    for is_post in [false, true] {
+        let (mut browser, first) = site.sign_in("alice").await;
+        let code = browser.sign_in(&shop.url("prompt=login"), "alice", PASSWORD, &site.otp()).await.code();
+        let (second, mut copy) = (shop.tokens(node, &code).await, browser.clone());
+        browser.headers = vec![("sec-fetch-site", "cross-site")];
+        let query = format!("id_token_hint={}&{RETURN}&state=a%26b", first.id_token);
+        let url = if is_post { "/oidc/logout".to_owned() } else { format!("/oidc/logout?{query}") };
+        // Section 4: a repeated logout is no error.
+        for _ in 0..2 {
+            let reply = browser.navigate(&url, is_post.then_some(&query)).await;
+            assert_eq!(
+                reply.header("location"),
+                "https://wiki.example.com/cb/bye?state=a%26b",
+                "{}",
+                reply.summary()
+            );
+        }
+        assert!(browser.cookies.is_empty() && copy.open(&shop.url("")).await.asks_for_password());
+        assert!(!first.are_valid(node).await && !second.are_valid(node).await);
+    }
+    assert!(elsewhere.are_valid(node).await);
+}
+
+async fn logout_during_a_new_sign_in_ends_the_old_session(site: &Site<'_>) {
+    // By the later time, the unfinished sign-in has expired.
+    for age in [0, 1000] {
+        let (mut browser, tokens) = site.sign_in("alice").await;
+        browser.enter_password(&site.wiki.url("prompt=login"), "alice", PASSWORD).await;
+        site.age_sessions(age).await;
+        let page = browser.open(&format!("/oidc/logout?id_token_hint={}", tokens.id_token)).await;
+        if let Some(form) = page.find_form(CONFIRMATION) {
+            browser.submit(&form, "").await;
+        }
+        assert!(!tokens.are_valid(site.node()).await, "{age}");
+    }
+}
+
+/// Section 2.
+async fn without_a_matching_hint_the_user_must_confirm(site: &Site<'_>) {
+    let foreign = format!("id_token_hint={}", site.sign_in("bob").await.1.id_token);
+    for query in ["", &format!("client_id=wiki&{RETURN}"), &foreign] {
+        let (mut browser, tokens) = site.sign_in("alice").await;
+        let form = browser.open(&format!("/oidc/logout?{query}")).await.form(CONFIRMATION);
+        browser.submit(&form, "csrf_token").await;
+        browser.submit(&form, "csrf_token=x").await;
+        browser.open(&format!("/oidc/logout?{}", form.fields)).await;
+        assert!(tokens.are_valid(site.node()).await, "{query}");
+        let reply = browser.submit(&form, "").await;
+        assert_eq!(reply.header("location") == "https://wiki.example.com/cb/bye", query.contains(RETURN));
+        assert!(!tokens.are_valid(site.node()).await, "{query}");
+    }
+}
+
+/// Sections 3 and 4.
+async fn an_invalid_request_neither_redirects_nor_signs_out(site: &Site<'_>) {
+    site.add("shop", "").await;
+    let ((browser, tokens), (_, other)) = (site.sign_in("alice").await, site.sign_in("bob").await);
+    let (hint, parts) = (&tokens.id_token, Vec::from_iter(tokens.id_token.split('.')));
+    let unsigned =
+        BASE64URL_NOPAD.encode(json!({ "alg": "none", "kid": tokens.header["kid"] }).to_string().as_bytes());
+    let other_signature = other.id_token.rsplit('.').next().unwrap();
+    for query in [
+        RETURN.to_owned(),
+        "client_id=wiki&post_logout_redirect_uri=https://evil.example/".to_owned(),
+        format!("id_token_hint={hint}&{RETURN}/x"),
+        format!("id_token_hint={hint}&post_logout_redirect_uri=https://wiki.example.com/cb"),
+        format!(
+            "id_token_hint={hint}&client_id=shop&post_logout_redirect_uri=https://shop.example.com/cb/bye"
+        ),
+        format!("id_token_hint={unsigned}.{}.&{RETURN}", parts[1]),
+        format!("id_token_hint={}.{}.{other_signature}&{RETURN}", parts[0], parts[1]),
+    ] {
+        for mut browser in [browser.clone(), site.browser()] {
+            let reply = browser.open(&format!("/oidc/logout?{query}")).await;
+            assert!(reply.header("location").is_empty() && !reply.status.is_server_error(), "{query}");
+        }
+        assert!(tokens.are_valid(site.node()).await, "{query}");
+    }
+}
+
+async fn another_user_ends_the_previous_session(site: &Site<'_>) {
+    let (mut browser, alice) = site.sign_in("alice").await;
+    browser.sign_in(&site.wiki.url("prompt=login"), "bob", PASSWORD, &site.otp()).await.code();
+    let bob = site.tokens(&mut browser, &site.wiki, "scope=openid profile").await;
+    assert_eq!(bob.claims["preferred_username"], "bob");
+    assert!(!alice.are_valid(site.node()).await);
+}

@@ -1,0 +1,108 @@
+//! The parts of the pages and the form that only OpenID Connect applications have.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::params::Params;
+use tessera_core::decide::system::applications::ApplicationEntry;
+use tessera_core::record::{OidcClientV1, SigningAlgorithm};
+
+use crate::components::field;
+use crate::components::form::dropdown;
+
+const fn client_type(language: Language, is_public: bool) -> &'static str {
+    match is_public {
+        false => language.say("Confidential, with a secret", "Vertraulich, mit Secret"),
+        true => language.say("Public, without a secret", "Öffentlich, ohne Secret"),
+    }
+}
+
+const fn email_state(language: Language, is_verified: bool) -> &'static str {
+    match is_verified {
+        false => language.say("Not reported as verified", "Nicht als bestätigt gemeldet"),
+        true => language.say("Reported as verified", "Als bestätigt gemeldet"),
+    }
+}
+
+/// Renders rows of a description list.
+pub(super) fn facts(language: Language, client: &OidcClientV1) -> Markup {
+    html! {
+        @for uri in &client.redirect_uris { dt { (language.say("Redirect URI", "Redirect-URI")) } dd.code { (uri) } }
+        @for uri in &client.logout_uris { dt { (language.say("Logout URI", "Logout-URI")) } dd.code { (uri) } }
+        dt { (language.say("Client type", "Client-Typ")) } dd { (client_type(language, client.is_public)) }
+        dt { (language.say("Email addresses", "E-Mail-Adressen")) } dd { (email_state(language, client.email_verified)) }
+    }
+}
+
+pub(super) fn client_settings(language: Language, entry: &ApplicationEntry) -> Markup {
+    let Some(client) = entry.application.oidc() else { return Markup::default() };
+    html! {
+        dl.facts {
+            @if let Some(issuer) = &entry.issuer {
+                dt { "Issuer" } dd.code { (issuer) }
+                dt { (language.say("Discovery URL", "Discovery-URL")) } dd.code { (issuer) "/.well-known/openid-configuration" }
+            }
+            dt { (language.say("Client ID", "Client-ID")) } dd.code { (entry.application.name) }
+            dt { "Scopes" } dd.code { "openid profile email groups" }
+            dt { (language.say("Signature", "Signatur")) } dd { (client.algorithm.name()) }
+            dt { "PKCE" } dd { "S256, " (if client.is_public { language.say("required", "erforderlich") } else { language.say("recommended", "empfohlen") }) }
+        }
+    }
+}
+
+/// Returns the form's values, which need not be valid.
+pub(super) fn from_form(params: &Params) -> OidcClientV1 {
+    let urls = |name| params.text(name).unwrap_or_default().split_whitespace().map(Into::into).collect();
+    OidcClientV1 {
+        redirect_uris: urls("redirect_uris"),
+        logout_uris: urls("logout_uris"),
+        is_public: params.is_set("public"),
+        algorithm: params.text("algorithm").and_then(SigningAlgorithm::find).unwrap_or_default(),
+        email_verified: params.is_set("email_verified"),
+        ..OidcClientV1::default()
+    }
+}
+
+pub(super) fn fields(language: Language, draft: &OidcClientV1) -> Markup {
+    let urls = |name: &str, urls: &[Box<str>]| {
+        html! { textarea.input.code id=(name) name=(name) rows="2" spellcheck="false" autocapitalize="none" { (urls.join("\n")) } }
+    };
+    // An unchecked box would send nothing, which keeps the stored value.
+    let switch = |name: &str, label: fn(Language, bool) -> &'static str, is_on: bool| {
+        dropdown(
+            name,
+            &[("0", label(language, false)), ("1", label(language, true))],
+            if is_on { "1" } else { "0" },
+        )
+    };
+    let algorithms = SigningAlgorithm::ALL.map(|algorithm| (algorithm.name(), algorithm.name()));
+    let is_customized = draft.is_public
+        || draft.email_verified
+        || !draft.logout_uris.is_empty()
+        || draft.algorithm != SigningAlgorithm::default();
+    html! {
+        div.question.for-oidc {
+            (field("redirect_uris", language.say("Redirect URIs", "Redirect-URIs"),
+                language.say("The exact callback URLs, one per line, such as https://wiki.example.com/callback",
+                    "Die genauen Callback-URLs, eine pro Zeile, etwa https://wiki.example.com/callback"),
+                None, &urls("redirect_uris", &draft.redirect_uris)))
+            details open[is_customized] {
+                summary.label { (language.say("More client options", "Weitere Client-Optionen")) }
+                div.question {
+                    (field("logout_uris", language.say("Logout URIs", "Logout-URIs"),
+                        language.say("Where users may return after signing out.", "Wohin Benutzer nach dem Abmelden zurückkehren dürfen."),
+                        None, &urls("logout_uris", &draft.logout_uris)))
+                    (field("public", language.say("Client type", "Client-Typ"),
+                        language.say("Choose public only for an app that runs on the user’s device.", "Öffentlich ist nur für Apps gedacht, die auf dem Gerät des Benutzers laufen."),
+                        None, &switch("public", client_type, draft.is_public)))
+                    (field("email_verified", language.say("Email addresses", "E-Mail-Adressen"),
+                        language.say("Report them as verified only if users cannot change their own in the directory.",
+                            "Melden Sie sie nur als bestätigt, wenn Benutzer die eigene im Verzeichnis nicht ändern können."),
+                        None, &switch("email_verified", email_state, draft.email_verified)))
+                    (field("algorithm", language.say("Signature", "Signatur"),
+                        language.say("ES256 is faster, but not every client supports it.", "ES256 ist schneller, wird aber nicht von jedem Client unterstützt."),
+                        None, &dropdown("algorithm", &algorithms, draft.algorithm.name())))
+                }
+            }
+        }
+    }
+}

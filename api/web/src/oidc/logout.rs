@@ -1,0 +1,40 @@
+//! Sign-out at a client's request (RP-Initiated Logout 1.0).
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, see_other};
+use tessera_api_http::selfservice_cookie::UserCookie;
+use tessera_core::decide::oidc::request::Exit;
+use tessera_core::decide::oidc::sign_out::{OidcSignOut, SignOutStep};
+use tessera_core::decide::stored::sessions::SessionKind;
+
+use super::request::{leave, read, url};
+use super::view;
+use crate::selfservice::context::public_page;
+use crate::selfservice::layout::Viewer;
+
+/// `ANY /oidc/logout`.
+pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
+    let request = read(&call).await?;
+    let (address, is_post) = (url("logout", &request), call.page_request.is_post);
+    if is_post && call.user_session().is_none() {
+        // A client's POST has neither the cookie nor the CSRF token.
+        return Ok(see_other(&address));
+    }
+    let reply = match call.run(OidcSignOut { request, is_confirmed: is_post }).await? {
+        Err(error) => return leave(&call, Exit::Page(error)).await,
+        Ok(SignOutStep::Confirm { login }) => {
+            let csrf = &call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();
+            return public_page(&call, &|viewer, _| {
+                view::sign_out(Viewer { csrf, ..viewer }, &login, &address)
+            })
+            .await;
+        }
+        Ok(SignOutStep::Done { location: Some(location) }) => see_other(&location),
+        Ok(SignOutStep::Done { location: None }) => {
+            public_page(&call, &|viewer, _| view::signed_out(viewer)).await?
+        }
+    };
+    // If the browser withheld its cookie, the session has not ended.
+    Ok(if call.user_cookie.is_some() { call.with_page_cookie(reply, SessionKind::Oidc, None) } else { reply })
+}

@@ -1,0 +1,157 @@
+//! Renders the sign-in to an application, its dead ends, and the sign-out.
+
+use maud::{Markup, html};
+use tessera_api_http::say;
+use tessera_core::decide::oidc::authorize::SignInPage;
+use tessera_core::decide::oidc::request::RequestError;
+use tessera_core::decide::selfservice::login_page::LoginPageInfo;
+
+use crate::components::token::type_label;
+use crate::selfservice::layout::{FormError, HOME, Layout, PortalPage, Viewer};
+use crate::selfservice::login::view::{MfaStep, PasswordStep};
+
+pub(super) struct SignInView<'a> {
+    pub(super) viewer: Viewer<'a>,
+    pub(super) sign_in: &'a SignInPage,
+    pub(super) login_url: String,
+}
+
+impl SignInView<'_> {
+    pub(super) fn password(&self, typed_login: Option<&str>, error: Option<&FormError>) -> PortalPage {
+        let (viewer, name) = (self.viewer, &self.sign_in.application.name);
+        let step = PasswordStep {
+            address: &self.login_url,
+            login: typed_login.or(self.sign_in.login_hint.as_deref()).unwrap_or_default(),
+            passkey: self.sign_in.login_page.passkey.as_ref(),
+            error,
+            ..PasswordStep::default()
+        };
+        let title = say!(viewer.language, "Sign in to {name}", "Bei {name} anmelden");
+        PortalPage { title, intro: String::new(), ..step.render(viewer) }
+    }
+
+    pub(super) fn second_factor(&self, login: &str, step: &MfaStep<'_>) -> PortalPage {
+        let (viewer, name) = (self.viewer, &self.sign_in.application.name);
+        let links = html! {
+            (self.other_account())
+            li { details {
+                summary.link { (viewer.say("I can’t use any of these", "Ich habe nichts davon bei mir")) }
+                p.hint { (viewer.say("Ask your help desk for a new sign-in method.", "Bitten Sie Ihren Helpdesk um eine neue Anmeldemethode.")) }
+                (helpdesk(&self.sign_in.login_page))
+            } }
+        };
+        let intro = say!(
+            viewer.language,
+            "Password accepted. One more step to sign in to {name} as {login}.",
+            "Das Passwort stimmt. Noch ein Schritt, um sich als {login} bei {name} anzumelden."
+        );
+        PortalPage { intro, ..step.render(viewer, &links) }
+    }
+
+    pub(super) fn no_method(&self, login: &str, has_portal: bool) -> PortalPage {
+        let (viewer, application) = (self.viewer, &self.sign_in.application);
+        let name = &application.name;
+        let lead = say!(
+            viewer.language,
+            "The account {login} has no working sign-in method that {name} accepts. Your help desk can set one up or unlock it.",
+            "Das Konto {login} hat keine nutzbare Anmeldemethode, die {name} akzeptiert. Ihr Helpdesk kann eine einrichten oder entsperren."
+        );
+        let methods = application.record.methods.iter().flatten();
+        let methods: Vec<&str> = methods.map(|method| type_label(viewer.language, *method)).collect();
+        let body = html! {
+            @if !methods.is_empty() { p.after { (viewer.say("Accepted: ", "Akzeptiert: ")) (methods.join(", ")) } }
+            (helpdesk(&self.sign_in.login_page))
+            @if has_portal { (main_link(HOME, viewer.say("Manage my sign-in methods", "Anmeldemethoden verwalten"))) }
+            ul.else { (self.other_account()) }
+        };
+        PortalPage::new(
+            Layout::Narrow,
+            viewer.say("You need a sign-in method", "Sie brauchen eine Anmeldemethode"),
+            &lead,
+            body,
+        )
+    }
+
+    pub(super) fn no_access(&self, login: &str) -> PortalPage {
+        let (language, name) = (self.viewer.language, &self.sign_in.application.name);
+        let title = say!(language, "You have no access to {name}", "Sie haben keinen Zugriff auf {name}");
+        let lead = say!(
+            language,
+            "You are signed in as {login}. Ask your help desk for access, or use another account.",
+            "Sie sind als {login} angemeldet. Bitten Sie Ihren Helpdesk um Zugriff oder verwenden Sie ein anderes Konto."
+        );
+        let body = html! { (helpdesk(&self.sign_in.login_page)) ul.else { (self.other_account()) } };
+        PortalPage::new(Layout::Narrow, &title, &lead, body)
+    }
+
+    fn other_account(&self) -> Markup {
+        html! { li { a href=(self.login_url) { (self.viewer.say("Use another account", "Anderes Konto verwenden")) } } }
+    }
+}
+
+fn helpdesk(info: &LoginPageInfo) -> Markup {
+    html! { @if let Some(contact) = info.helpdesk.as_deref() { p.card.form-card { (contact) } } }
+}
+
+fn main_link(address: &str, label: &str) -> Markup {
+    html! { p.block { a.button.main.wide href=(address) { (label) } } }
+}
+
+/// Repeats nothing from the request, because anyone can write its text.
+pub(super) fn invalid_request(viewer: Viewer<'_>, error: RequestError, info: &LoginPageInfo) -> PortalPage {
+    let cause = match error {
+        RequestError::UnknownClient => viewer.say(
+            "The client ID is missing, or no application has it.",
+            "Die Client-ID fehlt oder gehört zu keiner Anwendung.",
+        ),
+        RequestError::Disabled => viewer.say("The application is disabled.", "Die Anwendung ist deaktiviert."),
+        RequestError::RedirectUri => viewer.say(
+            "The redirect URI is missing, or is not registered for the application. It must match exactly.",
+            "Die Redirect-URI fehlt oder ist für die Anwendung nicht eingetragen. Sie muss exakt übereinstimmen.",
+        ),
+        RequestError::Malformed => viewer.say("A parameter is repeated or too long.", "Ein Parameter ist doppelt oder zu lang."),
+        RequestError::InvalidHint => viewer.say(
+            "The ID token in id_token_hint is not valid for the application.",
+            "Das ID-Token in id_token_hint gilt nicht für die Anwendung.",
+        ),
+    };
+    let lead = viewer.say(
+        "Go back to the application and try again. If that fails, give your help desk this message:",
+        "Kehren Sie zur Anwendung zurück und versuchen Sie es erneut. Hilft das nicht, nennen Sie Ihrem Helpdesk diese Meldung:",
+    );
+    let title =
+        viewer.say("The application’s request was rejected", "Die Anfrage der Anwendung wurde abgelehnt");
+    PortalPage::new(Layout::Narrow, title, lead, html! { p.problem.after { (cause) } (helpdesk(info)) })
+}
+
+pub(super) fn not_pending(viewer: Viewer<'_>, restart_url: &str) -> PortalPage {
+    let title = viewer.say("This sign-in is no longer open", "Diese Anmeldung ist nicht mehr offen");
+    let lead = viewer.say(
+        "You have already completed it, it has expired, or your browser blocks cookies. Open the application again, or continue here.",
+        "Sie ist abgeschlossen oder abgelaufen, oder Ihr Browser blockiert Cookies. Öffnen Sie die Anwendung erneut oder fahren Sie hier fort.",
+    );
+    PortalPage::new(Layout::Narrow, title, lead, main_link(restart_url, viewer.say("Continue", "Weiter")))
+}
+
+pub(super) fn sign_out(viewer: Viewer<'_>, login: &str, address: &str) -> PortalPage {
+    let lead = say!(
+        viewer.language,
+        "You are signed in as {login}. To stay signed in, close this page.",
+        "Sie sind als {login} angemeldet. Um angemeldet zu bleiben, schließen Sie diese Seite."
+    );
+    let body = html! { div.block { (viewer.button(address, "leave", "main wide", viewer.say("Sign out", "Abmelden"))) } };
+    PortalPage::new(
+        Layout::Narrow,
+        viewer.say("Do you want to sign out?", "Möchten Sie sich abmelden?"),
+        &lead,
+        body,
+    )
+}
+
+pub(super) fn signed_out(viewer: Viewer<'_>) -> PortalPage {
+    let lead = viewer.say(
+        "Applications that you have opened may keep you signed in. On a shared computer, sign out of each one.",
+        "In bereits geöffneten Anwendungen bleiben Sie möglicherweise angemeldet. Melden Sie sich an einem gemeinsam genutzten Computer auch dort ab.",
+    );
+    PortalPage::new(Layout::Narrow, viewer.say("You are signed out", "Sie sind abgemeldet"), lead, html! {})
+}

@@ -1,0 +1,114 @@
+use super::*;
+use crate::context::Request;
+use crate::decide::fixtures::{add_policy, add_token, owner_of};
+use crate::decide::test_state::TestState;
+use crate::decision::Stop;
+use crate::record::{Parameter, ResolverKind, ResolverV1};
+
+const UUID: &str = "f81d4fae-7dec-11d0-a765-00a0c91e6bf6";
+
+struct Run<F>(F);
+
+impl<T: Send, F: Fn(&mut Context<'_>) -> T + Send + Sync> Request for Run<F> {
+    type Reply = T;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<T, Stop> {
+        Ok(self.0(cx))
+    }
+}
+
+fn run<T: Send>(state: &mut TestState, step: impl Fn(&mut Context<'_>) -> T + Send + Sync) -> T {
+    state.run(&Run(step)).unwrap()
+}
+
+fn state() -> TestState {
+    let mut state = TestState::with_users();
+    state.set_format_level(6);
+    state
+}
+
+fn user(resolver: &str, id: &str, login: &str) -> KnownUser {
+    let entry = UserEntry::new(id.into(), login.to_owned(), BTreeMap::new());
+    KnownUser::new(Arc::new(entry), owner_of(resolver, id), "corp".into(), login)
+}
+
+fn sign_in(state: &mut TestState, user: &KnownUser) -> String {
+    claim(run(state, |cx| assign(cx, user)))
+}
+
+/// The values were computed with Python's `hmac`.
+#[test]
+fn first_values_depend_on_no_key() {
+    let mut state = state();
+    assert_eq!(sign_in(&mut state, &user("staff", "u1", "Alice")), "4d9c4455f883c7617adbd7dc9728c7d9");
+    for login in ["bob", "robert"] {
+        assert_eq!(sign_in(&mut state, &user("staff", UUID, login)), "d7a9382e301a133d10e8f3fe4e4f3749");
+        run(&mut state, |cx| follow_departure(cx, &owner_of("staff", UUID), login));
+        run(&mut state, |cx| follow_deleted_resolver(cx, &TestState::spec("staff")));
+    }
+}
+
+#[test]
+fn a_reused_id_never_returns_to_an_earlier_subject() {
+    let mut state = state();
+    let subjects =
+        ["alice", "bob", "alice", "bob"].map(|login| sign_in(&mut state, &user("staff", "u1", login)));
+    assert_eq!(std::collections::BTreeSet::from(subjects).len(), 4);
+}
+
+#[test]
+fn redundant_resolvers_agree() {
+    let mut state = state();
+    let first = sign_in(&mut state, &user("staff", "u1", "alice"));
+    let copy = user("copy", "u1", "alice");
+    assert_eq!(
+        sign_in(&mut state, &KnownUser { aliases: vec![owner_of("staff", "u1")], ..copy.clone() }),
+        first
+    );
+    assert_eq!(sign_in(&mut state, &copy), first);
+    assert_ne!(sign_in(&mut state, &user("guests", "u1", "alice")), first);
+}
+
+#[test]
+fn a_code_sent_to_the_directorys_number_proves_no_earlier_holder() {
+    let (mut state, alice) = (state(), user("staff", "u1", "alice"));
+    add_token(&mut state, "S1", Some(("staff", "u1")), &["corp"]);
+    state.change_token("S1", |token| token.token_type = TokenType::Sms);
+    let (first, token) = (sign_in(&mut state, &alice), state.token("S1"));
+    for is_kept in [true, false] {
+        run(&mut state, |cx| follow_departure(cx, &alice.owner, "alice"));
+        run(&mut state, |cx| confirm_holder(cx, &alice, &"S1".into(), &token));
+        assert_eq!(sign_in(&mut state, &alice) == first, is_kept);
+        add_policy(&mut state, "dynamic", "authentication", "sms_dynamic_mobile_number", "*");
+    }
+}
+
+#[test]
+fn a_migration_carries_swapped_ids_and_doubts() {
+    let (mut state, spec) = (state(), TestState::spec("staff"));
+    let before = [("1", "alice"), ("2", "bob"), ("3", "carol")]
+        .map(|(id, login)| sign_in(&mut state, &user("staff", id, login)));
+    let moves = [("1", "2", "alice"), ("2", "1", "bob"), ("3", UUID, "dave")];
+    let entries = moves.map(|(id, _, login)| user("staff", id, login).entry);
+    let ids = BTreeMap::from(moves.map(|(old, new, _)| (UserId::from(old), UserId::from(new))));
+    run(&mut state, |cx| follow_migration(cx, (&spec, &spec), &entries, &ids));
+    let after = moves.map(|(_, id, login)| sign_in(&mut state, &user("staff", id, login)));
+    assert_eq!(after[..2], before[..2]);
+    assert_ne!(after[2], before[2]);
+}
+
+#[test]
+fn names_are_not_accepted_as_ids() {
+    for (kind, key, value, is_accepted) in [
+        (ResolverKind::Ldap, "UIDTYPE", "entryUUID", true),
+        (ResolverKind::Ldap, "UIDTYPE", "dn", false),
+        (ResolverKind::Ldap, "LOGINNAMEATTRIBUTE", "uid", false),
+        (ResolverKind::Sql, "Map", r#"{"userid": "id", "username": "login"}"#, true),
+        (ResolverKind::Sql, "Map", r#"{"userid": "login", "username": "login"}"#, false),
+    ] {
+        let parameters = BTreeMap::from([(key.into(), Parameter::Plain(value.into()))]);
+        let problem = resolver_problem("staff", &ResolverV1 { kind, parameters, readonly: false });
+        assert_eq!(problem.is_none(), is_accepted, "{value}");
+    }
+    assert!(run(&mut state(), |cx| user_problem(cx, &user("staff", "Alice", "alice"))).is_some());
+}

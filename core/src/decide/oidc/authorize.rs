@@ -1,0 +1,162 @@
+//! The authorization endpoint: a code if the browser's session suffices, and otherwise the sign-in page.
+
+use std::sync::Arc;
+
+use super::request::{BrowserRequest, Exit, ValidRequest};
+use super::session::{OidcSession, hash};
+use crate::audit::reason::FailureReason;
+use crate::configuration::application::Application;
+use crate::context::{Context, Request};
+use crate::decide::auth_context::AuthContext;
+use crate::decide::login::authorize::LoginUser;
+use crate::decide::login::grant::{Grant, admit};
+use crate::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
+use crate::decide::stored::sessions::SessionKind;
+use crate::decision::{LoginSubject, Refusal, Stop};
+use crate::record::{AuthorizationV1, EntryPoint};
+
+const CODE_SECONDS: u64 = 60;
+
+#[derive(Clone, Debug)]
+pub struct SignInPage {
+    pub application: Arc<Application>,
+    pub redirect_uri: String,
+    pub login_hint: Option<String>,
+    pub login_page: LoginPageInfo,
+    /// The user who is signed in, if they may not use the application.
+    pub denied_login: Option<String>,
+}
+
+/// Validates an authorization request and describes its sign-in page, whatever the session.
+#[derive(Clone, Debug)]
+pub struct ShowSignIn(pub BrowserRequest);
+
+impl Request for ShowSignIn {
+    type Reply = Response;
+    const AUDITED: bool = false;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        cx.skip_commit();
+        match self.0.validate(cx) {
+            Ok(request) => page(cx, &request, None),
+            Err(exit) => Ok(Err(exit)),
+        }
+    }
+}
+
+type Response = Result<Box<SignInPage>, Exit>;
+
+fn page(
+    cx: &mut Context<'_>,
+    request: &ValidRequest<'_>,
+    denied_login: Option<String>,
+) -> Result<Response, Stop> {
+    if request.is_silent() {
+        return Ok(Err(match denied_login {
+            Some(_) => request.error("access_denied", "the user may not use this application"),
+            None => request.error("login_required", "the user must sign in"),
+        }));
+    }
+    let login_page = GetLoginPageInfo.decide(cx)?;
+    // Issuing the passkey challenge is no successful login.
+    cx.audit.success = false;
+    Ok(Ok(Box::new(SignInPage {
+        application: request.application.clone(),
+        redirect_uri: request.redirect_uri.to_owned(),
+        login_hint: request.browser.params.get("login_hint").map(str::to_owned),
+        login_page: LoginPageInfo { realms: None, has_code_field: false, ..login_page },
+        denied_login,
+    })))
+}
+
+/// `oidc/authorize`. Writes nothing unless a session decides the login.
+#[derive(Clone, Debug)]
+pub struct Authorize(pub BrowserRequest);
+
+impl Request for Authorize {
+    type Reply = Response;
+
+    /// A browser that restores its tabs sends many requests at once, which all write its session.
+    fn queue_key(&self) -> Option<String> {
+        self.0.cookie.as_ref().map(|cookie| format!("o\0{}", SessionKind::Oidc.id(cookie)))
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        if let Ok(request) = self.0.validate(cx)
+            && let Some(response) = single_sign_on(cx, &request)?
+        {
+            return Ok(response);
+        }
+        cx.discard_changes();
+        ShowSignIn(self.0.clone()).decide(cx)
+    }
+}
+
+/// Returns `None` if the user has to sign in.
+fn single_sign_on(cx: &mut Context<'_>, request: &ValidRequest<'_>) -> Result<Option<Response>, Stop> {
+    let id = request.browser.cookie.as_ref().map(|cookie| SessionKind::Oidc.id(cookie));
+    let Some(session) = id.and_then(|id| OidcSession::open(cx, id)) else { return Ok(None) };
+    // Whole seconds, because that is how the client checks `auth_time`.
+    let age = cx.facts.now.seconds().saturating_sub(session.proof.at.seconds());
+    if request.max_age.is_some_and(|max| age >= max)
+        || session.record.base.realm != request.application.record.realm
+        || request.browser.hint_matches(&session.proof) == Some(false)
+    {
+        return Ok(None);
+    }
+    cx.subjects.insert(LoginSubject::User(session.record.base.owner.clone()));
+    cx.note("single sign-on");
+    let is_outage = match grant(cx, request, &session) {
+        Ok(Some(grant)) => return Ok(Some(Err(issue_code(cx, request, session, grant)))),
+        Ok(None) => cx.login.is_outage(),
+        Err(Stop::Refuse(Refusal::Unavailable(_))) => true,
+        Err(stop) => return Err(stop),
+    };
+    // The reason is taken away because nothing was guessed, so it must not count against the user's address.
+    Ok(match cx.login.failure.take() {
+        _ if is_outage => {
+            Some(Err(request.error("temporarily_unavailable", "the user directory is unavailable")))
+        }
+        // Signing in again would not help.
+        Some(FailureReason::NotInGroup | FailureReason::ClientNotAuthorized) => {
+            Some(page(cx, request, Some(session.record.base.login.to_string()))?)
+        }
+        Some(_) | None => None,
+    })
+}
+
+/// Decides the login like any other, with the session's proof in place of a credential.
+fn grant(
+    cx: &mut Context<'_>,
+    request: &ValidRequest<'_>,
+    session: &OidcSession,
+) -> Result<Option<Grant>, Stop> {
+    let Some(user) = session.recheck(cx, &request.application)? else { return Ok(None) };
+    let (auth, login_user) =
+        (AuthContext::direct(cx, EntryPoint::Oidc, Some(&user)), LoginUser::known(user.clone()));
+    let Some(admission) = admit(cx, auth, (&login_user).into())? else { return Ok(None) };
+    admission.grant(cx, &session.evidence())
+}
+
+/// The only source of codes. The grant must have been obtained at the request's application.
+pub(super) fn issue_code(
+    cx: &mut Context<'_>,
+    request: &ValidRequest<'_>,
+    mut session: OidcSession,
+    _: Grant,
+) -> Exit {
+    let (code, code_hash) = session.new_credential(cx);
+    session.record.authorizations.push(AuthorizationV1 {
+        application: request.application.name.clone(),
+        instance: request.instance,
+        scopes: request.scopes(),
+        code_hash,
+        redirect_uri_hash: hash(request.redirect_uri),
+        code_challenge: request.code_challenge,
+        nonce: request.browser.params.get("nonce").map(Box::from),
+        access_token_hash: None,
+        expires_at: cx.facts.now.plus_seconds(CODE_SECONDS),
+    });
+    session.save(cx);
+    request.respond(&[("code", code.expose())])
+}

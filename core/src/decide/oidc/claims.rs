@@ -1,0 +1,103 @@
+//! What an ID token and the `UserInfo` endpoint say about a user.
+
+use serde::Serialize;
+
+use crate::configuration::application::Application;
+use crate::context::Context;
+use crate::decide::directory::group_names::unambiguous_names;
+use crate::decide::directory::subject;
+use crate::decide::directory::user::KnownUser;
+use crate::decision::Stop;
+use crate::record::{ProofV1, ProvenFactor, ScopesV1, TokenType};
+
+/// A claim is left out if its scope was not requested, or the directory has no value.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct UserClaims {
+    sub: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    preferred_username: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    given_name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    family_name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    email: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    email_verified: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    groups: Option<Vec<String>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct IdTokenClaims {
+    pub(super) iss: String,
+    pub(super) aud: String,
+    pub(super) iat: u64,
+    pub(super) exp: u64,
+    pub(super) auth_time: u64,
+    pub(super) amr: Vec<&'static str>,
+    pub(super) sid: String,
+    pub(super) at_hash: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) nonce: Option<Box<str>>,
+    #[serde(flatten)]
+    pub(super) user: UserClaims,
+}
+
+impl UserClaims {
+    pub(super) fn read(
+        cx: &mut Context<'_>,
+        application: &Application,
+        user: &KnownUser,
+        proof: &ProofV1,
+        scopes: ScopesV1,
+    ) -> Result<Self, Stop> {
+        let attribute = |name: &str, is_granted: bool| {
+            let value = user.entry.attributes.get(name)?.trim();
+            (is_granted && !value.is_empty()).then(|| value.to_owned())
+        };
+        let (given_name, family_name) =
+            (attribute("givenname", scopes.profile), attribute("surname", scopes.profile));
+        let name = given_name.iter().chain(&family_name).map(String::as_str).collect::<Vec<_>>().join(" ");
+        let email = attribute("email", scopes.email);
+        let is_verified = application.oidc().is_some_and(|client| client.email_verified);
+        Ok(Self {
+            sub: subject::claim(proof.subject),
+            preferred_username: scopes.profile.then(|| user.login.clone()),
+            name: (!name.is_empty()).then_some(name),
+            given_name,
+            family_name,
+            // Some clients take a missing claim to mean true.
+            email_verified: email.is_some().then_some(is_verified),
+            email,
+            groups: scopes
+                .groups
+                .then(|| unambiguous_names(cx, user, &application.record.groups))
+                .transpose()?,
+        })
+    }
+}
+
+/// Returns the `amr` values of RFC 8176 that are known to apply.
+pub(super) fn authentication_methods(proof: &ProofV1) -> Vec<&'static str> {
+    use TokenType as T;
+    let factor: &[&str] = match proof.factor {
+        ProvenFactor::Token { method, .. } => match method {
+            T::Hmac | T::Totp | T::Motp | T::Yubikey | T::Yubico | T::Ocra2 | T::Qr | T::Tan | T::Email => {
+                &["otp", "mfa"]
+            }
+            T::Sms => &["sms", "mfa"],
+            T::Voice => &["tel", "mfa"],
+            T::Push => &["mca", "mfa"],
+            // Neither `hwk` nor `swk`: a login does not show where the key is kept.
+            T::Fido2 | T::U2f => &["user", "mfa"],
+            T::Dpw | T::Remote | T::Radius | T::Forward => &["mfa"],
+            T::Pw | T::Spass => &[],
+        },
+        // The other server does not say what it has checked.
+        ProvenFactor::Upstream(_) => &[],
+    };
+    proof.has_password.then_some("pwd").into_iter().chain(factor.iter().copied()).collect()
+}

@@ -1,0 +1,311 @@
+//! Validates authorization requests (OpenID Connect Core section 3.1.2) and builds their responses.
+//!
+//! A request is never stored. The browser repeats it at every step, and every step validates it again.
+
+use std::fmt;
+use std::sync::Arc;
+
+use data_encoding::BASE64URL_NOPAD;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
+use crate::configuration::application::{Application, LoginClient};
+use crate::context::Context;
+use crate::decide::directory::subject;
+use crate::record::{OidcClientV1, ProofV1, ScopesV1};
+use crate::secret::SecretText;
+
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+
+/// The parameters of authorization and logout requests, with their maximum length in bytes. Others are ignored.
+const PARAMETERS: [(&str, usize); 18] = [
+    ("client_id", 256),
+    ("redirect_uri", 4096),
+    ("post_logout_redirect_uri", 4096),
+    ("response_type", 256),
+    ("response_mode", 256),
+    ("scope", 1024),
+    // Some clients put the address of the requested page here.
+    ("state", 4096),
+    // The only text that is stored.
+    ("nonce", 512),
+    ("code_challenge", 256),
+    ("code_challenge_method", 256),
+    ("prompt", 256),
+    ("max_age", 256),
+    ("login_hint", 512),
+    ("ui_locales", 256),
+    // An ID token grows with the user's groups.
+    ("id_token_hint", usize::MAX),
+    ("request", usize::MAX),
+    ("request_uri", usize::MAX),
+    ("registration", usize::MAX),
+];
+
+/// A request's parameters, including repeated ones.
+#[derive(Clone, Default)]
+pub struct Params(pub Vec<(String, String)>);
+
+impl fmt::Debug for Params {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.0.iter().map(|(name, _)| name)).finish()
+    }
+}
+
+impl Params {
+    /// An empty value counts as omitted (RFC 6749 section 3.1).
+    #[must_use]
+    pub fn get(&self, name: &str) -> Option<&str> {
+        self.0.iter().find(|(key, value)| key == name && !value.is_empty()).map(|(_, value)| value.as_str())
+    }
+
+    /// Encodes the protocol's parameters, for the address of the next step.
+    #[must_use]
+    pub fn query(&self) -> String {
+        let known = self.0.iter().filter(|(key, _)| PARAMETERS.iter().any(|(name, _)| key == name));
+        encode(known.map(|(name, value)| (name.as_str(), value.as_str())))
+    }
+
+    /// Returns the names of the parameters that are repeated or too long.
+    pub(super) fn malformed(&self) -> impl Iterator<Item = &'static str> {
+        PARAMETERS.into_iter().filter_map(move |(name, max)| {
+            let mut values = self.0.iter().filter(|(key, _)| key == name);
+            (values.next()?.1.len() > max || values.next().is_some()).then_some(name)
+        })
+    }
+
+    fn has_word(&self, name: &str, word: &str) -> bool {
+        self.get(name).is_some_and(|list| list.split(' ').any(|item| item == word))
+    }
+}
+
+/// The claims of an `id_token_hint` that this cluster has signed. It may have expired.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IdTokenHint {
+    pub subject: String,
+    pub client_id: String,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct BrowserRequest {
+    pub params: Params,
+    /// `None` if `id_token_hint` is missing or invalid.
+    pub hint: Option<IdTokenHint>,
+    pub cookie: Option<SecretText>,
+}
+
+/// How an authorization request ends.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Exit {
+    Page(RequestError),
+    /// The client's address with a code or an error.
+    Redirect(SecretText),
+}
+
+/// An error that is shown to the user, because the browser must not be redirected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RequestError {
+    UnknownClient,
+    Disabled,
+    /// The address is missing or not registered.
+    RedirectUri,
+    /// A parameter is repeated or too long.
+    Malformed,
+    InvalidHint,
+}
+
+/// An authorization request whose client and redirect URI belong together.
+pub(super) struct ValidRequest<'a> {
+    pub(super) browser: &'a BrowserRequest,
+    pub(super) application: Arc<Application>,
+    pub(super) instance: u64,
+    pub(super) redirect_uri: &'a str,
+    pub(super) code_challenge: Option<[u8; 32]>,
+    /// In seconds. Zero if the user must sign in again.
+    pub(super) max_age: Option<u64>,
+    issuer: String,
+}
+
+impl BrowserRequest {
+    /// Validates an authorization request, and makes its client the login's application.
+    pub(super) fn validate(&self, cx: &mut Context<'_>) -> Result<ValidRequest<'_>, Exit> {
+        let (params, configuration) = (&self.params, cx.view.configuration());
+        if params.malformed().any(|name| matches!(name, "client_id" | "redirect_uri" | "state")) {
+            return Err(Exit::Page(RequestError::Malformed));
+        }
+        let application = params.get("client_id").and_then(|id| configuration.oidc_application(id));
+        let (application, client) = application
+            .and_then(|found| Some((found, found.oidc()?)))
+            .ok_or(Exit::Page(RequestError::UnknownClient))?;
+        let redirect_uri = params
+            .get("redirect_uri")
+            .filter(|uri| is_registered(client, uri))
+            .ok_or(Exit::Page(RequestError::RedirectUri))?;
+        let issuer = configuration.oidc_issuer().filter(|_| application.record.enabled);
+        let must_sign_in = params.has_word("prompt", "login") || params.has_word("prompt", "select_account");
+        let request = ValidRequest {
+            browser: self,
+            application: application.clone(),
+            instance: client.instance,
+            redirect_uri,
+            code_challenge: params
+                .get("code_challenge")
+                .and_then(|text| BASE64URL_NOPAD.decode(text.as_bytes()).ok()?.try_into().ok()),
+            max_age: params
+                .get("max_age")
+                .and_then(|text| text.parse().ok())
+                .into_iter()
+                .chain(must_sign_in.then_some(0))
+                .min(),
+            issuer: issuer.ok_or(Exit::Page(RequestError::Disabled))?.to_owned(),
+        };
+        if let Some(name) = params.malformed().next() {
+            return Err(request.error("invalid_request", &format!("{name} is repeated or too long")));
+        }
+        if let Some((error, description)) = request.objection(client) {
+            return Err(request.error(error, description));
+        }
+        cx.login.client = Some(LoginClient::Application(application.clone()));
+        Ok(request)
+    }
+
+    /// Returns whether the hint names the user who signed in, or `None` if there is no hint.
+    pub(super) fn hint_matches(&self, proof: &ProofV1) -> Option<bool> {
+        self.hint.as_ref().map(|hint| hint.subject == subject::claim(proof.subject))
+    }
+
+    pub(super) fn has_invalid_hint(&self) -> bool {
+        self.hint.is_none() && self.params.get("id_token_hint").is_some()
+    }
+}
+
+impl ValidRequest<'_> {
+    /// Returns the code and description of the first error.
+    fn objection(&self, client: &OidcClientV1) -> Option<(&'static str, &'static str)> {
+        const INVALID: &str = "invalid_request";
+        let params = &self.browser.params;
+        let has = |name: &str| params.get(name).is_some();
+        let differs = |name: &str, expected: &str| params.get(name).is_some_and(|value| value != expected);
+        let uses_pkce = has("code_challenge") || has("code_challenge_method");
+        Some(if has("request") {
+            ("request_not_supported", "request objects are not supported")
+        } else if has("request_uri") {
+            ("request_uri_not_supported", "request objects are not supported")
+        } else if has("registration") {
+            ("registration_not_supported", "dynamic registration is not supported")
+        } else if !has("response_type") {
+            (INVALID, "response_type is missing")
+        } else if differs("response_type", "code") {
+            ("unsupported_response_type", "response_type must be code")
+        } else if differs("response_mode", "query") {
+            (INVALID, "response_mode must be query")
+        } else if !params.has_word("scope", "openid") {
+            ("invalid_scope", "scope must include openid")
+        } else if client.is_public && !uses_pkce {
+            (INVALID, "a public client must send a code_challenge")
+        } else if uses_pkce && params.get("code_challenge_method") != Some("S256") {
+            (INVALID, "code_challenge_method must be S256")
+        } else if uses_pkce && self.code_challenge.is_none() {
+            (INVALID, "code_challenge must be a SHA-256 hash in unpadded base64url")
+        } else if self.is_silent() && differs("prompt", "none") {
+            (INVALID, "prompt must not combine none with another value")
+        } else if params.get("max_age").is_some_and(|text| text.parse::<u64>().is_err()) {
+            (INVALID, "max_age must be a number of seconds")
+        } else if self.browser.has_invalid_hint() {
+            (INVALID, "id_token_hint is not an ID token of this issuer")
+        } else {
+            return None;
+        })
+    }
+
+    /// Returns true if no page may be shown.
+    pub(super) fn is_silent(&self) -> bool {
+        self.browser.params.has_word("prompt", "none")
+    }
+
+    pub(super) fn scopes(&self) -> ScopesV1 {
+        let has = |scope| self.browser.params.has_word("scope", scope);
+        ScopesV1 { profile: has("profile"), email: has("email"), groups: has("groups") }
+    }
+
+    pub(super) fn error(&self, error: &str, description: &str) -> Exit {
+        self.respond(&[("error", error), ("error_description", description)])
+    }
+
+    /// Every response names the issuer, so that a client of several providers cannot mix them up (RFC 9207).
+    pub(super) fn respond(&self, fields: &[(&str, &str)]) -> Exit {
+        let state = self.browser.params.get("state").map(|state| ("state", state));
+        let fields = fields.iter().copied().chain(state).chain([("iss", self.issuer.as_str())]);
+        Exit::Redirect(SecretText::new(with_query(self.redirect_uri, fields)))
+    }
+}
+
+/// Compares exactly, except that a native program may listen on any port (RFC 8252 section 7.3).
+fn is_registered(client: &OidcClientV1, uri: &str) -> bool {
+    let loopback = without_loopback_port(uri).filter(|_| client.is_public);
+    client
+        .redirect_uris
+        .iter()
+        .any(|known| **known == *uri || (loopback.is_some() && without_loopback_port(known) == loopback))
+}
+
+/// Returns the text before and after the port, if the host is a loopback address.
+fn without_loopback_port(uri: &str) -> Option<(&str, &str)> {
+    let start = ["http://127.0.0.1", "http://[::1]"].into_iter().find(|start| uri.starts_with(start))?;
+    let rest = uri.strip_prefix(start)?;
+    let (port, path) = rest.split_at_checked(rest.find(['/', '?']).unwrap_or(rest.len()))?;
+    let is_port = |digits: &str| !digits.starts_with('+') && digits.parse::<u16>().is_ok();
+    (port.is_empty() || port.strip_prefix(':').is_some_and(is_port)).then_some((start, path))
+}
+
+/// Appends fields to an address, keeping its own query.
+pub(super) fn with_query<'a>(uri: &str, fields: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
+    match encode(fields) {
+        query if query.is_empty() => uri.to_owned(),
+        query if uri.contains('?') => format!("{uri}&{query}"),
+        query => format!("{uri}?{query}"),
+    }
+}
+
+fn encode<'a>(fields: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
+    let fields =
+        fields.into_iter().map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, ESCAPED)));
+    fields.collect::<Vec<_>>().join("&")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_loopback_port_of_a_public_client_may_vary() {
+        let uris =
+            ["http://127.0.0.1:80/cb", "http://[::1]/cb", "http://localhost/cb", "https://a.example/cb"];
+        let confidential =
+            OidcClientV1 { redirect_uris: uris.map(Box::from).to_vec(), ..OidcClientV1::default() };
+        let public = OidcClientV1 { is_public: true, ..confidential.clone() };
+        assert!(uris.iter().all(|uri| is_registered(&confidential, uri)));
+        for uri in ["http://127.0.0.1:51004/cb", "http://127.0.0.1/cb", "http://[::1]:61023/cb"] {
+            assert!(is_registered(&public, uri) && !is_registered(&confidential, uri), "{uri}");
+        }
+        for uri in [
+            "http://127.0.0.1:80@b.example/cb",
+            "http://127.0.0.1.b.example/cb",
+            "http://127.0.0.11/cb",
+            "http://127.0.0.1:65536/cb",
+            "http://127.0.0.1:+1/cb",
+            "http://127.0.0.1:1/cb#x",
+            "http://localhost:1/cb",
+            "https://a.example:443/cb",
+            "https://A.example/cb",
+            "https://a.example/cb/",
+        ] {
+            assert!(!is_registered(&public, uri), "{uri}");
+        }
+    }
+
+    #[test]
+    fn a_response_keeps_the_registered_query_and_escapes_values() {
+        assert_eq!(with_query("/cb?a=1", [("state", "&code=x\r\n#")]), "/cb?a=1&state=%26code%3Dx%0D%0A%23");
+        assert_eq!(with_query("/cb", None), "/cb");
+    }
+}

@@ -1,0 +1,116 @@
+//! Single sign-on sessions, and the codes and access tokens in them.
+//!
+//! A code or access token is `<session ID>.<secret>`. The ID is a hash of the cookie, so a client cannot derive the
+//! cookie from it.
+
+use std::sync::Arc;
+
+use sha2::{Digest as _, Sha256};
+
+use crate::configuration::application::{Application, LoginClient};
+use crate::context::Context;
+use crate::decide::directory::subject;
+use crate::decide::directory::user::KnownUser;
+use crate::decide::login::grant::{self, Evidence};
+use crate::decide::stored::sessions::find_user;
+use crate::decision::{Refusal, Stop};
+use crate::record::{AuthorizationV1, Key, OidcSessionV1, ProofV1, ProvenFactor, Record};
+use crate::secret::SecretText;
+use crate::text::base64url;
+
+/// The maximum number of codes and access tokens in a session.
+const AUTHORIZATIONS_MAX: usize = 32;
+
+/// The length of a session ID: a SHA-256 hash in hexadecimal.
+const ID_LEN: usize = 64;
+
+pub(super) fn hash(text: &str) -> [u8; 32] {
+    Sha256::digest(text).into()
+}
+
+/// Returns an unexpired session, whose sign-in may be incomplete.
+pub(super) fn load(cx: &mut Context<'_>, id: &Arc<str>) -> Option<Arc<OidcSessionV1>> {
+    let Some(Record::OidcSession(record)) = cx.view.get(&Key::Session(id.clone())) else { return None };
+    (cx.facts.now < record.base.expires_at).then_some(record)
+}
+
+/// Ends a session and the earlier ones of its browser.
+pub(super) fn end(cx: &mut Context<'_>, id: &Arc<str>, record: &OidcSessionV1) {
+    for id in record.earlier.iter().chain([id]) {
+        if load(cx, id).is_some() {
+            cx.view.delete(Key::Session(id.clone()));
+        }
+    }
+}
+
+/// An unexpired session whose user has completed the sign-in.
+#[derive(Debug)]
+pub(super) struct OidcSession {
+    pub(super) record: OidcSessionV1,
+    pub(super) proof: ProofV1,
+    pub(super) id: Arc<str>,
+}
+
+impl OidcSession {
+    pub(super) fn open(cx: &mut Context<'_>, id: Arc<str>) -> Option<Self> {
+        let record = Arc::unwrap_or_clone(load(cx, &id)?);
+        Some(Self { proof: record.proof.clone()?, record, id })
+    }
+
+    /// Returns the session that a code or access token names, and the hash that the caller must still find in it.
+    pub(super) fn find(cx: &mut Context<'_>, credential: &str) -> Option<(Self, [u8; 32])> {
+        let (id, _) = credential.split_once('.').filter(|(id, _)| id.len() == ID_LEN)?;
+        Some((Self::open(cx, id.into())?, hash(credential)))
+    }
+
+    /// Returns a new code or access token, and its hash.
+    pub(super) fn new_credential(&self, cx: &mut Context<'_>) -> (SecretText, [u8; 32]) {
+        let text = SecretText::new(format!("{}.{}", self.id, base64url::encode(&cx.random.bytes::<32>())));
+        let hash = hash(text.expose());
+        (text, hash)
+    }
+
+    pub(super) fn evidence(&self) -> Evidence {
+        match &self.proof.factor {
+            ProvenFactor::Token { serial, .. } => Evidence::Token(serial.clone()),
+            ProvenFactor::Upstream(serial) => Evidence::Upstream(serial.clone()),
+        }
+    }
+
+    /// Returns the user if the sign-in satisfies the application now. Fails if an outage leaves that unknown.
+    pub(super) fn recheck(
+        &self,
+        cx: &mut Context<'_>,
+        application: &Arc<Application>,
+    ) -> Result<Option<KnownUser>, Stop> {
+        cx.login.client = Some(LoginClient::Application(application.clone()));
+        let Some(user) = find_user(cx, &self.record.base)? else { return Ok(None) };
+        if subject::current(cx, &user) != Some(self.proof.subject) {
+            return Ok(None);
+        }
+        if let ProvenFactor::Token { serial, method } = &self.proof.factor {
+            (cx.audit.serial, cx.audit.token_type) = (serial.as_str().into(), method.stored_name().into());
+        }
+        if grant::still_holds(cx, &user, &self.evidence())? {
+            return Ok(Some(user));
+        }
+        if cx.login.is_outage() {
+            return Err(Refusal::Unavailable("the resolver is unavailable".to_owned()).into());
+        }
+        Ok(None)
+    }
+
+    pub(super) fn save(mut self, cx: &mut Context<'_>) {
+        let all = &mut self.record.authorizations;
+        all.retain(|authorization| cx.facts.now < authorization.expires_at);
+        // The application that has the most loses its oldest, so that one in a redirect loop harms no other.
+        let share =
+            |one: &AuthorizationV1| all.iter().filter(|other| other.application == one.application).count();
+        if all.len() > AUTHORIZATIONS_MAX
+            && let Some((index, _)) = all.iter().enumerate().rev().max_by_key(|(_, one)| share(one))
+        {
+            all.remove(index);
+        }
+        cx.view.put(Key::Session(self.id), Record::OidcSession(Arc::new(self.record)));
+    }
+}

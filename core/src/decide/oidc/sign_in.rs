@@ -1,0 +1,192 @@
+//! The sign-in to an application, with the portal's steps under the application's rules.
+//!
+//! The step that completes it also issues the code, so `prompt=login` and `max_age` need no stored marker.
+
+use std::sync::Arc;
+
+use super::authorize::issue_code;
+use super::request::{BrowserRequest, Exit, ValidRequest};
+use super::session::{self, OidcSession};
+use crate::audit::detail::Step;
+use crate::context::{Context, Request};
+use crate::decide::directory::user::KnownUser;
+use crate::decide::directory::{group_names, subject};
+use crate::decide::login::grant::{Evidence, Grant};
+use crate::decide::login::without_pin::effective_token;
+use crate::decide::selfservice::session::{SelfServiceAction, Session, SessionCredential};
+use crate::decide::selfservice::sign_in::{Credentials, SignInFailure};
+use crate::decide::stored::sessions::{self, IssuedSession, SessionKind};
+use crate::decision::{Refusal, Stop};
+use crate::record::{EntryPoint, Key, OidcSessionV1, ProofV1, ProvenFactor, Record, SessionStage, SessionV1};
+use crate::user::TransactionId;
+
+/// How long the second factor may follow the password.
+const PENDING_SECONDS: u64 = 600;
+
+#[derive(Clone, Debug, Default)]
+pub struct Progress {
+    /// Replaces the browser's cookie.
+    pub session: Option<IssuedSession>,
+    /// `None` while the second factor is missing.
+    pub exit: Option<Exit>,
+}
+
+/// The first step: a password, or a passkey alone.
+#[derive(Clone, Debug)]
+pub struct OidcSignIn(pub BrowserRequest, pub Credentials);
+
+impl Request for OidcSignIn {
+    type Reply = Result<Progress, SignInFailure>;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let request = match self.0.validate(cx) {
+            Ok(request) => request,
+            Err(exit) => {
+                cx.skip_commit();
+                return Ok(Ok(Progress { session: None, exit: Some(exit) }));
+            }
+        };
+        match &self.1 {
+            Credentials::Password(fields) | Credentials::SingleStep(fields) => {
+                if let Some(user) = fields.check_at_application(cx)? {
+                    if request.scopes().groups {
+                        group_names::prepare(cx, &user)?;
+                    }
+                    return Ok(Ok(Progress { session: Some(start(cx, &self.0, &user, None)), exit: None }));
+                }
+            }
+            Credentials::Passkey(passkey) => {
+                let (result, user) = passkey.log_in(cx, EntryPoint::Oidc)?;
+                if let (Some(grant), Some(used), Some(user)) = (result.verdict.grant(), result.user, user) {
+                    let proof =
+                        ProofV1 { has_password: false, ..proof(cx, &user, Evidence::Token(used.serial))? };
+                    return complete(cx, &request, &user, proof, grant).map(Ok);
+                }
+            }
+        }
+        SignInFailure::explain(cx).map(Err)
+    }
+}
+
+/// A step between the password and the code. Fails with [`Refusal::NoSession`] if the sign-in has to start over.
+#[derive(Clone, Debug)]
+pub struct InSignIn<E>(pub BrowserRequest, pub E);
+
+impl<E: SelfServiceAction> Request for InSignIn<E> {
+    type Reply = (E::Reply, Progress);
+    const AUDITED: bool = E::AUDITED;
+    /// The session may have just been created on another node.
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn on_delivery_failure((reply, progress): Self::Reply, challenge: &TransactionId) -> Self::Reply {
+        (E::on_delivery_failure(reply, challenge), progress)
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let Some((request, credential)) = self.pending(cx) else {
+            cx.skip_commit();
+            return Err(Refusal::NoSession.into());
+        };
+        let mut session = Session::resume(cx, &credential)?;
+        let reply = self.1.run(cx, &mut session)?;
+        let Some((grant, evidence)) = session.granted.take() else {
+            session.save(cx);
+            return Ok((reply, Progress::default()));
+        };
+        let proof = proof(cx, &session.user, evidence)?;
+        Ok((reply, complete(cx, &request, &session.user, proof, grant)?))
+    }
+}
+
+impl<E: SelfServiceAction> InSignIn<E> {
+    fn pending(&self, cx: &mut Context<'_>) -> Option<(ValidRequest<'_>, SessionCredential)> {
+        let (request, secret) = (self.0.validate(cx).ok()?, self.0.cookie.clone()?);
+        let record = session::load(cx, &SessionKind::Oidc.id(&secret))?;
+        // A complete session must not renew itself without the password.
+        let is_pending = record.proof.is_none()
+            && cx.facts.now < record.created_at.plus_seconds(PENDING_SECONDS)
+            && record.base.realm == request.application.record.realm;
+        (is_pending && self.1.is_allowed_at(SessionStage::Password))
+            .then_some((request, SessionCredential { kind: SessionKind::Oidc, secret }))
+    }
+}
+
+fn proof(cx: &mut Context<'_>, user: &KnownUser, evidence: Evidence) -> Result<ProofV1, Refusal> {
+    let factor = match evidence {
+        Evidence::Token(serial) => {
+            let token = cx.existing_token(&serial)?;
+            ProvenFactor::Token { serial, method: effective_token(cx, &token).token_type }
+        }
+        Evidence::Upstream(serial) => ProvenFactor::Upstream(serial),
+        Evidence::Password | Evidence::Exemption => return Err(Refusal::NoSession),
+    };
+    Ok(ProofV1 { at: cx.facts.now, has_password: true, factor, subject: subject::assign(cx, user) })
+}
+
+fn complete(
+    cx: &mut Context<'_>,
+    request: &ValidRequest<'_>,
+    user: &KnownUser,
+    proof: ProofV1,
+    grant: Grant,
+) -> Result<Progress, Stop> {
+    let issued = start(cx, request.browser, user, Some(proof));
+    let session = OidcSession::open(cx, SessionKind::Oidc.id(&issued.secret)).ok_or(Refusal::NoSession)?;
+    let exit = if request.browser.hint_matches(&session.proof) == Some(false) {
+        let description = "id_token_hint names another user";
+        cx.note(description);
+        cx.login.step = Some(Step::Intermediate);
+        request.error("login_required", description)
+    } else {
+        issue_code(cx, request, session, grant)
+    };
+    Ok(Progress { session: Some(issued), exit: Some(exit) })
+}
+
+/// Stores a session under a new secret, so that a cookie that was planted earlier gains nothing.
+fn start(
+    cx: &mut Context<'_>,
+    browser: &BrowserRequest,
+    user: &KnownUser,
+    proof: Option<ProofV1>,
+) -> IssuedSession {
+    let earlier = take_over(cx, browser, user).unwrap_or_default();
+    let (stage, seconds) = match proof {
+        Some(_) => (SessionStage::Complete, cx.view.configuration().settings.oidc_session_seconds()),
+        None => (SessionStage::Password, PENDING_SECONDS),
+    };
+    let confirmed_at = proof.as_ref().map(|proof| proof.at);
+    let mut base = SessionV1 { confirmed_at, ..sessions::new(cx, user, stage, seconds) };
+    if proof.is_none() {
+        // Even if this sign-in is abandoned, a sign-out must find the earlier sessions.
+        let ends = earlier.iter().filter_map(|id| Some(session::load(cx, id)?.base.expires_at));
+        base.expires_at = ends.fold(base.expires_at, Ord::max);
+    }
+    let issued = sessions::allocate(cx, SessionKind::Oidc, &base);
+    let key = SessionKind::Oidc.key(&issued.secret);
+    // The login may remove a rollout token, which ends the user's other sessions.
+    cx.session = Some(key.clone());
+    let record = OidcSessionV1 {
+        base: Arc::new(base),
+        proof,
+        authorizations: Vec::new(),
+        earlier,
+        created_at: cx.facts.now,
+    };
+    cx.view.put(key, Record::OidcSession(Arc::new(record)));
+    issued
+}
+
+/// Returns the browser's complete sessions of this user, whose access tokens stay valid. Ends its other sessions.
+fn take_over(cx: &mut Context<'_>, browser: &BrowserRequest, user: &KnownUser) -> Option<Vec<Arc<str>>> {
+    let id = SessionKind::Oidc.id(browser.cookie.as_ref()?);
+    let previous = session::load(cx, &id)?;
+    if user.owners().all(|owner| *owner != previous.base.owner) {
+        session::end(cx, &id, &previous);
+        return None;
+    }
+    if previous.proof.is_none() {
+        cx.view.delete(Key::Session(id.clone()));
+    }
+    Some(previous.earlier.iter().cloned().chain([id]).filter(|id| session::load(cx, id).is_some()).collect())
+}

@@ -1,0 +1,83 @@
+//! OpenID Connect RP-Initiated Logout 1.0.
+
+use super::request::{BrowserRequest, RequestError, with_query};
+use super::session;
+use crate::audit::account::account_of;
+use crate::configuration::application::LoginClient;
+use crate::context::{Context, Request};
+use crate::decide::stored::sessions::SessionKind;
+use crate::decision::Stop;
+
+/// `oidc/logout`: ends the browser's sessions with their codes and access tokens. Works even if the resolver is down.
+#[derive(Clone, Debug)]
+pub struct OidcSignOut {
+    pub request: BrowserRequest,
+    /// Whether the user has agreed on our own page.
+    pub is_confirmed: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SignOutStep {
+    /// Any site could have sent the request, so the user has to agree.
+    Confirm {
+        login: String,
+    },
+    Done {
+        location: Option<String>,
+    },
+}
+
+impl Request for OidcSignOut {
+    type Reply = Result<SignOutStep, RequestError>;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let step = self.sign_out(cx);
+        if !cx.audit.success {
+            cx.skip_commit();
+        }
+        Ok(step)
+    }
+}
+
+impl OidcSignOut {
+    fn sign_out(&self, cx: &mut Context<'_>) -> Result<SignOutStep, RequestError> {
+        let (request, location) = (&self.request, self.validate(cx));
+        if let Some(id) = request.cookie.as_ref().map(|cookie| SessionKind::Oidc.id(cookie))
+            && let Some(record) = session::load(cx, &id)
+        {
+            let base = &record.base;
+            let hint_matches = record.proof.as_ref().and_then(|proof| request.hint_matches(proof));
+            // A faulty request gets no redirect, but must not leave the user unable to sign out.
+            if !self.is_confirmed && (location.is_err() || hint_matches != Some(true)) {
+                return Ok(SignOutStep::Confirm { login: base.login.to_string() });
+            }
+            (cx.audit.user, cx.audit.realm) = ((*base.login).into(), base.realm.as_str().into());
+            (cx.audit.account, cx.audit.success) = (account_of(&base.owner), true);
+            session::end(cx, &id, &record);
+            return Ok(SignOutStep::Done { location: location.ok().flatten() });
+        }
+        Ok(SignOutStep::Done { location: location? })
+    }
+
+    /// Returns the address to continue at, if the client has asked for one.
+    fn validate(&self, cx: &mut Context<'_>) -> Result<Option<String>, RequestError> {
+        let (params, configuration) = (&self.request.params, cx.view.configuration());
+        if params.malformed().next().is_some() {
+            return Err(RequestError::Malformed);
+        }
+        let audience = self.request.hint.as_ref().map(|hint| hint.client_id.as_str());
+        let client_id = params.get("client_id").or(audience);
+        if self.request.has_invalid_hint() || (audience.is_some() && audience != client_id) {
+            return Err(RequestError::InvalidHint);
+        }
+        let find = |id| configuration.oidc_application(id).ok_or(RequestError::UnknownClient);
+        let application = client_id.map(find).transpose()?;
+        cx.login.client = application.cloned().map(LoginClient::Application);
+        let Some(uri) = params.get("post_logout_redirect_uri") else { return Ok(None) };
+        let client = application.and_then(|found| found.oidc()).ok_or(RequestError::UnknownClient)?;
+        if client.logout_uris.iter().all(|known| **known != *uri) {
+            return Err(RequestError::RedirectUri);
+        }
+        Ok(Some(with_query(uri, params.get("state").map(|state| ("state", state)))))
+    }
+}

@@ -1,0 +1,136 @@
+use super::*;
+use crate::audit::reason::FailureReason;
+use crate::decide::directory::user::UserParams;
+use crate::decide::login::dry_run::overview::UserApplications;
+use crate::decide::login::dry_run::{Acceptance, Outcome, Rejection};
+use crate::decide::system::issuer::IssuerProblem;
+use crate::record::{SigningAlgorithm, token_info};
+use crate::user::account::AccountRestriction;
+
+const ISSUER: &str = "https://login.example.com";
+const CALLBACK: &str = "https://wiki.example.com/cb?a=b,c";
+
+fn public_site() -> TestState {
+    let mut state = site();
+    state.set("selfservice.url", ISSUER);
+    state
+}
+
+fn wiki() -> SetApplication {
+    let oidc = OidcChange { redirect_uris: Some(vec![CALLBACK.into()]), ..OidcChange::default() };
+    SetApplication { kind: Some(ApplicationKind::Oidc), oidc, ..named("wiki") }
+}
+
+fn public(is_public: bool) -> SetApplication {
+    SetApplication { oidc: OidcChange { is_public: Some(is_public), ..wiki().oidc }, ..wiki() }
+}
+
+#[test]
+fn weaker_rules_and_the_options_of_other_types_are_refused() {
+    assert_fails(site().run(&wiki()), "selfservice.url");
+    let mut state = public_site();
+    let plain_http = OidcChange { logout_uris: Some(vec!["http://wiki.example.com".into()]), ..wiki().oidc };
+    for (request, parameter) in [
+        (SetApplication { oidc: OidcChange::default(), ..wiki() }, "redirect_uris"),
+        (SetApplication { oidc: wiki().oidc, ..ssh() }, "redirect_uris"),
+        (SetApplication { oidc: plain_http, ..wiki() }, "logout_uris"),
+        (SetApplication { first_factor: Some(FirstFactor::Pin), ..wiki() }, "first_factor"),
+        (SetApplication { first_factor: Some(FirstFactor::Application), ..wiki() }, "first_factor"),
+        (SetApplication { methods: Some(vec![TokenType::Spass]), ..wiki() }, "methods"),
+        (SetApplication { grace_until: parse_last_day("2027-01-31").ok(), ..wiki() }, "grace_until"),
+        (SetApplication { addresses: Some("192.0.2.1".into()), ..wiki() }, "address"),
+    ] {
+        assert_eq!(state.run(&request).unwrap_err().parameter(), Some(parameter));
+    }
+}
+
+#[test]
+fn nothing_waives_a_secret_that_is_in_use() {
+    let mut state = public_site();
+    let client = |state: &TestState| stored(state, "wiki").connection.oidc.clone().unwrap();
+    assert_fails(state.run(&SetApplication { secret: Some(SECRET.into()), ..public(true) }), "has no secret");
+    assert!(state.run(&public(true)).unwrap().secret.is_none());
+    assert!(state.run(&wiki()).unwrap().secret.is_none());
+    assert_fails(state.run(&AddApplicationKey { name: "wiki".into(), key: None }), "has no secret");
+    let (stale, first) = (file(&state.run(&ExportConfig).unwrap()), client(&state));
+
+    assert!(state.run(&public(false)).unwrap().secret.is_some());
+    assert_ne!(client(&state).instance, first.instance);
+    assert_fails(state.run(&public(true)), "keys first");
+    assert_fails(state.run(&stale), "keys first");
+    assert_fails(roll_back(&mut state, 1), "keys first");
+
+    let id = Some(key_id(&stored(&state, "wiki").connection.keys[0]));
+    state.run(&RevokeApplicationKey { name: "wiki".into(), id }).unwrap();
+    assert_eq!(state.run(&wiki()).unwrap().warnings, [ApplicationWarning::NoConnection]);
+    assert!(!client(&state).is_public);
+    assert!(state.run(&public(true)).unwrap().warnings.is_empty());
+}
+
+#[test]
+fn a_file_resets_omitted_options_and_a_rollback_restores_them() {
+    let mut state = public_site();
+    let full = json!({
+        "type": "oidc", "realm": "corp", "enabled": true, "first_factor": "password", "redirect_uris": [CALLBACK],
+        "logout_uris": ["https://wiki.example.com/"], "public": true, "algorithm": "ES256", "email_verified": true,
+    });
+    let minimal = json!({ "type": "oidc", "realm": "corp", "redirect_uris": [CALLBACK] });
+    state.run(&file(&json!({ "applications": { "wiki": full } }))).unwrap();
+    let report = state.run(&file(&json!({ "applications": { "wiki": minimal } }))).unwrap();
+    assert!(report.warnings.concat().contains("has no key"));
+    let client = stored(&state, "wiki").connection.oidc.clone().unwrap();
+    assert_eq!(
+        (client.is_public, client.algorithm, client.email_verified, client.logout_uris.len()),
+        (false, SigningAlgorithm::Rs256, false, 0)
+    );
+    roll_back(&mut state, 1).unwrap();
+    assert_eq!(state.run(&ExportConfig).unwrap()["applications"]["wiki"], full);
+}
+
+#[test]
+fn a_changed_public_url_is_reported_until_the_application_is_saved() {
+    const MOVED: &str = "https://login.example.org";
+    let mut state = public_site();
+    add_policy(&mut state, "passkeys", "enrollment", "fido2_rp_id=example.com", "*");
+    assert!(state.run(&wiki()).unwrap().warnings.is_empty());
+    let mut warnings_at = |url: &str| {
+        state.set("selfservice.url", url);
+        state.run(&CheckApplications::default()).unwrap().pop_first().unwrap().1.warnings
+    };
+    assert!(warnings_at("https://login.example.com/selfservice/").is_empty());
+    assert_eq!(warnings_at("http://login.example.com"), [ApplicationWarning::Issuer(IssuerProblem::Missing)]);
+    let changed =
+        ApplicationWarning::Issuer(IssuerProblem::Changed { old: ISSUER.into(), new: MOVED.into() });
+    let passkeys = ApplicationWarning::Issuer(IssuerProblem::PasskeyDomain("example.com".into()));
+    assert_eq!(warnings_at(MOVED), [changed, passkeys.clone()]);
+    assert_eq!(state.run(&named("wiki")).unwrap().warnings, [passkeys]);
+}
+
+#[test]
+fn a_passkey_is_promised_only_in_its_domain_and_outlasts_the_password() {
+    let mut state = public_site();
+    state.run(&wiki()).unwrap();
+    add_token(&mut state, "P1", Some(("staff", "u1")), &["corp"]);
+    let credential = json!({ "credential_id": "AA", "rp_id": "example.com", "resident_key": true, "user_verified_at_reg": true });
+    state.change_token("P1", |token| {
+        token.token_type = TokenType::Fido2;
+        token_info::set_text(&mut token.info, "fido2_credential", &credential.to_string());
+    });
+    let outcome = |state: &mut TestState| {
+        state.run(&UserApplications { user: UserParams::login("alice") }).unwrap().remove(0).outcome
+    };
+    let accepted = |first_factor| {
+        Outcome::Accepted(Acceptance {
+            first_factor,
+            methods: vec![TokenType::Fido2],
+            factors: 2,
+            rule: None,
+        })
+    };
+    assert_eq!(outcome(&mut state), accepted(Some(FirstFactor::Password)));
+    Arc::make_mut(&mut state.directory[0].entry).account.restriction =
+        Some(AccountRestriction::PasswordExpired);
+    assert_eq!(outcome(&mut state), accepted(None));
+    state.set("selfservice.url", "https://login.example.org");
+    assert_eq!(outcome(&mut state), Outcome::Rejected(Rejection::Reason(FailureReason::MethodNotAllowed)));
+}
