@@ -73,7 +73,7 @@ test("the checklist leads to an SSH application, whose PAM rule works", async ()
 test("one form sets up a VPN that needs the group, the password and the code, and leaves SSH alone", async () => {
   await open("", "New application");
   await admin.fill("Name", "vpn");
-  assert.ok((await page.locator("main :is(input:not([type=hidden]), select, textarea)").count()) <= 6);
+  assert.ok((await page.locator("main :is(input:not([type=hidden]), select, textarea):visible").count()) <= 6);
   assert.equal(await page.locator("datalist option[value=vpn]").textContent(), "vpn · 2 members");
   await admin.fill("Addresses", "127.0.0.1");
   await admin.fill("Allowed groups", "vnp");
@@ -164,6 +164,41 @@ test("a RADIUS client becomes an application with its secret", async () => {
   await admin.expectText("All users in office log in with their password");
   assert.match(vpn("alice", code("alice")), /^Access-Reject/);
   assert.match(vpn("alice"), /^Access-Accept/);
+});
+
+test("the form sets up an OpenID Connect client, whose secret is no key for other logins", async () => {
+  await cluster.call("/system/setConfig", { "selfservice.url": "https://login.example.com" });
+  await open("", "New application");
+  await admin.fill("Name", "grafana");
+  await admin.fill("Addresses", "192.0.2.9");
+  await choose("First factor", "Checked by the application");
+  await choose("Type", "Single sign-on (OpenID Connect)");
+  await admin.fill("Redirect URIs", "http://grafana.example.com/login");
+  await admin.press("Save");
+  await admin.expectText("must use https");
+  await admin.fill("Redirect URIs", "https://grafana.example.com/login\nhttp://localhost:3000/login");
+  await admin.press("More client options");
+  await checkPage("application-oidc-form");
+  await admin.press("Save");
+  const headers = { "X-Tessera-Application-Key": await shownSecret() };
+  await admin.expectText("https://login.example.com/.well-known/openid-configuration");
+  await checkPage("application-oidc-secret");
+
+  const login = { user: "alice", realm: "office", pass: bothFactors("alice") };
+  const reply = await fetch(`${cluster.nodes[0].http}/validate/check`, { method: "POST", headers, body: new URLSearchParams(login) });
+  assert.equal((await reply.json()).result.value, false);
+  const tested = async (pass) => (await cluster.call("/system/testApplication", { name: "grafana", user: "alice", pass })).reply;
+  assert.deepEqual([await tested(login.pass), await tested(code("alice"))], ["Access-Accept", "Access-Reject"]);
+
+  const before = await stored("grafana");
+  await open("/grafana", "Edit", "Save");
+  await admin.expectText("grafana saved");
+  assert.deepEqual((await stored("grafana")).oidc, before.oidc);
+  await checkPage("application-oidc");
+  await admin.press("Edit");
+  await admin.fill("Redirect URIs", "http://localhost:3000/login");
+  await admin.press("Show impact");
+  await admin.expectText("the client may depend on");
 });
 
 test("handing an address back to the policies needs consent, and other clients can be rejected", async () => {
