@@ -101,11 +101,12 @@ class Cluster:
         urls: Sequence[str] = (),
         port: int = 7480,
         cluster_port: int = 7580,
+        cluster_id: str = CLUSTER_ID,
         password: str = PASSWORD,
         program: Path = PROGRAM,
     ) -> None:
         self.directory, self.program, self.password = directory.absolute(), program, password
-        self.host, self.port, self.cluster_port = host, port, cluster_port
+        self.id, self.host, self.port, self.cluster_port = cluster_id, host, port, cluster_port
         self.ca, self.ca_key, self.key = (self.directory / name for name in ("ca.pem", "ca-key.pem", "cluster.key"))
         self.urls = list(urls) or [f"{'https' if https else 'http'}://{host}:{port + index}" for index in range(size)]
         self.nodes = [Node(self.directory / f"node-{number}", url, self.ca, program) for number, url in enumerate(self.urls, 1)]
@@ -128,7 +129,7 @@ class Cluster:
         """Writes the keys, certificates and configuration. `settings` apply to every node."""
         self.directory.mkdir(parents=True, exist_ok=True)
         run(self.program, "key", "new", self.key)
-        run(self.program, "cert", "ca", "--cluster-id", CLUSTER_ID, "--out", self.ca, "--key-out", self.ca_key)
+        run(self.program, "cert", "ca", "--cluster-id", self.id, "--out", self.ca, "--key-out", self.ca_key)
         members = [
             {"id": index + 1, "cluster": f"{self.host}:{self.cluster_port + index}", "http": url}
             for index, url in enumerate(self.urls)
@@ -142,7 +143,7 @@ class Cluster:
                 "node.name": node.directory.name,
                 "node.data_dir": "data",
                 "admin.password": self.password,
-                "cluster.id": CLUSTER_ID,
+                "cluster.id": self.id,
                 "cluster.listen": f"127.0.0.1:{self.cluster_port + index}",
                 "cluster.advertise": members[index]["cluster"],
                 "cluster.bootstrap": index == 0,
@@ -162,7 +163,7 @@ class Cluster:
         return self
 
     def issue_certificate(self, node_id: int, certificate: Path, key: Path, *hosts: object) -> None:
-        names = [f"--cluster-id={CLUSTER_ID}", f"--node-id={node_id}", *(f"--host={host}" for host in hosts)]
+        names = [f"--cluster-id={self.id}", f"--node-id={node_id}", *(f"--host={host}" for host in hosts)]
         files = ["--ca", self.ca, "--ca-key", self.ca_key, "--out", certificate, "--key-out", key]
         run(self.program, "cert", "node", *names, *files)
 
