@@ -3,6 +3,7 @@
 import json
 import math
 import os
+import re
 import subprocess
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
@@ -54,6 +55,10 @@ class Server:
 
 class BenchCluster(Cluster, Server):
     """A cluster that is also a target for the load generator."""
+
+    def resident_mib(self) -> list[float]:
+        statuses = (Path(f"/proc/{pid}/status").read_text() for pid in self.pids)
+        return [int(re.findall(r"VmRSS:\s*(\d+)", status)[0]) / 1024 for status in statuses]
 
 
 @contextmanager

@@ -7,7 +7,6 @@ generator's tokens. Requires `cargo build --release -p tessera -p tessera-benche
 
 import argparse
 import hashlib
-import re
 import tempfile
 import time
 import urllib.request
@@ -44,11 +43,6 @@ def snapshot(nodes: BenchCluster) -> float:
     return max(node.client().metric("tessera_raft_snapshot_last_seconds") for node in nodes.nodes)
 
 
-def max_resident_mib(nodes: BenchCluster) -> float:
-    resident = (re.findall(r"VmRSS:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[0] for pid in nodes.pids)
-    return max(map(int, resident)) / 1024
-
-
 def list_seconds(nodes: BenchCluster, query: str) -> float:
     name = hashlib.sha1(query.encode()).hexdigest()
     key = nodes.tessera("admin", "api-key", "create", name, "--scope=admin").strip()
@@ -70,7 +64,7 @@ def column(size: int, directory: Path, port: int, baseline: BenchCluster, args: 
         start = time.monotonic()
         nodes = running.enter_context(cluster(baseline.program, directory, port))
         cells["start of all three"] = f"{time.monotonic() - start:.1f} s"
-        cells["memory per node after the start"] = f"{max_resident_mib(nodes):.0f} MiB"
+        cells["memory per node after the start"] = f"{max(nodes.resident_mib()):.0f} MiB"
         rounds = [[one.load(args.clients, args.seconds)["throughput"] for one in (nodes, baseline)] for _ in range(args.rounds)]
         cells["logins per second"] = f"{median(ours for ours, _ in rounds):,.0f}"
         cells["relative to a cluster without these tokens"] = f"{median(ratio(ours, theirs) for ours, theirs in rounds):.2f}"

@@ -25,6 +25,7 @@ COMMANDS = {
     "three_sites": "compare.py --program={program} --round-trip=10 " + ONCE,
     "realistic": "realistic.py --program={program} --application --users=60 --rate=20 " + ONCE,
     "protection": "protection.py --program={program} --burst=30 " + ONCE,
+    "oidc": "oidc.py --program={program} --sign-ins=10 --users=8 " + ONCE,
     "sizes": "sizes.py --program={program} 20 " + ONCE,
     "migration": "migration.py --program={program} --tokens=20",
     "tokens": "tokens.sh",
