@@ -32,7 +32,8 @@ const fixtures = new Fixtures(cluster);
 const directory = await startRealm(cluster, { staff, finance: ["newcomer"] });
 await cluster.call("/system/setConfig", { "selfservice.url": issuer, site_name: "Example Corp" });
 await fixtures.setPolicy("portal", "selfservice", 'enrollPUSH, activate_PushToken, helpdesk_text="Tel. 4711"');
-await fixtures.setPolicy("passkeys", "enrollment", "fido2_rp_id=localhost");
+await fixtures.setPolicy("passkeys", "enrollment", "fido2_rp_id=localhost, push_app=privacyidea");
+await fixtures.setPolicy("phones", "authentication", `pushtoken_pairing_callback_url=${node.http}/ttype/push`);
 for (const application of [{ name: "wiki" }, { name: "payroll", groups: "finance", methods: "totp,fido2" }]) {
   await cluster.call("/system/setApplication", { type: "oidc", realm: REALM, algorithm: "ES256", redirect_uris: `${site}/callback`, ...application });
 }
@@ -132,6 +133,21 @@ test("two tabs each return with their own state", async () => {
   await second.expectCode("second");
   await first.enterCode(codeNow(seed));
   await first.expectCode();
+});
+
+test("a code that has submitted itself is not sent again", async () => {
+  const [{ login, seed }, tab] = [await enrolledUser(), await Tab.open()];
+  await tab.begin(login);
+  const blocked = await tab.page.getByLabel(/^Code/).evaluate((field, code) => {
+    const seen = [];
+    window.addEventListener("submit", (event) => seen.push(event.defaultPrevented));
+    field.value = code;
+    field.dispatchEvent(new Event("input", { bubbles: true }));
+    field.form.querySelector("button").click();
+    return seen;
+  }, codeNow(seed));
+  assert.deepEqual(blocked, [false, true]);
+  await tab.expectCode();
 });
 
 test("a pop-up keeps its opener, and another site can post requests but no password", async () => {

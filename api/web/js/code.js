@@ -8,6 +8,14 @@ document.addEventListener("input", (event) => {
   if (digits && field.value.replace(/\s/g, "").length === digits) field.form?.requestSubmit();
 });
 
+// Many users still press Enter. A second request would cancel the first, which has already used up the code.
+let factorSentAt = 0;
+window.addEventListener("submit", (event) => {
+  if (event.defaultPrevented || !(event.target instanceof Element) || !event.target.matches("#confirm")) return;
+  if (Date.now() - factorSentAt < 10 * 1000) event.preventDefault();
+  else factorSentAt = Date.now();
+});
+
 // Removes seeds from an unattended screen and from the browser's page cache.
 function forgetSecrets() {
   for (const secret of document.querySelectorAll("[data-secret]")) secret.remove();
