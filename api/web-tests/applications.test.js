@@ -8,7 +8,7 @@ import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { radiusLogin, sshHost } from "./harness/clients.js";
 import { Cluster } from "./harness/cluster.js";
 import { codeAt, seedOf } from "./harness/code.js";
-import { ACCOUNT, BASE, startLdapServer } from "./harness/directory.js";
+import { startRealm } from "./harness/directory.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
 
 const GROUPS = { vpn: ["alice", "carla"], admins: ["bob"] };
@@ -16,17 +16,7 @@ const GROUPS = { vpn: ["alice", "carla"], admins: ["bob"] };
 const counters = { alice: 0, bob: 0 };
 
 const cluster = await Cluster.start({ nodes: 1, hasRadius: true });
-const groupDn = (name) => `cn=${name},${BASE}`;
-const users = Object.entries(GROUPS).flatMap(([name, members]) => members.map((login) => ({ login, first: login, last: "Test", groups: [groupDn(name)] })));
-const extraEntries = Object.entries(GROUPS).map(([name, members]) =>
-  [`dn: ${groupDn(name)}`, "objectClass: groupOfNames", `cn: ${name}`, ...members.map((login) => `member: uid=${login},${BASE}`)].join("\n"));
-const directory = await startLdapServer(cluster.dir, users, { extraEntries });
-await cluster.call("/system/setResolver", {
-  name: "corp", type: "ldapresolver", LDAPURI: directory.address, LDAPBASE: BASE, BINDDN: ACCOUNT.name, BINDPW: ACCOUNT.password,
-  LOGINNAMEATTRIBUTE: "uid", LDAPFILTER: "(uid=%s)", LDAPSEARCHFILTER: "(uid=*)", USERINFO: '{"username": "uid", "email": "mail"}', UIDTYPE: "entryUUID",
-  EnforceTLS: "False", TIMEOUT: "30",
-});
-await cluster.call("/system/setRealm", { realm: "office", resolvers: "useridresolver.LDAPIdResolver.IdResolver.corp" });
+const directory = await startRealm(cluster, GROUPS);
 for (const user of Object.keys(counters)) await cluster.call("/admin/init", { user, realm: "office", otpkey: seedOf(user).toString("hex") });
 
 const browser = await openBrowser(cluster);

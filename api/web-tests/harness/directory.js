@@ -58,3 +58,19 @@ export async function startLdapServer(dir, users, { extraEntries = [], sizeLimit
   await waitUntil("the LDAP server is listening", () => isListening(port));
   return { address: `ldap://127.0.0.1:${port}`, stop: () => server.kill("SIGKILL") };
 }
+
+/** Starts a server with the members of `groups`, and connects it as the realm `office`. */
+export async function startRealm(cluster, groups) {
+  const groupDn = (name) => `cn=${name},${BASE}`;
+  const users = Object.entries(groups).flatMap(([name, members]) => members.map((login) => ({ login, first: login, last: "Test", groups: [groupDn(name)] })));
+  const extraEntries = Object.entries(groups).map(([name, members]) =>
+    [`dn: ${groupDn(name)}`, "objectClass: groupOfNames", `cn: ${name}`, ...members.map((login) => `member: uid=${login},${BASE}`)].join("\n"));
+  const directory = await startLdapServer(cluster.dir, users, { extraEntries });
+  await cluster.call("/system/setResolver", {
+    name: "corp", type: "ldapresolver", LDAPURI: directory.address, LDAPBASE: BASE, BINDDN: ACCOUNT.name, BINDPW: ACCOUNT.password,
+    LOGINNAMEATTRIBUTE: "uid", LDAPFILTER: "(uid=%s)", LDAPSEARCHFILTER: "(uid=*)", USERINFO: '{"username": "uid", "email": "mail"}', UIDTYPE: "entryUUID",
+    EnforceTLS: "False", TIMEOUT: "30",
+  });
+  await cluster.call("/system/setRealm", { realm: "office", resolvers: "useridresolver.LDAPIdResolver.IdResolver.corp" });
+  return directory;
+}
