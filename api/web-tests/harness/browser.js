@@ -1,5 +1,6 @@
 // Launches the browser and collects errors from its pages.
 
+import { createHash, createPublicKey } from "node:crypto";
 import { fileURLToPath } from "node:url";
 
 import { chromium } from "playwright-core";
@@ -9,12 +10,15 @@ import { tool } from "./tools.js";
 
 const FONTS = fileURLToPath(new URL("../fonts.conf", import.meta.url));
 
+const keyHash = (pem) => createHash("sha256").update(createPublicKey(pem).export({ type: "spki", format: "der" })).digest("base64");
+
 /** Starts the browser. Its profile and caches are in the cluster's directory. */
-export function openBrowser({ dir }) {
+export function openBrowser({ dir, tls }) {
+  const trust = tls ? [`--ignore-certificate-errors-spki-list=${keyHash(tls.server)}`] : [];
   process.env.TMPDIR = dir;
   return chromium.launch({
     executablePath: tool("/usr/bin/chromium-headless-shell"),
-    args: ["--headless", "--disable-background-networking", "--disable-component-update", "--disable-sync"],
+    args: ["--headless", "--disable-background-networking", "--disable-component-update", "--disable-sync", ...trust],
     env: { ...process.env, FONTCONFIG_FILE: FONTS, XDG_CACHE_HOME: dir },
   });
 }

@@ -2,12 +2,13 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { isListening, reservePorts } from "./ports.js";
+import { reservePorts } from "./ports.js";
+import { fetchTrusting } from "./tls.js";
 
 const NODES = 3;
 /** Only guards against hangs. No test depends on timing. */
@@ -36,6 +37,10 @@ export class Cluster {
   nodes = [];
   /** The first node's RADIUS port, if it has one. */
   radiusPort;
+  /** After `useTls`, the CA, and a certificate with its key for localhost and 127.0.0.1: as PEM and as files. */
+  tls;
+  /** Trusts the nodes' certificates. */
+  fetch = fetch;
   #dev;
   #environment;
   #restarted = [];
@@ -69,9 +74,28 @@ export class Cluster {
     this.nodes = JSON.parse(readFileSync(join(dir, "cluster.json"), "utf8")).nodes;
   }
 
+  /** Restarts the nodes with HTTPS and secure cookies, as in production. */
+  async useTls() {
+    await Promise.all(this.nodes.map((node) => this.kill(node)));
+    const read = (name) => readFileSync(join(this.dir, "nodes", name), "utf8");
+    this.tls = {
+      ca: read("ca.pem"), caFile: join(this.dir, "nodes/ca.pem"),
+      server: read("node-1/node.pem") + read("node-1/node-key.pem"), serverFile: join(this.dir, "server.pem"),
+    };
+    writeFileSync(this.tls.serverFile, this.tls.server);
+    this.fetch = fetchTrusting(this.tls.ca);
+    for (const node of this.nodes) {
+      const settings = readFileSync(node.config, "utf8").replaceAll("http://", "https://").replace("cookie_secure = false", "");
+      writeFileSync(node.config, settings.replace("plain = true", 'certificate_file = "node.pem"\nprivate_key_file = "node-key.pem"\ndrain_seconds = 0'));
+      node.http = node.http.replace("http:", "https:");
+    }
+    await Promise.all(this.nodes.map((node) => this.restart(node)));
+    await this.signIn();
+  }
+
   async signIn() {
     const { login: username, password } = ADMINISTRATOR;
-    const reply = await fetch(`${this.nodes[0].http}/admin/login`, { method: "POST", body: new URLSearchParams({ username, password }) });
+    const reply = await this.fetch(`${this.nodes[0].http}/admin/login`, { method: "POST", body: new URLSearchParams({ username, password }) });
     if (!reply.ok) throw new Error(`cannot sign in: ${await reply.text()}`);
     const pairs = reply.headers.getSetCookie().map((line) => line.split(";")[0].split(/=(.*)/s));
     this.#session = {
@@ -95,7 +119,7 @@ export class Cluster {
     const body = new FormData();
     for (const [name, value] of Object.entries(fields ?? {})) body.set(name, value);
     const headers = { Cookie: this.cookieHeader, "X-CSRF-TOKEN": this.#session.csrf, "X-Forwarded-For": CLIENT };
-    const reply = await fetch(node.http + path, fields ? { method: "POST", body, headers } : { headers });
+    const reply = await this.fetch(node.http + path, fields ? { method: "POST", body, headers } : { headers });
     return reply.json().catch(() => Promise.reject(new Error(`${path}: status ${reply.status} without JSON`)));
   }
 
@@ -115,10 +139,10 @@ export class Cluster {
     });
   }
 
-  /** Kills a node. Waits for its port to close, because a dying process still accepts connections. */
+  /** Kills a node. Waits until it is gone, because a dying process still accepts connections and holds its locks. */
   async kill(node) {
     process.kill(node.pid, "SIGKILL");
-    await waitUntil(`node ${node.id} is dead`, async () => !(await isListening(Number(new URL(node.http).port))));
+    await waitUntil(`node ${node.id} is dead`, () => !existsSync(`/proc/${node.pid}`));
   }
 
   /** Restarts a killed node and waits until it is ready. */
@@ -130,7 +154,7 @@ export class Cluster {
     });
     this.#restarted.push(server);
     node.pid = server.pid;
-    await waitUntil(`node ${node.id} is ready`, () => fetch(`${node.http}/readyz`).then((reply) => reply.ok, () => false));
+    await waitUntil(`node ${node.id} is ready`, () => this.fetch(`${node.http}/readyz`).then((reply) => reply.ok, () => false));
   }
 
   async stop() {
