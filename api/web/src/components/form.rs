@@ -58,7 +58,7 @@ pub(crate) fn problem_text(refusal: &Refusal) -> String {
     let mut text = if let Refusal::InvalidParameter { name, problem }
     | Refusal::UnusableParameter { name, problem, .. } = refusal
     {
-        format!("{}: {problem}", name.replace('_', " "))
+        format!("{}: {problem}", name.replace("_uris", " URIs").replace('_', " "))
     } else if let Refusal::MissingParameter(name) = refusal {
         format!("{} is required", name.replace('_', " "))
     } else {

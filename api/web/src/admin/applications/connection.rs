@@ -70,7 +70,7 @@ impl Connection<'_> {
                 }
                 @if let Some(client) = application.oidc() { (oidc::facts(language, client)) }
                 @for key in keys {
-                    dt { (language.say("Key", "Schlüssel")) @if application.oidc().is_some() { (language.say(" (secret)", " (Secret)")) } }
+                    dt { (language.say("Key ID", "Schlüssel-ID")) }
                     dd {
                         span.code { (key_id(key)) } " · " (self.ctx.timestamp(self.call, key.created_at).render_long(language))
                         @if may_write { " · " a href={ (page) "?ask=revoke&id=" (key_id(key)) } { (language.say("Revoke…", "Widerrufen…")) } }

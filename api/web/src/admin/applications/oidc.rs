@@ -87,21 +87,19 @@ pub(super) fn fields(language: Language, draft: &OidcClientV1) -> Markup {
                 None, &urls("redirect_uris", &draft.redirect_uris)))
             details open[is_customized] {
                 summary.label { (language.say("More client options", "Weitere Client-Optionen")) }
-                div.question {
-                    (field("logout_uris", language.say("Logout URIs", "Logout-URIs"),
-                        language.say("Where users may return after signing out.", "Wohin Benutzer nach dem Abmelden zurückkehren dürfen."),
-                        None, &urls("logout_uris", &draft.logout_uris)))
-                    (field("public", language.say("Client type", "Client-Typ"),
-                        language.say("Choose public only for an app that runs on the user’s device.", "Öffentlich ist nur für Apps gedacht, die auf dem Gerät des Benutzers laufen."),
-                        None, &switch("public", client_type, draft.is_public)))
-                    (field("email_verified", language.say("Email addresses", "E-Mail-Adressen"),
-                        language.say("Report them as verified only if users cannot change their own in the directory.",
-                            "Melden Sie sie nur als bestätigt, wenn Benutzer die eigene im Verzeichnis nicht ändern können."),
-                        None, &switch("email_verified", email_state, draft.email_verified)))
-                    (field("algorithm", language.say("Signature", "Signatur"),
-                        language.say("ES256 is faster, but not every client supports it.", "ES256 ist schneller, wird aber nicht von jedem Client unterstützt."),
-                        None, &dropdown("algorithm", &algorithms, draft.algorithm.name())))
-                }
+                (field("logout_uris", language.say("Logout URIs", "Logout-URIs"),
+                    language.say("Where users may return after signing out.", "Wohin Benutzer nach dem Abmelden zurückkehren dürfen."),
+                    None, &urls("logout_uris", &draft.logout_uris)))
+                (field("public", language.say("Client type", "Client-Typ"),
+                    language.say("Choose public only for an app that runs on the user’s device.", "Öffentlich ist nur für Apps gedacht, die auf dem Gerät des Benutzers laufen."),
+                    None, &switch("public", client_type, draft.is_public)))
+                (field("email_verified", language.say("Email addresses", "E-Mail-Adressen"),
+                    language.say("Report them as verified only if users cannot change their own in the directory.",
+                        "Melden Sie sie nur als bestätigt, wenn Benutzer die eigene im Verzeichnis nicht ändern können."),
+                    None, &switch("email_verified", email_state, draft.email_verified)))
+                (field("algorithm", language.say("Signature", "Signatur"),
+                    language.say("ES256 is faster, but not every client supports it.", "ES256 ist schneller, wird aber nicht von jedem Client unterstützt."),
+                    None, &dropdown("algorithm", &algorithms, draft.algorithm.name())))
             }
         }
     }
