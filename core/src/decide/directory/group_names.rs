@@ -63,7 +63,9 @@ pub(crate) fn unambiguous_names(
         let is_same = |resolver: &str, id: &str| {
             *id == *group.id && (is_global || user.owners().any(|owner| name_of(&owner.resolver) == resolver))
         };
-        let mut chosen = chosen.iter().filter(|other| fold(&other.name) == name).peekable();
+        // A group that had a namesake when it was chosen is stored with its DN.
+        let mut chosen =
+            chosen.iter().filter(|other| Group::new(&other.id, &other.name).is_called(&name)).peekable();
         if chosen.peek().is_some() {
             return chosen.all(|other| is_same(other.resolver.as_str(), &other.id));
         }
@@ -71,6 +73,7 @@ pub(crate) fn unambiguous_names(
         let looks_qualified =
             prefix.is_some_and(|prefix| specs.iter().any(|spec| fold(name_of(spec)) == prefix));
         !looks_qualified
+            && rosters.iter().all(|(_, roster)| !roster.shared_group_names.contains(&name))
             && namesakes.get(&name).into_iter().flatten().all(|(resolver, id)| is_same(resolver, id))
     };
     let names = own.iter().map(|(resolver, group)| {
@@ -98,6 +101,8 @@ mod tests {
     use crate::context::Request;
     use crate::decide::directory::user::{UserParams, identify_user};
     use crate::decide::test_state::TestState;
+    use crate::decision::facts::{Answer, Question};
+    use crate::resolver::roster::Roster;
     use crate::user::group::GroupGap;
 
     struct Names(&'static str, Vec<GroupV1>);
@@ -137,6 +142,21 @@ mod tests {
         ] {
             assert_eq!(state().run(&Names(login, chosen)).unwrap(), expected);
         }
+    }
+
+    #[test]
+    fn namesakes_that_a_roster_calls_by_dn_are_recognized() {
+        let mut state = state();
+        state.run(&Names("alice", Vec::new())).unwrap();
+        let mut roster = Roster::from_entries(&[]);
+        roster.shared_group_names.insert("wiki".to_owned());
+        let roster = Arc::new(roster);
+        let questions = state.questions.iter().filter(|question| matches!(question, Question::Roster { .. }));
+        state.answers =
+            questions.map(|question| (question.clone(), Answer::Roster(roster.clone()))).collect();
+        assert_eq!(state.run(&Names("alice", Vec::new())).unwrap(), "admins staff/wiki");
+        let wiki = GroupV1 { resolver: "staff".into(), id: "wiki".into(), name: "cn=Wiki,ou=it".into() };
+        assert_eq!(state.run(&Names("alice", vec![wiki])).unwrap(), "admins wiki");
     }
 
     #[test]
