@@ -217,6 +217,15 @@ impl VerifyFactor {
                         without_pin::effective_token(cx, token).token_type == requested
                     })
             });
+            // Elsewhere, an SMS code is valid without its challenge, for the sake of stateless clients.
+            if session.kind == SessionKind::Oidc && matches!(self.step, VerifyStep::Answer(_)) {
+                tokens.retain(|(serial, token)| {
+                    let modes = without_pin::effective_token(cx, token).token_type.rules().profile().modes;
+                    modes != LoginModes::Challenge
+                        || (transaction.is_some()
+                            && !challenges(cx, session, (serial, token), transaction).is_empty())
+                });
+            }
             return Ok(tokens);
         }
         let [(serial, token)] = tokens.as_slice() else {

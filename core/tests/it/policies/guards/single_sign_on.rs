@@ -148,6 +148,7 @@ fn challenges_and_methods_belong_to_their_application() {
     let id = browser.password("hans").challenge("S1")[0].transaction_id.to_string();
     let code = browser.site.received_code();
     assert!(!browser.site.log_in_at(EntryPoint::Validate, answer("hans", &code, &id)).accepted());
+    assert!(!browser.at("wiki").otp(&code));
     let step = VerifyStep::Answer(code.as_str().into());
     assert!(!browser.at("wiki").step(step.clone(), Some(id.clone())));
     assert!(browser.at("vault").step(step, Some(id)));
