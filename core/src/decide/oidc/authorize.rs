@@ -11,9 +11,10 @@ use crate::decide::auth_context::AuthContext;
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::grant::{Grant, admit};
 use crate::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
+use crate::decide::selfservice::session::is_verified_upstream;
 use crate::decide::stored::sessions::SessionKind;
 use crate::decision::{LoginSubject, Refusal, Stop};
-use crate::record::{AuthorizationV1, EntryPoint};
+use crate::record::{AuthorizationV1, EntryPoint, ProvenFactor};
 
 const CODE_SECONDS: u64 = 60;
 
@@ -132,6 +133,9 @@ fn grant(
     session: &OidcSession,
 ) -> Result<Option<Grant>, Stop> {
     let Some(user) = session.recheck(cx, &request.application)? else { return Ok(None) };
+    if matches!(session.proof.factor, ProvenFactor::Upstream(_)) && !is_verified_upstream(cx, &user)? {
+        return Ok(None);
+    }
     let (auth, login_user) =
         (AuthContext::direct(cx, EntryPoint::Oidc, Some(&user)), LoginUser::known(user.clone()));
     let Some(admission) = admit(cx, auth, (&login_user).into())? else { return Ok(None) };

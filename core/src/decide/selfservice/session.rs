@@ -358,7 +358,7 @@ pub(super) fn second_factors(
 }
 
 /// Returns true if another server verifies the user's second factor.
-pub(super) fn is_verified_upstream(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+pub(crate) fn is_verified_upstream(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     let has_server = value(cx, &FORWARD_SERVER, PolicyTarget::user(user))?.is_some();
     Ok(has_server
         && (is_forwarded(cx, user)?
