@@ -1,6 +1,6 @@
 //! A compact, searchable copy of a resolver's user list. Lists and counts use it; logins never do.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
 use std::sync::Arc;
 
@@ -103,8 +103,6 @@ pub struct Roster {
     pub(crate) member_counts: BTreeMap<Arc<Group>, usize>,
     /// Whether the directory failed to list all of its groups.
     pub lacks_groups: bool,
-    /// The lowercase names that several groups share. The roster calls those groups by their DNs instead.
-    pub shared_group_names: BTreeSet<String>,
 }
 
 impl Roster {
@@ -127,15 +125,7 @@ impl Roster {
             }
         }
         id_index.sort_unstable();
-        Self {
-            users,
-            id_index,
-            groups,
-            is_truncated,
-            member_counts,
-            lacks_groups: false,
-            shared_group_names: BTreeSet::new(),
-        }
+        Self { users, id_index, groups, is_truncated, member_counts, lacks_groups: false }
     }
 
     /// Adds the groups that none of the listed users belongs to.

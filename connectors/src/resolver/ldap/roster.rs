@@ -64,10 +64,8 @@ impl LdapResolver {
                 };
                 user
             };
-            let mut roster = Roster::new(users.into_iter().map(add_groups).collect(), found.truncated)
-                .with_groups(graph.groups.into_values().collect(), has_all_groups);
-            roster.shared_group_names = graph.shared_names;
-            roster
+            Roster::new(users.into_iter().map(add_groups).collect(), found.truncated)
+                .with_groups(graph.groups.into_values().collect(), has_all_groups)
         }))
     }
 }
@@ -79,7 +77,6 @@ struct GroupGraph {
     groups: BTreeMap<Arc<str>, Arc<Group>>,
     /// Maps the DN of a user or group to the groups that directly contain it.
     parents: BTreeMap<Arc<str>, Vec<Arc<str>>>,
-    shared_names: BTreeSet<String>,
     by_member_login: BTreeMap<String, Vec<Arc<str>>>,
     by_sid: BTreeMap<Vec<u8>, Arc<str>>,
 }
@@ -95,7 +92,6 @@ impl GroupGraph {
             let dn = normalize(&group.dn);
             let mut described = describe(group);
             if name_counts.get(&described.name.to_lowercase()) != Some(&1) {
-                graph.shared_names.insert(described.name.trim().to_lowercase());
                 described.name = group.dn.as_str().into();
             }
             graph.groups.insert(dn.clone(), Arc::new(described));

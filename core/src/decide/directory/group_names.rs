@@ -1,23 +1,21 @@
 //! A user's groups, for an application that grants rights by group name.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::groups::read_groups;
-use super::roster_search::{prefetch_rosters, roster};
 use super::user::KnownUser;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::record::GroupV1;
 use crate::resolver::resolver_name::name_of;
-use crate::resolver::roster::Freshness;
 use crate::user::group::Group;
 use crate::user::{ResolverSpec, UNIQUE_ID_LENGTH};
 
 /// Returns the sorted names of all the user's groups, and fails rather than return only some.
 ///
-/// A group that shares its name with another in the realm is called `resolver/ID`, unless it is the only one of them
-/// that the operator has `chosen`.
-pub(crate) fn unambiguous_names(
+/// A name among the `chosen` groups is reserved for that group, and its namesakes are called `resolver/ID`. Other names
+/// are passed on as they are: finding their namesakes would make every sign-in depend on a listing of the whole realm.
+pub(crate) fn claimed_names(
     cx: &mut Context<'_>,
     user: &KnownUser,
     chosen: &[GroupV1],
@@ -35,27 +33,8 @@ pub(crate) fn unambiguous_names(
         }
         own.extend(visible.list.into_iter().map(|group| (resolver, group)));
     }
-    if own.is_empty() {
-        return Ok(Vec::new());
-    }
     let configuration = cx.view.configuration();
     let specs: &[ResolverSpec] = configuration.realms.get(&user.realm).map_or(&[], |realm| &realm.resolvers);
-    prefetch_rosters(cx, specs, Freshness::Cached)?;
-    let mut rosters = Vec::new();
-    for spec in specs {
-        rosters.push((name_of(spec), roster(cx, spec, Freshness::Cached)?.needed_to("compare group names")?));
-    }
-    let mut namesakes: BTreeMap<String, Vec<(&str, &str)>> = BTreeMap::new();
-    for (resolver, group) in &own {
-        namesakes.entry(fold(&group.name)).or_default().push((*resolver, &*group.id));
-    }
-    for (resolver, roster) in &rosters {
-        for group in roster.member_counts.keys() {
-            if let Some(found) = namesakes.get_mut(&fold(&group.name)) {
-                found.push((*resolver, &*group.id));
-            }
-        }
-    }
     let has_plain_name = |group: &Group| {
         let name = fold(&group.name);
         // Several resolvers may read one directory.
@@ -70,23 +49,12 @@ pub(crate) fn unambiguous_names(
             return chosen.all(|other| is_same(other.resolver.as_str(), &other.id));
         }
         let prefix = name.split_once('/').map(|(prefix, _)| prefix);
-        let looks_qualified =
-            prefix.is_some_and(|prefix| specs.iter().any(|spec| fold(name_of(spec)) == prefix));
-        !looks_qualified
-            && rosters.iter().all(|(_, roster)| !roster.shared_group_names.contains(&name))
-            && namesakes.get(&name).into_iter().flatten().all(|(resolver, id)| is_same(resolver, id))
+        prefix.is_none_or(|prefix| specs.iter().all(|spec| fold(name_of(spec)) != prefix))
     };
     let names = own.iter().map(|(resolver, group)| {
         if has_plain_name(group) { group.name.to_string() } else { format!("{resolver}/{}", group.id) }
     });
     Ok(Vec::from_iter(names.collect::<BTreeSet<_>>()))
-}
-
-/// Starts listing a large directory early, because a client does not retry a token request that timed out.
-pub(crate) fn prepare(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
-    let configuration = cx.view.configuration();
-    let realm = configuration.realms.get(&user.realm);
-    realm.map_or(Ok(()), |realm| prefetch_rosters(cx, &realm.resolvers, Freshness::BestEffort))
 }
 
 fn fold(name: &str) -> String {
@@ -101,8 +69,7 @@ mod tests {
     use crate::context::Request;
     use crate::decide::directory::user::{UserParams, identify_user};
     use crate::decide::test_state::TestState;
-    use crate::decision::facts::{Answer, Question};
-    use crate::resolver::roster::Roster;
+    use crate::decision::facts::Question;
     use crate::user::group::GroupGap;
 
     struct Names(&'static str, Vec<GroupV1>);
@@ -112,7 +79,7 @@ mod tests {
 
         fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
             let user = identify_user(cx, &UserParams::login(self.0))?.into_known_user()?.unwrap();
-            Ok(unambiguous_names(cx, &user, &self.1)?.join(" "))
+            Ok(claimed_names(cx, &user, &self.1)?.join(" "))
         }
     }
 
@@ -132,43 +99,36 @@ mod tests {
     }
 
     #[test]
-    fn no_group_poses_as_another() {
-        let admins = GroupV1 { resolver: "staff".into(), id: "admins".into(), name: "admins".into() };
+    fn no_group_poses_as_a_chosen_one() {
+        let group = |id: &str, name: &str| {
+            vec![GroupV1 { resolver: "staff".into(), id: id.into(), name: name.into() }]
+        };
         for (login, chosen, expected) in [
-            ("alice", vec![], "staff/admins wiki"),
-            ("alice", vec![admins.clone()], "admins wiki"),
-            ("bob", vec![admins], "staff/Admins staff/vpn"),
-            ("carol", vec![], "guests/staff/admins guests/vpn"),
+            ("alice", vec![], "admins wiki"),
+            ("alice", group("admins", "admins"), "admins wiki"),
+            ("alice", group("wiki", "cn=Wiki,ou=it"), "admins wiki"),
+            ("alice", group("other", "cn=Wiki,ou=it"), "admins staff/wiki"),
+            ("bob", group("admins", "admins"), "staff/Admins vpn"),
+            ("carol", group("vpn", "vpn"), "guests/staff/admins guests/vpn"),
         ] {
             assert_eq!(state().run(&Names(login, chosen)).unwrap(), expected);
         }
     }
 
     #[test]
-    fn namesakes_that_a_roster_calls_by_dn_are_recognized() {
+    fn no_directory_is_listed() {
         let mut state = state();
-        state.run(&Names("alice", Vec::new())).unwrap();
-        let mut roster = Roster::from_entries(&[]);
-        roster.shared_group_names.insert("wiki".to_owned());
-        let roster = Arc::new(roster);
-        let questions = state.questions.iter().filter(|question| matches!(question, Question::Roster { .. }));
-        state.answers =
-            questions.map(|question| (question.clone(), Answer::Roster(roster.clone()))).collect();
-        assert_eq!(state.run(&Names("alice", Vec::new())).unwrap(), "admins staff/wiki");
-        let wiki = GroupV1 { resolver: "staff".into(), id: "wiki".into(), name: "cn=Wiki,ou=it".into() };
-        assert_eq!(state.run(&Names("alice", vec![wiki])).unwrap(), "admins wiki");
+        assert_eq!(state.run(&Names("alice", Vec::new())).unwrap(), "admins wiki");
+        assert!(!state.questions.iter().any(|question| matches!(question, Question::Roster { .. })));
     }
 
     #[test]
-    fn an_outage_or_a_hidden_group_yields_no_list() {
-        let (mut outage, mut hidden) = (state(), state());
-        outage.unavailable_resolvers.insert(TestState::spec("guests"));
-        Arc::make_mut(&mut hidden.directory[0].entry)
+    fn a_hidden_group_yields_no_list() {
+        let mut state = state();
+        Arc::make_mut(&mut state.directory[0].entry)
             .groups
             .gaps
             .insert("memberOf".into(), GroupGap::AnyGroups);
-        for mut state in [outage, hidden] {
-            assert!(matches!(state.run(&Names("alice", Vec::new())), Err(Refusal::Unavailable(_))));
-        }
+        assert!(matches!(state.run(&Names("alice", Vec::new())), Err(Refusal::Unavailable(_))));
     }
 }

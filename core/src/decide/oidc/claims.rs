@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::configuration::application::Application;
 use crate::context::Context;
-use crate::decide::directory::group_names::unambiguous_names;
+use crate::decide::directory::group_names::claimed_names;
 use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Stop;
@@ -72,10 +72,7 @@ impl UserClaims {
             // Some clients take a missing claim to mean true.
             email_verified: email.is_some().then_some(is_verified),
             email,
-            groups: scopes
-                .groups
-                .then(|| unambiguous_names(cx, user, &application.record.groups))
-                .transpose()?,
+            groups: scopes.groups.then(|| claimed_names(cx, user, &application.record.groups)).transpose()?,
         })
     }
 }

@@ -9,8 +9,8 @@ use super::request::{BrowserRequest, Exit, ValidRequest};
 use super::session::{self, OidcSession};
 use crate::audit::detail::Step;
 use crate::context::{Context, Request};
+use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::directory::{group_names, subject};
 use crate::decide::login::grant::{Evidence, Grant};
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::selfservice::session::{SelfServiceAction, Session, SessionCredential};
@@ -49,9 +49,6 @@ impl Request for OidcSignIn {
         match &self.1 {
             Credentials::Password(fields) | Credentials::SingleStep(fields) => {
                 if let Some(user) = fields.check_at_application(cx)? {
-                    if request.scopes().groups {
-                        group_names::prepare(cx, &user)?;
-                    }
                     return Ok(Ok(Progress { session: Some(start(cx, &self.0, &user, None)), exit: None }));
                 }
             }
