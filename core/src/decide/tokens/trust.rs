@@ -180,6 +180,9 @@ impl Factors {
     ) -> TrustLevel {
         let is_at_home = realms.iter().any(|realm| home.contains(realm));
         let weakest = realms.iter().filter_map(|realm| self.weakest.get(realm)).min().copied();
+        // A password must not outrank the tokens that remain after the home has lost its trusted ones.
+        let is_home_vacated =
+            self.home.is_empty() && !self.weakest.is_empty() && weakest < Some(TrustLevel::Reserve);
         match issuer {
             _ if home.is_empty() => TrustLevel::Primary,
             TokenIssuer::RealmAdministrator(granted) if home.iter().any(|realm| !granted.contains(realm)) => {
@@ -194,7 +197,7 @@ impl Factors {
             }
             TokenIssuer::SecondFactor if is_at_home => weakest.unwrap_or(TrustLevel::Primary),
             // The home realm lets a password manage its tokens, as LinOTP's self-service does.
-            TokenIssuer::Password if is_at_home => TrustLevel::Reserve,
+            TokenIssuer::Password if is_at_home && !is_home_vacated => TrustLevel::Reserve,
             // These are the tokens that earlier versions trusted.
             TokenIssuer::Unknown if realms.iter().any(|realm| self.first_realms.contains(realm)) => {
                 TrustLevel::Primary

@@ -114,6 +114,17 @@ fn first_factor_is_trusted_whoever_issued_it() {
 }
 
 #[test]
+fn password_gains_no_trust_in_the_realm_of_a_removed_token() {
+    let mut site = site_with_lab();
+    remove(&mut site, "H1");
+    issue(&mut site, "FIRST1", "lab");
+    issue(&mut site, "PHONE2", "r1");
+    remove(&mut site, "FIRST1");
+    let stolen = StolenToken::enroll(&mut site);
+    assert_eq!([stolen.signs_in(&mut site), signs_in(&mut site, PIN, "PHONE2")], [false, true]);
+}
+
+#[test]
 fn replacement_inherits_the_trust_of_the_lost_token() {
     let mut site = site_with_lab();
     let stolen = StolenToken::enroll(&mut site);
