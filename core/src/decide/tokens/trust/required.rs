@@ -173,8 +173,7 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
         return Ok(is_in_this_realm || !is_found_by_id);
     }
     let may_have_moved = match owner.resolver == user.owner.resolver {
-        // A DN changes when the entry moves. Any other new ID means a new person.
-        true => owner.user_id.as_str().contains('='),
+        true => has_changeable_id(owner),
         false => realms.is_empty() || realms_of(cx, &user.owner).iter().any(|realm| realms.contains(realm)),
     };
     if !may_have_moved {
@@ -190,6 +189,11 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
     })
 }
 
+/// A DN changes when the entry moves. Any other new ID in the same resolver means a new person.
+fn has_changeable_id(owner: &Owner) -> bool {
+    owner.user_id.as_str().contains('=')
+}
+
 /// Lets a user count as having no token in `realms` again. Returns true if that changes anything.
 pub(super) fn lift(
     cx: &mut Context<'_>,
@@ -199,6 +203,8 @@ pub(super) fn lift(
 ) -> Result<bool, Stop> {
     let mut accounts: Vec<Owner> =
         accounts_named(cx, login).into_iter().map(|account| account.owner).collect();
+    // The recorded login may have passed to this user from another person.
+    accounts.retain(|account| account.resolver != owner.resolver || has_changeable_id(account));
     accounts.push(owner.clone());
     // A user cannot vouch for an account that merely had the same login.
     accounts.retain(|account| stored(cx, account).is_some() && (account == owner || cx.session.is_none()));

@@ -352,6 +352,23 @@ fn need_for_a_factor_survives_renaming_the_resolver_and_the_user() {
 }
 
 #[test]
+fn removal_does_not_exempt_the_previous_holder_of_a_login() {
+    let mut site = site();
+    site.policy(policy_with_action("passOnNoToken")).state.add_user("res1", "anna", "1001");
+    site.enroll("A1", PIN, "anna", "r1");
+    by_admin(
+        &mut site,
+        &Assign { serials: vec!["A1".to_owned()], user: UserParams::login("hans"), pin: None },
+    );
+    site.state.directory.retain(|user| user.entry.login != "anna");
+    site.state.add_user("res1", "anne", "1001");
+    site.state.add_user("res1", "anna", "1002");
+    site.enroll("A2", PIN, "anna", "r1");
+    remove(&mut site, "A2");
+    site.check("anne", "x", false).check("anna", "x", true);
+}
+
+#[test]
 fn stolen_token_does_not_make_a_network_familiar() {
     let mut site = site_with_lab();
     let code = StolenToken::enroll(&mut site).code(&mut site);
