@@ -104,7 +104,7 @@ async fn an_sms_code_works_only_in_its_session(site: &Site<'_>) {
     )
     .await;
     site.policy("authentication", "smstext=<otp>").await;
-    enroll(site, "type=sms&phone=12345").await;
+    enroll(site, "type=sms&pin=1234&phone=12345").await;
     site.sql("UPDATE users SET teams = 'staff' WHERE login = 'carol'").await;
     for (name, rules) in [("shop", "methods=totp"), ("vault", "groups=admins")] {
         let (url, mut browser) = (site.add(name, rules).await.url(""), site.browser());
