@@ -51,7 +51,8 @@ pub(crate) enum App {
         consumed. To check without credentials, use `tessera why LOGIN --app NAME`.\n\n\
         At a RADIUS application with `--first-factor application --methods push`, empty input sends no password, as \
         Remote Desktop Gateway does, and waits 30 seconds for the phone.\n\n\
-        At an OpenID Connect application, the test checks the user, but not the client, and starts no session.\n\n\
+        At an OpenID Connect application, the test checks the user, but not the client, and starts no session. \
+        If another server checks the user's code, test with a browser instead.\n\n\
         Example:\n  tessera app test vpn alice"
     )]
     Test {

@@ -185,7 +185,7 @@ impl LoginUser {
         }
     }
 
-    pub(super) fn as_known_user(&self) -> Option<&KnownUser> {
+    pub(crate) fn as_known_user(&self) -> Option<&KnownUser> {
         match &self.resolution {
             UserResolution::Known(user) => Some(user),
             UserResolution::NoUser

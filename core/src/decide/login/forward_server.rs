@@ -26,8 +26,10 @@ use crate::decision::upstream_request::Endpoint;
 use crate::policy::catalogue::authentication::{
     AUTH_CACHE, FORWARD_LEARN, FORWARD_ON_NO_TOKEN, FORWARD_SERVER,
 };
+use crate::record::EntryPoint;
 use crate::record::token_info::LOST;
 use crate::secret::SecretText;
+use crate::token::fido2;
 
 /// Returns true if the policy forwards this user's logins regardless of local tokens.
 pub(crate) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
@@ -92,6 +94,10 @@ pub(super) fn query_servers(
         cx.record_failure_reason(FailureReason::ForwardMisconfigured);
         return Ok(Some(Verdict::default()));
     }
+    if check.source.entry == EntryPoint::Oidc && fails_assumed_first_step(cx, user, pass)? {
+        cx.record_failure_reason(FailureReason::WrongPassword);
+        return Ok(Some(Verdict::default()));
+    }
     if let Some(assumption) = cx.assumption() {
         assumption.is_forwarded = true;
         return Ok(Some(Verdict::verified(Evidence::Upstream(None))));
@@ -120,6 +126,14 @@ pub(super) fn query_servers(
         cx.verified_subject = Some(crate::decision::LoginSubject::User(user.owner.clone()));
     }
     Ok(Some(verdict))
+}
+
+/// Stands in for OpenID Connect's first step in a dry run. That step is local, even if the code is forwarded.
+fn fails_assumed_first_step(cx: &mut Context<'_>, user: &KnownUser, pass: &SecretText) -> Result<bool, Stop> {
+    let Some(held) = cx.assumption().map(|assumption| assumption.token.clone()) else { return Ok(false) };
+    let token = held.and_then(|serial| cx.view.token(&serial));
+    let has_passkey = token.is_some_and(|token| token.active && fido2::works_alone(&token));
+    Ok(!has_passkey && !password::verify(cx, user, pass.expose())?.is_correct())
 }
 
 /// Rejects a forwarded second step if the server may have accepted a mere password, as its `passthru` policy would.

@@ -57,7 +57,7 @@ impl TokenChecker<'_> {
             return Err(TokenError::Unusable("it has no recipient").into());
         }
         let is_local = candidate.checks_pin();
-        if is_local
+        if (is_local || is_oidc)
             && self.uses_password()
             && !self.pin_check.accepts_exact_password(cx, self.login.submitted.expose())?
         {

@@ -3,13 +3,16 @@
 use super::find_application;
 use crate::configuration::application::LoginClient;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::UserParams;
+use crate::decide::directory::user::{UserParams, tokens_of};
+use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::radius::RadiusLogin;
 use crate::decide::login::validate::{Check, Verdict};
+use crate::decide::login::without_pin::effective_token;
+use crate::decide::selfservice::session::is_verified_upstream;
 use crate::decide::system::radius_clients::TestRadiusClient;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::ApplicationKind;
+use crate::record::{ApplicationKind, EntryPoint};
 use crate::secret::SecretText;
 use crate::user::TransactionId;
 
@@ -66,7 +69,27 @@ impl Request for TestApplication {
             source,
             ..Check::default()
         };
+        if check.source.entry == EntryPoint::Oidc && forwards_whole_input(cx, &check)? {
+            let problem = "this test cannot tell, because another server checks the user's code; sign in to the \
+                application with a browser instead";
+            return Err(Refusal::Conflict(problem.to_owned()).into());
+        }
         let verdict = Verdict { wait: None, ..check.decide(cx)? };
         Ok((verdict, cx.audit.action_detail.to_string()))
     }
+}
+
+/// The sign-in page checks the password itself and forwards only the code. A test cannot do the same, because only
+/// the other server knows where in the input the code starts.
+fn forwards_whole_input(cx: &mut Context<'_>, check: &Check) -> Result<bool, Stop> {
+    let found = LoginUser::find(cx, &check.user)?;
+    let Some(user) = found.as_known_user() else { return Ok(false) };
+    for serial in tokens_of(cx, user) {
+        let Some(token) = cx.view.token(&serial).filter(|token| token.active) else { continue };
+        let source = effective_token(cx, &token);
+        if !source.token_type.rules().checks_pin(&source) {
+            return Ok(true);
+        }
+    }
+    is_verified_upstream(cx, user)
 }
