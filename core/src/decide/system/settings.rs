@@ -354,17 +354,17 @@ impl Request for SetDefault {
 }
 
 impl Request for DelConfig {
-    /// The key as spelled in the request. The API reports it as `delConfig <key>`.
-    type Reply = String;
+    /// The key as spelled in the request, which the API reports as `delConfig <key>`, and a warning.
+    type Reply = (String, Option<String>);
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let key = required(self.key.as_deref(), "key")?;
         cx.note(key);
         remove(cx, key)?;
         mark_modified(cx);
         cx.audit.success = true;
-        Ok(key.to_owned())
+        Ok((key.to_owned(), warnings::issuer_warning(cx)))
     }
 }
 
@@ -445,9 +445,9 @@ mod tests {
         assert_eq!(get(&mut state, "linotp.DefaultOtpLen").as_deref(), Some("8"));
         assert_eq!(Configuration::load(&state).settings.default_digits(), 8);
         let delete = |key: &str| DelConfig { key: Some(key.to_owned()) };
-        assert_eq!(state.run(&delete("DefaultOtpLen")), Ok("DefaultOtpLen".to_owned()));
+        assert_eq!(state.run(&delete("DefaultOtpLen")), Ok(("DefaultOtpLen".to_owned(), None)));
         assert_eq!(get(&mut state, "DefaultOtpLen"), None);
-        assert_eq!(state.run(&delete("unknown")), Ok("unknown".to_owned()));
+        assert_eq!(state.run(&delete("unknown")), Ok(("unknown".to_owned(), None)));
         assert_eq!(state.run(&DelConfig::default()), Err(Refusal::MissingParameter("key")));
     }
 

@@ -128,6 +128,6 @@ pub(crate) const DEL_CONFIG: Doc = Doc::new("Removes a configuration entry.", &[
     .differs_from_linotp("The restrictions of `/system/setConfig` apply.");
 
 pub(crate) async fn del_config(call: Call) -> Result<Reply, Failure> {
-    let key = call.run(DelConfig { key: call.params.get_owned("key") }).await?;
-    Ok(success_map_reply([format!("delConfig {key}")]))
+    let (key, warning) = call.run(DelConfig { key: call.params.get_owned("key") }).await?;
+    Ok(success_map_reply([format!("delConfig {key}")]).with_warnings(Vec::from_iter(warning)))
 }

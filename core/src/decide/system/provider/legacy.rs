@@ -148,7 +148,7 @@ mod tests {
     }
 
     fn delete(state: &mut TestState, key: &str) -> Result<String, Refusal> {
-        state.run(&DelConfig { key: Some(key.to_owned()) })
+        state.run(&DelConfig { key: Some(key.to_owned()) }).map(|(key, _)| key)
     }
 
     fn get(state: &mut TestState, key: &str) -> Option<String> {

@@ -21,7 +21,29 @@ pub(crate) fn write_warnings(cx: &mut Context<'_>) -> Vec<String> {
     });
     let mut warnings: Vec<String> = all.by_ref().take(WARNINGS_MAX).collect();
     warnings.extend(all.next().map(|_| "further warnings about settings are omitted".to_owned()));
+    warnings.extend(issuer_warning(cx));
     warnings
+}
+
+pub(super) fn issuer_warning(cx: &mut Context<'_>) -> Option<String> {
+    let before = cx.view.configuration();
+    let is_written = cx
+        .view
+        .written_keys()
+        .any(|key| matches!(key, Key::Setting(name) if name.as_str() == "selfservice.url"));
+    if !is_written || !before.has_oidc_applications() {
+        return None;
+    }
+    let after = cx.view.pending_configuration(Some(before.policies.clone()));
+    let issuer = after.oidc_issuer();
+    if issuer == before.oidc_issuer() || !after.has_oidc_applications() {
+        return None;
+    }
+    let effect = issuer.map_or_else(
+        || "nobody can sign in to them until it is an https URL".to_owned(),
+        |issuer| format!("each of them must now be configured with {issuer}"),
+    );
+    Some(format!("selfservice.url is the issuer for OpenID Connect applications, so {effect}"))
 }
 
 fn problem(cx: &mut Context<'_>, name: &str, value: &SettingValue) -> Option<String> {

@@ -125,7 +125,8 @@ pub(super) const SELF_SERVICE: Group = Group {
         setting(
             "selfservice.url",
             ["Public URL", "Öffentliche URL"],
-            ["Without a path, for example https://otp.example.com", "Ohne Pfad, zum Beispiel https://otp.example.com"],
+            ["Without a path, for example https://otp.example.com. After a change, OpenID Connect clients need the new URL.",
+             "Ohne Pfad, zum Beispiel https://otp.example.com. Nach einer Änderung brauchen OpenID-Connect-Clients die neue URL."],
         )
         .details("Enrollment links need this setting. Give Tessera its own host name or port. A path is accepted with a \
              warning: the web pages work only at the root of a host, so a proxy must remove the path and also forward the root."),
