@@ -25,6 +25,7 @@ pub async fn policy_warnings(call: &Call, policies: Vec<PolicyName>) -> Vec<Stri
     }
 }
 
+#[expect(clippy::too_many_lines, reason = "a table of texts")]
 pub(super) fn describe(language: Language, problem: &LoginProblem) -> Description {
     let (object, name, message, fix) = match problem {
         LoginProblem::OneFactor(client) => return describe_one_factor(language, client.as_ref()),
@@ -79,6 +80,16 @@ pub(super) fn describe(language: Language, problem: &LoginProblem) -> Descriptio
             language.say(
                 "Invite users instead of enrolling them at login, or reject other clients.",
                 "Laden Sie Benutzer ein, statt Token bei der Anmeldung einzurichten, oder lehnen Sie andere Clients ab.",
+            ),
+        ),
+        LoginProblem::RenamedGroup { application, old, new } => (
+            AffectedObject::Application,
+            application.as_str(),
+            say!(language, "The group {old} is now called {new}, but application {application} still reserves the old name in its groups claim.",
+                "Die Gruppe {old} heißt jetzt {new}, die Anwendung {application} reserviert im Claim groups aber noch den alten Namen."),
+            language.say(
+                "Select the group again by its new name, and check which name the client expects.",
+                "Wählen Sie die Gruppe unter dem neuen Namen erneut aus, und prüfen Sie, welchen Namen der Client erwartet.",
             ),
         ),
         LoginProblem::EmptyGroup { application, group } => (

@@ -110,6 +110,14 @@ fn logins() -> Vec<Example> {
             "",
         ),
         (LoginProblem::EmptyGroup { application: "vpn".into(), group: "sales".into() }, ""),
+        (
+            LoginProblem::RenamedGroup {
+                application: "wiki".into(),
+                old: "sales".into(),
+                new: "retail".into(),
+            },
+            "",
+        ),
         (LoginProblem::NoConnection("vpn".into()), ""),
         (LoginProblem::Issuer("wiki".into(), IssuerProblem::Missing), ""),
         (

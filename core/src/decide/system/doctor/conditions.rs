@@ -98,6 +98,15 @@ pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, Stop>
             continue;
         };
         let list = groups::list(cx, &realm.resolvers, Freshness::BestEffort)?;
+        for group in record.groups.iter().filter(|_| application.oidc().is_some()) {
+            let renamed =
+                list.get(group).filter(|listed| !listed.group.name.eq_ignore_ascii_case(&group.name));
+            problems.extend(renamed.map(|listed| LoginProblem::RenamedGroup {
+                application: name.clone(),
+                old: group.name.clone(),
+                new: listed.group.name.clone(),
+            }));
+        }
         for group in
             record.groups.iter().filter(|group| list.get(group).is_none_or(|listed| listed.members == 0))
         {

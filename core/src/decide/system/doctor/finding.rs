@@ -195,6 +195,12 @@ pub enum LoginProblem {
         application: ApplicationName,
         group: Box<str>,
     },
+    /// The `groups` claim still reserves the old name for this group.
+    RenamedGroup {
+        application: ApplicationName,
+        old: Box<str>,
+        new: Box<str>,
+    },
 }
 
 /// A problem with a member's copy of the data, or with replication to it.
@@ -309,6 +315,7 @@ impl Finding {
             Self::Login(LoginProblem::Unchecked(_)) => "logins_unchecked",
             Self::Login(LoginProblem::GracePeriod { .. }) => "application_grace_period",
             Self::Login(LoginProblem::EmptyGroup { .. }) => "application_group_empty",
+            Self::Login(LoginProblem::RenamedGroup { .. }) => "oidc_group_renamed",
             Self::Login(LoginProblem::NoConnection(_)) => "application_without_connection",
             Self::Login(LoginProblem::Issuer(_, IssuerProblem::Missing)) => "oidc_issuer_missing",
             Self::Login(LoginProblem::Issuer(_, IssuerProblem::Changed { .. })) => "oidc_issuer_changed",
