@@ -28,10 +28,17 @@ impl SelfServiceAction for ShowInstructions {
                 Rejection::Reason(FailureReason::MethodNotAllowed | FailureReason::TokenHasNoPin)
             ),
         };
-        let found = applications_of(cx, &session.user)?.into_iter();
-        Ok(found
-            .filter(|access| concerns_user(&access.outcome))
-            .map(|access| (access.name, access.outcome))
-            .collect())
+        let mut instructions = Vec::new();
+        for mut access in applications_of(cx, &session.user)? {
+            if access.accepts_passkey_alone
+                && let Outcome::Accepted(acceptance) = &mut access.outcome
+            {
+                acceptance.first_factor = None;
+            }
+            if concerns_user(&access.outcome) {
+                instructions.push((access.name, access.outcome));
+            }
+        }
+        Ok(instructions)
     }
 }

@@ -15,6 +15,7 @@ use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, TOKENTYPE};
 use crate::policy::condition::client::RequestClient;
 use crate::policy::{Policy, Scope};
 use crate::record::ApplicationKind;
+use crate::token::fido2;
 use crate::user::{ApplicationName, PolicyName, RealmName};
 
 /// Evaluates a user's login at each application in the realms that the user is in and the caller may see.
@@ -29,6 +30,7 @@ pub struct ApplicationAccess {
     pub kind: ApplicationKind,
     pub realm: RealmName,
     pub outcome: Outcome,
+    pub accepts_passkey_alone: bool,
 }
 
 impl Request for UserApplications {
@@ -114,8 +116,19 @@ pub(crate) fn applications_of(
         let (name, record) = (application.name.clone(), &application.record);
         let login = login_at(&application, user);
         let report = login.run(cx)?;
+        let accepts_passkey_alone = application.oidc().is_some()
+            && report.tokens.iter().any(|(serial, outcome)| {
+                matches!(outcome, Outcome::Accepted(_))
+                    && cx.view.token(serial).is_some_and(|token| fido2::works_alone(&token))
+            });
         let outcome = login.check_without_password(cx, report)?.outcome;
-        found.push(ApplicationAccess { name, kind: record.kind, realm: record.realm.clone(), outcome });
+        found.push(ApplicationAccess {
+            name,
+            kind: record.kind,
+            realm: record.realm.clone(),
+            outcome,
+            accepts_passkey_alone,
+        });
     }
     Ok(found)
 }
