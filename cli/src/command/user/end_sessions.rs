@@ -21,7 +21,10 @@ impl EndSessions {
         let user = UserRef { login: self.owner, realm: self.realm, resolver: None };
         let EndedSessions { sessions, links, administrator, .. } = client.end_sessions(&user).await?;
         let suffix = if administrator { ", including admin sessions" } else { "" };
-        let text = format!("signed out {}{suffix}; self-service sessions ended: {sessions}", user.login);
+        let text = format!(
+            "signed out {}{suffix}; portal and OpenID Connect sessions ended: {sessions}",
+            user.login
+        );
         output::result(
             format,
             &text,
