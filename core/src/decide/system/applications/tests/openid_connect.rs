@@ -3,8 +3,10 @@ use crate::audit::reason::FailureReason;
 use crate::decide::directory::user::UserParams;
 use crate::decide::login::dry_run::overview::UserApplications;
 use crate::decide::login::dry_run::{Acceptance, Outcome, Rejection};
+use crate::decide::system::doctor::{CheckConfiguration, Finding, LoginProblem};
 use crate::decide::system::issuer::IssuerProblem;
-use crate::record::{SigningAlgorithm, token_info};
+use crate::decide::system::settings::{DelConfig, SetConfig};
+use crate::record::{GroupV1, SigningAlgorithm, token_info};
 use crate::user::account::AccountRestriction;
 
 const ISSUER: &str = "https://login.example.com";
@@ -128,9 +130,77 @@ fn a_passkey_is_promised_only_in_its_domain_and_outlasts_the_password() {
         })
     };
     assert_eq!(outcome(&mut state), accepted(Some(FirstFactor::Password)));
+    assert!(
+        state.run(&UserApplications { user: UserParams::login("alice") }).unwrap()[0].accepts_passkey_alone
+    );
     Arc::make_mut(&mut state.directory[0].entry).account.restriction =
         Some(AccountRestriction::PasswordExpired);
     assert_eq!(outcome(&mut state), accepted(None));
     state.set("selfservice.url", "https://login.example.org");
     assert_eq!(outcome(&mut state), Outcome::Rejected(Rejection::Reason(FailureReason::MethodNotAllowed)));
+}
+
+#[test]
+fn a_code_that_another_server_checks_cannot_be_tested_and_still_needs_the_password() {
+    for method in [None, Some(TokenType::Radius), Some(TokenType::Remote)] {
+        let mut state = public_site();
+        state.run(&SetApplication { methods: method.map(|method| vec![method]), ..wiki() }).unwrap();
+        if let Some(method) = method {
+            add_token(&mut state, "R1", Some(("staff", "u1")), &["corp"]);
+            state.change_token("R1", |token| {
+                token.token_type = method;
+                token_info::set_text(&mut token.info, "remote.local_checkpin", "0");
+            });
+        } else {
+            add_policy(&mut state, "old", "authentication", "forward_server=https://old.example.com", "*");
+        }
+        let test =
+            TestApplication { name: "wiki".into(), user: "alice".into(), pass: "123456".into(), state: None };
+        assert_fails(state.run(&test), "cannot tell");
+
+        let why = UserApplications { user: UserParams::login("alice") };
+        assert_eq!(state.run(&why).unwrap()[0].outcome, Outcome::Forwarded);
+        let expired = AccountRestriction::PasswordExpired;
+        Arc::make_mut(&mut state.directory[0].entry).account.restriction = Some(expired);
+        assert_eq!(
+            state.run(&why).unwrap()[0].outcome,
+            Outcome::Rejected(Rejection::Reason(expired.reason()))
+        );
+    }
+}
+
+#[test]
+fn changing_the_issuer_gives_a_warning() {
+    let set = |url: &str| SetConfig::Bulk([("selfservice.url".to_owned(), url.to_owned())].into());
+    assert!(site().run(&set(ISSUER)).unwrap().warnings.is_empty());
+    let in_use = || {
+        let mut state = public_site();
+        state.run(&wiki()).unwrap();
+        state
+    };
+    assert!(in_use().run(&set("https://login.example.com/")).unwrap().warnings.is_empty());
+    for (url, effect) in [
+        ("https://login.example.org", "configured with https://login.example.org"),
+        ("http://login.example.com", "nobody can sign in"),
+        ("", "nobody can sign in"),
+    ] {
+        assert!(in_use().run(&set(url)).unwrap().warnings.concat().contains(effect), "{url}");
+    }
+    let (_, warning) = in_use().run(&DelConfig { key: Some("selfservice.url".into()) }).unwrap();
+    assert!(warning.unwrap().contains("nobody can sign in"));
+}
+
+#[test]
+fn the_doctor_reports_a_renamed_group_until_it_is_selected_again() {
+    let mut state = public_site();
+    let group = GroupV1 { resolver: "staff".into(), id: "vpn".into(), name: "dialup".into() };
+    state.run(&SetApplication { groups: Some(vec![GroupChoice::Exact(group)]), ..wiki() }).unwrap();
+    let finding = Finding::Login(LoginProblem::RenamedGroup {
+        application: "wiki".into(),
+        old: "dialup".into(),
+        new: "vpn".into(),
+    });
+    assert!(state.run(&CheckConfiguration).unwrap().contains(&finding));
+    state.run(&SetApplication { groups: groups("vpn"), ..wiki() }).unwrap();
+    assert!(!state.run(&CheckConfiguration).unwrap().contains(&finding));
 }
