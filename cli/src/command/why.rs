@@ -355,7 +355,7 @@ fn failure_hint(code: Option<&str>) -> &'static str {
     match code.and_then(FailureReason::from_code) {
         Some(FailureReason::WrongPin) => ": the PIN was wrong; set a new one with `tessera token set-pin`",
         Some(FailureReason::WrongPassword) => {
-            ": the OTP or the password was wrong; the token may need `tessera token resync`"
+            ": the password was wrong, or an OTP that was typed into the same field"
         }
         Some(FailureReason::UnfamiliarNetwork) => ": the token was locked for unfamiliar networks",
         Some(FailureReason::SourceBlocked) => ": its address was blocked; see `tessera protection list`",

@@ -33,6 +33,7 @@ fn the_summary_suggests_a_remedy() {
         ("ready", "", "", "nothing prevents alice in realm office from logging in"),
         ("ready", "accepted", "", "check the VPN or portal"),
         ("ready", "rejected", "wrong otp pin -1", "token set-pin"),
+        ("ready", "rejected", "wrong user password -1", "rejected: the password was wrong"),
         ("ready", "rejected", "wrong otp value", "token resync"),
         ("ready", "rejected", "no token found!", "the last login was rejected"),
         ("locked", "rejected", "Failcounter exceeded", "token reset"),
