@@ -57,6 +57,8 @@ struct GuardObservations {
     /// Whether an external system failed the request.
     has_outage: bool,
     has_wrong_guess: bool,
+    /// Whether the password was correct, but the sign-in cannot succeed.
+    is_turned_away: bool,
     /// Whether the login came from a familiar network or from the user's phone.
     is_familiar: bool,
     /// The user, if the login came from a network that is unfamiliar to them.
@@ -243,7 +245,7 @@ pub fn record_outcome(
         (ReplyOutcome::Rejected | ReplyOutcome::Refused, verified) => {
             // A challenge was issued, so the PIN was correct. Do not count a failure against the client, because it
             // would never be refunded if the client only polls for the result from here on.
-            if observed.has_issued_challenge && !subjects.is_empty() {
+            if observed.is_turned_away || (observed.has_issued_challenge && !subjects.is_empty()) {
                 keys.retain(|key| !matches!(key, LimitKey::Client(..)));
             }
             subjects.extend(verified.filter(|owner| !subjects.contains(owner)));

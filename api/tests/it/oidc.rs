@@ -8,6 +8,7 @@ pub(crate) mod browser;
 mod claims;
 pub(crate) mod client;
 mod cluster;
+mod dead_ends;
 mod floods;
 mod logout;
 mod methods;

@@ -179,6 +179,8 @@ pub struct LoginObservations {
     pub(crate) is_unaudited: bool,
     /// Set by the rate limiter during a flood, when an unaudited failure counts for spraying only if its user exists.
     pub ignores_unknown_user: bool,
+    /// Whether a sign-in was rejected despite a correct password. That is no guess, so its address is not charged.
+    pub is_turned_away: bool,
 }
 
 impl LoginObservations {

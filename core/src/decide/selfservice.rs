@@ -9,6 +9,7 @@ pub mod claim_token;
 pub mod enroll;
 pub mod instructions;
 pub mod login_page;
+mod offer;
 pub mod pin_rule;
 mod rights;
 pub mod session;

@@ -52,6 +52,7 @@ pub(crate) async fn run_dyn(
     observed.throttle_reason = observed.throttle_reason.or(last.throttled);
     observed.has_outage |= last.is_outage || matches!(reply, Err(Refusal::Unavailable(_)));
     observed.has_wrong_guess |= last.has_wrong_guess;
+    observed.is_turned_away |= last.is_turned_away;
     Ok(reply)
 }
 
@@ -73,6 +74,7 @@ struct Attempt {
     issues_challenge: bool,
     is_outage: bool,
     has_wrong_guess: bool,
+    is_turned_away: bool,
     is_familiar: bool,
     unfamiliar_user: Option<Owner>,
     throttled: Option<ThrottleReason>,
@@ -155,6 +157,7 @@ impl Attempt {
             return Ok(());
         }
         (self.is_outage, self.has_wrong_guess) = (cx.login.is_outage(), cx.login.has_wrong_guess());
+        self.is_turned_away = cx.login.is_turned_away;
         self.subjects.clear();
         self.subjects.extend(cx.subjects.iter().map(rate_limit::subject_key));
         self.verified_subject = cx.verified_subject.as_ref().map(|verified| {

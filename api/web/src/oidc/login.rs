@@ -7,6 +7,7 @@ use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, web_page};
 use tessera_core::decide::oidc::authorize::{Authorize, ShowSignIn, SignInPage};
 use tessera_core::decide::oidc::request::BrowserRequest;
 use tessera_core::decide::oidc::sign_in::OidcSignIn;
+use tessera_core::decide::selfservice::sign_in::SignInFailure;
 
 use super::request::{leave, proceed, read, url};
 use super::view::SignInView;
@@ -31,16 +32,17 @@ pub(crate) async fn authorize(call: Call) -> Result<Reply, Failure> {
 /// `ANY /oidc/login`. A GET ignores the session, so that the user can switch accounts.
 pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let request = read(&call).await?;
-    let mut rejection = None;
+    let (mut rejection, mut denied_login) = (None, None);
     if call.page_request.is_post {
         let (credentials, error) = take_credentials(&mut call.params);
         match call.check_credentials("oidc/login", OidcSignIn(request.clone(), credentials)).await? {
             Ok(progress) => return proceed(&call, &request, progress).await,
+            Err(SignInFailure::NoAccess) => denied_login = call.params.text("username").map(str::to_owned),
             Err(failure) => rejection = Some(explain(failure, error)),
         }
     }
     match (call.run(ShowSignIn(request.clone())).await?, rejection) {
-        (Ok(sign_in), None) => Ok(page(&call, &request, &sign_in, None)),
+        (Ok(sign_in), None) => Ok(page(&call, &request, &SignInPage { denied_login, ..*sign_in }, None)),
         (Ok(sign_in), Some((error, status))) => {
             Ok(page(&call, &request, &sign_in, Some(&error)).status(status).outcome(ReplyOutcome::Rejected))
         }

@@ -77,8 +77,8 @@ impl SignInView<'_> {
         let title = say!(language, "You have no access to {name}", "Sie haben keinen Zugriff auf {name}");
         let lead = say!(
             language,
-            "You are signed in as {login}. Ask your help desk for access, or use another account.",
-            "Sie sind als {login} angemeldet. Bitten Sie Ihren Helpdesk um Zugriff oder verwenden Sie ein anderes Konto."
+            "The account {login} may not use this application. Ask your help desk for access, or use another account.",
+            "Das Konto {login} darf diese Anwendung nicht nutzen. Bitten Sie Ihren Helpdesk um Zugriff oder verwenden Sie ein anderes Konto."
         );
         let body = html! { (helpdesk(&self.sign_in.login_page)) ul.else { (self.other_account()) } };
         PortalPage::new(Layout::Narrow, &title, &lead, body)
@@ -105,6 +105,10 @@ pub(super) fn invalid_request(viewer: Viewer<'_>, error: RequestError, info: &Lo
             "Die Client-ID fehlt oder gehört zu keiner Anwendung.",
         ),
         RequestError::Disabled => viewer.say("The application is disabled.", "Die Anwendung ist deaktiviert."),
+        RequestError::NoIssuer => viewer.say(
+            "The public URL (selfservice.url) is missing or not valid for OpenID Connect.",
+            "Die öffentliche URL (selfservice.url) fehlt oder ist für OpenID Connect ungültig.",
+        ),
         RequestError::RedirectUri => viewer.say(
             "The redirect URI is missing, or is not registered for the application. It must match exactly.",
             "Die Redirect-URI fehlt oder ist für die Anwendung nicht eingetragen. Sie muss exakt übereinstimmen.",

@@ -20,7 +20,7 @@ use crate::decide::protection;
 use crate::decide::tokens::trust::{self, required::is_blocked};
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::Stop;
-use crate::record::{EntryPoint, ReplyV1, UsageV1};
+use crate::record::{EntryPoint, ReplyV1, TokenType, UsageV1};
 use crate::user::{RealmName, Serial};
 
 /// A successful login. No other module can construct one.
@@ -185,7 +185,7 @@ impl Admission<'_> {
     }
 }
 
-fn upstream_objection(
+pub(crate) fn upstream_objection(
     cx: &mut Context<'_>,
     user: &KnownUser,
     copy: Option<&Serial>,
@@ -240,5 +240,18 @@ pub(crate) fn lasting_objection(
         Ok(None) => application::token_objection(cx, &application, serial),
         Ok(Some(unusable)) => Ok(unusable.reason().or(Some(FailureReason::NoMatchingToken))),
         Err(_) => Ok(Some(FailureReason::TokenDisabled)),
+    }
+}
+
+/// Like [`lasting_objection`], for the browser's own request, to which authorization policies apply as well.
+pub(crate) fn sign_in_objection(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    serial: &Serial,
+    token_type: TokenType,
+) -> Result<Option<FailureReason>, Stop> {
+    match lasting_objection(cx, user, serial)? {
+        None => policy_violation(cx, &LoginUser::known(user.clone()), serial, token_type),
+        reason => Ok(reason),
     }
 }

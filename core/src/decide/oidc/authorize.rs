@@ -96,7 +96,7 @@ impl Request for Authorize {
 /// Returns `None` if the user has to sign in.
 fn single_sign_on(cx: &mut Context<'_>, request: &ValidRequest<'_>) -> Result<Option<Response>, Stop> {
     let id = request.browser.cookie.as_ref().map(|cookie| SessionKind::Oidc.id(cookie));
-    let Some(session) = id.and_then(|id| OidcSession::open(cx, id)) else { return Ok(None) };
+    let Some(session) = id.and_then(|id| OidcSession::of_browser(cx, id)) else { return Ok(None) };
     // Whole seconds, because that is how the client checks `auth_time`.
     let age = cx.facts.now.seconds().saturating_sub(session.proof.at.seconds());
     if request.max_age.is_some_and(|max| age >= max)

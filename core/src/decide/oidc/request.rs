@@ -106,6 +106,8 @@ pub enum Exit {
 pub enum RequestError {
     UnknownClient,
     Disabled,
+    /// The public URL is missing or cannot be an issuer.
+    NoIssuer,
     /// The address is missing or not registered.
     RedirectUri,
     /// A parameter is repeated or too long.
@@ -140,7 +142,10 @@ impl BrowserRequest {
             .get("redirect_uri")
             .filter(|uri| is_registered(client, uri))
             .ok_or(Exit::Page(RequestError::RedirectUri))?;
-        let issuer = configuration.oidc_issuer().filter(|_| application.record.enabled);
+        if !application.record.enabled {
+            return Err(Exit::Page(RequestError::Disabled));
+        }
+        let issuer = configuration.oidc_issuer();
         let must_sign_in = params.has_word("prompt", "login") || params.has_word("prompt", "select_account");
         let request = ValidRequest {
             browser: self,
@@ -156,7 +161,7 @@ impl BrowserRequest {
                 .into_iter()
                 .chain(must_sign_in.then_some(0))
                 .min(),
-            issuer: issuer.ok_or(Exit::Page(RequestError::Disabled))?.to_owned(),
+            issuer: issuer.ok_or(Exit::Page(RequestError::NoIssuer))?.to_owned(),
         };
         if let Some(name) = params.malformed().next() {
             return Err(request.error("invalid_request", &format!("{name} is repeated or too long")));

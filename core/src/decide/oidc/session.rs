@@ -57,6 +57,13 @@ impl OidcSession {
         Some(Self { proof: record.proof.clone()?, record, id })
     }
 
+    /// Like [`Self::open`], but an unfinished sign-in stands for the session whose cookie it has replaced. Only a
+    /// browser that presented that cookie can have such a sign-in.
+    pub(super) fn of_browser(cx: &mut Context<'_>, id: Arc<str>) -> Option<Self> {
+        let record = load(cx, &id)?;
+        Self::open(cx, if record.proof.is_some() { id } else { record.earlier.last()?.clone() })
+    }
+
     /// Returns the session that a code or access token names, and the hash that the caller must still find in it.
     pub(super) fn find(cx: &mut Context<'_>, credential: &str) -> Option<(Self, [u8; 32])> {
         let (id, _) = credential.split_once('.').filter(|(id, _)| id.len() == ID_LEN)?;

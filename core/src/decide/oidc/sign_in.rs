@@ -8,6 +8,7 @@ use super::authorize::issue_code;
 use super::request::{BrowserRequest, Exit, ValidRequest};
 use super::session::{self, OidcSession};
 use crate::audit::detail::Step;
+use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
@@ -59,6 +60,15 @@ impl Request for OidcSignIn {
                         ProofV1 { has_password: false, ..proof(cx, &user, Evidence::Token(used.serial))? };
                     return complete(cx, &request, &user, proof, grant).map(Ok);
                 }
+                // A passkey that the application excludes is no guess at a name or password.
+                cx.login.failure.take_if(|reason| {
+                    matches!(
+                        reason,
+                        FailureReason::NotInGroup
+                            | FailureReason::UnstableUserId
+                            | FailureReason::MethodNotAllowed
+                    )
+                });
             }
         }
         SignInFailure::explain(cx).map(Err)
@@ -155,7 +165,7 @@ fn start(
     let confirmed_at = proof.as_ref().map(|proof| proof.at);
     let mut base = SessionV1 { confirmed_at, ..sessions::new(cx, user, stage, seconds) };
     if proof.is_none() {
-        // Even if this sign-in is abandoned, a sign-out must find the earlier sessions.
+        // Even if this sign-in is abandoned, single sign-on and sign-out must find the earlier sessions.
         let ends = earlier.iter().filter_map(|id| Some(session::load(cx, id)?.base.expires_at));
         base.expires_at = ends.fold(base.expires_at, Ord::max);
     }

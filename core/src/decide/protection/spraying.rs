@@ -93,7 +93,7 @@ pub(super) fn record_success(cx: &mut Context<'_>) {
 }
 
 fn is_guess(cx: &Context<'_>) -> bool {
-    cx.login.failure.is_some_and(|reason| GUESSES.contains(&reason))
+    !cx.login.is_turned_away && cx.login.failure.is_some_and(|reason| GUESSES.contains(&reason))
 }
 
 fn block(cx: &mut Context<'_>, address: IpAddr, block: SourceBlockV1) {

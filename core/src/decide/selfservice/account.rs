@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::rights;
+use super::{offer, rights};
 use crate::audit::account::{Accounts, Reader};
 use crate::audit::search::{Column, Filter, Pattern};
 use crate::context::Context;
@@ -17,6 +17,7 @@ use crate::decide::policy_lookup::{named_value, value};
 use crate::decide::selfservice::login_page::LoginPageInfo;
 use crate::decide::selfservice::pin_rule::{PinRule, can_choose_pin, passkeys_need_pin};
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream};
+use crate::decide::stored::sessions::SessionKind;
 use crate::decide::tokens::pending::is_pending;
 use crate::decide::tokens::show::{TokenRow, row_without_owner};
 use crate::decide::tokens::verify_enrollment::is_unverified;
@@ -211,7 +212,9 @@ impl SelfServiceAction for ShowAccount {
             passkeys_need_pin: passkeys_need_pin(cx, session)?,
             pin_rule: if can_choose_pin(cx, session)? { Some(PinRule::load(cx, target)?) } else { None },
             needs_step_up: session.needs_step_up(cx)?,
-            is_verified_upstream: is_verified_upstream(cx, &session.user)?,
+            is_verified_upstream: is_verified_upstream(cx, &session.user)?
+                && (session.kind != SessionKind::Oidc
+                    || offer::forwarding_obstacle(cx, &session.user)?.is_none()),
             tracks_last_login: cx.view.configuration().settings.last_access() != LastAccess::Off,
         }))
     }

@@ -9,7 +9,7 @@ use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::forward_server::is_forwarded;
-use crate::decide::login::grant::{Evidence, Grant, lasting_objection};
+use crate::decide::login::grant::{Evidence, Grant, sign_in_objection};
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership, has_factor_in_realm};
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::rights::allows;
@@ -220,7 +220,9 @@ impl Session {
         }
         let mut accepted = Vec::new();
         for (serial, token) in second_factors(cx, &self.user, self.record.stage)? {
-            if self.kind != SessionKind::Oidc || lasting_objection(cx, &self.user, &serial)?.is_none() {
+            if self.kind != SessionKind::Oidc
+                || sign_in_objection(cx, &self.user, &serial, token.token_type)?.is_none()
+            {
                 accepted.push((serial, token));
             }
         }

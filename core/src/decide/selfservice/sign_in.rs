@@ -7,7 +7,7 @@ use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, split_login};
 use crate::decide::directory::{account_status, outage};
 use crate::decide::login::attempt::append_audit_detail;
-use crate::decide::login::authorize::LoginUser;
+use crate::decide::login::authorize::{LoginUser, may_log_in};
 use crate::decide::login::grant::{Evidence, Grant, admit};
 use crate::decide::login::passkey::CheckPasskey;
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
@@ -16,6 +16,7 @@ use crate::decide::login::without_pin;
 use crate::decide::password;
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
+use crate::decide::selfservice::offer;
 use crate::decide::selfservice::rights::allows;
 use crate::decide::selfservice::session::{is_verified_upstream, second_factors};
 use crate::decide::stored::sessions;
@@ -88,6 +89,8 @@ pub enum SignInFailure {
     /// The cause must not be revealed.
     Undisclosed,
     Restricted(AccountRestriction),
+    /// The password is correct, but the application excludes the user.
+    NoAccess,
     /// The resolver or the server that checks the OTP gave no answer.
     Unavailable,
 }
@@ -109,6 +112,7 @@ impl SignInFailure {
             if cx.verified_subject.is_some() { cx.login.is_outage() } else { outage::affects_sign_in(cx)? };
         Ok(match account_status::reported_restriction(cx) {
             Some(restriction) if restriction.implies_correct_password() => Self::Restricted(restriction),
+            _ if cx.login.is_turned_away => Self::NoAccess,
             _ if is_outage => Self::Unavailable,
             _ => Self::Undisclosed,
         })
@@ -127,6 +131,11 @@ enum AuthLevel {
 /// them replace their second factor using only their password.
 fn is_regular_user(user: &KnownUser) -> bool {
     !user.is_administrator()
+}
+
+fn turn_away(cx: &mut Context<'_>, reason: FailureReason) {
+    cx.record_failure_reason(reason);
+    cx.login.is_turned_away = true;
 }
 
 impl SignInFields {
@@ -151,7 +160,18 @@ impl SignInFields {
             return Ok(None);
         };
         let login_user = LoginUser::known(user.clone());
+        let detail = cx.audit.action_detail.clone();
         let Some(admission) = admit(cx, auth, (&login_user).into())? else {
+            // A link that a whole company follows must not look like spraying, and only the password tells them apart.
+            if entry == EntryPoint::Oidc
+                && let Some(reason @ (FailureReason::NotInGroup | FailureReason::UnstableUserId)) =
+                    cx.login.failure
+            {
+                (cx.audit.action_detail, cx.login.failure) = (detail, None);
+                if may_log_in(cx, &login_user)? && self.has_correct_password(cx, &user)? {
+                    turn_away(cx, reason);
+                }
+            }
             if cx.login.failure == Some(FailureReason::AccountExpired)
                 && matches!(entry, EntryPoint::Portal | EntryPoint::Oidc)
             {
@@ -164,13 +184,16 @@ impl SignInFields {
         };
         // Guesses are rate limited by the submitted name, not by the resolved user. Otherwise the limit would reveal
         // which names exist, and anyone who can reach the portal could block the user's other logins.
-        if !password::verify(cx, &user, self.password.expose())?.is_correct() {
-            account_status::record_password_failure(cx, &user);
+        if !self.has_correct_password(cx, &user)? {
             return Ok(None);
         }
         // No self-service policy can waive an application's second factor or supply one.
         if !entry.is_self_service() {
-            append_audit_detail(cx, SECOND_FACTOR_NEEDED);
+            match offer::obstacle(cx, &user)? {
+                // The sign-in stays open, so that it can continue once the user has a working token.
+                Some(reason) => turn_away(cx, reason),
+                None => append_audit_detail(cx, SECOND_FACTOR_NEEDED),
+            }
             return Ok(Some((user, AuthLevel::AwaitingFactor)));
         }
         // The login page must know whether MFA is required before the user is known, so this cannot vary by user.
@@ -204,6 +227,14 @@ impl SignInFields {
             Check { pass, source: entry.into(), ..Check::default() }.check(cx, &user)?
         };
         Ok(verdict.conclude(cx, &admission)?.grant().map(|grant| (user, AuthLevel::SecondFactor(grant))))
+    }
+
+    fn has_correct_password(&self, cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+        let is_correct = password::verify(cx, user, self.password.expose())?.is_correct();
+        if !is_correct {
+            account_status::record_password_failure(cx, user);
+        }
+        Ok(is_correct)
     }
 
     /// Looks up the user. The full input is tried before splitting off a realm, because a login name may be an email
