@@ -226,7 +226,7 @@ pub enum Key {
     Application(ApplicationName),
     /// The detected framing of a sink that is set to `auto`. Requires format level 6.
     SinkFraming(SinkName),
-    /// Keyed by [`Owner::key_text`]. Requires format level 6.
+    /// Keyed by a resolver, or by its namespace in base64url followed by a user ID. Requires format level 6.
     OidcSubject(Arc<str>),
     /// Requires format level 6.
     SigningKeys,

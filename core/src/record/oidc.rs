@@ -121,6 +121,10 @@ pub struct OidcSubjectV1 {
     /// How often the resolver had been deleted when this was written.
     pub epoch: u32,
     pub holder: SubjectHolder,
+    /// A hash of the holder's given name and surname, if known.
+    pub name: Option<[u8; 8]>,
+    /// A token was issued without a lookup of the user, so the next login must find the account unchanged.
+    pub has_unchecked_token: bool,
 }
 
 /// Variants are stored by position, so only append new ones.

@@ -10,7 +10,7 @@ use tessera_core::decide::leavers::rules::{BATCH_SIZE, Step};
 use tessera_core::decide::leavers::schedule::{FinishRun, TrackRecording, is_due};
 use tessera_core::decide::usage::idle::job_state;
 use tessera_core::decision::Refusal;
-use tessera_core::record::{LeaversRunV1, LeaversV1, PlanId};
+use tessera_core::record::{DirectoryProblem, LeaversRunV1, LeaversV1, PlanId};
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
@@ -61,7 +61,12 @@ async fn advance(node: &Node, job: &LeaversV1) -> Result<(), Box<dyn std::error:
     if !is_due(job, &configuration.settings, node.store().now()) {
         return Ok(());
     }
-    let plan = node.plan_leavers(job.approved).await??;
+    let mut plan = node.plan_leavers(job.approved).await??;
+    for batch in &plan.departures {
+        if !node.run_internal(PLAN_ACTION, batch.clone()).await?? {
+            plan.skipped_resolvers.insert(batch.resolver.clone(), DirectoryProblem::Unavailable);
+        }
+    }
     let mut run = plan.start(job.approved);
     for step in Step::ALL {
         // Cancelling a removal is always safe.

@@ -411,7 +411,7 @@ FILES = {
             many([text("ab12")]),
             u(100),
         ),
-        "oidc_subject": variant(58, bytes([5] * 16), bytes([6] * 8), u(300), variant(1)),
+        "oidc_subject": variant(58, bytes([5] * 16), bytes([6] * 8), u(300), variant(1), option(bytes([7] * 8)), u(1)),
         "signing_keys": variant(59, many([text("k") + variant(1) + octets(bytes([4, 5])) + SEALED + u(300)])),
         "learned_logins": variant(30, text("alice@corp"), u(5), u(6), u(7), flag(True), u(300)),
         "familiar_networks": variant(35, many(network + u(300) for network in NETWORKS)),

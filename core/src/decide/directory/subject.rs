@@ -1,11 +1,12 @@
 //! The `sub` claim of OpenID Connect, which stays with a person and never passes to another.
 //!
-//! A subject belongs to an account: a user ID in a resolver's namespace. Its first value is derived without any key, so
-//! that a restore from an older backup yields it again.
+//! A subject belongs to an account: a user ID in a resolver's namespace. A UUID is never reused, so its subject is
+//! derived, and a restore from an older backup yields it again. Other subjects are random, because the ID's next holder
+//! may share everything that they could be derived from.
 //!
-//! A UUID is never reused, but a number may be. When such an account changes its login, or comes back after it or its
-//! resolver was deleted, its holder is *in doubt*. A login with a token from before keeps the subject. A new token, or
-//! an OpenID Connect sign-in without that proof, replaces it.
+//! When such an account changes its login, or comes back after it or its resolver was deleted, its holder is *in
+//! doubt*. A login with a token from before keeps the subject. A new token, or an OpenID Connect sign-in without that
+//! proof, replaces it. So does a new token after a change of the person's name.
 
 mod account;
 mod user_ids;
@@ -13,7 +14,7 @@ mod user_ids;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use self::account::{Account, Namespace, hash_login};
+use self::account::{Account, Namespace, hash_login, hash_name, successor};
 pub use self::user_ids::resolver_problem;
 pub(crate) use self::user_ids::user_problem;
 use crate::context::Context;
@@ -22,7 +23,7 @@ use crate::decide::directory::user::KnownUser;
 use crate::policy::catalogue::authentication::{
     DYNAMIC_EMAIL_ADDRESS, SMS_DYNAMIC_MOBILE_NUMBER, VOICE_DYNAMIC_MOBILE_NUMBER,
 };
-use crate::record::{OidcSubjectV1, SubjectHolder, TokenType, TokenV1, token_info};
+use crate::record::{IndexKey, OidcSubjectV1, SubjectHolder, TokenType, TokenV1, token_info};
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry, UserId};
 
 /// Uses one case, because some clients store the claim in a column that ignores case.
@@ -39,8 +40,10 @@ pub(crate) fn current(cx: &mut Context<'_>, user: &KnownUser) -> Option<[u8; 16]
 pub(crate) fn assign(cx: &mut Context<'_>, user: &KnownUser) -> [u8; 16] {
     let id = current(cx, user).unwrap_or_else(|| {
         let account = Account::of(cx, &user.owner);
-        let stored = account.stored(cx);
-        stored.map_or_else(|| account.first(&user.login).id, |former| account.successor(cx, &former))
+        match account.stored(cx) {
+            Some(_) => successor(cx),
+            None => account.derived_subject().unwrap_or_else(|| cx.random.bytes()),
+        }
     });
     // Redundant resolvers must agree, whichever of them answers next time.
     for owner in user.owners() {
@@ -48,7 +51,7 @@ pub(crate) fn assign(cx: &mut Context<'_>, user: &KnownUser) -> [u8; 16] {
         let account = namespace.account(&owner.user_id);
         if account.subject_of(cx, &user.login).is_none() {
             namespace.store(cx, &owner.resolver);
-            account.store(cx, account.held_by(id, hash_login(&user.login)));
+            account.store(cx, account.held_by(id, hash_login(&user.login), hash_name(&user.entry)));
         }
     }
     id
@@ -58,16 +61,19 @@ pub(crate) fn assign(cx: &mut Context<'_>, user: &KnownUser) -> [u8; 16] {
 pub(crate) fn confirm_holder(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial, token: &TokenV1) {
     let owner = token.owner.as_ref().filter(|owner| user.matches_owner(owner));
     let Some(account) = owner.and_then(|owner| Account::in_use(cx, owner)) else { return };
-    let login = hash_login(&user.login);
-    let former_login = last_known_login(cx, serial).filter(|former| hash_login(former) != login);
-    let Some(subject) = account.stored(cx).or_else(|| Some(account.first(former_login.as_deref()?))) else {
+    let Some(subject) = account.held(cx) else { return };
+    let (login, name) = (hash_login(&user.login), hash_name(&user.entry));
+    let confirmed = account.held_by(subject.id, login, name.or(subject.name));
+    if confirmed == subject {
         return;
-    };
-    if account.is_in_doubt(&subject, login)
-        && (subject.login == login || former_login.is_some())
-        && stays_with_person(cx, token)
-    {
-        account.store(cx, account.held_by(subject.id, login));
+    }
+    let has_changed = account.has_changed(&subject, login, name);
+    let is_from_before = subject.login == login
+        || last_known_login(cx, serial).is_some_and(|former| hash_login(&former) != login);
+    if has_changed && subject.has_unchecked_token {
+        follow_assignment(cx, user);
+    } else if !has_changed || (is_from_before && stays_with_person(cx, token)) {
+        account.store(cx, confirmed);
     }
 }
 
@@ -87,21 +93,40 @@ fn stays_with_person(cx: &mut Context<'_>, token: &TokenV1) -> bool {
         })
 }
 
-/// Replaces a subject that is in doubt, because the new token must not count as one from before.
-pub(crate) fn follow_new_token(cx: &mut Context<'_>, owner: &Owner, login: Option<&str>) {
-    let Some(account) = Account::in_use(cx, owner) else { return };
-    let Some(former) = account.stored(cx) else { return };
-    let login = login.map_or(former.login, hash_login);
-    if account.is_in_doubt(&former, login) {
-        let id = account.successor(cx, &former);
-        account.store(cx, account.held_by(id, login));
+/// Replaces the subject of an account that has changed, because the new token must not count as one from before.
+///
+/// `owners` are one user's accounts in redundant resolvers. `entry` is `None` if the request did not look up the user.
+pub(crate) fn follow_new_token(cx: &mut Context<'_>, owners: &[&Owner], entry: Option<&UserEntry>) {
+    let entry = entry.filter(|entry| !entry.login.is_empty());
+    let mut replacement = None;
+    for owner in owners {
+        let Some(account) = Account::in_use(cx, owner) else { continue };
+        let Some(former) = account.held(cx) else { continue };
+        let login = entry.map_or(former.login, |entry| hash_login(&entry.login));
+        let name = entry.and_then(hash_name);
+        if account.has_changed(&former, login, name) {
+            let id = *replacement.get_or_insert_with(|| successor(cx));
+            account.store(cx, account.held_by(id, login, name));
+        } else if entry.is_none() && !account.is_permanent {
+            account.store(cx, OidcSubjectV1 { has_unchecked_token: true, ..former });
+        }
     }
 }
 
+/// Giving a token to the next holder of its owner's ID may leave the token unchanged, so the writes do not show it.
+pub(crate) fn follow_assignment(cx: &mut Context<'_>, user: &KnownUser) {
+    follow_new_token(cx, &Vec::from_iter(user.owners()), Some(&*user.entry));
+}
+
+/// Returns the resolver's reusable user IDs that have a subject, and are not known to be gone.
+pub(crate) fn reusable_ids(cx: &mut Context<'_>, resolver: &ResolverSpec) -> Vec<UserId> {
+    Namespace::of(cx, resolver).reusable_ids(cx)
+}
+
 /// Records that an account is no longer in its resolver.
-pub(crate) fn follow_departure(cx: &mut Context<'_>, owner: &Owner, login: &str) {
+pub(crate) fn follow_departure(cx: &mut Context<'_>, owner: &Owner) {
     let Some(account) = Account::in_use(cx, owner).filter(|account| !account.is_permanent) else { return };
-    if let Some(subject) = account.possibly_issued(cx, owner, login) {
+    if let Some(subject) = account.held(cx) {
         account.store(cx, OidcSubjectV1 { holder: SubjectHolder::Departed, ..subject });
     }
 }
@@ -130,24 +155,39 @@ pub(crate) fn follow_migration(
     users: &[Arc<UserEntry>],
     new_ids: &BTreeMap<UserId, UserId>,
 ) {
-    let Some(source) = Namespace::in_use(cx, from) else { return };
-    let target = Namespace::of(cx, to);
+    if Namespace::in_use(cx, from).is_none() && Namespace::in_use(cx, to).is_none() {
+        return;
+    }
+    let (source, target) = (Namespace::of(cx, from), Namespace::of(cx, to));
     target.store(cx, to);
     let (mut left, mut taken) = (Vec::new(), Vec::new());
     for user in users {
         let Some(new_id) = new_ids.get(&user.user_id) else { continue };
         let (old, new) = (source.account(&user.user_id), target.account(new_id));
         let owner = Owner { resolver: from.clone(), user_id: user.user_id.clone() };
-        let Some(subject) = old.possibly_issued(cx, &owner, &user.login) else { continue };
-        // Applications know this user only by the new account.
-        if from != to && old.stored(cx).is_none() && new.stored(cx).is_some() {
+        let (login, existing) = (hash_login(&user.login), new.stored(cx));
+        // Applications already know this user by the new account.
+        if from != to && existing.as_ref().is_some_and(|subject| !new.is_in_doubt(subject, login)) {
             continue;
         }
-        let login = hash_login(&user.login);
-        let moved = if old.is_in_doubt(&subject, login) {
+        let has_token = cx.view.untracked_state().index_len(&IndexKey::TokensOfOwner(owner)) > 0;
+        // A restore may have lost the record of anyone who has a token.
+        let derived = old.derived_subject().filter(|_| has_token).map(|id| old.held_by(id, login, None));
+        let Some(subject) =
+            old.stored(cx).or(derived).filter(|subject| subject.holder != SubjectHolder::Moved)
+        else {
+            // The tokens that arrive must not vouch for the new account's former holder.
+            if has_token && existing.is_some() {
+                let replacement = new.held_by(successor(cx), login, None);
+                taken.push((new, replacement));
+            }
+            continue;
+        };
+        let moved = if old.has_changed(&subject, login, hash_name(user)) {
             OidcSubjectV1 { holder: SubjectHolder::Departed, ..subject }
         } else {
-            new.held_by(subject.id, login)
+            // The new resolver may spell the name differently.
+            new.held_by(subject.id, login, None)
         };
         left.push((old, OidcSubjectV1 { holder: SubjectHolder::Moved, ..subject }));
         taken.push((new, moved));

@@ -4,16 +4,18 @@ use super::rules::{Change, Step, confirm};
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::context::{Context, Request};
+use crate::decide::directory::departed::Logins;
 use crate::decide::directory::subject;
 use crate::decide::policy_lookup::realm_of_owner;
 use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::revocation::revoke_inactive;
 use crate::decide::tokens::undo_journal;
 use crate::decision::Stop;
-use crate::record::{Key, LeaverMarkV1, LeaverReason, OperationV1, Record, UndoAction};
+use crate::decision::availability::Availability;
+use crate::record::{Key, LeaverMarkV1, OperationV1, Record, UndoAction};
 use crate::resolver::resolver_name::name_of;
 use crate::time::UnixMillis;
-use crate::user::RealmName;
+use crate::user::{Owner, RealmName, ResolverSpec, UserId};
 
 /// Applies the changes that are still due, and returns their number. A login since the planning saves its token.
 #[derive(Clone, Debug)]
@@ -38,13 +40,6 @@ impl Request for ApplyChanges {
             let serial = &change.token.serial;
             let mark = Key::LeaverMark(serial.clone());
             audit(cx, change);
-            if change.reason == LeaverReason::Orphaned && change.step != Step::Keep {
-                subject::follow_departure(
-                    cx,
-                    &change.token.owner,
-                    change.former_login.as_deref().unwrap_or_default(),
-                );
-            }
             match change.step {
                 Step::Disable => {
                     revoke_inactive(cx, std::slice::from_ref(serial))?;
@@ -62,6 +57,32 @@ impl Request for ApplyChanges {
             undo_journal::record_as(cx, &OperationV1 { id, actor: "leavers".into(), resolver: None }, action);
         }
         Ok(count)
+    }
+}
+
+/// Puts the OpenID Connect subjects of deleted accounts in doubt. Returns false if the resolver is unavailable.
+#[derive(Clone, Debug)]
+pub struct RecordDepartures {
+    pub resolver: ResolverSpec,
+    pub unlisted: Vec<UserId>,
+}
+
+impl Request for RecordDepartures {
+    type Reply = bool;
+
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+    const NEEDS_LONG_TIMEOUT: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
+        let ids = self.unlisted.iter().cloned().collect();
+        let Availability::Available(logins) = Logins::look_up(cx, &self.resolver, &ids)? else {
+            return Ok(false);
+        };
+        for id in self.unlisted.iter().filter(|id| logins.get(id).is_none()) {
+            subject::follow_departure(cx, &Owner { resolver: self.resolver.clone(), user_id: id.clone() });
+        }
+        Ok(true)
     }
 }
 

@@ -6,10 +6,12 @@ use std::ops::ControlFlow;
 
 use sha2::{Digest as _, Sha256};
 
-use super::rules::{Candidate, Change, Confirmed, Rules, Step, confirm};
+use super::apply::RecordDepartures;
+use super::rules::{BATCH_SIZE, Candidate, Change, Confirmed, Rules, Step, confirm};
 use crate::context::{Context, Request};
 use crate::decide::directory::departed::complete_roster;
 use crate::decide::directory::roster_search::prefetch_rosters;
+use crate::decide::directory::subject;
 use crate::decide::usage::idle::stored_mark;
 use crate::decision::Stop;
 use crate::decision::facts::LongList;
@@ -23,6 +25,8 @@ use crate::user::{ResolverSpec, UNIQUE_ID_LENGTH};
 pub struct Plan {
     pub as_of: UnixMillis,
     pub changes: Vec<Change>,
+    /// These need no approval, because a user ID could be reused while the run waits for it.
+    pub departures: Vec<RecordDepartures>,
     pub skipped_resolvers: BTreeMap<ResolverSpec, DirectoryProblem>,
     /// The number of assigned tokens in each resolver that could be checked.
     assigned: BTreeMap<ResolverSpec, u64>,
@@ -128,6 +132,23 @@ impl Request for FindCandidates {
             .filter_map(|(spec, roster)| Some((spec.clone(), *roster.as_ref().err()?)))
             .collect();
         cx.acquire_permit(LongList::Tokens, None)?;
+        for (spec, roster) in &rosters {
+            let mut ids = subject::reusable_ids(cx, spec);
+            match roster {
+                Ok(roster) => {
+                    ids.retain(|id| roster.find(id.as_str()).is_none());
+                    plan.departures.extend(
+                        ids.chunks(BATCH_SIZE).map(|batch| RecordDepartures {
+                            resolver: spec.clone(),
+                            unlisted: batch.to_vec(),
+                        }),
+                    );
+                }
+                Err(problem) => {
+                    plan.skipped_resolvers.extend((!ids.is_empty()).then(|| (spec.clone(), *problem)));
+                }
+            }
+        }
         let (rules, mut candidates) = (Rules::load(cx, plan.as_of), Vec::new());
         state.tokens("", &mut |serial, _, token, usage| {
             let owner = token.owner.map(OwnerHead::to_owner);

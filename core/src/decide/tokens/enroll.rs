@@ -10,6 +10,7 @@ use super::enrollment_policies::{
 };
 use super::verify_enrollment;
 use crate::context::{Context, CounterRule, Request, format_level};
+use crate::decide::directory::subject;
 use crate::decide::directory::user::{KnownUser, identify_user, queue_key};
 use crate::decide::pin::store_device_pin;
 use crate::decide::rights::{GrantedRealms, require_enroll_permission};
@@ -149,6 +150,7 @@ impl Init {
         }
         if let Some(user) = user {
             draft.token.owner = Some(user.owner.clone());
+            subject::follow_assignment(cx, user);
         }
         (draft.issuer, draft.account) = app_labels(cx, &policy_scope, &serial, &draft.token.description)?;
         token_type.rules().enroll(cx, self, draft)

@@ -21,6 +21,7 @@ use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::audit::detail::format_token_count;
 use crate::context::{Context, CounterRule, Request};
+use crate::decide::directory::subject;
 use crate::decide::directory::user::UserParams;
 use crate::decide::otp_key::is_same_seed;
 use crate::decide::reports::recorded_counts::token_count;
@@ -264,8 +265,9 @@ impl ImportBatch {
             &IncomingToken { serial: &serial, token_type, policy_scope: &policy_scope, owner, active_realm },
         )?;
         set_pin(cx, &policy_scope, &init, owner, &mut draft)?;
-        if let Some(owner) = owner {
-            draft.token.owner = Some(owner.clone());
+        if let Some(user) = user {
+            draft.token.owner = Some(user.owner.clone());
+            subject::follow_assignment(cx, user);
         }
         let token = store(cx, draft)?;
         used_otps::advance_counter(cx, &serial, &token, row);

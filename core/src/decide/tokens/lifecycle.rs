@@ -16,6 +16,7 @@ use super::trust::required;
 use super::undo_journal;
 use super::verify_enrollment::activate;
 use crate::context::{Context, Request, TokenIntent};
+use crate::decide::directory::subject;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
 use crate::decide::pin::store_device_pin;
 use crate::decide::rights::token_selection::{
@@ -267,8 +268,9 @@ impl Request for Assign {
             });
             clear_failures(cx, serial);
         }
-        if owner.is_none() {
-            cx.intent = TokenIntent::Removal;
+        match &owner {
+            Some(user) => subject::follow_assignment(cx, user),
+            None => cx.intent = TokenIntent::Removal,
         }
         undo_journal::record(cx, UndoAction::Reassign);
         cx.audit.success = true;

@@ -53,6 +53,8 @@ pub(super) fn subject() -> Record {
         login: [6; 8],
         epoch: 300,
         holder: SubjectHolder::Departed,
+        name: Some([7; 8]),
+        has_unchecked_token: true,
     }))
 }
 

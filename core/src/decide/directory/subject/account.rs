@@ -1,14 +1,15 @@
 //! How subjects are derived and stored. Applications keep the results, so no derivation may ever change.
 
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use crate::context::Context;
-use crate::record::{IndexKey, Key, OidcSubjectV1, Record, SubjectHolder};
+use crate::record::{Key, OidcSubjectV1, Record, SubjectHolder};
 use crate::resolver::resolver_name::parse_spec;
 use crate::secret::hmac_sha256;
 use crate::text::base64url;
 use crate::user::user_input::to_nfc;
-use crate::user::{Owner, ResolverSpec, UserId};
+use crate::user::{Owner, ResolverSpec, UserEntry, UserId};
 
 /// Only the last part may vary in length.
 fn derive<const N: usize>(purpose: &str, parts: &[&[u8]]) -> [u8; N] {
@@ -18,6 +19,18 @@ fn derive<const N: usize>(purpose: &str, parts: &[&[u8]]) -> [u8; N] {
 
 pub(super) fn hash_login(login: &str) -> [u8; 8] {
     derive("oidc login", &[to_nfc(login).to_lowercase().as_bytes()])
+}
+
+/// Returns `None` if the resolver has neither a given name nor a surname.
+pub(super) fn hash_name(entry: &UserEntry) -> Option<[u8; 8]> {
+    let parts = ["givenname", "surname"].into_iter().filter_map(|field| entry.attributes.get(field));
+    let name: String = parts.flat_map(|part| part.split_whitespace()).collect();
+    (!name.is_empty()).then(|| derive("oidc name", &[to_nfc(&name).to_lowercase().as_bytes()]))
+}
+
+pub(super) fn successor(cx: &mut Context<'_>) -> [u8; 16] {
+    cx.note_once("new OpenID Connect subject, because the user ID may have passed to another person");
+    cx.random.bytes()
 }
 
 /// Records no precondition, and so also works below the format level that has these records.
@@ -63,11 +76,34 @@ impl Namespace {
 
     pub(super) fn store(&self, cx: &mut Context<'_>, resolver: &ResolverSpec) {
         let key = Self::key(resolver);
-        let record =
-            OidcSubjectV1 { id: self.id, login: [0; 8], epoch: self.epoch, holder: SubjectHolder::Present };
+        let record = OidcSubjectV1 {
+            id: self.id,
+            login: [0; 8],
+            epoch: self.epoch,
+            holder: SubjectHolder::Present,
+            name: None,
+            has_unchecked_token: false,
+        };
         if peek(cx, &key).as_ref() != Some(&record) {
             cx.view.put(key, Record::OidcSubject(Arc::new(record)));
         }
+    }
+
+    pub(super) fn reusable_ids(&self, cx: &Context<'_>) -> Vec<UserId> {
+        let (prefix, mut ids) = (base64url::encode(&self.id), Vec::new());
+        cx.view.untracked_state().scan(&Key::OidcSubject(prefix.as_str().into()), &mut |key, slot| {
+            let (Key::OidcSubject(text), Record::OidcSubject(subject)) = (key, &slot.record) else {
+                return ControlFlow::Break(());
+            };
+            let Some(id) = text.strip_prefix(prefix.as_str()).map(UserId::from) else {
+                return ControlFlow::Break(());
+            };
+            if subject.holder == SubjectHolder::Present && !self.account(&id).is_permanent {
+                ids.push(id);
+            }
+            ControlFlow::Continue(())
+        });
+        ids
     }
 
     pub(super) fn account(&self, user_id: &UserId) -> Account {
@@ -78,7 +114,8 @@ impl Namespace {
             matches!(groups.clone().map(str::len).collect::<Vec<_>>()[..], [8, 4, 4, 4, 12] | [8, 8, 8, 8])
                 && groups.flat_map(str::bytes).all(|byte| byte.is_ascii_hexdigit());
         Account {
-            hash: derive("oidc account", &[&self.id, id.as_bytes()]),
+            namespace: self.id,
+            user_id: user_id.clone(),
             epoch: self.epoch,
             is_permanent: self.has_permanent_ids || is_uuid,
         }
@@ -86,7 +123,8 @@ impl Namespace {
 }
 
 pub(super) struct Account {
-    hash: [u8; 16],
+    namespace: [u8; 16],
+    user_id: UserId,
     epoch: u32,
     /// Whether the user ID is never given to another person.
     pub(super) is_permanent: bool,
@@ -102,7 +140,7 @@ impl Account {
     }
 
     fn key(&self) -> Key {
-        Key::OidcSubject(base64url::encode(&self.hash).into())
+        Key::OidcSubject((base64url::encode(&self.namespace) + self.user_id.as_str()).into())
     }
 
     pub(super) fn stored(&self, cx: &mut Context<'_>) -> Option<OidcSubjectV1> {
@@ -114,16 +152,9 @@ impl Account {
         (!self.is_in_doubt(&subject, hash_login(login))).then_some(subject.id)
     }
 
-    /// Returns the subject that applications may know. A restore may have lost the record of anyone who has a token.
-    pub(super) fn possibly_issued(
-        &self,
-        cx: &mut Context<'_>,
-        owner: &Owner,
-        login: &str,
-    ) -> Option<OidcSubjectV1> {
-        let has_token = cx.view.untracked_state().index_len(&IndexKey::TokensOfOwner(owner.clone())) > 0;
-        let subject = self.stored(cx).or_else(|| has_token.then(|| self.first(login)))?;
-        (subject.holder != SubjectHolder::Moved).then_some(subject)
+    /// Like [`Self::stored`], unless the subject has moved to another account.
+    pub(super) fn held(&self, cx: &mut Context<'_>) -> Option<OidcSubjectV1> {
+        self.stored(cx).filter(|subject| subject.holder != SubjectHolder::Moved)
     }
 
     pub(super) fn is_in_doubt(&self, subject: &OidcSubjectV1, login: [u8; 8]) -> bool {
@@ -131,23 +162,27 @@ impl Account {
             || (!self.is_permanent && (subject.login, subject.epoch) != (login, self.epoch))
     }
 
-    pub(super) fn first(&self, login: &str) -> OidcSubjectV1 {
-        let login = hash_login(login);
-        let id = if self.is_permanent {
-            derive("oidc subject", &[&self.hash])
-        } else {
-            derive("oidc subject", &[&self.hash, &login, &self.epoch.to_be_bytes()])
-        };
-        self.held_by(id, login)
+    /// Like [`Self::is_in_doubt`], but also compares the person's name.
+    pub(super) fn has_changed(&self, subject: &OidcSubjectV1, login: [u8; 8], name: Option<[u8; 8]>) -> bool {
+        self.is_in_doubt(subject, login)
+            || (!self.is_permanent && subject.name.zip(name).is_some_and(|(old, new)| old != new))
     }
 
-    pub(super) fn successor(&self, cx: &mut Context<'_>, former: &OidcSubjectV1) -> [u8; 16] {
-        cx.note_once("new OpenID Connect subject, because the user ID may have passed to another person");
-        derive("oidc successor", &[&self.hash, &former.id])
+    /// Returns `None` if the user ID may be reused.
+    pub(super) fn derived_subject(&self) -> Option<[u8; 16]> {
+        let hash: [u8; 16] = derive("oidc account", &[&self.namespace, self.user_id.as_str().as_bytes()]);
+        self.is_permanent.then(|| derive("oidc subject", &[&hash]))
     }
 
-    pub(super) const fn held_by(&self, id: [u8; 16], login: [u8; 8]) -> OidcSubjectV1 {
-        OidcSubjectV1 { id, login, epoch: self.epoch, holder: SubjectHolder::Present }
+    pub(super) const fn held_by(&self, id: [u8; 16], login: [u8; 8], name: Option<[u8; 8]>) -> OidcSubjectV1 {
+        OidcSubjectV1 {
+            id,
+            login,
+            epoch: self.epoch,
+            holder: SubjectHolder::Present,
+            name,
+            has_unchecked_token: false,
+        }
     }
 
     pub(super) fn store(&self, cx: &mut Context<'_>, subject: OidcSubjectV1) {

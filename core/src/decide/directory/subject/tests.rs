@@ -1,7 +1,10 @@
 use super::*;
 use crate::context::Request;
+use crate::decide::directory::user::UserParams;
 use crate::decide::fixtures::{add_policy, add_token, owner_of};
+use crate::decide::leavers::plan::FindCandidates;
 use crate::decide::test_state::TestState;
+use crate::decide::tokens::lifecycle::Assign;
 use crate::decision::Stop;
 use crate::record::{Parameter, ResolverKind, ResolverV1};
 
@@ -36,14 +39,13 @@ fn sign_in(state: &mut TestState, user: &KnownUser) -> String {
     claim(run(state, |cx| assign(cx, user)))
 }
 
-/// The values were computed with Python's `hmac`.
+/// The value was computed with Python's `hmac`.
 #[test]
-fn first_values_depend_on_no_key() {
+fn the_subject_of_a_uuid_depends_on_no_key() {
     let mut state = state();
-    assert_eq!(sign_in(&mut state, &user("staff", "u1", "Alice")), "4d9c4455f883c7617adbd7dc9728c7d9");
     for login in ["bob", "robert"] {
         assert_eq!(sign_in(&mut state, &user("staff", UUID, login)), "d7a9382e301a133d10e8f3fe4e4f3749");
-        run(&mut state, |cx| follow_departure(cx, &owner_of("staff", UUID), login));
+        run(&mut state, |cx| follow_departure(cx, &owner_of("staff", UUID)));
         run(&mut state, |cx| follow_deleted_resolver(cx, &TestState::spec("staff")));
     }
 }
@@ -54,6 +56,102 @@ fn a_reused_id_never_returns_to_an_earlier_subject() {
     let subjects =
         ["alice", "bob", "alice", "bob"].map(|login| sign_in(&mut state, &user("staff", "u1", login)));
     assert_eq!(std::collections::BTreeSet::from(subjects).len(), 4);
+}
+
+/// Signs in with the token H1.
+fn sign_in_with_token(state: &mut TestState, user: &KnownUser) -> String {
+    let token = state.token("H1");
+    run(state, |cx| confirm_holder(cx, user, &"H1".into(), &token));
+    sign_in(state, user)
+}
+
+fn alice_named(surname: &str) -> KnownUser {
+    let attributes = BTreeMap::from([("surname".to_owned(), surname.to_owned())]);
+    let entry = Arc::new(UserEntry::new("u1".into(), "alice".to_owned(), attributes));
+    KnownUser { entry, ..user("staff", "u1", "alice") }
+}
+
+#[test]
+fn a_lost_record_of_a_reusable_id_does_not_come_back() {
+    let (mut state, alice) = (state(), user("staff", "u1", "alice"));
+    let lost = run(&mut state, |cx| {
+        let id = assign(cx, &alice);
+        let keys: Vec<_> = cx.view.written_keys().cloned().collect();
+        for key in &keys {
+            cx.view.discard_write(key);
+        }
+        id
+    });
+    assert_ne!(sign_in(&mut state, &alice), claim(lost));
+}
+
+#[test]
+fn the_leavers_job_doubts_missing_accounts_with_and_without_tokens() {
+    let mut state = state();
+    add_token(&mut state, "H1", Some(("staff", "u8")), &["corp"]);
+    let users = [("u1", "alice"), ("u8", "dave"), ("u9", "erin"), (UUID, "fred")]
+        .map(|(id, login)| user("staff", id, login));
+    for user in &users {
+        sign_in(&mut state, user);
+    }
+    for batch in state.run(&FindCandidates { approved: None }).unwrap().0.departures {
+        assert_eq!(state.run(&batch), Ok(true));
+    }
+    assert_eq!(
+        users.map(|user| run(&mut state, |cx| current(cx, &user)).is_some()),
+        [true, false, false, true]
+    );
+}
+
+#[test]
+fn a_token_assigned_to_the_next_holder_of_its_id_proves_nothing() {
+    let (mut state, alice) = (state(), user("staff", "u1", "alice"));
+    add_token(&mut state, "H1", Some(("staff", "u1")), &["corp"]);
+    let params = UserParams { user: "alice".into(), ..UserParams::default() };
+    let request = Assign { serials: vec!["H1".to_owned()], user: params, pin: None };
+    let first = sign_in(&mut state, &alice);
+    for is_kept in [true, false] {
+        assert_eq!(state.run(&request), Ok(1));
+        assert_eq!(sign_in_with_token(&mut state, &alice) == first, is_kept);
+        run(&mut state, |cx| follow_departure(cx, &alice.owner));
+    }
+}
+
+#[test]
+fn a_new_name_keeps_the_subject_only_if_an_earlier_token_comes_first() {
+    for is_looked_up in [true, false] {
+        let mut state = state();
+        add_token(&mut state, "H1", Some(("staff", "u1")), &["corp"]);
+        let first = sign_in(&mut state, &alice_named("Adams"));
+        assert_eq!(sign_in_with_token(&mut state, &alice_named("Baker")), first);
+        for (surname, is_kept) in [("BAKER", true), ("Clark", false)] {
+            let alice = alice_named(surname);
+            run(&mut state, |cx| {
+                follow_new_token(cx, &[&alice.owner], is_looked_up.then_some(&*alice.entry));
+            });
+            assert_eq!(sign_in_with_token(&mut state, &alice) == first, is_kept);
+        }
+    }
+}
+
+#[test]
+fn a_migration_keeps_the_targets_subject_unless_it_is_in_doubt() {
+    for (source_has_subject, has_left) in [(true, false), (false, false), (true, true), (false, true)] {
+        let (mut state, old, new) = (state(), user("staff", "u1", "alice"), user("guests", "7", "alice"));
+        add_token(&mut state, "H1", Some(("staff", "u1")), &["corp"]);
+        let first = sign_in(&mut state, &new);
+        if source_has_subject {
+            sign_in(&mut state, &old);
+        }
+        if has_left {
+            run(&mut state, |cx| follow_departure(cx, &new.owner));
+        }
+        let ids = BTreeMap::from([(UserId::from("u1"), UserId::from("7"))]);
+        let resolvers = (&old.owner.resolver, &new.owner.resolver);
+        run(&mut state, |cx| follow_migration(cx, resolvers, std::slice::from_ref(&old.entry), &ids));
+        state.change_token("H1", |token| token.owner = Some(new.owner.clone()));
+        assert_eq!(sign_in_with_token(&mut state, &new) != first, has_left);
+    }
 }
 
 #[test]
@@ -76,7 +174,7 @@ fn a_code_sent_to_the_directorys_number_proves_no_earlier_holder() {
     state.change_token("S1", |token| token.token_type = TokenType::Sms);
     let (first, token) = (sign_in(&mut state, &alice), state.token("S1"));
     for is_kept in [true, false] {
-        run(&mut state, |cx| follow_departure(cx, &alice.owner, "alice"));
+        run(&mut state, |cx| follow_departure(cx, &alice.owner));
         run(&mut state, |cx| confirm_holder(cx, &alice, &"S1".into(), &token));
         assert_eq!(sign_in(&mut state, &alice) == first, is_kept);
         add_policy(&mut state, "dynamic", "authentication", "sms_dynamic_mobile_number", "*");

@@ -44,7 +44,7 @@ pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
             factors.record_derived(cx, login.as_deref());
         }
         if !gained.is_empty() && cx.intent != TokenIntent::Undo {
-            subject::follow_new_token(cx, &owner, login.as_deref());
+            subject::follow_new_token(cx, &[&owner], entry.map(|entry| &**entry));
         }
         gained.sort_by_key(|(_, token)| token.created_at);
         for (serial, token) in gained {

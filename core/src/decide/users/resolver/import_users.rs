@@ -66,11 +66,10 @@ impl Request for ImportUsers {
         if !self.dry_run && (counts != (0, 0, 0) || stored.is_empty()) {
             self.store(cx)?;
             let resolver = spec(ResolverKind::Sql, self.resolver.as_str());
-            for (id, login) in deleted {
+            for id in deleted.keys() {
                 subject::follow_departure(
                     cx,
                     &Owner { resolver: resolver.clone(), user_id: id.as_str().into() },
-                    login,
                 );
             }
         }

@@ -48,9 +48,9 @@ pub(super) fn move_tokens(
     for (name, _) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(from)) {
         cx.view.depend_on(IndexKey::TokensInRealm(name.clone()));
     }
-    // An OpenID Connect subject takes a sixth of a token's space.
+    // An OpenID Connect subject takes a quarter of a token's space.
     let subjects = cx.view.written_keys().filter(|key| matches!(key, Key::OidcSubject(_))).count();
-    let tokens_max = TOKENS_MAX.saturating_sub(subjects / 6);
+    let tokens_max = TOKENS_MAX.saturating_sub(subjects / 4);
     let (mut moving, mut total) = (Vec::<(Serial, UserId)>::new(), 0);
     cx.view.untracked_state().tokens("", &mut |serial, _, token, _| {
         if let Some(owner) = token.owner.filter(|owner| owner.resolver == *from.as_str()) {
