@@ -90,6 +90,14 @@ impl<'a> View<'a> {
         self.read(key).map(|slot| slot.record)
     }
 
+    /// Like [`Self::get`], without recording a precondition.
+    pub(crate) fn peek(&self, key: &Key) -> Option<Record> {
+        match self.writes.get(key) {
+            Some(written) => written.clone(),
+            None => self.state.record(key).map(|slot| slot.record),
+        }
+    }
+
     /// Returns the committed record with its metadata, ignoring pending writes.
     pub fn read(&mut self, key: &Key) -> Option<Slot> {
         let dependency = Dependency::Record(key.clone());

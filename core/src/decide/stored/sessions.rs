@@ -102,12 +102,22 @@ pub(crate) fn issue(
 
 /// Makes room for a session and generates its secret.
 pub(crate) fn allocate(cx: &mut Context<'_>, kind: SessionKind, session: &SessionV1) -> IssuedSession {
-    let mut others = list_by_owner(cx, &session.owner);
-    others.retain(|(key, other)| {
-        other.stage == session.stage
-            && matches!(cx.view.get(key), Some(Record::OidcSession(_))) == (kind == SessionKind::Oidc)
-    });
-    others.sort_by_key(|(_, other)| std::cmp::Reverse(other.expires_at));
+    let mut others = Vec::new();
+    for key in cx.view.index(&IndexKey::SessionsOfOwner(session.owner.clone())) {
+        // The index guards the count. A precondition for each session would make up most of the transaction.
+        let (other, is_oidc) = match cx.view.peek(&key) {
+            Some(Record::Session(other)) => (other, false),
+            Some(Record::OidcSession(other)) => (other.base.clone(), true),
+            _ => continue,
+        };
+        if other.stage == session.stage
+            && is_oidc == (kind == SessionKind::Oidc)
+            && cx.facts.now < other.expires_at
+        {
+            others.push((key, other.expires_at));
+        }
+    }
+    others.sort_by_key(|(_, expires_at)| std::cmp::Reverse(*expires_at));
     for (key, _) in others.into_iter().skip(SESSIONS_MAX - 1) {
         cx.view.delete(key);
     }

@@ -35,11 +35,7 @@ pub(super) fn successor(cx: &mut Context<'_>) -> [u8; 16] {
 
 /// Records no precondition, and so also works below the format level that has these records.
 fn peek(cx: &mut Context<'_>, key: &Key) -> Option<OidcSubjectV1> {
-    let record = if cx.view.is_written(key) {
-        cx.view.get(key)?
-    } else {
-        cx.view.untracked_state().record(key)?.record
-    };
+    let record = cx.view.peek(key)?;
     if let Record::OidcSubject(subject) = record { Some(Arc::unwrap_or_clone(subject)) } else { None }
 }
 
