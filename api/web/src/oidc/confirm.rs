@@ -4,8 +4,8 @@ use http::StatusCode;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
-use tessera_core::decide::oidc::authorize::ShowSignIn;
 use tessera_core::decide::oidc::request::BrowserRequest;
+use tessera_core::decide::oidc::sign_in::ShowSecondStep;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decision::Refusal;
 
@@ -53,11 +53,10 @@ async fn page(
     challenge: Option<OpenChallenge>,
     error: Option<FormError>,
 ) -> Result<Reply, Failure> {
-    let sign_in = match call.run(ShowSignIn(request.clone())).await? {
-        Ok(sign_in) => sign_in,
+    let (sign_in, account) = match call.run(ShowSecondStep(request.clone())).await? {
+        Ok(found) => found,
         Err(exit) => return leave(call, exit).await,
     };
-    let (account, _) = Flow::Oidc(request).run(call, ShowAccount).await?;
     let (portal, address) = (PortalContext::new(call, account), url("confirm", request));
     let mut step = mfa_step(call, &portal, &address, challenge, error);
     if let Some(form) = &mut step.factor_form {

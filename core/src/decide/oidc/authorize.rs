@@ -35,6 +35,7 @@ pub struct ShowSignIn(pub BrowserRequest);
 impl Request for ShowSignIn {
     type Reply = Response;
     const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         cx.skip_commit();
@@ -76,6 +77,8 @@ pub struct Authorize(pub BrowserRequest);
 
 impl Request for Authorize {
     type Reply = Response;
+    /// Otherwise a request that writes nothing would be decided twice.
+    const NEEDS_READ_BARRIER: bool = true;
 
     /// A browser that restores its tabs sends many requests at once, which all write its session.
     fn queue_key(&self) -> Option<String> {

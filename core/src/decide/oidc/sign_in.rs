@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use super::authorize::issue_code;
+use super::authorize::{ShowSignIn, SignInPage, issue_code};
 use super::request::{BrowserRequest, Exit, ValidRequest};
 use super::session::{self, OidcSession};
 use crate::audit::detail::Step;
@@ -14,6 +14,7 @@ use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::grant::{Evidence, Grant};
 use crate::decide::login::without_pin::effective_token;
+use crate::decide::selfservice::account::{Account, ShowAccount};
 use crate::decide::selfservice::session::{SelfServiceAction, Session, SessionCredential};
 use crate::decide::selfservice::sign_in::{Credentials, SignInFailure};
 use crate::decide::stored::sessions::{self, IssuedSession, SessionKind};
@@ -75,6 +76,23 @@ impl Request for OidcSignIn {
     }
 }
 
+/// Describes the page that asks for the second factor. Fails like [`InSignIn`].
+#[derive(Clone, Debug)]
+pub struct ShowSecondStep(pub BrowserRequest);
+
+impl Request for ShowSecondStep {
+    type Reply = Result<(Box<SignInPage>, Box<Account>), Exit>;
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        Ok(match ShowSignIn(self.0.clone()).decide(cx)? {
+            Ok(page) => Ok((page, InSignIn(self.0.clone(), ShowAccount).decide(cx)?.0)),
+            Err(exit) => Err(exit),
+        })
+    }
+}
+
 /// A step between the password and the code. Fails with [`Refusal::NoSession`] if the sign-in has to start over.
 #[derive(Clone, Debug)]
 pub struct InSignIn<E>(pub BrowserRequest, pub E);
@@ -82,8 +100,8 @@ pub struct InSignIn<E>(pub BrowserRequest, pub E);
 impl<E: SelfServiceAction> Request for InSignIn<E> {
     type Reply = (E::Reply, Progress);
     const AUDITED: bool = E::AUDITED;
-    /// The session may have just been created on another node.
-    const NEEDS_READ_BARRIER: bool = true;
+    /// The session may have just been created on another node. A step that commits finds that out by a conflict.
+    const NEEDS_READ_BARRIER: bool = !E::AUDITED;
 
     fn on_delivery_failure((reply, progress): Self::Reply, challenge: &TransactionId) -> Self::Reply {
         (E::on_delivery_failure(reply, challenge), progress)
