@@ -43,6 +43,7 @@ pub use membership::autopilot::{ChangeRefused, Members, MembershipState, ZoneWar
 pub use membership::discovery::Discovery;
 pub use node::{Fatal, Node, NotReady, PinnedList, StartError};
 pub use request::list_permits::ListPermits;
+pub use request::user_queue::{QueueGuard, UserQueues};
 pub use request::{RunDefect, RunError};
 pub use telemetry::metrics::NodeMetrics;
 pub use tessera_raft::concurrency::blocking::run_blocking;

@@ -144,6 +144,7 @@ async fn handle(
     };
     let (limit_state, mut limit_keys) =
         throttle::begin(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
+    let _turn = throttle::wait_for_turn(shared, endpoint.metrics.path, &limit_keys).await;
     if let Some(page) = throttle::rate_limit_reply(shared, &limit_keys) {
         return page;
     }
@@ -192,9 +193,7 @@ async fn handle(
         Err(failure) => Box::pin(audit.error_reply(shared, failure, errors)).await,
     };
     let reply = throttle::record_outcome(shared, limit_keys, &limit_state, reply.outcome).unwrap_or(reply);
-    if let Some(time) = rejection_delay {
-        time.wait(shared, &limit_state, reply.outcome).await;
-    }
+    limit_state.wait_before_reply(shared, rejection_delay, reply.outcome).await;
     admin_auth::refresh_session(shared, session.as_ref(), reply)
 }
 

@@ -18,6 +18,7 @@ use tessera_core::decision::facts::Caller;
 use tessera_core::record::EntryPoint;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::user::{Owner, RealmName, UserId};
+use tessera_node::QueueGuard;
 use tokio::time::Instant;
 
 use crate::client_address::AddressSources;
@@ -64,6 +65,7 @@ struct GuardObservations {
     /// The user, if the login came from a network that is unfamiliar to them.
     unfamiliar_user: Option<Owner>,
     throttle_reason: Option<ThrottleReason>,
+    earliest_reply_at: Option<Instant>,
 }
 
 /// The limit that blocked a request, and the time to wait.
@@ -80,6 +82,26 @@ impl LimitState {
             may_be_guess: !keys.is_empty(),
             exceeded_client_limit: None,
             observations: Mutex::default(),
+        }
+    }
+
+    /// Delays the reply, but only after the failure is counted: a client could hang up during the wait.
+    pub(crate) fn delay_reply(&self, until: Instant) {
+        self.lock_observations().earliest_reply_at = Some(until);
+    }
+
+    pub(crate) async fn wait_before_reply(
+        &self,
+        shared: &SharedState,
+        rejection_delay: Option<RejectionDelay>,
+        outcome: ReplyOutcome,
+    ) {
+        if let Some(delay) = rejection_delay {
+            delay.wait(shared, self, outcome).await;
+        }
+        let until = self.lock_observations().earliest_reply_at;
+        if let Some(until) = until {
+            Box::pin(tokio::time::sleep_until(until)).await;
         }
     }
 
@@ -166,6 +188,19 @@ pub fn use_familiar_limit(
             *key = key.for_familiar_networks();
         }
     }
+}
+
+/// Lets the sign-ins for one name run in turn. A failure is counted only at its end, so a burst would pass the limit.
+pub(crate) async fn wait_for_turn<'a>(
+    shared: &'a SharedState,
+    path: &str,
+    keys: &[LimitKey],
+) -> Option<QueueGuard<'a>> {
+    let name = keys
+        .iter()
+        .find_map(|key| key.name())
+        .filter(|_| rate_limit::is_selfservice_credential_path(path))?;
+    Some(Box::pin(shared.sign_in_queues.enter(name)).await)
 }
 
 /// Returns a 429 reply if any of these keys is over its limit.

@@ -5,7 +5,7 @@
 //! here, and the commit detects every conflict.
 
 use std::collections::BTreeMap;
-use std::hash::{BuildHasher, RandomState};
+use std::hash::{BuildHasher, Hash, RandomState};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::sync::OwnedMutexGuard;
@@ -18,7 +18,7 @@ type Shard = Mutex<BTreeMap<u64, Queue>>;
 
 /// All active queues. A queue exists only while a request holds it or waits for it.
 #[derive(Debug)]
-pub(crate) struct UserQueues {
+pub struct UserQueues {
     shards: Vec<Shard>,
     hasher: RandomState,
 }
@@ -32,7 +32,7 @@ impl Default for UserQueues {
 impl UserQueues {
     /// Waits until the request reaches the front of the FIFO queue called `name`. Dropping the future removes the
     /// request from the queue.
-    pub(crate) async fn enter(&self, name: &str) -> QueueGuard<'_> {
+    pub async fn enter(&self, name: impl Hash) -> QueueGuard<'_> {
         // A hash collision is harmless: the two users just share a queue.
         let name = self.hasher.hash_one(name);
         let shard = self.shard(name);
@@ -62,7 +62,7 @@ fn lock_shard(shard: &Shard) -> std::sync::MutexGuard<'_, BTreeMap<u64, Queue>> 
 
 /// Exclusive access to a queue. Dropping the guard lets the next request proceed.
 #[derive(Debug)]
-pub(crate) struct QueueGuard<'a> {
+pub struct QueueGuard<'a> {
     shard: Option<&'a Shard>,
     name: u64,
     guard: Option<OwnedMutexGuard<()>>,

@@ -71,7 +71,7 @@ impl Call {
             Err(other) => return Err(other),
         };
         if outcome.is_err() {
-            tokio::time::sleep_until(earliest).await;
+            self.limit_state.delay_reply(earliest);
         }
         Ok(outcome)
     }

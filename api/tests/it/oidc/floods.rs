@@ -23,6 +23,7 @@ async fn floods_neither_fill_the_log_nor_block_users() {
         a_session_does_not_grow_without_bound,
         a_password_writes_within_the_limit,
         guesses_are_throttled,
+        a_burst_of_guesses_is_throttled,
     );
 }
 
@@ -112,5 +113,17 @@ async fn guesses_are_throttled(site: &Site<'_>) {
         }
         let allowed = FAILURES_PER_MINUTE + 1 + (began.elapsed().as_secs() + 1) * FAILURES_PER_MINUTE / 60;
         assert!((1..=allowed).contains(&checked), "{typed}: {checked}");
+    }
+}
+
+async fn a_burst_of_guesses_is_throttled(site: &Site<'_>) {
+    let form = site.browser().open(&site.wiki.url("")).await.form(PASSWORD_FIELD);
+    for (url, name) in [(form.action.as_str(), "nobody"), ("/selfservice/login", "no-one")] {
+        let (began, body) = (Instant::now(), &format!("username={name}&password=wrong"));
+        let guess = |number| async move { stranger(site, number).send(url, Some(body)).await.status };
+        let statuses = futures::future::join_all((150..180).map(guess)).await;
+        let checked: u64 = statuses.into_iter().map(|status| u64::from(status != 429)).sum();
+        let allowed = FAILURES_PER_MINUTE + 1 + (began.elapsed().as_secs() + 1) * FAILURES_PER_MINUTE / 60;
+        assert!((1..=allowed).contains(&checked), "{url}: {checked}");
     }
 }
