@@ -181,6 +181,8 @@ pub struct LoginObservations {
     pub ignores_unknown_user: bool,
     /// Whether a sign-in was rejected despite a correct password. That is no guess, so its address is not charged.
     pub is_turned_away: bool,
+    /// Whether a session stands in for the credentials.
+    pub(crate) is_single_sign_on: bool,
 }
 
 impl LoginObservations {

@@ -59,6 +59,10 @@ pub(crate) fn assign(cx: &mut Context<'_>, user: &KnownUser) -> [u8; 16] {
 
 /// Resolves a doubt in favor of a user who has verified this token. Call it before the token's login is updated.
 pub(crate) fn confirm_holder(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial, token: &TokenV1) {
+    // The session may be in a former holder's browser.
+    if cx.login.is_single_sign_on {
+        return;
+    }
     let owner = token.owner.as_ref().filter(|owner| user.matches_owner(owner));
     let Some(account) = owner.and_then(|owner| Account::in_use(cx, owner)) else { return };
     let Some(subject) = account.held(cx) else { return };

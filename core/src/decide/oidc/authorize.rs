@@ -110,6 +110,7 @@ fn single_sign_on(cx: &mut Context<'_>, request: &ValidRequest<'_>) -> Result<Op
     }
     cx.subjects.insert(LoginSubject::User(session.record.base.owner.clone()));
     cx.note("single sign-on");
+    cx.login.is_single_sign_on = true;
     let is_outage = match grant(cx, request, &session) {
         Ok(Some(grant)) => return Ok(Some(Err(issue_code(cx, request, session, grant)))),
         Ok(None) => cx.login.is_outage(),

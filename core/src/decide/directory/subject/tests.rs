@@ -135,6 +135,19 @@ fn a_new_name_keeps_the_subject_only_if_an_earlier_token_comes_first() {
 }
 
 #[test]
+fn single_sign_on_does_not_vouch_for_a_new_name() {
+    let (mut state, newcomer) = (state(), alice_named("Baker"));
+    add_token(&mut state, "H1", Some(("staff", "u1")), &["corp"]);
+    let (first, token) = (sign_in(&mut state, &alice_named("Adams")), state.token("H1"));
+    run(&mut state, |cx| {
+        cx.login.is_single_sign_on = true;
+        confirm_holder(cx, &newcomer, &"H1".into(), &token);
+    });
+    run(&mut state, |cx| follow_assignment(cx, &newcomer));
+    assert_ne!(sign_in(&mut state, &newcomer), first);
+}
+
+#[test]
 fn a_migration_keeps_the_targets_subject_unless_it_is_in_doubt() {
     for (source_has_subject, has_left) in [(true, false), (false, false), (true, true), (false, true)] {
         let (mut state, old, new) = (state(), user("staff", "u1", "alice"), user("guests", "7", "alice"));
