@@ -27,7 +27,8 @@ pub(crate) enum App {
     #[command(
         after_help = "Examples:\n  tessera app add vpn --type radius --address 192.0.2.10 --group vpn\n  \
         tessera app add ssh --type pam --group admins --first-factor application\n  \
-        tessera app add wiki --type oidc --redirect-uri https://wiki.example.com/callback --group staff\n  \
+        tessera app add wiki --type oidc --group staff \\\n    \
+        --redirect-uri https://wiki.example.com/callback\n  \
         tessera app add wifi --type radius --radius-client wifi --dry-run"
     )]
     Add(Box<change::Add>),
