@@ -92,9 +92,13 @@ async fn every_route_limits_unauthenticated_writes() {
         // invalid UTF-8.
         let fake_session =
             ("session=x&csrf_token=x&key=x&serial=%FF", "user_selfservice=x; access_token_cookie=x");
-        // These two endpoints delay each rejection by half a second.
+        // These endpoints delay each rejection by half a second.
         let concurrency =
-            if matches!(path.as_str(), "/userservice/auth" | "/userservice/login") { 6 } else { 1 };
+            if matches!(path.as_str(), "/userservice/auth" | "/userservice/login" | "/oidc/login") {
+                6
+            } else {
+                1
+            };
         for forms in [(sent, ""), ("", ""), fake_session].repeat(12).chunks(concurrency) {
             let requests = forms.iter().filter_map(|(form, cookie)| {
                 let request = Request::builder().method(method).uri(format!("{path}?{form}"));
