@@ -181,8 +181,8 @@ def test_nested_groups_are_searched_together(site, ids):
     log = site.directory / f"{SCIM_PORT}.log"
     before = log.read_text().count("GET /v2/Groups")
     assert not site.check("dora", site.password_of("dora"))
-    # Three each for the teams, the test of `or` and the parent; one each for the control and the empty last level.
-    assert log.read_text().count("GET /v2/Groups") - before == 11, log.read_text()
+    # Four each for the teams, the test of `or` and the parent; one each for the control and the empty last level.
+    assert log.read_text().count("GET /v2/Groups") - before == 14, log.read_text()
 
 
 def test_an_outage_admits_no_one(site, server, ids):
