@@ -76,7 +76,7 @@ enum PrivateKey {
     Ecdsa(Arc<Parsed<EcdsaKeyPair>>),
 }
 
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "the library defines the signature")]
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "the library defines the signature")]
 fn signer(algorithm: &Algorithm, key: &EncodingKey) -> Result<Box<dyn JwtSigner>, Error> {
     static RSA: ArcSwapOption<Parsed<RsaKeyPair>> = ArcSwapOption::const_empty();
     static ECDSA: ArcSwapOption<Parsed<EcdsaKeyPair>> = ArcSwapOption::const_empty();
@@ -114,7 +114,7 @@ impl JwtSigner for PrivateKey {
 
 struct PublicKey(Algorithm, UnparsedPublicKey<Vec<u8>>);
 
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "the library defines the signature")]
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "the library defines the signature")]
 fn verifier(algorithm: &Algorithm, key: &DecodingKey) -> Result<Box<dyn JwtVerifier>, Error> {
     let scheme: &'static dyn VerificationAlgorithm = if *algorithm == Algorithm::RS256 {
         &RSA_PKCS1_2048_8192_SHA256
