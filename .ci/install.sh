@@ -172,11 +172,23 @@ install_for_kubernetes() {
 }
 
 install_for_platforms() {
-    require x86_64-w64-mingw32-gcc:gcc-mingw-w64-x86-64-win32 wine:wine /usr/lib/wine/wine64:wine64 ip:iproute2 \
-        pexpect==4.9.0 "${PYTEST[@]}"
+    require wine:wine /usr/lib/wine/wine64:wine64 ip:iproute2 pexpect==4.9.0 "${PYTEST[@]}"
+    install_for_windows
+    install_conda powershell powershell=7.6.6
+}
+
+install_for_windows() {
+    require x86_64-w64-mingw32-gcc:gcc-mingw-w64-x86-64-win32
     # conda-forge has no compiled standard library for MinGW, so .ci/build-sysroot builds one.
     install_conda rust-src "rust-src=$(rustc --version | cut --delimiter ' ' --fields 2)"
-    install_conda powershell powershell=7.6.6
+}
+
+# The oldest C library that released programs run with: that of RHEL 8 and Debian 10.
+install_glibc() { install_conda glibc "sysroot_linux-$(uname --machine | sed s/x86_//)=2.28"; }
+
+install_for_training() {
+    require slapd:slapd openssl:openssl python3:python3
+    install_conda llvm "llvm-tools=$(rustc --version --verbose | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')"
 }
 
 install_vault() {
