@@ -1,4 +1,4 @@
-//! Text formats and matching: character sets, CSV, base64, wildcards and free-text search.
+//! Text formats and matching: character sets, CSV, base64, percent-encoding, wildcards and free-text search.
 
 pub mod ascii_json;
 pub mod base64url;
@@ -6,5 +6,6 @@ pub mod charset;
 pub(crate) mod csv;
 pub mod csv_injection;
 pub mod deserializers;
+pub mod percent;
 pub mod text_search;
 pub mod wildcard;

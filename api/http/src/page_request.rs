@@ -3,7 +3,7 @@
 use axum::body::Body;
 use http::header::{ACCEPT_ENCODING, ACCEPT_LANGUAGE, REFERER};
 use http::{HeaderMap, Method, Request, Uri};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decision::Refusal;
@@ -156,13 +156,6 @@ pub fn local_redirect(address: &str) -> Option<&str> {
 fn under_prefix<'a>(prefix: &str, address: &'a str) -> Option<&'a str> {
     let is_own = address.starts_with(prefix) && address.bytes().all(|byte| byte.is_ascii_graphic());
     (is_own && !address.contains('\\')).then_some(address)
-}
-
-/// Percent-encodes a URL component.
-#[must_use]
-pub fn url_encode(text: &str) -> String {
-    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
-    utf8_percent_encode(text, RESERVED).to_string()
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Branding through the configuration API.
 
-use tessera_api_http::page_request::url_encode;
+use tessera_core::text::percent::url_encode;
 
 use crate::server::Server;
 

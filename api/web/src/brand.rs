@@ -4,10 +4,10 @@ pub(crate) mod handler;
 mod palette;
 
 use maud::{Markup, html};
-use tessera_api_http::page_request::url_encode;
 use tessera_core::configuration::Configuration;
 use tessera_core::settings::branding::accent::Colour;
 use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, LOGO_KEY};
+use tessera_core::text::percent::url_encode;
 
 use crate::assets::STYLES;
 

@@ -3,10 +3,11 @@
 use std::fmt::Write;
 
 use data_encoding::BASE32_NOPAD;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode, utf8_percent_encode};
+use percent_encoding::{AsciiSet, percent_encode};
 
 use crate::algo::HashAlgorithm;
 use crate::secret::SecretText;
+use crate::text::percent::{ESCAPED, url_encode};
 
 /// Maximum URI length. The label is truncated to fit.
 pub const LENGTH_MAX: usize = 400;
@@ -55,16 +56,11 @@ impl Placeholders<'_> {
 /// Form-encodes `text`; spaces become `+`.
 #[must_use]
 pub fn form_encode(text: &str) -> String {
-    text.split(' ')
-        .map(|word| utf8_percent_encode(word, ESCAPED_IN_VALUE).to_string())
-        .collect::<Vec<_>>()
-        .join("+")
+    text.split(' ').map(url_encode).collect::<Vec<_>>().join("+")
 }
 
-/// Everything but the unreserved characters of RFC 3986.
-const ESCAPED_IN_VALUE: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 /// Characters to escape in the label: the same as in a value, except that `/` is not escaped.
-const ESCAPED_IN_LABEL: &AsciiSet = &ESCAPED_IN_VALUE.remove(b'/');
+const ESCAPED_IN_LABEL: &AsciiSet = &ESCAPED.remove(b'/');
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MovingFactor {
@@ -188,7 +184,7 @@ fn query(content: &Otpauth<'_>) -> SecretText {
         MovingFactor::Period(30) | MovingFactor::TimeSlot => {}
         MovingFactor::Period(seconds) => parameter("period", &seconds),
     }
-    parameter("issuer", &utf8_percent_encode(content.issuer, ESCAPED_IN_VALUE));
+    parameter("issuer", &url_encode(content.issuer));
     SecretText::new(query)
 }
 

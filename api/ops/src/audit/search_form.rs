@@ -1,7 +1,7 @@
 //! Options of the audit log search form.
 
 use tessera_api_http::language::Language;
-use tessera_api_http::page_request::url_encode;
+use tessera_core::text::percent::url_encode;
 
 use super::login_filter::LoginFilter;
 

@@ -1,8 +1,8 @@
 //! Forms and form controls.
 
 use maud::{Markup, Render, html};
-pub(crate) use tessera_api_http::page_request::url_encode;
 use tessera_core::decision::Refusal;
+pub(crate) use tessera_core::text::percent::url_encode;
 
 use super::Icon;
 

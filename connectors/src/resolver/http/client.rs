@@ -4,11 +4,11 @@ use std::io;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{Client, RequestBuilder, Url};
 use serde_json::Value;
 use tessera_core::configuration::fields::proxy::{ProxyError, Scheme};
 use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
+use tessera_core::text::percent::url_encode;
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep_until};
@@ -36,8 +36,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// Idle connections are closed before a firewall is likely to drop them.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
-/// Everything but the unreserved characters of RFC 3986.
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 pub(super) fn invalid_reply(what: &str) -> ResolverFailure {
     ResolverFailure::other(format!("the server returned {what}"))
@@ -83,9 +81,8 @@ fn route(definition: &Definition<'_>) -> Result<Route, DefinitionError> {
 
 /// Appends escaped path segments and query values to `base`.
 pub(super) fn join(base: &Url, segments: &[&str], query: &[(&str, &str)]) -> Url {
-    let escape = |text: &str| utf8_percent_encode(text, ESCAPED).to_string();
-    let path: Vec<_> = segments.iter().map(|segment| escape(segment)).collect();
-    let query: Vec<_> = query.iter().map(|(name, value)| format!("{name}={}", escape(value))).collect();
+    let path: Vec<_> = segments.iter().map(|segment| url_encode(segment)).collect();
+    let query: Vec<_> = query.iter().map(|(name, value)| format!("{name}={}", url_encode(value))).collect();
     let mut url = base.clone();
     url.set_path(&format!("{}/{}", base.path().trim_end_matches('/'), path.join("/")));
     url.set_query((!query.is_empty()).then(|| query.join("&")).as_deref());

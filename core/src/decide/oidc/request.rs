@@ -6,15 +6,13 @@ use std::fmt;
 use std::sync::Arc;
 
 use data_encoding::BASE64URL_NOPAD;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use crate::configuration::application::{Application, LoginClient};
 use crate::context::Context;
 use crate::decide::directory::subject;
 use crate::record::{OidcClientV1, ProofV1, ScopesV1};
 use crate::secret::SecretText;
-
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+use crate::text::percent::url_encode;
 
 /// The parameters of authorization and logout requests, with their maximum length in bytes. Others are ignored.
 const PARAMETERS: [(&str, usize); 18] = [
@@ -272,8 +270,7 @@ pub(super) fn with_query<'a>(uri: &str, fields: impl IntoIterator<Item = (&'a st
 }
 
 fn encode<'a>(fields: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
-    let fields =
-        fields.into_iter().map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, ESCAPED)));
+    let fields = fields.into_iter().map(|(name, value)| format!("{name}={}", url_encode(value)));
     fields.collect::<Vec<_>>().join("&")
 }
 
