@@ -137,7 +137,7 @@ impl Directory for Context<'_> {
             Some(entry) if user.entry.is_none_or(|own| own.user_id == entry.user_id) => {
                 groups::matches_condition(self, resolver, &entry, group, effect)
             }
-            None if effect.excludes && self.is_inconclusive(name, user.login)? => {
+            None if effect.needs_proof(false) && self.is_inconclusive(name, user.login)? => {
                 Err(Refusal::Unavailable(format!("failed to check group {} in resolver {name}", group.name))
                     .into())
             }

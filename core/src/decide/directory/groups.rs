@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::roster_search::{check_length, prefetch_rosters, roster};
 use super::user::KnownUser;
-use super::{outage, resolver_ref};
+use super::{LoginMatch, UserLookup, match_login, outage, resolver_ref};
 use crate::context::Context;
 use crate::decision::availability::{Availability, Outage, unknown_membership};
 use crate::decision::facts::{Answer, Question};
@@ -79,7 +79,30 @@ pub fn is_member(
             unavailable @ Availability::Unavailable(_) => result = unavailable,
         }
     }
-    Ok(result)
+    Ok(unavailable_alias(cx, user, groups)?.map_or(result, Availability::Unavailable))
+}
+
+/// Returns the outage of a resolver that has one of the groups, and may have another account of this user.
+fn unavailable_alias(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    groups: &[GroupV1],
+) -> Result<Option<Outage>, Stop> {
+    if !cx.resolver_unavailable {
+        return Ok(None);
+    }
+    let configuration = cx.view.configuration();
+    for spec in configuration.realms.get(&user.realm).into_iter().flat_map(|realm| &realm.resolvers) {
+        if groups.iter().any(|group| group.resolver.as_str() == name_of(spec))
+            && user.owners().all(|owner| owner.resolver != *spec)
+            && !user.precedes(&configuration, spec)
+            && let LoginMatch::One(UserLookup::Unavailable(outage)) =
+                match_login(cx, spec, &user.submitted_login)?
+        {
+            return Ok(Some(outage));
+        }
+    }
+    Ok(None)
 }
 
 /// Like [`is_member`], but also trusts `memberOf` to rule a group out. Most users are outside most of the groups that

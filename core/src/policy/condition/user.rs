@@ -444,8 +444,10 @@ impl UserCondition {
             } else {
                 entry.form.matches(identity, directory, effect)
             };
-            // A hidden group does not matter if another entry settles the result.
-            if !entry.negated && matches!(result, Err(Stop::Refuse(Refusal::Conflict(_)))) {
+            // An unknown membership does not matter if another entry settles the result.
+            if !entry.negated
+                && matches!(result, Err(Stop::Refuse(Refusal::Conflict(_) | Refusal::Unavailable(_))))
+            {
                 undecided = result.err();
                 continue;
             }

@@ -8,7 +8,7 @@ use tessera_core::policy::PolicyFields;
 use tessera_core::record::{Key, RadiusClientV1, RadiusCredential, Record, ResolverKind, ResolverV1};
 use tessera_core::resolver::resolver_name::spec;
 
-use super::site::{Site, TestPolicy, policy_with_action, request};
+use super::site::{Site, TestPolicy, pin_and_otp, policy_with_action, request};
 use crate::state::TestState;
 
 const ALLOW: TestPolicy<'_> = policy_with_action("authorize").scope("authorization");
@@ -89,6 +89,28 @@ fn a_hidden_group_lifts_no_exclusion() {
         }
         let error = site.state.run(&request("ada", "pw-ada")).unwrap_err();
         assert!(error.to_string().contains("missing or unreadable"), "{error}");
+    }
+}
+
+#[test]
+fn an_outage_of_the_groups_resolver_lifts_no_restriction() {
+    let only = |types| policy_with_action(types).scope("authorization");
+    for (policy, is_accepted) in [
+        (only("tokentype=totp").user("group:vpn"), false),
+        (only("tokentype=hmac").user("group:vpn, group:res2/staff"), true),
+    ] {
+        let mut site = Site::new();
+        for (resolver, groups) in [("res1", "vpn"), ("res2", "staff")] {
+            site.add_user(resolver, "ada", &[("groups", groups)]);
+        }
+        site.enroll("A1", "1234", "ada", "r2");
+        site.state.change_token("A1", |token| token.realms = vec!["r12".into()]);
+        site.policy(policy);
+        for counter in 0..2 {
+            let result = site.state.run(&request("ada@r12", &pin_and_otp(counter)));
+            assert_eq!(result.is_ok_and(|verdict| verdict.accepted()), is_accepted, "login {counter}");
+            site.state.unavailable_resolvers.insert(TestState::spec("res1"));
+        }
     }
 }
 
