@@ -36,6 +36,8 @@ pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     remember_unused_devices(cx, &changes);
     let (by_owner, entries) = (group_by_owner(cx, &changes), looked_up_users(cx));
     let is_bulk = by_owner.values().filter(|changes| !changes.gained.is_empty()).count() > 1;
+    // A bulk removal has no time to query resolvers for each of its users.
+    let may_look_up = by_owner.len() == 1;
     for (owner, Changes { mut gained, lost }) in by_owner {
         let entry = entries.get(&owner);
         let login = entry.map(|entry| to_nfc(&entry.login).to_lowercase());
@@ -67,7 +69,7 @@ pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
             let trust = factors.add(cx, serial.clone(), token, trust);
             store(cx, &serial, trust);
         }
-        record_losses(cx, &owner, &factors, &lost, login.as_deref())?;
+        record_losses(cx, &owner, &factors, &lost, login.as_deref(), may_look_up)?;
     }
     retire_records(cx, &changes);
     Ok(())
@@ -212,6 +214,7 @@ fn record_losses(
     factors: &Factors,
     lost: &[(Serial, Arc<TokenV1>)],
     login: Option<&str>,
+    may_look_up: bool,
 ) -> Result<(), Stop> {
     if lost.is_empty() || cx.intent == TokenIntent::Undo {
         return Ok(());
@@ -240,7 +243,7 @@ fn record_losses(
         return Ok(());
     }
     if cx.intent == TokenIntent::Removal {
-        required::lift(cx, owner, login, &realms)?;
+        required::lift(cx, owner, login, &realms, may_look_up)?;
     } else {
         required::update(cx, owner, login, |required| required.removed_in.extend(realms));
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::{is_factor, is_supported, upstream};
 use crate::context::Context;
+use crate::decide::directory::is_deleted;
 use crate::decide::directory::known_logins::{KnownAccount, accounts_named, all_accounts_named};
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, tokens_of};
 use crate::decide::rights::{GrantedRealms, granted_realms};
@@ -194,20 +195,55 @@ fn has_changeable_id(owner: &Owner) -> bool {
     owner.user_id.as_str().contains('=')
 }
 
+/// Returns the user's other accounts that have a record. The recorded login alone proves nothing, because it may have
+/// passed to this user from another person. Leaves out the accounts that cannot be checked.
+fn earlier_accounts(
+    cx: &mut Context<'_>,
+    owner: &Owner,
+    login: &str,
+    realms: &[RealmName],
+    may_look_up: bool,
+) -> Result<Vec<Owner>, Stop> {
+    let mut accounts = Vec::new();
+    for KnownAccount { owner: account, .. } in accounts_named(cx, login) {
+        let may_have_moved = account.resolver != owner.resolver || has_changeable_id(&account);
+        if account == *owner || !may_have_moved || stored(cx, &account).is_none() {
+            continue;
+        }
+        if account.user_id == owner.user_id || is_deleted(cx, &account.resolver) {
+            accounts.push(account);
+            continue;
+        }
+        match may_look_up.then(|| upstream::look_up_elsewhere(cx, &account)).transpose()? {
+            Some(UserLookup::Absent) => accounts.push(account),
+            Some(UserLookup::Entry(entry)) => {
+                // A realm's former directory may still list the user. Within the realm, this would be a namesake.
+                let has_left = realms_of(cx, &account).iter().all(|realm| !realms.contains(realm));
+                if has_left && entry.login.to_lowercase() == login.to_lowercase() {
+                    accounts.push(account);
+                }
+            }
+            Some(UserLookup::Unavailable(_)) | None => {}
+        }
+    }
+    Ok(accounts)
+}
+
 /// Lets a user count as having no token in `realms` again. Returns true if that changes anything.
 pub(super) fn lift(
     cx: &mut Context<'_>,
     owner: &Owner,
     login: &str,
     realms: &[RealmName],
+    may_look_up: bool,
 ) -> Result<bool, Stop> {
-    let mut accounts: Vec<Owner> =
-        accounts_named(cx, login).into_iter().map(|account| account.owner).collect();
-    // The recorded login may have passed to this user from another person.
-    accounts.retain(|account| account.resolver != owner.resolver || has_changeable_id(account));
-    accounts.push(owner.clone());
     // A user cannot vouch for an account that merely had the same login.
-    accounts.retain(|account| stored(cx, account).is_some() && (account == owner || cx.session.is_none()));
+    let mut accounts = if cx.session.is_none() {
+        earlier_accounts(cx, owner, login, realms, may_look_up)?
+    } else {
+        Vec::new()
+    };
+    accounts.extend(stored(cx, owner).map(|_| owner.clone()));
     let mut has_changed = false;
     for account in accounts {
         // No one could name a deleted realm to lift its requirement.
@@ -231,7 +267,7 @@ pub(super) fn lift(
 
 /// Like [`lift`], when an administrator removes all of a user's tokens in a realm, even if there are none.
 pub(crate) fn reset(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    let has_changed = lift(cx, &user.owner, &user.login, std::slice::from_ref(&user.realm))?;
+    let has_changed = lift(cx, &user.owner, &user.login, std::slice::from_ref(&user.realm), true)?;
     if has_changed {
         cx.note("the rules for users without a token apply again");
     }

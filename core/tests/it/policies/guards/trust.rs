@@ -351,21 +351,38 @@ fn need_for_a_factor_survives_renaming_the_resolver_and_the_user() {
     site.check("anne", "x", false).check("eva", "x", true);
 }
 
-#[test]
-fn removal_does_not_exempt_the_previous_holder_of_a_login() {
+/// The `anna` with ID 1001 in `res1` has lost her token and is gone. An `anna` in `resolver` has the token `A2`.
+fn site_with_second_anna(resolver: &str) -> Site {
     let mut site = site();
     site.policy(policy_with_action("passOnNoToken")).state.add_user("res1", "anna", "1001");
-    site.enroll("A1", PIN, "anna", "r1");
+    site.enroll("A1", PIN, "anna", "r12");
     by_admin(
         &mut site,
         &Assign { serials: vec!["A1".to_owned()], user: UserParams::login("hans"), pin: None },
     );
     site.state.directory.retain(|user| user.entry.login != "anna");
-    site.state.add_user("res1", "anne", "1001");
-    site.state.add_user("res1", "anna", "1002");
-    site.enroll("A2", PIN, "anna", "r1");
+    site.state.add_user(resolver, "anna", "1002");
+    site.enroll("A2", PIN, "anna", "r12");
+    site
+}
+
+#[test]
+fn removal_does_not_exempt_the_previous_holder_of_a_login() {
+    for (resolver, is_down) in [("res1", false), ("res2", false), ("res2", true)] {
+        let mut site = site_with_second_anna(resolver);
+        site.state.add_user("res1", "anne", "1001");
+        site.state.unavailable_resolvers.extend(is_down.then(|| TestState::spec("res1")));
+        remove(&mut site, "A2");
+        site.state.unavailable_resolvers.clear();
+        site.check("anne@r12", "x", false).check("anna@r12", "x", true);
+    }
+}
+
+#[test]
+fn removal_exempts_a_user_who_has_moved() {
+    let mut site = site_with_second_anna("res2");
     remove(&mut site, "A2");
-    site.check("anne", "x", false).check("anna", "x", true);
+    site.check("anna@r12", "x", true);
 }
 
 #[test]
