@@ -88,6 +88,15 @@ fn policies_and_exemptions_do_not_weaken_an_application() {
 }
 
 #[test]
+fn membership_is_unknown_while_the_groups_resolver_is_down() {
+    let mut site = site();
+    application(&mut site, "vpn", |vpn| (vpn.realm, vpn.groups) = ("r12".into(), vec![group("vpn")]));
+    assert_reason(site.check("max", "x", false), Reason::NotInGroup);
+    site.state.unavailable_resolvers.insert(TestState::spec("res1"));
+    assert_reason(site.check("max", "x", false), Reason::GroupsUnavailable);
+}
+
+#[test]
 fn outsiders_use_up_no_otp_and_trigger_no_message() {
     let mut site = site();
     site.init(&device_init_request("sms", "S1", "r1")).unwrap();
