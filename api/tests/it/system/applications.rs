@@ -74,3 +74,14 @@ async fn the_listing_and_the_page_name_a_forwarding_policy() {
     assert_eq!(listed["applications"][0]["policies"], json!([{ "name": "old", "effect": "forwards" }]));
     assert!(admin.get("/manage/applications/ssh").await.text().contains(note));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_form_rejects_an_unknown_algorithm() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin.post("/system/setConfig", "selfservice.url=https://otp.example.com").await.value();
+    let form = "ask=create&action=save&name=wiki&type=oidc&redirect_uris=https://wiki.example.com/cb&algorithm=HS256";
+    let page = admin.post("/manage/applications", &format!("{form}&csrf_token={}", admin.csrf)).await;
+    assert!(page.text().contains("expected RS256 or ES256"));
+    assert_eq!(admin.get("/system/getApplications").await.value()["applications"], json!([]));
+}

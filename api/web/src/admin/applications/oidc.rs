@@ -49,7 +49,7 @@ pub(super) fn client_settings(language: Language, entry: &ApplicationEntry) -> M
     }
 }
 
-/// Returns the form's values, which need not be valid.
+/// Returns the values with which to show the form again. They need not be valid, and are never saved.
 pub(super) fn from_form(params: &Params) -> OidcClientV1 {
     let urls = |name| params.text(name).unwrap_or_default().split_whitespace().map(Into::into).collect();
     OidcClientV1 {
