@@ -60,6 +60,12 @@ impl Call {
         self.timeout.extend(extra);
     }
 
+    /// Prepares a login to wait for the user's phone, which must not hold up other logins.
+    pub fn begin_push_wait(&self, limit: Duration) {
+        self.extend_timeout(limit);
+        self.limit_state.release();
+    }
+
     /// Runs a request on the node.
     pub fn run<R: context::Request>(&self, request: R) -> impl Future<Output = Result<R::Reply, Failure>> {
         self.run_typed(None, request)

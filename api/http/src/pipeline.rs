@@ -5,6 +5,7 @@ mod failure;
 
 use std::future::Future;
 use std::net::IpAddr;
+use std::ops::ControlFlow;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Instant;
@@ -142,12 +143,11 @@ async fn handle(
     let Ok(idempotency_key) = idempotency_key(&parts) else {
         return plain_page(StatusCode::BAD_REQUEST, INVALID_IDEMPOTENCY_KEY);
     };
-    let (limit_state, mut limit_keys) =
-        throttle::begin(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
-    let _turn = throttle::wait_for_turn(shared, endpoint.metrics.path, &limit_keys).await;
-    if let Some(page) = throttle::rate_limit_reply(shared, &limit_keys) {
-        return page;
-    }
+    let begin = || throttle::begin(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
+    let (limit_state, mut limit_keys) = match throttle::admit(shared, begin).await {
+        ControlFlow::Continue(admitted) => admitted,
+        ControlFlow::Break(page) => return page,
+    };
     let (limit_state, rejection_delay) =
         (Arc::new(limit_state), RejectionDelay::for_request(endpoint, &params));
     let mut call = Call {
@@ -176,7 +176,7 @@ async fn handle(
         }
         return Box::pin(admin_auth::deny(&call, denied, errors)).await;
     }
-    if let Some(page) = throttle::throttle_caller(shared, &call.caller, &mut limit_keys) {
+    if let Some(page) = throttle::throttle_caller(shared, &limit_state, &call.caller, &mut limit_keys).await {
         return page;
     }
     call.headers = parts.headers;

@@ -7,6 +7,7 @@
 //! Writes to the replicated log are limited separately, in [`writes`].
 
 mod attacked_names;
+pub(crate) mod in_flight;
 mod lookups;
 mod refunds;
 pub(crate) mod writes;
@@ -26,6 +27,7 @@ use tessera_core::user::RealmName;
 use tessera_core::user::user_input::to_nfc;
 
 use self::attacked_names::AttackedNames;
+use self::in_flight::InFlight;
 use self::lookups::Lookups;
 use self::refunds::Refunds;
 use crate::client_address::Network;
@@ -56,7 +58,7 @@ impl Default for Limits {
 }
 
 /// Identifies a rate limit bucket.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LimitKey {
     /// An address, or an IPv6 network with this prefix length.
     Client(IpAddr, u8),
@@ -93,6 +95,7 @@ pub struct FailureLimiter {
     free_at: Mutex<BTreeMap<LimitKey, u64>>,
     /// Maps each submitted name to the throttled user that it resolved to.
     aliases: Mutex<BTreeMap<LimitKey, LimitKey>>,
+    in_flight: InFlight,
     refunds: Refunds,
     lookups: Lookups,
     pub(crate) attacked_names: AttackedNames,
@@ -195,6 +198,7 @@ impl FailureLimiter {
             started: Instant::now(),
             free_at,
             aliases,
+            in_flight: InFlight::default(),
             refunds: Refunds::default(),
             lookups: Lookups::default(),
             attacked_names: AttackedNames::default(),

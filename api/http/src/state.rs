@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use http::Extensions;
-use tessera_node::{Node, UserQueues};
+use tessera_node::Node;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::auth::admin_recheck::RevalidationCache;
@@ -34,7 +34,6 @@ pub struct SharedState {
     pub(crate) import_permits: Arc<Semaphore>,
     /// The rate limiter for failed logins.
     pub failure_limiter: FailureLimiter,
-    pub(crate) sign_in_queues: UserQueues,
     /// Limits the rate at which unauthenticated requests can write to the replicated log.
     pub(crate) write_limiter: WriteLimiter,
     /// Cached results of revalidating administrator accounts against their resolvers.
@@ -58,7 +57,6 @@ impl SharedState {
         Ok(Self {
             node,
             failure_limiter: FailureLimiter::new(settings.limits.clone()),
-            sign_in_queues: UserQueues::default(),
             write_limiter: WriteLimiter::new(settings.limits.clone()),
             revalidations: RevalidationCache::new(settings.revalidation_ttl),
             settings,

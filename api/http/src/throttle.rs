@@ -4,6 +4,7 @@
 pub mod guarded;
 
 use std::net::IpAddr;
+use std::ops::ControlFlow;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -18,13 +19,13 @@ use tessera_core::decision::facts::Caller;
 use tessera_core::record::EntryPoint;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::user::{Owner, RealmName, UserId};
-use tessera_node::QueueGuard;
 use tokio::time::Instant;
 
 use crate::client_address::AddressSources;
 use crate::endpoint::Endpoint;
 use crate::metrics::Limit;
 use crate::params::{Params, user_params};
+use crate::rate_limit::in_flight::Slot;
 use crate::rate_limit::{self, LimitKey, writes};
 use crate::reply::{Reply, ReplyOutcome};
 use crate::state::SharedState;
@@ -45,6 +46,7 @@ pub struct LimitState {
     may_be_guess: bool,
     /// Set if the client is over its limit. The request then runs only for a user who is familiar with its network.
     exceeded_client_limit: Option<(LimitKey, Duration)>,
+    slots: Mutex<Vec<Slot>>,
     observations: Mutex<GuardObservations>,
 }
 
@@ -81,6 +83,7 @@ impl LimitState {
             client,
             may_be_guess: !keys.is_empty(),
             exceeded_client_limit: None,
+            slots: Mutex::default(),
             observations: Mutex::default(),
         }
     }
@@ -103,6 +106,18 @@ impl LimitState {
         if let Some(until) = until {
             Box::pin(tokio::time::sleep_until(until)).await;
         }
+    }
+
+    /// Waits until the request may run. Returns false if a key reaches its limit first.
+    async fn reserve(&self, shared: &SharedState, keys: &[LimitKey]) -> bool {
+        let Some(slot) = shared.failure_limiter.reserve(keys).await else { return false };
+        self.slots.lock().unwrap_or_else(PoisonError::into_inner).push(slot);
+        true
+    }
+
+    /// Stops counting the request as a running guess, so that it holds up no other while it waits.
+    pub fn release(&self) {
+        self.slots.lock().unwrap_or_else(PoisonError::into_inner).clear();
     }
 
     fn lock_observations(&self) -> MutexGuard<'_, GuardObservations> {
@@ -190,29 +205,35 @@ pub fn use_familiar_limit(
     }
 }
 
-/// Lets the sign-ins for one name run in turn. A failure is counted only at its end, so a burst would pass the limit.
-pub(crate) async fn wait_for_turn<'a>(
-    shared: &'a SharedState,
-    path: &str,
-    keys: &[LimitKey],
-) -> Option<QueueGuard<'a>> {
-    let name = keys
-        .iter()
-        .find_map(|key| key.name())
-        .filter(|_| rate_limit::is_selfservice_credential_path(path))?;
-    Some(Box::pin(shared.sign_in_queues.enter(name)).await)
+/// Waits until a request may run, or breaks with a 429 reply.
+///
+/// Calls `begin` again if a limit is reached during the wait, because familiar networks then have their own allowance.
+pub async fn admit(
+    shared: &SharedState,
+    begin: impl Fn() -> (LimitState, Vec<LimitKey>),
+) -> ControlFlow<Reply, (LimitState, Vec<LimitKey>)> {
+    loop {
+        let (limit_state, keys) = begin();
+        if let Some(reply) = rate_limit_reply(shared, &keys) {
+            return ControlFlow::Break(reply);
+        }
+        if keys.is_empty() || limit_state.reserve(shared, &keys).await {
+            return ControlFlow::Continue((limit_state, keys));
+        }
+    }
 }
 
 /// Returns a 429 reply if any of these keys is over its limit.
-pub fn rate_limit_reply(shared: &SharedState, keys: &[LimitKey]) -> Option<Reply> {
+fn rate_limit_reply(shared: &SharedState, keys: &[LimitKey]) -> Option<Reply> {
     let (key, time) = shared.failure_limiter.retry_after(keys)?;
     shared.metrics.record_limit_exceeded(key.into());
     Some(rate_limit::throttled_reply(key, time))
 }
 
 /// Applies the rate limit to admin requests that could be used to guess the signed-in administrator's password.
-pub(crate) fn throttle_caller(
+pub(crate) async fn throttle_caller(
     shared: &SharedState,
+    limit_state: &LimitState,
     caller: &Caller,
     keys: &mut Vec<LimitKey>,
 ) -> Option<Reply> {
@@ -222,8 +243,17 @@ pub(crate) fn throttle_caller(
         resolver: administrator.resolver.clone(),
         user_id,
     }));
+    // The request must not wait for a slot that it holds itself.
+    if keys.contains(&caller_key) {
+        return None;
+    }
     keys.push(caller_key);
-    rate_limit_reply(shared, &[caller_key])
+    while !limit_state.reserve(shared, &[caller_key]).await {
+        if let Some(reply) = rate_limit_reply(shared, &[caller_key]) {
+            return Some(reply);
+        }
+    }
+    None
 }
 
 /// Records a request's outcome. Returns a replacement reply if the request was throttled.
@@ -237,6 +267,8 @@ pub fn record_outcome(
     limit_state: &LimitState,
     outcome: ReplyOutcome,
 ) -> Option<Reply> {
+    // Released on return, when any failure has been counted.
+    let _slots = std::mem::take(&mut *limit_state.slots.lock().unwrap_or_else(PoisonError::into_inner));
     let mut observed = limit_state.lock_observations();
     if let Some((key, time)) = limit_state.exceeded_client_limit.filter(|_| !observed.is_familiar) {
         shared.metrics.record_limit_exceeded(key.into());

@@ -1,5 +1,6 @@
 //! Processes a RADIUS request and builds its reply.
 
+use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
 use data_encoding::HEXLOWER;
@@ -116,25 +117,23 @@ impl AdmittedRequest {
             ..UserParams::login(&login.user)
         };
         let client = self.peer.ip().to_string();
-        let networks = shared.failure_limiter.client_keys(&client);
-        let mut keys = shared.failure_limiter.radius_keys(&networks, &user, &shared.node.configuration());
         let caller = Caller {
             client,
             action: ACTION.to_owned(),
             request_id: RequestId::generate().0,
             ..Caller::default()
         };
-        throttle::use_familiar_limit(
-            shared,
-            &mut keys,
-            &caller,
-            EntryPoint::Radius,
-            login.calling_station.as_deref(),
-        );
-        if throttle::rate_limit_reply(shared, &keys).is_some() {
+        let begin = || {
+            let networks = shared.failure_limiter.client_keys(&caller.client);
+            let mut keys = shared.failure_limiter.radius_keys(&networks, &user, &shared.node.configuration());
+            let station = login.calling_station.as_deref();
+            throttle::use_familiar_limit(shared, &mut keys, &caller, EntryPoint::Radius, station);
+            (LimitState::new(networks, &keys), keys)
+        };
+        let admission = tokio::time::timeout(shared.settings.request_timeout, throttle::admit(shared, begin));
+        let ControlFlow::Continue((limit_state, keys)) = admission.await.map_err(|_| RunError::Busy)? else {
             return Ok(RadiusAnswer::Reject);
-        }
-        let limit_state = LimitState::new(networks, &keys);
+        };
         let rejection_delay =
             RejectionDelay::for_user(login.password.as_ref().map_or(0, |submitted| submitted.expose().len()));
         let answer = self.answer(login, &caller, &limit_state).await;
@@ -152,6 +151,7 @@ impl AdmittedRequest {
         let verdict = self.decide(login.clone(), caller, limit_state).await?;
         let Some((token, seconds)) = verdict.pending_push() else { return Ok(verdict.into()) };
         let challenge = &token.transaction_id;
+        limit_state.release();
         // Decide again even if the push was not confirmed, so that the rejection is committed too: a retransmission may
         // be waiting on another node and must get the same result.
         self.server.shared.node.wait_for_confirmation(challenge, Duration::from_secs(seconds)).await?;

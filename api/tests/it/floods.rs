@@ -307,3 +307,37 @@ async fn rejection_time_does_not_reveal_unknown_users() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn simultaneous_guesses_stop_at_the_limit() {
+    let server = &Server::start_with_settings(settings(4, 2)).await;
+    set_up(server).await;
+    let bursts = [
+        ("/validate/check", "user=alice&pass=wrong#", 2),
+        ("/validate/check", "user=user#&pass=wrong", 4),
+        ("/validate/check_s", "serial=NONE&pass=wrong#", 2),
+        ("/privacyidea/validate/check", "user=bob&pass=wrong#", 2),
+        ("/admin/login", "username=nobody&password=wrong#", 2),
+        ("/admin/login", "username=user#&password=wrong", 4),
+    ];
+    for (host, (path, form, limit)) in (1..).zip(bursts) {
+        let (began, from) = (Instant::now(), Ipv4Addr::new(192, 0, 2, host));
+        let guess = |number: u8| async move {
+            let reply = post(server, from, path, &form.replace('#', &number.to_string()), "").await;
+            u64::from(reply.status != StatusCode::TOO_MANY_REQUESTS)
+        };
+        let checked: u64 = join_all((0..40).map(guess)).await.into_iter().sum();
+        let allowed = limit + (began.elapsed().as_secs() + 1) * limit / 60;
+        assert!((limit..=allowed).contains(&checked), "{path} {form}: {checked}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn simultaneous_valid_logins_are_not_limited() {
+    let server = Server::start_with_settings(settings(4, 2)).await;
+    set_up(&server).await.post("/admin/init", "type=pw&otpkey=secret&user=bob").await.value();
+    let logins = (0..40).map(|_| post(&server, CLIENT, "/validate/check", "user=bob&pass=secret", ""));
+    for reply in join_all(logins).await {
+        assert_eq!(reply.value(), true);
+    }
+}

@@ -14,7 +14,7 @@ use super::login_source::source;
 pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<Option<Box<Check>>, Failure> {
     let Some((token, seconds)) = verdict.pending_push() else { return Ok(None) };
     let limit = Duration::from_secs(seconds);
-    call.extend_timeout(limit);
+    call.begin_push_wait(limit);
     // Boxed to keep the future small for logins that do not wait.
     Box::pin(call.shared.node.wait_for_confirmation(&token.transaction_id, limit)).await?;
     Ok(Some(Box::new(Check {

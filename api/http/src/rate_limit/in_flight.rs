@@ -1,0 +1,173 @@
+//! Counts the logins that are still running. A failure is known only at a login's end, so a burst would pass the limit.
+//!
+//! No more logins run for a key than it has failures left. The others wait instead of being rejected, because the
+//! running ones may all succeed.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use tessera_node::UserQueues;
+use tokio::sync::Notify;
+
+use super::{FailureLimiter, LimitKey, MICROS_PER_MINUTE};
+
+/// An address from which users log in may run this many logins until it reaches its limit. Otherwise a few guesses
+/// through a busy server would make its users log in one at a time. Any excess of failures lengthens its wait.
+const SHARED_ADDRESS_SLOTS: u64 = 256;
+
+type Counts = Arc<Mutex<BTreeMap<LimitKey, Running>>>;
+
+#[derive(Debug, Default)]
+pub(super) struct InFlight {
+    counts: Counts,
+    /// Only the first request of a key's queue waits for a slot, so that a release wakes one request and not a flood.
+    queues: UserQueues,
+}
+
+#[derive(Debug, Default)]
+struct Running {
+    count: u64,
+    released: Option<Arc<Notify>>,
+}
+
+/// Counts a login as running until it is dropped. Record the login's failure first.
+#[derive(Debug)]
+pub(crate) struct Slot {
+    counts: Counts,
+    keys: Vec<LimitKey>,
+}
+
+impl Drop for Slot {
+    fn drop(&mut self) {
+        let mut counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
+        for key in &self.keys {
+            let Some(running) = counts.get_mut(key) else { continue };
+            running.count = running.count.saturating_sub(1);
+            if let Some(released) = running.released.take() {
+                released.notify_one();
+            }
+            if running.count == 0 {
+                counts.remove(key);
+            }
+        }
+    }
+}
+
+enum Reservation {
+    Granted(Slot),
+    Busy(LimitKey, Arc<Notify>),
+    OverLimit,
+}
+
+impl FailureLimiter {
+    /// Waits until all keys can afford one more failure. Returns `None` once one of them has reached its limit.
+    pub(crate) async fn reserve(&self, keys: &[LimitKey]) -> Option<Slot> {
+        let (mut queued_for, mut turn) = (None, None);
+        loop {
+            // The waits are boxed to keep the future small for logins that do not wait.
+            match self.try_reserve(keys) {
+                Reservation::Granted(slot) => return Some(slot),
+                Reservation::OverLimit => return None,
+                Reservation::Busy(key, released) if queued_for == Some(key) => {
+                    Box::pin(released.notified()).await
+                }
+                Reservation::Busy(key, _) => {
+                    drop(turn.take());
+                    turn = Some(Box::pin(self.in_flight.queues.enter(key)).await);
+                    queued_for = Some(key);
+                }
+            }
+        }
+    }
+
+    fn try_reserve(&self, keys: &[LimitKey]) -> Reservation {
+        // While this is locked, a failed login is either still running or already recorded.
+        let mut counts = self.in_flight.counts.lock().unwrap_or_else(PoisonError::into_inner);
+        for key in keys {
+            let Some(left) = self.failures_left(*key) else { continue };
+            if left == 0 {
+                return Reservation::OverLimit;
+            }
+            let Some(running) = counts.get_mut(key).filter(|running| running.count >= left) else { continue };
+            let is_shared = matches!(key, LimitKey::Client(..))
+                && keys.first().is_some_and(|address| self.lookups.has_users(*address));
+            if !is_shared || running.count >= SHARED_ADDRESS_SLOTS {
+                return Reservation::Busy(*key, Arc::clone(running.released.get_or_insert_default()));
+            }
+        }
+        for key in keys {
+            counts.entry(*key).or_default().count += 1;
+        }
+        Reservation::Granted(Slot { counts: Arc::clone(&self.in_flight.counts), keys: keys.to_vec() })
+    }
+
+    /// Returns `None` if the key has no limit, and 0 exactly when [`Self::retry_after`] reports the key.
+    fn failures_left(&self, key: LimitKey) -> Option<u64> {
+        let cost = self.failure_cost(key)?;
+        let free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner).get(&key).copied();
+        let used = free_at.map_or(0, |free_at| free_at.saturating_sub(self.now()));
+        MICROS_PER_MINUTE.saturating_sub(used).checked_div(cost)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::{IpAddr, Ipv4Addr};
+
+    use futures::FutureExt as _;
+    use futures::future::join_all;
+
+    use super::*;
+    use crate::rate_limit::Limits;
+
+    const ADDRESS: LimitKey = LimitKey::Client(IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1)), 32);
+    const ALICE: [LimitKey; 2] = [ADDRESS, LimitKey::Name([1; 16])];
+
+    fn limiter() -> FailureLimiter {
+        FailureLimiter::new(Limits { client_refusals: 2, refusals_per_user: 1, ..Limits::default() })
+    }
+
+    /// Returns how many of 300 simultaneous logins run.
+    async fn burst(limiter: &FailureLimiter, keys: &[LimitKey], fails: bool) -> usize {
+        let login = |_| async move {
+            let _slot = limiter.reserve(keys).await?;
+            tokio::task::yield_now().await;
+            if fails {
+                limiter.record_failure(keys, &[]);
+            }
+            Some(())
+        };
+        join_all((0..300).map(login)).await.into_iter().flatten().count()
+    }
+
+    #[tokio::test]
+    async fn a_burst_stops_at_the_limit_only_if_it_fails() {
+        for (keys, allowed) in [(&ALICE[..], 1), (&[ADDRESS][..], 2)] {
+            let limiter = limiter();
+            assert_eq!(burst(&limiter, keys, false).await, 300);
+            assert_eq!(burst(&limiter, keys, true).await, allowed);
+            assert!(limiter.in_flight.counts.lock().unwrap().is_empty());
+        }
+    }
+
+    #[test]
+    fn an_address_with_users_runs_many_logins_but_a_name_does_not() {
+        let limiter = limiter();
+        limiter.record_login(&[ADDRESS]);
+        for (keys, allowed) in [(&ALICE[..], 1), (&[ADDRESS][..], 256)] {
+            let slots: Vec<_> = (0..300).filter_map(|_| limiter.reserve(keys).now_or_never()).collect();
+            assert_eq!(slots.iter().flatten().count(), allowed);
+        }
+    }
+
+    #[test]
+    fn waiting_and_cancelled_logins_hold_no_slot() {
+        let limiter = limiter();
+        let running = limiter.reserve(&ALICE).now_or_never();
+        let (mut second, mut third) = (Box::pin(limiter.reserve(&ALICE)), Box::pin(limiter.reserve(&ALICE)));
+        assert!(second.as_mut().now_or_never().is_none() && third.as_mut().now_or_never().is_none());
+        assert!(limiter.reserve(&[ADDRESS]).now_or_never().flatten().is_some());
+        drop((running, second));
+        assert!(third.now_or_never().flatten().is_some());
+    }
+}
