@@ -145,11 +145,12 @@ async fn handle(
     };
     let begin = || throttle::begin(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
     let (limit_state, mut limit_keys) = match throttle::admit(shared, begin).await {
-        ControlFlow::Continue(admitted) => admitted,
+        ControlFlow::Continue((limit_state, keys)) => (Arc::new(limit_state), keys),
         ControlFlow::Break(page) => return page,
     };
-    let (limit_state, rejection_delay) =
-        (Arc::new(limit_state), RejectionDelay::for_request(endpoint, &params));
+    if let Some(delay) = RejectionDelay::for_request(endpoint, &params) {
+        limit_state.delay_rejection(delay);
+    }
     let mut call = Call {
         shared: shared.clone(),
         user_cookie: UserCookie::read(&shared.settings, &parts, &params),
@@ -193,7 +194,7 @@ async fn handle(
         Err(failure) => Box::pin(audit.error_reply(shared, failure, errors)).await,
     };
     let reply = throttle::record_outcome(shared, limit_keys, &limit_state, reply.outcome).unwrap_or(reply);
-    limit_state.wait_before_reply(shared, rejection_delay, reply.outcome).await;
+    limit_state.wait_before_reply(shared, reply.outcome).await;
     admin_auth::refresh_session(shared, session.as_ref(), reply)
 }
 

@@ -2,6 +2,7 @@
 //! request's writes are known (see the `guarded` submodule).
 
 pub mod guarded;
+mod rejection_delay;
 
 use std::net::IpAddr;
 use std::ops::ControlFlow;
@@ -17,10 +18,9 @@ use tessera_core::decide::protection::familiar;
 use tessera_core::decision::LoginSubject;
 use tessera_core::decision::facts::Caller;
 use tessera_core::record::EntryPoint;
-use tessera_core::resolver::resolver_name::ADMIN_REALM;
-use tessera_core::user::{Owner, RealmName, UserId};
-use tokio::time::Instant;
+use tessera_core::user::{Owner, UserId};
 
+pub use self::rejection_delay::RejectionDelay;
 use crate::client_address::AddressSources;
 use crate::endpoint::Endpoint;
 use crate::metrics::Limit;
@@ -29,13 +29,6 @@ use crate::rate_limit::in_flight::Slot;
 use crate::rate_limit::{self, LimitKey, writes};
 use crate::reply::{Reply, ReplyOutcome};
 use crate::state::SharedState;
-
-/// The minimum duration of a failed login when resolvers check passwords.
-const MIN_REJECTION_TIME: Duration = Duration::from_millis(100);
-/// Extra delay per password byte, because the cost of the SHA-2 `crypt(3)` schemes grows with the length.
-const REJECTION_TIME_PER_BYTE: Duration = Duration::from_micros(400);
-/// Longer passwords are not checked.
-const PASSWORD_BYTES_MAX: u32 = 512;
 
 /// Per-request rate limit state.
 #[derive(Debug)]
@@ -67,7 +60,7 @@ struct GuardObservations {
     /// The user, if the login came from a network that is unfamiliar to them.
     unfamiliar_user: Option<Owner>,
     throttle_reason: Option<ThrottleReason>,
-    earliest_reply_at: Option<Instant>,
+    rejection_delay: Option<RejectionDelay>,
 }
 
 /// The limit that blocked a request, and the time to wait.
@@ -88,22 +81,20 @@ impl LimitState {
         }
     }
 
-    /// Delays the reply, but only after the failure is counted: a client could hang up during the wait.
-    pub(crate) fn delay_reply(&self, until: Instant) {
-        self.lock_observations().earliest_reply_at = Some(until);
+    pub fn delay_rejection(&self, delay: RejectionDelay) {
+        self.lock_observations().rejection_delay = Some(delay);
     }
 
-    pub(crate) async fn wait_before_reply(
-        &self,
-        shared: &SharedState,
-        rejection_delay: Option<RejectionDelay>,
-        outcome: ReplyOutcome,
-    ) {
-        if let Some(delay) = rejection_delay {
-            delay.wait(shared, self, outcome).await;
-        }
-        let until = self.lock_observations().earliest_reply_at;
+    /// Waits out the rejection delay. Call [`record_outcome`] first, because a client could hang up during the wait.
+    pub async fn wait_before_reply(&self, shared: &SharedState, outcome: ReplyOutcome) {
+        let until = {
+            let observed = self.lock_observations();
+            let is_rejected = matches!(outcome, ReplyOutcome::Rejected | ReplyOutcome::Refused)
+                && !observed.has_issued_challenge;
+            observed.rejection_delay.and_then(|delay| delay.end(shared, is_rejected))
+        };
         if let Some(until) = until {
+            // Boxed so that the future stays small for logins that are not delayed.
             Box::pin(tokio::time::sleep_until(until)).await;
         }
     }
@@ -320,58 +311,6 @@ pub fn record_outcome(
         }
     }
     None
-}
-
-/// Pads failed logins to a constant duration, so that timing does not reveal whether a user exists: resolvers check
-/// passwords only for existing users. Self-service has its own delay.
-pub struct RejectionDelay {
-    earliest_reply_at: Instant,
-    is_administrator: bool,
-}
-
-impl RejectionDelay {
-    /// Starts the rejection delay timer for a user login.
-    pub fn for_user(password_bytes: usize) -> Self {
-        let bytes = u32::try_from(password_bytes).unwrap_or(u32::MAX).min(PASSWORD_BYTES_MAX);
-        Self {
-            earliest_reply_at: Instant::now() + MIN_REJECTION_TIME + REJECTION_TIME_PER_BYTE * bytes,
-            is_administrator: false,
-        }
-    }
-
-    /// Starts the timer for a request. Returns `None` if it is not a login.
-    pub fn for_request(endpoint: &Endpoint, params: &Params) -> Option<Self> {
-        let path = endpoint.metrics.path;
-        if !endpoint.is_rate_limited || rate_limit::is_selfservice_credential_path(path) {
-            return None;
-        }
-        let is_administrator = rate_limit::is_admin_login(path);
-        let password = params.text(if is_administrator { "password" } else { "pass" });
-        Some(Self { is_administrator, ..Self::for_user(password.map_or(0, str::len)) })
-    }
-
-    /// Waits if the login was refused. Successes and challenges are never delayed.
-    pub async fn wait(self, shared: &SharedState, limit_state: &LimitState, outcome: ReplyOutcome) {
-        if !matches!(outcome, ReplyOutcome::Rejected | ReplyOutcome::Refused)
-            || limit_state.lock_observations().has_issued_challenge
-        {
-            return;
-        }
-        let configuration = shared.node.configuration();
-        // Local administrator logins need no delay: they always compute a password hash, even if the account does not
-        // exist.
-        let checks_passwords = match self.is_administrator {
-            true => configuration
-                .realms
-                .get(&RealmName::from(ADMIN_REALM))
-                .is_some_and(|realm| realm.resolvers.len() > 1),
-            false => configuration.checks_passwords(),
-        };
-        if checks_passwords {
-            // Boxed so that the future stays small for logins that are not delayed.
-            Box::pin(tokio::time::sleep_until(self.earliest_reply_at)).await;
-        }
-    }
 }
 
 /// Returns the client's address. Trusted callers may supply the end user's address in `parameter`. Set `parameter` to

@@ -134,11 +134,11 @@ impl AdmittedRequest {
         let ControlFlow::Continue((limit_state, keys)) = admission.await.map_err(|_| RunError::Busy)? else {
             return Ok(RadiusAnswer::Reject);
         };
-        let rejection_delay =
-            RejectionDelay::for_user(login.password.as_ref().map_or(0, |submitted| submitted.expose().len()));
+        let password_bytes = login.password.as_ref().map_or(0, |submitted| submitted.expose().len());
+        limit_state.delay_rejection(RejectionDelay::for_user(password_bytes));
         let answer = self.answer(login, &caller, &limit_state).await;
         throttle::record_outcome(shared, keys, &limit_state, outcome(&answer));
-        rejection_delay.wait(shared, &limit_state, outcome(&answer)).await;
+        limit_state.wait_before_reply(shared, outcome(&answer)).await;
         answer
     }
 

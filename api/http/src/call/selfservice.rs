@@ -1,7 +1,5 @@
 //! Runs requests in a self-service session, and sets its cookies.
 
-use std::time::Duration;
-
 use tessera_core::context::Request;
 use tessera_core::decide::selfservice::session::{InSession, SelfServiceAction, SessionCredential};
 use tessera_core::decide::selfservice::sign_in::{ExplainedSignIn, SignIn, SignInFailure};
@@ -14,9 +12,7 @@ use crate::auth::cookie;
 use crate::error::Failure;
 use crate::reply::{Reply, date};
 use crate::selfservice_cookie::{UserCookie, page_cookie_name};
-
-/// The minimum duration of a failed sign-in, so that timing does not reveal whether the user exists.
-const MIN_REJECTION_TIME: Duration = Duration::from_millis(500);
+use crate::throttle::RejectionDelay;
 
 impl Call {
     /// Returns the request's self-service session credentials.
@@ -63,7 +59,7 @@ impl Call {
         action: &str,
         request: R,
     ) -> Result<Result<T, SignInFailure>, Failure> {
-        let earliest = tokio::time::Instant::now() + MIN_REJECTION_TIME;
+        let started_at = tokio::time::Instant::now();
         let outcome = match self.run_as_action(action, request).await {
             Ok(outcome) => outcome,
             Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => Err(SignInFailure::Unavailable),
@@ -71,7 +67,7 @@ impl Call {
             Err(other) => return Err(other),
         };
         if outcome.is_err() {
-            self.limit_state.delay_reply(earliest);
+            self.limit_state.delay_rejection(RejectionDelay::for_failed_sign_in(started_at));
         }
         Ok(outcome)
     }
