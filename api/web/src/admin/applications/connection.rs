@@ -139,7 +139,7 @@ impl Connection<'_> {
                     dt { "Port" } dd { (listener.port()) " (" (transport) ")" @if urls.len() > 1 { span.soft { (say!(language, " on {node}", " auf {node}")) } } }
                 }
                 dt { (language.say("Authentication", "Verfahren")) } dd { "PAP" }
-                dt { "Timeout" } dd { (language.say("At least 10 seconds", "Mindestens 10 Sekunden")) }
+                dt { "Timeout" } dd { (language.say("At least 15 seconds", "Mindestens 15 Sekunden")) }
             }
         }
     }

@@ -18,7 +18,7 @@ pub(super) const fn kind_label(language: Language, kind: ApplicationKind) -> &'s
     match kind {
         ApplicationKind::Radius => language.say("VPN or firewall (RADIUS)", "VPN oder Firewall (RADIUS)"),
         ApplicationKind::Pam => language.say("SSH or Linux login (PAM)", "SSH oder Linux-Anmeldung (PAM)"),
-        ApplicationKind::Api => language.say("Web app or plug-in (HTTP)", "Web-App oder Plug-in (HTTP)"),
+        ApplicationKind::Api => language.say("Web app or plugin (HTTP)", "Web-App oder Plug-in (HTTP)"),
         ApplicationKind::Oidc => {
             language.say("Single sign-on (OpenID Connect)", "Single Sign-on (OpenID Connect)")
         }
