@@ -20,6 +20,7 @@ from pathlib import Path
 
 import pytest
 
+from harness.client import Client
 from harness.cluster import Cluster
 from harness.paths import TARGET
 from harness.wait import run_concurrently
@@ -34,6 +35,12 @@ CALLS = Path(__file__).with_name("memory_calls.txt")
 # The number of assigned tokens.
 OWNERS = 20_000
 TIMEOUT = 900
+# From `openssl passwd -5 -salt tessera demo`.
+PASSWORD_HASH = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4"
+SELF_SERVICE = (
+    "enrollHMAC, enrollFIDO2, assign, unassign, delete, disable, enable, resync, verify, reset, setOTPPIN, setMOTPPIN, "
+    "setDescription, history, getserial, activate_PushToken, activate_OCRA2, fresh_factor=0"
+)
 
 
 class Cgroup:
@@ -76,6 +83,7 @@ def fill(cluster, count):
     user_count = min(count // 2, 100_000)
     with users.open("w") as file:
         file.writelines(f"user{n}:x:{n}:100:User Number{n},Room {n},,,user{n}@example.com:/:/\n" for n in range(user_count))
+    users.write_text(users.read_text().replace("user9:x:", f"user9:{PASSWORD_HASH}:"))
     with tokens.open("w") as file:
         file.writelines(f"T{n:07},{n:040x}\n" for n in range(count))
     with owners.open("w") as file:
@@ -87,6 +95,9 @@ def fill(cluster, count):
     cluster.tessera("token", "import", tokens, "--format", "oathcsv")
     cluster.tessera("token", "assign", "--file", owners)
     cluster.tessera("token", "init", "--type", "pw", "--serial", "PW", "--otpkey", "geheim")
+    administrator = cluster.administrator()
+    administrator.post("/admin/init", serial="SPARE", genkey=1, realm="people")
+    administrator.post("/system/setPolicy", name="own", scope="selfservice", realm="people", user="user9", action=SELF_SERVICE)
     # Without these, invitations and the leavers job stop before they read any users. No mail is delivered.
     cluster.tessera("config", "set", "selfservice.url", "https://otp.example.com")
     cluster.tessera("config", "set", "leavers.enabled", "true")
@@ -112,9 +123,20 @@ class Call:
         self.parameters = "&".join(rest) or parameters * (self.path == self.described)
         self.line = " ".join(line.split())
 
+    def sign_in(self, cluster):
+        """Returns a client with the session that this call needs. Some endpoints do not accept API keys."""
+        if not self.path.startswith("/userservice/"):
+            return cluster.administrator()
+        user = Client(cluster.urls[0], ca=cluster.ca)
+        if self.path not in ("/userservice/login", "/userservice/auth"):
+            assert user.post("/userservice/login", username="user9", password="demo") is True
+        return user
+
     def send(self, client):
         """Returns the response status and length, discarding the body."""
         request = self.path, self.parameters
+        if session := client.cookies.get("user_selfservice"):
+            request = self.path, f"{self.parameters}&session={session}"
         if self.file:
             head = b'--part\r\nContent-Disposition: form-data; name="file"; filename="file"\r\n\r\n'
             body = head + self.file.read_bytes() + b"\r\n--part--\r\n"
@@ -147,8 +169,7 @@ def test_the_node_survives_every_call(cluster, group):
     """This is one case because memory use adds up: earlier calls fill the audit log and the undo journal."""
     peaks = []
     for call in (Call(line, cluster.directory) for line in CALLS.read_text().splitlines() if not line.startswith("#")):
-        # A session, because some endpoints do not accept API keys.
-        session = cluster.administrator()
+        session = call.sign_in(cluster)
         session.timeout = TIMEOUT
         peak(cluster, reset=True)
         start = time.monotonic()
@@ -158,6 +179,8 @@ def test_the_node_survives_every_call(cluster, group):
         assert session.send("POST", "/validate/check_s", "serial=PW&pass=geheim")[0] == 200, call.line
         peaks.append((peak(cluster), call.line))
         statuses, lengths = zip(*replies, strict=True)
+        if call.path.startswith("/userservice/"):
+            assert set(statuses) - {401, 403}, f"{call.line}: only a rejection was measured"
         print(f"{peak(cluster):5} MiB {seconds:6.1f} s  {call.line}  {dict(Counter(statuses))} {max(lengths):,} bytes")
     highest, line = max(peaks)
     print(f"{TOKENS} tokens, {MEBIBYTES} MiB: peak of {highest} MiB, caused by {line}")
