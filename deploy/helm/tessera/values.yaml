@@ -5,7 +5,7 @@
 replicas: 3
 
 image:
-  # -- Image repository. Build the image from deploy/image/Dockerfile.
+  # -- Repository to which you pushed the image; see docs/get-started/kubernetes.md.
   repository: tessera
   # -- Image tag. Defaults to the chart's `appVersion`.
   tag: ""
@@ -160,7 +160,7 @@ tolerations: []
 # -- Priority class for the pods.
 priorityClassName: ""
 
-# -- CPU and memory for each node. A million tokens need about 1 GB.
+# -- CPU and memory for each node; see docs/operations/scaling.md.
 resources:
   requests: { cpu: 250m, memory: 512Mi }
   limits: { memory: 2Gi }

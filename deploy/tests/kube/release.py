@@ -37,6 +37,7 @@ class Release:
         self.ca_file = self.directory / "trusted.pem"
         path = f"{options.tools}/helm{helm}/bin:{options.inside}/bin:{os.environ['PATH']}"
         self.environment = {**os.environ, "HOME": str(self.directory), "PATH": path, "TESSERA_CONNECT_RETRY": "60"}
+        self.environment["chart"] = "deploy/helm/tessera"
         self.users = [User(self, "alice", keep_alive=False), User(self, "bob", keep_alive=True)]
         self.use_checkout(manual.ROOT)
         self.follow("values")
