@@ -47,7 +47,7 @@ class SshHost:
         (root / "askpass").write_text(ASKPASS)
         # Most tests use the policies' rules. The test of application keys runs the rule as printed.
         (root / "etc/pam.d/tessera").write_text(
-            re.sub(r"key_file=\S+", "realm=office", "".join(blocks("guides/ssh.md", "pam")))
+            re.sub(r"timeout=\d+ key_file=\S+", "realm=office", "".join(blocks("guides/ssh.md", "pam")))
         )
         (root / "etc/ssh/sshd_config.d/10-tessera.conf").write_text("".join(blocks("guides/ssh.md", "sshd")))
         self.run(f"""
