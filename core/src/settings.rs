@@ -32,7 +32,7 @@ use std::sync::Arc;
 pub use self::duration::{format_duration, parse_duration};
 pub use self::formats::{PATH_WARNING, has_path, parse_address};
 pub use self::spec::Spec;
-pub use self::table::TABLE;
+pub use self::table::{REVIEWED_LEVEL_KEY, TABLE};
 pub use self::validate::{check, find, nearest_key, needs_plaintext};
 use self::value_type::FromSetting;
 pub use self::value_type::{OnWords, ValueType, is_off};

@@ -3,6 +3,7 @@
 use tessera_core::context::{Context, Request};
 use tessera_core::decide::cluster::backup_audit::LastVerified;
 use tessera_core::decide::cluster::backup_jobs::backup_nodes;
+use tessera_core::decide::cluster::format_upgrade::unreviewed_level;
 use tessera_core::decide::cluster::setup_issuers::keys_without_node;
 use tessera_core::decide::rollout::sending::delayed_jobs;
 use tessera_core::decide::system::doctor::{
@@ -58,6 +59,9 @@ impl Node {
         let may_list =
             self.rights_of(caller).await?.is_ok_and(|rights| rights.has_right_in_realms("admin/show", &[]));
         findings.extend(check_leavers(&*state, &self.configuration().settings));
+        // Unlike `state`, this view is from after the check's read barrier.
+        let upgrade = unreviewed_level(&*self.store().view(), &self.configuration().settings);
+        findings.extend(upgrade.map(Finding::UpgradeSteps));
         let delayed = delayed_jobs(&*state);
         findings.extend((!delayed.is_empty()).then_some(Finding::InvitationsDelayed(delayed)));
         for gap in state.audit_gaps().after(state.audit_anchor().number) {

@@ -91,6 +91,7 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
             setting::describe_unreadable(language, key, effective.as_deref())
         }
         Finding::PublicUrlPath => setting::describe_url_path(language),
+        Finding::UpgradeSteps(level) => cluster::describe_upgrade(language, *level),
         Finding::InitResetsCounter => access::describe_counter_resets(language),
         Finding::UnknownResolver { policy, resolver } => {
             resolver::describe_unknown(language, policy, resolver)

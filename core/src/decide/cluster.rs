@@ -7,6 +7,7 @@ pub mod backup_jobs;
 pub mod bootstrap;
 pub mod data_migration;
 pub mod expired_records;
+pub mod format_upgrade;
 pub mod key_rotation;
 pub mod node_registry;
 pub mod recover;

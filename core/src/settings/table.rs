@@ -18,6 +18,9 @@ const USER_LIMIT: ValueType = Number(1, 1000);
 const DURATION: ValueType = Duration(0, u64::MAX);
 const UP_TO_A_WEEK: ValueType = Duration(1, 7 * 86_400);
 
+/// The format level up to which an operator has reviewed the upgrade steps.
+pub const REVIEWED_LEVEL_KEY: &str = "upgrade.reviewed_level";
+
 /// Rows that each cover a family of keys.
 pub(super) const TYPE_VALIDITY: &str = "<Type>ChallengeValidityTime";
 pub(super) const TYPE_PROMPT: &str = "<TYPE>_CHALLENGE_PROMPT";
@@ -156,6 +159,7 @@ table! {
     row("errors", formats::ERROR_CODES, "") => http_error_codes: Option<&str>;
     row("license.public_key", Text, "") => license_public_key: Option<&str>;
     row(HIDE_CHECKLIST_KEY, Switch(True), "False") => hides_checklist: bool;
+    row(REVIEWED_LEVEL_KEY, COUNT, "0") => reviewed_level: u32;
     row(LOG_LEVEL, formats::LOG_LEVELS, "");
     row("autopilot.leader_zone", Text, "") => leader_zone: Option<&str>;
     row("autopilot.promote_after", DURATION, "2") => promote_after_seconds: u64;

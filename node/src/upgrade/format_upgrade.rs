@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use tessera_core::decide::system::maintenance::RaiseFormatLevel;
+use tessera_core::decide::cluster::format_upgrade::RaiseFormatLevel;
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;

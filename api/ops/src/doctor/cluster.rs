@@ -3,6 +3,8 @@
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::{BACKUP_AGE_HOURS_MAX, Certificate};
+use tessera_core::record::FORMAT_LEVEL;
+use tessera_core::settings::REVIEWED_LEVEL_KEY;
 use tessera_core::time::UnixMillis;
 
 use super::{AffectedObject, Description, names};
@@ -15,6 +17,25 @@ fn node_finding(nodes: &[u64], message: String, fix: &str) -> Description {
         message,
         fix: fix.to_owned(),
         command: None,
+    }
+}
+
+pub(crate) fn describe_upgrade(language: Language, from_level: u32) -> Description {
+    let confirm = format!("tessera config set {REVIEWED_LEVEL_KEY} {FORMAT_LEVEL}");
+    Description {
+        object: AffectedObject::Cluster,
+        names: names(&[from_level]),
+        message: say!(
+            language,
+            "The steps for the upgrade from format level {from_level} have not been reviewed.",
+            "Die Schritte für die Aktualisierung von Formatstufe {from_level} wurden noch nicht geprüft."
+        ),
+        fix: say!(
+            language,
+            "Follow the steps that the command below lists. Then end this warning with `{confirm}`.",
+            "Folgen Sie den Schritten, die der Befehl unten auflistet. Beenden Sie diese Warnung dann mit `{confirm}`."
+        ),
+        command: Some("tessera doctor --upgrade".to_owned()),
     }
 }
 

@@ -65,7 +65,7 @@ pub(crate) fn mark_all_migrations_complete(cx: &mut Context<'_>) {
 }
 
 /// Marks a migration as complete. Returns false if it already was.
-fn mark_migration_complete(cx: &mut Context<'_>, name: &str) -> bool {
+pub(super) fn mark_migration_complete(cx: &mut Context<'_>, name: &str) -> bool {
     let mut upgrades = match cx.view.get(&Key::Upgrades) {
         Some(Record::Upgrades(upgrades)) => UpgradesV1::clone(&upgrades),
         _ => UpgradesV1::default(),

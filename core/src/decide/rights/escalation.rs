@@ -21,6 +21,7 @@ use crate::policy::{Identity, Policy, PolicyChanges, Scope};
 use crate::record::{Key, RealmV1, Record};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::settings::MODIFIED_KEY;
+use crate::settings::REVIEWED_LEVEL_KEY;
 use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY, is_branding_key};
 use crate::user::UserEntry;
 
@@ -126,7 +127,7 @@ fn check_role_boundaries(cx: &mut Context<'_>, changes: &PolicyChanges) -> Resul
 
 /// Returns true for a setting that has no effect on how anyone is authenticated.
 fn is_cosmetic(key: &str) -> bool {
-    is_branding_key(key) || [NAME_KEY, MODIFIED_KEY, HIDE_CHECKLIST_KEY].contains(&key)
+    is_branding_key(key) || [NAME_KEY, MODIFIED_KEY, HIDE_CHECKLIST_KEY, REVIEWED_LEVEL_KEY].contains(&key)
 }
 
 fn check_local_admin(

@@ -1,6 +1,6 @@
-//! Cluster maintenance: audit log retention, format level and log levels.
+//! Cluster maintenance: audit log retention and log levels.
 
-use crate::context::{Context, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
 use crate::decision::{Refusal, Stop};
 use crate::record::{AuditAnchorV1, Key, Record};
@@ -33,31 +33,6 @@ impl Request for TrimAuditLog {
         cx.view.put(Key::AuditAnchor, Record::AuditAnchor(anchor));
         cx.note(&format!("rows {} to {} removed", trimmed_to + 1, self.number));
         Ok(true)
-    }
-}
-
-/// Raises the format level, allowing all nodes to write data at that level. The leader has checked that all members
-/// support it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RaiseFormatLevel {
-    pub level: u32,
-}
-
-impl Request for RaiseFormatLevel {
-    type Reply = ();
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let active = format_level(cx);
-        if self.level <= active {
-            return Err(Refusal::Conflict(format!(
-                "the format level is already {active} and can only be raised"
-            ))
-            .into());
-        }
-        cx.view.put(Key::FormatLevel, Record::FormatLevel(self.level));
-        cx.audit.success = true;
-        cx.note(&format!("format level {active} raised to {}", self.level));
-        Ok(())
     }
 }
 
@@ -124,14 +99,5 @@ mod tests {
             messages,
             ["rows 1 to 9 removed", "nothing to remove", "nothing to remove", "rows 10 to 12 removed"]
         );
-    }
-
-    #[test]
-    fn format_level_can_only_be_raised() {
-        let mut state = TestState::new();
-        assert!(state.run(&RaiseFormatLevel { level: 1 }).is_err(), "every cluster begins with level 1");
-        assert_eq!(state.run(&RaiseFormatLevel { level: 3 }), Ok(()));
-        assert!(state.run(&RaiseFormatLevel { level: 2 }).is_err());
-        assert_eq!(record(&state, &Key::FormatLevel), Some(Record::FormatLevel(3)));
     }
 }

@@ -31,6 +31,8 @@ pub enum Finding {
     PassOnUserNoToken,
     InitResetsCounter,
     PublicUrlPath,
+    /// No operator has reviewed the steps for the upgrade from this format level.
+    UpgradeSteps(u32),
     /// A stored value is invalid or encrypted. The finding omits it, because it may be a misplaced secret.
     UnreadableSetting {
         key: String,
@@ -328,6 +330,7 @@ impl Finding {
             Self::UnreadableSetting { .. } => "setting_unreadable",
             Self::InitResetsCounter => "init_resets_counter",
             Self::PublicUrlPath => "public_url_path",
+            Self::UpgradeSteps(_) => "upgrade_steps",
             Self::UnknownResolver { .. } => "policy_resolver_unknown",
             Self::Policy { risk, .. } => risk.code(),
             Self::AdminMfaMissing { .. } => "admin_mfa_missing",
@@ -403,6 +406,7 @@ impl Finding {
             | Self::UnreadableSetting { .. }
             | Self::InitResetsCounter
             | Self::PublicUrlPath
+            | Self::UpgradeSteps(_)
             | Self::UnknownResolver { .. }
             | Self::NoSpareOwnerToken(_)
             | Self::RoleHolderGone(_)

@@ -2,7 +2,7 @@
 
 use tessera_api_http::language::Language;
 use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, HIDE_CHECKLIST_KEY, LOGO_KEY};
-use tessera_core::settings::{OnWords, Spec, TABLE, ValueType, find, stored_value};
+use tessera_core::settings::{OnWords, REVIEWED_LEVEL_KEY, Spec, TABLE, ValueType, find, stored_value};
 
 use super::table::GROUPS;
 use super::{Input, SettingSpec};
@@ -49,6 +49,10 @@ const OTHER_SETTINGS: &[(&str, &str)] = &[
     ),
     ("branding.EMAIL.body", "A body template of up to 5,000 characters. Set it with `tessera config mail`."),
     (HIDE_CHECKLIST_KEY, "`True` hides the dashboard's setup checklist."),
+    (
+        REVIEWED_LEVEL_KEY,
+        "The format level up to which you have reviewed the [upgrade steps](upgrade-steps.md).",
+    ),
     (
         "<TYPE>_CHALLENGE_PROMPT",
         "Replaces the challenge prompt of one token type, as in `PUSH_CHALLENGE_PROMPT`.",
