@@ -41,6 +41,16 @@ pub(super) fn describe(language: Language, problem: &LoginProblem) -> Descriptio
                 "Prüfen Sie den Namen und die Mitglieder der Gruppe. Eine Gruppe wählen Sie mit `group:NAME`.",
             ),
         ),
+        LoginProblem::IgnoredExclusion(policy) => (
+            AffectedObject::Policy,
+            policy.as_str(),
+            say!(language, "Policy {policy} also applies to the realms or clients that it excludes, because “*” overrides exclusions.",
+                "Die Richtlinie {policy} gilt auch für ausgeschlossene Realms oder Clients, weil „*“ Vorrang vor Ausschlüssen hat."),
+            language.say(
+                "Replace `*` with the realms' names, or with `0.0.0.0/0, ::/0` for clients.",
+                "Ersetzen Sie `*` durch die Namen der Realms, bei Clients durch `0.0.0.0/0, ::/0`.",
+            ),
+        ),
         LoginProblem::Unchecked(resolver) => (
             AffectedObject::Resolver,
             resolver.as_str(),

@@ -101,6 +101,7 @@ fn logins() -> Vec<Example> {
             LoginProblem::MatchesNobody { policy: "example".into(), condition: "#memberOf == vpn".into() },
             "Groups are checked in all policies, and logins in those with `authorize`.",
         ),
+        (LoginProblem::IgnoredExclusion("example".into()), ""),
         (LoginProblem::Unchecked("staff".into()), ""),
         (
             LoginProblem::GracePeriod {

@@ -177,6 +177,8 @@ pub enum LoginProblem {
         policy: PolicyName,
         condition: String,
     },
+    /// A `*` overrides an exclusion among the realms or clients of this policy.
+    IgnoredExclusion(PolicyName),
     /// A check needed all users and groups of this resolver.
     Unchecked(ResolverName),
     GracePeriod {
@@ -314,6 +316,7 @@ impl Finding {
             Self::Login(LoginProblem::FactorsUnchecked { .. }) => "client_factors_unchecked",
             Self::Login(LoginProblem::RealmShutOut { .. }) => "realm_shut_out",
             Self::Login(LoginProblem::MatchesNobody { .. }) => "policy_matches_nobody",
+            Self::Login(LoginProblem::IgnoredExclusion(_)) => "policy_exclusion_ignored",
             Self::Login(LoginProblem::Unchecked(_)) => "logins_unchecked",
             Self::Login(LoginProblem::GracePeriod { .. }) => "application_grace_period",
             Self::Login(LoginProblem::EmptyGroup { .. }) => "application_group_empty",
