@@ -172,9 +172,9 @@ pub(crate) fn backup_finding(language: Language, last: Option<UnixMillis>) -> De
     };
     let fix = language.say(
         "Run `sudo tessera backup enable`, or check `journalctl -u tessera-backup` if you already have. Without the \
-         Debian package, generate a key with `tessera backup new-key backup.key` and take a backup every day.",
+         Debian or RPM package, generate a key with `tessera backup new-key backup.key` and take a backup every day.",
         "Führen Sie `sudo tessera backup enable` aus oder prüfen Sie, falls schon geschehen, `journalctl -u tessera-backup`. \
-         Ohne das Debian-Paket erzeugen Sie mit `tessera backup new-key backup.key` einen Schlüssel und sichern täglich.",
+         Ohne das Debian- oder RPM-Paket erzeugen Sie mit `tessera backup new-key backup.key` einen Schlüssel und sichern täglich.",
     );
     let command = Some("tessera backup create . --keep 14 --backup-key backup.key".to_owned());
     Description { object: AffectedObject::Cluster, names: Vec::new(), message, fix: fix.to_owned(), command }

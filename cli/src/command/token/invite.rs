@@ -57,7 +57,7 @@ impl Invite {
             &text,
             &json!({ "serial": serial, "link": link, "expires": invitation.expires, "sent_to": invitation.sent_to }),
         )?;
-        output::note(&format!("The link can be used once and expires at {until}."));
+        output::note(&format!("The link can be used once and expires at {until} UTC."));
         anyhow::ensure!(
             self.print || invitation.sent_to.is_some(),
             "failed to email the link: this requires the user's email address and a working email \

@@ -81,7 +81,7 @@ actions! { SETTINGS in Selfservice;
     /// Users may add, remove or unlock tokens and set PINs only if they have verified a second factor within this
     /// period (for example, 10m). A value of 0 disables the check.
     ///
-    /// The default is five minutes in the portal and no check for /userservice.
+    /// The default is five minutes, but no check for /userservice while `security.userservice_factor` is off.
     FRESH_FACTOR: IntOrDuration = "fresh_factor";
     /// Helpdesk contact details shown to users.
     HELPDESK_TEXT: Text = "helpdesk_text";

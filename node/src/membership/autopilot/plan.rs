@@ -102,7 +102,7 @@ pub(super) fn check_removal(
     if rest.is_empty() {
         return Err(ChangeRefused(format!(
             "node {node} is the only voter and cannot be removed: add another node first (`tessera \
-             cluster token`)"
+             setup token` or `tessera cluster token`)"
         )));
     }
     if has_quorum(&rest, live) {
