@@ -100,7 +100,7 @@ impl Connection<'_> {
                 ApplicationKind::Radius => { (self.radius_settings(language, &urls)) }
                 ApplicationKind::Oidc => { (oidc::client_settings(language, self.entry)) }
                 ApplicationKind::Pam => {
-                    pre.code { "auth required pam_tessera.so url=" (urls.join(",")) @if has_key { " key_file=" (KEY_FILE) } }
+                    pre.code { "auth required pam_tessera.so url=" (urls.join(",")) " timeout=15" @if has_key { " key_file=" (KEY_FILE) } }
                     p.soft.small {
                         @if has_key { (language.say("Save the key in that file, readable only by root. ", "Speichern Sie den Schlüssel in dieser Datei, nur für root lesbar. ")) }
                         (language.say("For a private CA, add CA_file=. Keep a root session open until a login works.",

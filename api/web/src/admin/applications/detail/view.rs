@@ -5,6 +5,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::audit::recent::Unread;
+use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::login::dry_run::overview::Narrowing;
 use tessera_core::decide::system::applications::{ApplicationEntry, ApplicationStatus, with_current_names};
 use tessera_core::record::ApplicationKind;
@@ -164,7 +165,10 @@ impl DetailPage<'_> {
                         @let (event, user) = (event(self.call, login.clone(), None), &*login.row.user);
                         tr {
                             td.soft { (event.timestamp.render_long(language)) }
-                            td { @if !user.is_empty() { a href=(user_url(realm, user)) { (user) } } }
+                            td {
+                                @if user.is_empty() || login.row.failure_reason() == Some(FailureReason::UnknownUser) { (user) }
+                                @else { a href=(user_url(realm, user)) { (user) } }
+                            }
                             td { (event.kind.style().badge(&event.kind.text(language))) }
                             td.end.soft { (&*login.row.client) }
                         }
