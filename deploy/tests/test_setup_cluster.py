@@ -9,16 +9,15 @@ import time
 
 import pytest
 
-from harness.manual import blocks_in_order
+from artefacts.production import PAGE
 from harness.otp import hotps, seed_in, totp
 from harness.process import require, run
 from harness.wait import wait_for
 from machines import Machine, in_parallel, prepare_machines
 
 pytestmark = pytest.mark.deploy
-_, CREATE, JOIN, NEW_TOKEN, ENROLL, LOGIN = blocks_in_order(
-    "get-started/production.md", "install", "create", "join", "new-token", "enroll", "login"
-)
+# test_artefact_cluster.py runs all blocks of the page.
+CREATE, JOIN, NEW_TOKEN, ENROLL, LOGIN = (PAGE[name] for name in ("create", "join", "new-token", "enroll", "login"))
 PASSWORD = "correct-horse-battery"
 OWN_CERTIFICATE = (
     "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout own-key.pem -out own.pem "
