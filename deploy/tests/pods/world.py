@@ -22,10 +22,11 @@ ENDPOINT_DELAY = 1.0
 class World:
     """Emulates the StatefulSet controller, the Service and the volumes."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, image=None):
         self.directory, self.chart, self.network = directory, Chart(), Network()
-        self.image = directory / "image"
-        run(REPOSITORY / "deploy/image/assemble-root", PROGRAM, self.image)
+        self.image = image or directory / "image"
+        if not image:
+            run(REPOSITORY / "deploy/image/assemble-root", PROGRAM, self.image)
         self.pods, self.claims, self.left = {}, {}, {}
         self.api = self.serve_api()
         self.backups, self.hsm = self.claim("backups"), self.claim("hsm")
@@ -37,9 +38,10 @@ class World:
         """Starts the mock Kubernetes API with a certificate from a separate CA."""
         identifier = "5d0c9f0a-6f6c-4f5d-8a39-0a2f7f1f1c77"
         ca, ca_key, own, own_key = (self.directory / f"kubernetes-{name}.pem" for name in ("ca", "ca-key", "own", "own-key"))
-        run(PROGRAM, "cert", "ca", "--cluster-id", identifier, "--out", ca, "--key-out", ca_key)
+        program = self.image / "usr/bin/tessera"
+        run(program, "cert", "ca", "--cluster-id", identifier, "--out", ca, "--key-out", ca_key)
         names = ["--cluster-id", identifier, "--node-id", 1, "--host", API_ADDRESS, "--host", API_ADDRESS_6]
-        run(PROGRAM, "cert", "node", *names, "--ca", ca, "--ca-key", ca_key, "--out", own, "--key-out", own_key)
+        run(program, "cert", "node", *names, "--ca", ca, "--ca-key", ca_key, "--out", own, "--key-out", own_key)
         api = Api([API_ADDRESS, API_ADDRESS_6], own, own_key, self.chart.rules)
         account = {"token": api.token, "ca.crt": ca.read_text(), "namespace": NAMESPACE}
         self.chart.account = {name: text.encode() for name, text in account.items()}
