@@ -14,10 +14,9 @@ ARG TESSERA_COMMIT
 RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/source/target \
     program=$(deploy/dist/build) \
     && deploy/image/assemble-root "$program" /root-of-image \
-    && mkdir -p /root-of-image/usr/share/doc/tessera \
-    && deploy/image/sbom > /root-of-image/usr/share/doc/tessera/sbom.cdx.json \
-    && cp LICENSE /root-of-image/usr/share/doc/tessera/
+    && deploy/notices/describe.py tessera /root-of-image/usr/share/doc/tessera --image /root-of-image
 
+# deploy/image/pack builds the image of a release from this stage.
 FROM scratch
 COPY --from=build /root-of-image /
 USER 65532:65532
