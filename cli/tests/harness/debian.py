@@ -13,7 +13,7 @@ BUILDS = {"tessera": ("build", PROGRAM), "libpam-tessera": ("build-pam", PROGRAM
 
 def build_package(name: str, cache: Path) -> Path:
     """Returns the package in the directory `cache`, after building it if it is not there yet."""
-    require("cargo-deb", "dpkg-shlibdeps")
+    require("cargo-deb", "dpkg-architecture")
     script, binary = BUILDS[name]
     output, pattern = REPOSITORY / "target/debian", f"{name}_*.deb"
     output.mkdir(parents=True, exist_ok=True)
