@@ -127,7 +127,7 @@ install_for_web() {
     require node:nodejs npm:npm chromium-headless-shell:chromium-headless-shell /usr/share/fonts/opentype/inter:fonts-inter \
         slapd:slapd aiosmtpd:python3-aiosmtpd radclient:freeradius-utils sshd:openssh-server \
         /usr/include/security/pam_modules.h:libpam0g-dev haproxy:haproxy apache2:apache2-bin \
-        /usr/lib/apache2/modules/mod_auth_openidc.so:libapache2-mod-auth-openidc
+        /usr/lib/apache2/modules/mod_auth_openidc.so:libapache2-mod-auth-openidc pngquant:pngquant ip:iproute2
     # Debian 12 has version 18.
     node --eval 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' ||
         { echo "Node.js 20 or newer is needed, not $(node --version)" >&2; return 1; }

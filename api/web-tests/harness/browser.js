@@ -13,12 +13,12 @@ const FONTS = fileURLToPath(new URL("../fonts.conf", import.meta.url));
 const keyHash = (pem) => createHash("sha256").update(createPublicKey(pem).export({ type: "spki", format: "der" })).digest("base64");
 
 /** Starts the browser. Its profile and caches are in the cluster's directory. */
-export function openBrowser({ dir, tls }) {
+export function openBrowser({ dir, tls }, flags = /** @type {string[]} */ ([])) {
   const trust = tls ? [`--ignore-certificate-errors-spki-list=${keyHash(tls.server)}`] : [];
   process.env.TMPDIR = dir;
   return chromium.launch({
     executablePath: tool("/usr/bin/chromium-headless-shell"),
-    args: ["--headless", "--disable-background-networking", "--disable-component-update", "--disable-sync", ...trust],
+    args: ["--headless", "--disable-background-networking", "--disable-component-update", "--disable-sync", ...trust, ...flags],
     env: { ...process.env, FONTCONFIG_FILE: FONTS, XDG_CACHE_HOME: dir },
   });
 }

@@ -146,11 +146,11 @@ export class Cluster {
   }
 
   /** Restarts a killed node and waits until it is ready. */
-  async restart(node) {
+  async restart(node, environment = {}) {
     // The server exits when its standard input closes, so it cannot outlive this process.
     const server = spawn(process.env.TESSERA_BIN, ["server", "--stop-with-parent", "--config", node.config], {
       stdio: ["pipe", "ignore", "ignore"],
-      env: this.#environment,
+      env: { ...this.#environment, ...environment },
     });
     this.#restarted.push(server);
     node.pid = server.pid;

@@ -38,7 +38,7 @@ const person = ({ login, first, last, groups = [] }) =>
   ]);
 
 /** Starts the server with the given users and returns its address. The server is killed when this process exits. */
-export async function startLdapServer(dir, users, { extraEntries = [], sizeLimit = "unlimited" } = {}) {
+export async function startLdapServer(dir, users, { extraEntries = /** @type {string[]} */ ([]), sizeLimit = "unlimited", port = 0 } = {}) {
   const root = join(dir, "directory");
   mkdirSync(join(root, "data"), { recursive: true });
   const configuration = join(root, "slapd.conf");
@@ -52,7 +52,7 @@ export async function startLdapServer(dir, users, { extraEntries = [], sizeLimit
     ...extraEntries,
   ];
   execFileSync(tool("slapadd"), ["-q", "-f", configuration], { input: entries.join("\n\n"), stdio: ["pipe", "ignore", "pipe"] });
-  const port = await reservePorts(1);
+  port ||= await reservePorts(1);
   const server = spawn(tool("slapd"), ["-d", "0", "-h", `ldap://127.0.0.1:${port}`, "-f", configuration], { stdio: "ignore" });
   process.on("exit", () => server.kill("SIGKILL"));
   await waitUntil("the LDAP server is listening", () => isListening(port));

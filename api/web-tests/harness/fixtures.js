@@ -11,7 +11,7 @@ export const PASSWORD = "Grüße & 7 Zwerge";
 const MAX_FAIL_COUNT = 3;
 
 /** No login is a substring of another user's name, so each search finds exactly one user. */
-const USERS = `
+export const USERS = `
   Alice Adams, Bob Brown, Carla Cruz, David Dunn, Elif Erdem, Farid Fonseca, Greta Grimm, Hiro Hayashi, Ines Ivanova,
   Jonas Jung, Kofi Kumi, Lena Lorenz, Mateo Moreno, Nadia Novak, Oskar Olsen, Petra Pohl, Quentin Quist, Rosa Ricci,
   Samir Sharma, Tilda Torres, Umut Uysal, Vera Vogel, Wanda Weber, Xenia Xu, Yusuf Yilmaz, Zoe Zimmer`
@@ -19,7 +19,7 @@ const USERS = `
   .map((name) => name.trim().split(" "))
   .map(([first, last]) => ({ login: first.toLowerCase(), first, last }));
 
-/** Tokens for page checks and screenshots: type, serial, owner, description, and whether the token has been used. */
+/** Tokens for page checks: type, serial, owner, description, and whether the token has been used. */
 const TOKENS = [
   ["totp", "TOTP0001A3F2", "alice", "iPhone", true],
   ["totp", "TOTP00027C41", "bob", "Phone", true],
