@@ -134,41 +134,41 @@ export class Company {
     // Alice and Bob need their codes later.
     const users = ENROLLED.filter((login) => GROUPS.vpn.includes(login)).slice(2);
     const start = new Date().setUTCHours(24 + 18, 10);
-    let count = 0;
     for (const [hour, logins] of (simulatesDay ? LOGINS_PER_HOUR : LOGINS_PER_HOUR.slice(-1)).entries()) {
       if (simulatesDay) await this.#setClock(start + hour * HOUR_MS);
-      for (let login = 0; login < logins; login++) {
-        // A simulated hour is over within one time step, so only key fobs can log in repeatedly.
-        const candidates = login < users.length ? users : KEY_FOB_OWNERS;
-        const user = candidates[count++ % candidates.length];
-        if (count % 20 === 0) await this.#logIn([user, "carla", user, "wanda"][(count / 20) % 4], "000000", "Reject");
-        await this.#logIn(user, this.nextCode(user), "Accept");
-      }
+      // A simulated hour is over within one time step, so only key fobs can log in repeatedly.
+      const accepted = Array.from({ length: logins }, (_, index) => (index < users.length ? users[(hour + index) % users.length] : KEY_FOB_OWNERS[index % 3]));
+      await this.#logIn(["elif", "carla", "hiro", "wanda"].slice(0, Math.floor(logins / 14)), "Reject");
+      await this.#logIn(accepted, "Accept");
     }
   }
 
   /** Someone guesses account names, and Alice locks her token. */
   async #sufferIncidents() {
     const { cluster } = this;
-    await Promise.all(Array.from({ length: 20 }, (_, guess) => this.#logIn(`user${guess}`, "000000", "Reject", ATTACKER)));
-    await this.#logIn("alice", this.nextCode("alice"), "Accept");
+    await this.#logIn(Array.from({ length: 20 }, (_, guess) => `user${guess}`), "Reject", ATTACKER);
+    await this.#logIn(["alice"], "Accept");
     await cluster.call("/admin/set", { serial: serialOf("alice"), MaxFailCount: 3 });
-    for (let attempt = 0; attempt < 3; attempt++) await this.#logIn("alice", "000000", "Reject");
-    for (const user of KEY_FOB_OWNERS) await this.#logIn(user, this.nextCode(user), "Accept");
+    await this.#logIn(Array(3).fill("alice"), "Reject");
+    await this.#logIn(KEY_FOB_OWNERS, "Accept");
   }
 
   /**
-   * Logs in at the VPN.
-   * @param {string} user
-   * @param {string} code
+   * Logs users in at the VPN, with their next code or with a wrong one. Fails on any other reply than the expected one.
+   * @param {string[]} users
    * @param {"Accept" | "Reject"} expected
+   * @param {string} [station] By default, each user's home address.
    */
-  #logIn(user, code, expected, station = `198.51.100.${20 + STAFF.indexOf(user)}`) {
-    const input = `User-Name = "${user}", User-Password = "${passwordOf(user)}${code}", Calling-Station-Id = "${station}", ` +
-      `Message-Authenticator = 0x00, Packet-Src-IP-Address = ${VPN.address}, Response-Packet-Type = Access-${expected}`;
-    const login = promisify(execFile)(tool("radclient"), ["-r", "1", "-t", "30", "192.0.2.21", "auth", VPN.secret]);
-    login.child.stdin?.end(input);
-    return login;
+  async #logIn(users, expected, station) {
+    if (users.length === 0) return;
+    const requests = users.map((user) => [
+      `User-Name = "${user}"`, `User-Password = "${passwordOf(user)}${expected === "Accept" ? this.nextCode(user) : "000000"}"`,
+      `Calling-Station-Id = "${station ?? `198.51.100.${20 + STAFF.indexOf(user)}`}"`,
+      "Message-Authenticator = 0x00", `Packet-Src-IP-Address = ${VPN.address}`, `Response-Packet-Type = Access-${expected}`,
+    ].join());
+    const client = promisify(execFile)(tool("radclient"), ["-r", "1", "-t", "30", "192.0.2.21", "auth", VPN.secret]);
+    client.child.stdin?.end(requests.join("\n\n"));
+    await client;
   }
 
   /** @param {number} time */
