@@ -1,6 +1,7 @@
 """Fresh Debian hosts that boot systemd, on a bridge with no route out. Needs private mount and network namespaces."""
 
 import contextlib
+import secrets
 import shutil
 import tempfile
 from pathlib import Path
@@ -34,7 +35,8 @@ def prepare_hosts(directory):
         useradd --create-home {USER}
         echo '{USER} ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/{USER}
         echo 'APT::Get::Assume-Yes "true"; APT::Install-Recommends "false";' >/etc/apt/apt.conf.d/99test
-        rm -f /etc/resolv.conf
+        # apt's timers would take its lock at random times.
+        rm -f /etc/resolv.conf /etc/systemd/system/timers.target.wants/*
         apt-cache gencaches
     """
     run("chroot", image, "sh", "-ec", script, env=ENVIRONMENT)
@@ -47,7 +49,10 @@ def new_cgroups():
     root = Path("/sys/fs/cgroup")
     mounts = {"": root} if (root / "cgroup.procs").exists() else {"": root / "unified", "name=systemd": root / "systemd"}
     own = dict(line.split(":", 2)[1:] for line in Path("/proc/self/cgroup").read_text().splitlines())
-    cgroups = [tempfile.mkdtemp("", "tessera-host-", f"{path}{own[name]}") for name, path in mounts.items() if path.exists()]
+    # One name for all, because systemd-nspawn copies its path from one hierarchy to the other.
+    child = f"tessera-host-{secrets.token_hex(4)}"
+    cgroups = [f"{path}{own[name]}/{child}" for name, path in mounts.items() if path.exists()]
+    run("mkdir", *cgroups)
     try:
         yield cgroups
     finally:
