@@ -14,7 +14,7 @@ import pytest
 from artefacts import files
 from artefacts.hosts import BRIDGE, Host, prepare_hosts
 from artefacts.logins import radius_result, write_users
-from artefacts.production import PAGE, PIN, create_cluster
+from artefacts.production import PAGE, PASSWORD, PIN, create_cluster
 from harness.client import ApiError
 from harness.otp import hotp
 from harness.paths import TARGET
@@ -121,6 +121,13 @@ def has_no_lag(host):
     return all(node["reachable"] and node["lag"] == 0 for node in nodes)
 
 
+def examine_with_new_client(host):
+    files.unpack(files.CLIENT, host.home)
+    host.run("sudo cat /etc/tessera/ca.pem >ca.pem")
+    host.run(f"./tessera login --url https://{host.name}:7480 --ca ca.pem --user admin --password -", PASSWORD)
+    return host.run("./tessera doctor --upgrade")
+
+
 @pytest.fixture
 def hosts(directory):
     given = prepare_hosts(directory), files.find(files.DEB, TARGET / "released/target/debian")
@@ -137,6 +144,7 @@ def test_upgrade_fails_no_login(hosts):
     create_cluster(*hosts, create=PAGE["create"].replace(" --admin olga", ""))
     users = enroll_users(hosts)
     key = re.search(r"tsk[.][!-~]+", first.tessera("admin api-key create metrics --scope monitoring"))[0]
+    assert "BEFORE THE UPGRADE" in examine_with_new_client(first)
     first.tessera("backup enable")
     with logging_in(users) as wait_for_logins:
         wait_for_logins()
@@ -155,3 +163,8 @@ def test_upgrade_fails_no_login(hosts):
     print(f"{sum(user.logins for user in users)} logins, each replayed; {sum(user.failovers for user in users)} failovers")
     assert [host.service("NRestarts") for host in hosts] == ["0"] * 3
     first.run("systemctl is-active tessera-backup.timer; sudo systemctl start tessera-backup")
+    assert "AFTER THE UPGRADE" in first.tessera("doctor --upgrade")
+    assert "doctor --upgrade" in first.attempt("sudo tessera doctor").stdout
+    first.tessera(f"config set upgrade.reviewed_level {NEW_LEVEL}")
+    report = first.attempt("sudo tessera doctor").stdout
+    assert report and "doctor --upgrade" not in report
