@@ -129,13 +129,13 @@ def sha(data):
 class Pairing:
     """The pairing data in a new token's QR code."""
 
-    def __init__(self, url, kind):
+    def __init__(self, url, kind, callback=PAIRING):
         data = bytes_of(url.removeprefix("lseqr://pair/"))
         version, token_type, flags, self.partition = struct.unpack("<BBII", data[:10])
         assert (version, token_type, flags & 7) == (2, kind, 7), (version, token_type, flags)
         self.server = data[10:42]
         self.serial, self.callback = data[42:].split(b"\0")[:2]
-        assert self.callback.decode() == PAIRING
+        assert self.callback.decode() == callback
 
     def answer(self, inner):
         secret = os.urandom(32)
@@ -145,10 +145,10 @@ class Pairing:
         return text_of(head + crypto_scalarmult_base(secret) + sealed)
 
 
-def read_qr_challenge(url, secret, server_key):
+def read_qr_challenge(url, secret, server_key, token_id=77):
     """Returns the message, the signature and the code for offline use."""
     raw = bytes_of(url.removeprefix("lseqr://chal/"))
-    assert struct.unpack("<BI", raw[:5]) == (1, 77)
+    assert struct.unpack("<BI", raw[:5]) == (1, token_id)
     first = sha(crypto_scalarmult(secret, raw[5:37]))
     second = sha(first)
     plain = Eax(first[:16], second[16:], raw[:5]).open(raw[37:])
@@ -227,6 +227,17 @@ class PushService(http.server.BaseHTTPRequestHandler):
         pass
 
 
+def read_push_challenge(url, key, server_key, token_id=9):
+    """Returns the server's verified signature and the decrypted challenge."""
+    raw = bytes_of(url.removeprefix("lseqr://push/"))
+    body, signature = raw[:-64], raw[-64:]
+    VerifyKey(server_key).verify(body, signature)
+    assert struct.unpack("<BI", body[:5]) == (2, token_id)
+    secret = crypto_sign_ed25519_sk_to_curve25519(bytes(key) + bytes(key.verify_key))
+    shared = sha(crypto_scalarmult(secret, body[5:37]))
+    return signature, Cipher(algorithms.AES(shared[:16]), modes.CTR(shared[16:])).decryptor().update(body[37:])
+
+
 class PushPhone:
     """A phone with LinOTP's app."""
 
@@ -243,14 +254,7 @@ class PushPhone:
         """Returns the next challenge's transaction ID, its message, and the data to sign."""
         sent = PushService.arrived.get(timeout=120)["challenge"]
         assert sent["gda"] == "DEADBEEF", sent
-        raw = bytes_of(sent["challenge"].removeprefix("lseqr://push/"))
-        body, signature = raw[:-64], raw[-64:]
-        VerifyKey(self.pairing.server).verify(body, signature)
-        assert struct.unpack("<BI", body[:5]) == (2, 9)
-        secret = crypto_sign_ed25519_sk_to_curve25519(bytes(self.key) + bytes(self.key.verify_key))
-        shared = sha(crypto_scalarmult(secret, body[5:37]))
-        cipher = Cipher(algorithms.AES(shared[:16]), modes.CTR(shared[16:]))
-        plain = cipher.decryptor().update(body[37:])
+        signature, plain = read_push_challenge(sent["challenge"], self.key, self.pairing.server)
         assert abs(struct.unpack("<Q", plain[9:17])[0] - time.time()) < 60
         return sent["transactionId"], plain[17:].split(b"\0")[0].decode(), signature + plain
 

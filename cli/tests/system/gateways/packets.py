@@ -65,9 +65,12 @@ class Request:
             self.bytes = self.bytes[:22] + signature(self.secret, self.bytes, hidden[:16]) + self.bytes[38:]
 
     def send(self, node, source="127.0.0.1", seconds=TIMEOUT, times=1):
+        return self.send_to(RADIUS[node], source, seconds, times)
+
+    def send_to(self, server, source="127.0.0.1", seconds=TIMEOUT, times=1):
         with socket.socket(type=socket.SOCK_DGRAM) as sock:
             sock.bind((source, 0))
-            sock.connect(RADIUS[node])
+            sock.connect(server)
             sock.settimeout(seconds)
             for _ in range(times):
                 sock.send(self.bytes)
