@@ -2,12 +2,12 @@
 
 import json
 import sqlite3
-import subprocess
 from pathlib import Path
 from typing import Any
 
 from harness.client import Client
 from harness.cluster import Cluster
+from released.clients import PASSWORD_HASH
 from released.servers import CLOSED_PORT, MAIL, WEB, YUBICO_KEY
 
 ADMIN_PASSWORD = "Stored-2026-geheim"
@@ -16,12 +16,15 @@ CENTURY = "3000000000"
 SETTINGS = {
     "AutoResync": "True",
     "AutoResyncTimeout": CENTURY,
+    "DefaultLockEnds": "0",
     "DefaultMaxFailCount": "12",
     "HmacChallengeValidityTime": CENTURY,
     "Ocra2ChallengeValidityTime": CENTURY,
     "SMSBlockingTimeout": "0",
     "Grüße": "„Anführung“ & <Zeichen>",
+    "notifications.events": "none",
     "policy_time_zone": "CET-1CEST,M3.5.0,M10.5.0/3",
+    "security.max_messages": "1000",
     "token.last_access": "True",
     "yubico.id": "87",
     "yubico.url": f"http://127.0.0.1:{WEB}/wsapi/2.0/verify",
@@ -55,10 +58,9 @@ POLICIES: list[tuple[str, str, str, str, dict[str, str]]] = [
 
 def resolvers(cluster: Cluster, admin: Client, directory: Path) -> None:
     """Creates resolvers of every type, and their realms."""
-    password = subprocess.run(["openssl", "passwd", "-6", "geheim"], capture_output=True, text=True, check=True).stdout.strip()
     people = [("alice", "Alice Adams"), ("bob", "Bob Brown"), ("jörg", "Jörg Müller")]
     lines = [
-        f"{login}:{password}:{number}:100:{name},,,,{login}@example.com:/:/bin/sh"
+        f"{login}:{PASSWORD_HASH}:{number}:100:{name},,,,{login}@example.com:/:/bin/sh"
         for number, (login, name) in enumerate(people)
     ]
     (directory / "users").write_text("\n".join([*lines, ""]))
@@ -66,7 +68,7 @@ def resolvers(cluster: Cluster, admin: Client, directory: Path) -> None:
     (directory / "staff.csv").write_text(
         "carol,1,Clark,Carol,carol@example.com,,,geheim\ndörte,2,Dahl,Dörte,doerte@example.com,,,Paßwort\n"
     )
-    make_portal(directory / "portal.db", password)
+    make_portal(directory / "portal.db", PASSWORD_HASH)
 
     # The path is relative to a node's data directory, so that the data set is relocatable.
     admin.post("/system/setResolver", name="files", type="passwdresolver", fileName="%(here)s/../../users")

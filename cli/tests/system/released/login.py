@@ -4,9 +4,14 @@ import dataclasses
 import itertools
 from typing import Any
 
+from gateways.packets import ACCEPT
 from harness import otp
 from harness.client import Client
+from released.clients import Browser, challenge, radius
+from released.devices import LinotpApp, Passkey
 from released.servers import Servers
+
+RADIUS_PORT = 7680
 
 
 @dataclasses.dataclass
@@ -24,6 +29,8 @@ class Login:
     arguments: dict[str, Any] = dataclasses.field(default_factory=dict)
     # The expected result after a restore, if different. Backups contain no open challenges.
     restored: bool | None = None
+    # The application or device, if the login is more than a call of `/validate/check`.
+    via: dict[str, Any] = dataclasses.field(default_factory=dict)
 
     @property
     def is_repeatable(self) -> bool:
@@ -42,6 +49,17 @@ class Login:
             password += self.arguments["text"]
         elif self.way:
             password += otp.GENERATORS[self.way](**self.arguments)
+        match self.via:
+            case {"radius": secret}:
+                return radius(RADIUS_PORT, who["user"], password, secret=secret)[0] == ACCEPT
+            case {"oidc": secret, "sub": subject}:
+                return Browser(url).oidc_subject(who["user"], password, secret) == subject
+            case {"passkey_counter": counter}:
+                return Passkey(who["serial"]).log_in(client, password, counter)
+            case {"pairing_url": pairing_url}:
+                return LinotpApp(who["serial"], pairing_url).scan(client, challenge(client, pin=password, **who))
+            case {"key": key}:
+                client.headers["X-Tessera-Application-Key"] = key
         return client.accepted(**who, **{"pass": password})
 
 

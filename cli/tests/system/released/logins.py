@@ -121,7 +121,7 @@ def after(now: float, transactions: dict[str, str]) -> list[Login]:
         Login("locked", False, by_serial("LOCKED"), "", *hotp(0)),
         Login("disabled", False, by_serial("DISABLED"), "", *hotp(0)),
         Login("expired", False, by_serial("EXPIRED"), "", *hotp(0)),
-        Login("lost", False, by_serial("LOST"), "", *hotp(0)),
+        Login("lost", False, by_serial("LOST"), "", "hotp", {"seed": SEED_32, "counter": 0}),
         Login("the last of three successes", True, by_serial("LIMITED"), "", *hotp(2)),
         Login("a fourth", False, by_serial("LIMITED"), "", *hotp(3)),
         Login("resynchronised, used", False, by_serial("RESYNCED"), "", *hotp(51)),

@@ -4,6 +4,7 @@ Their ports are stored in the data. The ports are free because the test has its 
 """
 
 import base64
+import contextlib
 import email
 import email.policy
 import hashlib
@@ -15,6 +16,8 @@ import struct
 import threading
 import time
 import urllib.parse
+from collections.abc import Iterator
+from email.message import EmailMessage
 from http.server import BaseHTTPRequestHandler
 from typing import Any
 
@@ -30,10 +33,21 @@ AUTHORIZATION = "Basic " + base64.b64encode(b"otp:geheim").decode()
 MAX_DELAY_SECONDS = 8
 
 
-class Servers:
+@contextlib.contextmanager
+def serving(server: socketserver.BaseServer) -> Iterator[None]:
+    with server:
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+        try:
+            yield
+        finally:
+            server.shutdown()
+
+
+class Servers(contextlib.ExitStack):
     """A context manager that runs all mock servers."""
 
     def __init__(self) -> None:
+        super().__init__()
         self.messages: dict[str, list[str]] = {"sms": [], "email": [], "voice": []}
         self.right: dict[str, set[str]] = {"remote": set(), "radius": set(), "yubico": set()}
         # While cleared, messages wait at the SMS gateway.
@@ -48,25 +62,20 @@ class Servers:
                 return servers.answer(path, form, text, self.headers.get("Authorization", ""))
 
         class Mail(MailServer):
-            def on_message(self, message: str) -> None:
-                # Security notices arrive at any time and contain no OTP.
-                if "Token: " not in message:
-                    servers.messages["email"].append(message)
+            def on_message(self, message: EmailMessage) -> None:
+                text = message.get_body(("plain",)).get_content()
+                # Security notices and invitations arrive at any time and contain no OTP.
+                if "alice@" in message["To"] and "Token: " not in text:
+                    servers.messages["email"].append(text)
 
         class Radius(RadiusServer):
             def is_valid(self, password: str) -> bool:
                 return password in servers.right["radius"]
 
-        self.running = [TcpServer(("127.0.0.1", WEB), Web), TcpServer(("127.0.0.1", MAIL), Mail)]
-        self.running.append(socketserver.ThreadingUDPServer(("127.0.0.1", RADIUS), Radius))
-        for server in self.running:
-            threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.enter_context(serving(TcpServer(("127.0.0.1", WEB), Web)))
+        self.enter_context(serving(TcpServer(("127.0.0.1", MAIL), Mail)))
+        self.enter_context(serving(socketserver.ThreadingUDPServer(("127.0.0.1", RADIUS), Radius)))
         return self
-
-    def __exit__(self, *_: object) -> None:
-        for server in self.running:
-            server.shutdown()
-            server.server_close()
 
     def answer(self, path: str, form: dict[str, str], text: str, authorization: str) -> str:
         """Handles HTTP requests to the voice service, YubiCloud, the SMS gateway and a remote LinOTP server."""
@@ -105,15 +114,16 @@ class WebServer(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def answer(self, path: str, form: dict[str, str], text: str) -> str:
-        """Returns the response body."""
+        """Returns the response body, and may set `status`."""
         raise NotImplementedError
 
     def do_GET(self) -> None:
         path, _, query = self.path.partition("?")
         text = self.rfile.read(int(self.headers.get("Content-Length") or 0)).decode()
+        self.status = 200
         body = self.answer(path, dict(urllib.parse.parse_qsl(query or text, keep_blank_values=True)), text).encode()
         simulate_latency()
-        self.send_response(200)
+        self.send_response(self.status)
         self.send_header("Content-Type", "application/json" if body.startswith(b"{") else "text/plain")
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -139,8 +149,7 @@ def yubico_answer(form: dict[str, str], accepted: bool) -> str:
 class MailServer(socketserver.StreamRequestHandler):
     """Just enough SMTP for one message."""
 
-    def on_message(self, message: str) -> None:
-        """Called with the text of each message."""
+    def on_message(self, message: EmailMessage) -> None:
         raise NotImplementedError
 
     def send_line(self, text: str) -> None:
@@ -153,9 +162,8 @@ class MailServer(socketserver.StreamRequestHandler):
             if line.upper().startswith(b"DATA"):
                 self.send_line("354 go on")
                 content = b"".join(iter(self.rfile.readline, b".\r\n"))
-                message = email.message_from_bytes(content, policy=email.policy.default)
-                self.on_message(message.get_content())
-            self.send_line("250 good")
+                self.on_message(email.message_from_bytes(content, policy=email.policy.default))
+            self.send_line("550 5.1.1 unknown" if b"<bounce@" in line else "451 later" if b"<busy@" in line else "250 good")
 
 
 class RadiusServer(socketserver.BaseRequestHandler):

@@ -1,4 +1,4 @@
-"""The data set's tokens, covering every type and state."""
+"""The data set's tokens, in every state. `records.py` adds those that need a simulated device."""
 
 from typing import Any
 
@@ -38,6 +38,7 @@ UNDER_SECOND_KEY = [
     {"type": "ocra2", "serial": "OCRA", "otpkey": SEED_32, "ocrasuite": OCRA, "pin": "o"},
     {"type": "ocra2", "serial": "OCRA-COUNTER", "otpkey": SEED_32, "ocrasuite": OCRA_COUNTER, "pin": "o"},
     {"type": "sms", "serial": "SMS", "phone": "+49 170 111", "pin": "s"},
+    {"type": "sms", "serial": "TRANSIT", "phone": "+49 170 333", "pin": "s"},
     {"type": "email", "serial": "EMAIL", "email_address": "alice@example.com", "pin": "e"},
     {"type": "voice", "serial": "VOICE", "phone": "+49 170 222", "pin": "v"},
     {
@@ -59,7 +60,8 @@ UNDER_SECOND_KEY = [
     {"type": "hmac", "serial": "EXPIRED", "otpkey": SEED},
     {"type": "hmac", "serial": "RESYNCED", "otpkey": SEED},
     {"type": "hmac", "serial": "HALF-RESYNCED", "otpkey": SEED},
-    {"type": "hmac", "serial": "LOST", "otpkey": SEED, "user": "alice"},
+    # With the seed of `HOTP`, both would count as one lost device.
+    {"type": "hmac", "serial": "LOST", "otpkey": SEED_32, "user": "alice"},
     # The realms `branch` and `staff` share a resolver.
     {"type": "hmac", "serial": "SHARED", "otpkey": SEED, "user": "frieda", "realm": "staff"},
 ]

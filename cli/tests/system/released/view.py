@@ -1,14 +1,14 @@
 """Captures the cluster state visible to administrators, for comparison across versions."""
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from typing import Any
 
 from harness.client import Client
 
 
-def view(admin: Client) -> dict[str, Any]:
+def view(admin: Client, has_history: bool = True) -> dict[str, Any]:
     """Returns the state by section, excluding volatile values."""
-    seen: dict[str, Any] = {f"token {token['LinOtp.TokenSerialnumber']}": token for token in tokens(admin)}
+    seen = tokens(admin)
     seen["settings"] = admin.get("/system/getConfig")
     seen["realms"] = admin.get("/system/getRealms")
     for realm in seen["realms"]:
@@ -24,24 +24,37 @@ def view(admin: Client) -> dict[str, Any]:
         seen[f"{channel} providers"] = admin.get("/system/getProvider", type=channel)
     seen["administrators"] = {found["username"]: found for found in admin.get("/admins/list")}
     seen["API keys"] = {key["name"]: key for key in admin.get("/admins/keys")}
-    trail = admin.get("/api/v2/auditlog/", pageSize=1000, sortOrder="asc")
-    seen["audit trail"] = {str(row["id"]): row for row in trail["pageRecords"]}
+    if has_history:
+        seen["history"] = history(admin)
+        seen["configuration"] = admin.get("/system/config/export")
+        seen["roles"] = admin.get("/admins/roles")
+    seen["audit trail"] = audit_rows(admin)
     seen["reports"] = admin.get("/reporting/maximum", realms="*", status="total")
     nodes = admin.get("/cluster/status")["nodes"]
     seen["nodes"] = {str(node["id"]): {name: node[name] for name in ("raft_addr", "api_url", "voter")} for node in nodes}
     return seen
 
 
-def tokens(admin: Client) -> Iterator[dict[str, Any]]:
-    """Yields all tokens without their numeric IDs, which are not stable."""
-    page, pages = 1, 1
-    while page <= pages:
-        found = admin.get("/admin/show", pagesize=200, page=page)
-        pages = found["resultset"]["pages"]
-        for token in found["data"]:
-            del token["LinOtp.TokenId"]
-            yield token
-        page += 1
+def tokens(admin: Client, **options: str) -> dict[str, Any]:
+    """Returns a section for each token, without its numeric ID, which is not stable."""
+    found = admin.get("/admin/show", pagesize=200, **options)
+    assert found["resultset"]["pages"] == 1
+    for token in found["data"]:
+        del token["LinOtp.TokenId"]
+    return {f"token {token['LinOtp.TokenSerialnumber']}": token for token in found["data"]}
+
+
+def audit_rows(admin: Client) -> dict[str, Any]:
+    return {str(row["id"]): row for row in admin.get("/api/v2/auditlog/", pageSize=1000, sortOrder="asc")["pageRecords"]}
+
+
+def history(admin: Client) -> dict[str, Any]:
+    return {str(change["version"]): change for change in admin.get("/system/config/history", limit=200)["changes"]}
+
+
+def assert_unchanged(expected: dict[str, Any], found: Any, ignored: Container[str] = ()) -> None:
+    changes = list(differences({name: value for name, value in expected.items() if name not in ignored}, found))
+    assert not changes, "\n".join(changes)
 
 
 def differences(expected: Any, found: Any, section: str = "") -> Iterator[str]:
@@ -55,5 +68,5 @@ def differences(expected: Any, found: Any, section: str = "") -> Iterator[str]:
     elif isinstance(expected, list) and isinstance(found, list) and len(expected) == len(found):
         for number, (one, other) in enumerate(zip(expected, found, strict=True)):
             yield from differences(one, other, f"{section}/{number}")
-    elif expected != found:
+    elif expected != found or isinstance(expected, bool) != isinstance(found, bool):
         yield f"{section}: {expected!r} has become {found!r}"

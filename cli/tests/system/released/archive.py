@@ -1,0 +1,81 @@
+"""Finds, creates and opens what is frozen of a release."""
+
+import json
+import shutil
+import sys
+import time
+from pathlib import Path
+
+from harness.cluster import Cluster
+from harness.paths import PROGRAM
+from harness.process import attempt, run
+from harness.wait import wait_for
+from released.configuration import ADMIN_PASSWORD
+
+FROZEN = Path(__file__).with_name("frozen")
+
+
+def freeze(part, directory):
+    """Runs `make.py` as for a release, and returns the file."""
+    run(sys.executable, Path(__file__).with_name("make.py"), "--output", directory, "--only", part)
+    return directory / part
+
+
+def missing_lines(listing):
+    """Returns the lines of each release's listing that this one lacks."""
+    released = {line for file in FROZEN.glob(f"*/{listing.name}") for line in file.read_text().splitlines()}
+    assert released, f"no release has {listing.name}"
+    return sorted(released - set(listing.read_text().splitlines()))
+
+
+def unpack(release, directory):
+    """Extracts a release's data, and returns its `expected.json`."""
+    run("tar", "--extract", "--no-same-owner", "--file", release / "data.tar.gz", "--directory", directory)
+    expected = json.loads((directory / "expected.json").read_text())
+    assert time.time() > expected["made"], "the clock is wrong: the data set was created in the future"
+    return expected
+
+
+def stored_cluster(directory, **ports):
+    """Removes all certificates if any is about to expire. `tessera dev` then regenerates them."""
+    cluster = Cluster(directory / "cluster", 3, password=ADMIN_PASSWORD, **ports)
+    certificates = [cluster.ca, *(node.certificate for node in cluster.nodes)]
+    if any(attempt("openssl", "x509", "-noout", "-checkend", "86400", "-in", file).returncode for file in certificates):
+        for file in cluster.directory.rglob("*.pem"):
+            file.unlink()
+    return cluster
+
+
+def verify_backup(backup, cluster_key):
+    """Checks that every secret opens, and returns the report. `backup` is the file and the option that decrypts it."""
+    content = json.loads(run(PROGRAM, "backup", "verify", *backup, "--cluster-key", cluster_key, "--json"))
+    assert content["keys"] and all(key["opened"] for key in content["keys"]), content
+    return content
+
+
+def restored_cluster(backup, cluster_key, radius_port):
+    """Restores a backup to a new node, which is not started yet."""
+    cluster = Cluster(backup[0].with_name("restored"), port=7490, cluster_port=7590, password=ADMIN_PASSWORD)
+    # Only the user files, which the resolvers find by relative paths.
+    shutil.copytree(cluster_key.parent, cluster.directory, ignore=shutil.ignore_patterns("node*", "data", "*.pem", "*.key"))
+    cluster.create({"admin.password": None, "members": None, "radius.listen": f"127.0.0.1:{radius_port}"}).key.unlink()
+    if not verify_backup(backup, cluster_key)["included_keys"]:
+        shutil.copy(cluster_key, cluster.key)
+    cluster.tessera("backup", "restore", *backup, "--config", cluster.nodes[0].config)
+    return cluster
+
+
+def wait_for_upgrade(admin):
+    """Waits until the cluster uses the newest format that its nodes support."""
+
+    def is_upgraded():
+        status = admin.get("/cluster/status")
+        return all(node["supported_level"] == status["format_level"] for node in status["nodes"])
+
+    wait_for("the upgrade", is_upgraded)
+
+
+def check_consistency(cluster):
+    """Fails if two nodes differ or a row of the audit log was changed."""
+    cluster.tessera("cluster", "compare")
+    cluster.tessera("audit", "verify")

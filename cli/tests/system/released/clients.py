@@ -1,0 +1,115 @@
+"""The requests of gateways, browsers and administrators' scripts."""
+
+import html
+import json
+import re
+from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
+
+from gateways.packets import Request
+from harness import otp
+from harness.client import Client
+
+# These values are stored in the data.
+ORIGIN, CALLBACK = "https://otp.example.org", "https://wiki.example.org/callback"
+SECRET, OLD_SECRET = "Geheimnis-des-VPN-2026", "secret-of-the-old-switch"
+HOME, ABROAD, BLOCKED, WATCHED = "192.0.2.7", "198.51.100.7", "203.0.113.66", "203.0.113.77"
+LOGO = '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 8 8"><circle cx="4" cy="4" r="3"/></svg>'
+# The password `geheim`, hashed by crypt(3).
+PASSWORD_HASH = "$5$salt$6fJMAXmC4lPG9k9rwrM8yzXczDaxp7mD.bY7UH4/Hl2"
+
+
+def code(counter):
+    return otp.hotp(otp.SEED, counter)
+
+
+def passwd(names):
+    """Returns a passwd file with IDs from 1001."""
+    return "".join(
+        f"{name}:{PASSWORD_HASH}:{number}:100:{name.title()} Example,,,,{name}@example.com:/:/bin/sh\n"
+        for number, name in enumerate(names.split(), 1001)
+    )
+
+
+def log_in(client, user, password, source=None, **more):
+    return client.accepted(user=user, **{"pass": password}, **({"calling_station_id": source} if source else {}), **more)
+
+
+def use_token(client, serial, password, **more):
+    return client.accepted(serial=serial, **{"pass": password}, **more)
+
+
+def challenge(client, serial, pin, **more):
+    """Returns the details of a new challenge."""
+    assert not use_token(client, serial, pin, **more)
+    return client.detail
+
+
+def answer(client, issued, response):
+    return client.post("/validate/check_t", transactionid=issued["transactionid"], **{"pass": response})["value"]
+
+
+def radius(port, user, password, *attributes, secret=SECRET, source="127.0.0.1", signed=True):
+    """Returns the reply's code and attributes."""
+    kind, found = Request(secret, user, password, attributes, signed).send_to(("127.0.0.1", port), source)
+    return kind, dict(found)
+
+
+def admin_login_status(node, username, password, **more):
+    return node.client().send("POST", "/admin/login", {"username": username, "password": password, **more})[0]
+
+
+def error_of(client, path, **parameters):
+    """Returns the error of a POST request, or None."""
+    return json.loads(client.send("POST", path, parameters)[1])["result"].get("error")
+
+
+def set_policy(admin, name, scope, action, user="*", realm="office"):
+    admin.post("/system/setPolicy", name=name, scope=scope, action=action, realm=realm, user=user, client="", time="")
+
+
+def migrate(admin, kind, items):
+    head = 'Content-Disposition: form-data; name="file"; filename="items.json"'
+    body = f"--edge\r\n{head}\r\n\r\n{json.dumps(items)}\r\n--edge--\r\n".encode()
+    return admin.request("POST", f"/migration/{kind}", body, {"Content-Type": "multipart/form-data; boundary=edge"})
+
+
+def migrated_token(serial, realm, **more):
+    """Describes an HOTP token with the PIN `m`, whose next counter is 3."""
+    token = {"serial": serial, "token_type": "hmac", "description": "", "active": True, "seed": otp.SEED, "realms": [realm]}
+    return token | {"info": {}, "pin": {"plain": "m"}, "usage": {"next_counter": 3, "fail_count": 0, "time_shift": 0}} | more
+
+
+class Browser(Client):
+    """Submits forms with their hidden fields, and follows redirects within the server."""
+
+    def visit(self, path, form=None):
+        self.location = path.removeprefix(ORIGIN)
+        if not self.location.startswith("/"):
+            return self
+        with self.open("GET" if form is None else "POST", self.location, form or "") as reply:
+            self.page, target = reply.read().decode(), reply.headers["Location"]
+        return self.visit(target) if target else self
+
+    def submit(self, field, **typed):
+        """Submits the form that has this field."""
+        forms = [form for form in re.findall(r"(?s)<form\b.*?</form>", self.page) if f'name="{field}"' in form]
+        assert forms, f"no field {field} in {self.page}"
+        form, *inputs = (dict(re.findall(r'([\w-]+)="([^"]*)"', tag)) for tag in re.findall("<(?:form|input)[^>]*>", forms[0]))
+        hidden = {tag["name"]: html.unescape(tag.get("value", "")) for tag in inputs if tag.get("type") == "hidden"}
+        return self.visit(html.unescape(form.get("action", self.location)), hidden | typed)
+
+    def enroll(self, link):
+        """Enrolls an authenticator app through a one-time link, and returns its next OTP."""
+        seed = otp.seed_in(unquote(self.visit(link).submit("key").page))
+        self.submit("otp", otp=otp.totp(seed))
+        return otp.totp(seed, ahead=30)
+
+    def oidc_subject(self, user, password, secret):
+        """Signs in to the application `wiki`, and returns the user's `sub`."""
+        client = {"client_id": "wiki", "redirect_uri": CALLBACK}
+        self.visit(f"/oidc/authorize?response_type=code&scope=openid&{urlencode(client)}")
+        self.submit("password", username=user, password="geheim").submit("otp", otp=password)
+        assert self.location.startswith(CALLBACK), self.page
+        grant = {"grant_type": "authorization_code", "code": dict(parse_qsl(urlsplit(self.location).query))["code"]}
+        tokens = json.loads(self.send("POST", "/oidc/token", client | grant | {"client_secret": secret})[1])
+        return json.loads(Client(self.url.geturl(), key=tokens["access_token"]).text("/oidc/userinfo"))["sub"]

@@ -1,0 +1,32 @@
+"""Checks that a new data set has every kind of record, by the labels of `tessera backup verify`."""
+
+import re
+
+from harness.paths import REPOSITORY
+
+SOURCE = REPOSITORY / "node/src/backup/inspect.rs"
+# raft/tests/it/golden_format/ fixes the bytes of these.
+NOT_COVERED = {
+    "audit log gaps": "a gap requires every node to lose audit rows, and the data set has to show that none are lost",
+    "lists of setup tokens": "they require nodes with HTTPS, which `tessera dev` does not run",
+}
+# A count cannot tell these kinds apart. Add a kind here only once `records.py` creates it.
+SHARED_LABELS = {
+    "login protection records": {"FamiliarNetworks", "UnfamiliarFailures", "LockedAttempts", "SourceFailures", "SourceBlock"},
+    "configuration history records": {"ConfigHistory", "ConfigChange"},
+    "trust records": {"TokenTrust", "RequiredFactor"},
+    "records of the leavers job": {"Leavers", "LeaverMark"},
+    "migration records": {"MigratedToken", "MigratedAdmin", "MigratedPolicy", "LearnedLogins"},
+}
+
+
+def check_kinds(counts: dict[str, int]) -> None:
+    function = SOURCE.read_text().partition("fn record_label")[2].partition("\n}")[0]
+    labels: dict[str, set[str]] = {}
+    for pattern, label in re.findall(r'(?s)(.*?)=>[\s{]*"(.*?)"', function):
+        assert "Key::" in pattern, f"{SOURCE} must name each kind of `{label}`"
+        labels.setdefault(label, set()).update(re.findall(r"Key::(\w+)", pattern))
+    assert labels.keys() >= counts.keys() | NOT_COVERED.keys(), f"the program's labels are not those of {SOURCE}"
+    changed = [label for label, kinds in labels.items() if len(kinds) > 1 and kinds != SHARED_LABELS.get(label)]
+    missing = [label for label, kinds in labels.items() if counts.get(label, 0) < len(kinds) and label not in NOT_COVERED]
+    assert not changed + missing, f"the data set lacks some kinds of {changed + missing}; create them in records.py"
