@@ -7,7 +7,15 @@ import pytest
 
 from gateways.packets import ACCEPT, REJECT, STATE
 from harness.wait import TIMEOUT
-from released.archive import FROZEN, check_consistency, restored_cluster, stored_cluster, unpack, wait_for_upgrade
+from released.archive import (
+    FROZEN,
+    check_consistency,
+    check_upgrade_steps,
+    restored_cluster,
+    stored_cluster,
+    unpack,
+    wait_for_upgrade,
+)
 from released.clients import OLD_SECRET, SECRET, Browser, admin_login_status, challenge, code, log_in, radius, use_token
 from released.devices import LinotpApp, Passkey, U2fKey, approve_in_privacyidea_app
 from released.servers import TcpServer, WebServer, serving
@@ -133,6 +141,7 @@ def test_stored_cluster_opens_upgrades_and_restarts(expected, tmp_path):
         check_open_challenges(client, expected)
         check_sessions_and_links(cluster, expected)
         check_logins(admin, cluster.nodes[1], expected)
+        check_upgrade_steps(cluster, "0.2.0-level4", "pairing-urls", "passkey-origins", "globalprotect-address")
         check_consistency(cluster)
         cluster.stop()
 

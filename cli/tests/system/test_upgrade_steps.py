@@ -1,4 +1,4 @@
-"""`tessera doctor --upgrade` omits a step only if it cannot apply. test_released_data.py tests the version's detection."""
+"""`tessera doctor --upgrade` omits a step only if it cannot apply. The tests of released data cover the starting version."""
 
 import pytest
 

@@ -79,3 +79,12 @@ def check_consistency(cluster):
     """Fails if two nodes differ or a row of the audit log was changed."""
     cluster.tessera("cluster", "compare")
     cluster.tessera("audit", "verify")
+
+
+def check_upgrade_steps(cluster, version, *applicable):
+    """Checks that the doctor detects the starting version and these steps, and stops once they are reviewed."""
+    report = cluster.json("doctor", "--upgrade")
+    assert report["from"] == version
+    assert {step["id"] for step in report["steps"] if step["status"] == "applies"} >= set(applicable)
+    cluster.tessera("config", "set", "upgrade.reviewed_level", report["format_level"])
+    assert cluster.json("doctor", "--upgrade")["from"] is None
