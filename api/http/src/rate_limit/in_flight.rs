@@ -69,7 +69,7 @@ impl FailureLimiter {
                 Reservation::Granted(slot) => return Some(slot),
                 Reservation::OverLimit => return None,
                 Reservation::Busy(key, released) if queued_for == Some(key) => {
-                    Box::pin(released.notified()).await
+                    Box::pin(released.notified()).await;
                 }
                 Reservation::Busy(key, _) => {
                     drop(turn.take());

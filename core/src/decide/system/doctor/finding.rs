@@ -310,6 +310,7 @@ pub enum Certificate {
 impl Finding {
     /// Returns the finding's stable code, which scripts rely on.
     #[must_use]
+    #[expect(clippy::too_many_lines, reason = "a table of codes")]
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Login(LoginProblem::OneFactor(_)) => "client_one_factor",
