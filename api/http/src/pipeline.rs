@@ -144,7 +144,7 @@ async fn handle(
         return plain_page(StatusCode::BAD_REQUEST, INVALID_IDEMPOTENCY_KEY);
     };
     let begin = || throttle::begin(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
-    let (limit_state, mut limit_keys) = match throttle::admit(shared, begin).await {
+    let (limit_state, mut keys) = match throttle::admit(shared, begin).await {
         ControlFlow::Continue((limit_state, keys)) => (Arc::new(limit_state), keys),
         ControlFlow::Break(page) => return page,
     };
@@ -177,7 +177,8 @@ async fn handle(
         }
         return Box::pin(admin_auth::deny(&call, denied, errors)).await;
     }
-    if let Some(page) = throttle::throttle_caller(shared, &limit_state, &call.caller, &mut limit_keys).await {
+    let throttled = throttle::throttle_caller(shared, &limit_state, endpoint, &call.caller, &mut keys).await;
+    if let Some(page) = throttled {
         return page;
     }
     call.headers = parts.headers;
@@ -193,7 +194,7 @@ async fn handle(
         }
         Err(failure) => Box::pin(audit.error_reply(shared, failure, errors)).await,
     };
-    let reply = throttle::record_outcome(shared, limit_keys, &limit_state, reply.outcome).unwrap_or(reply);
+    let reply = throttle::record_outcome(shared, keys, &limit_state, reply.outcome).unwrap_or(reply);
     limit_state.wait_before_reply(shared, reply.outcome).await;
     admin_auth::refresh_session(shared, session.as_ref(), reply)
 }

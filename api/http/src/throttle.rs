@@ -225,6 +225,7 @@ fn rate_limit_reply(shared: &SharedState, keys: &[LimitKey]) -> Option<Reply> {
 pub(crate) async fn throttle_caller(
     shared: &SharedState,
     limit_state: &LimitState,
+    endpoint: &Endpoint,
     caller: &Caller,
     keys: &mut Vec<LimitKey>,
 ) -> Option<Reply> {
@@ -239,6 +240,10 @@ pub(crate) async fn throttle_caller(
         return None;
     }
     keys.push(caller_key);
+    // Elsewhere the caller may be a service account, whose users must not wait for each other.
+    if endpoint.metrics.path != "/tools/setPassword" {
+        return rate_limit_reply(shared, &[caller_key]);
+    }
     while !limit_state.reserve(shared, &[caller_key]).await {
         if let Some(reply) = rate_limit_reply(shared, &[caller_key]) {
             return Some(reply);

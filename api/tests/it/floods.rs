@@ -314,11 +314,9 @@ async fn simultaneous_guesses_stop_at_the_limit() {
     set_up(server).await;
     let bursts = [
         ("/validate/check", "user=alice&pass=wrong#", 2),
-        ("/validate/check", "user=user#&pass=wrong", 4),
         ("/validate/check_s", "serial=NONE&pass=wrong#", 2),
         ("/privacyidea/validate/check", "user=bob&pass=wrong#", 2),
         ("/admin/login", "username=nobody&password=wrong#", 2),
-        ("/admin/login", "username=user#&password=wrong", 4),
     ];
     for (host, (path, form, limit)) in (1..).zip(bursts) {
         let (began, from) = (Instant::now(), Ipv4Addr::new(192, 0, 2, host));

@@ -1,7 +1,7 @@
 //! Counts the logins that are still running. A failure is known only at a login's end, so a burst would pass the limit.
 //!
-//! No more logins run for a key than it has failures left. The others wait instead of being rejected, because the
-//! running ones may all succeed.
+//! No more logins run for a name or user than it has failures left. The others wait instead of being rejected, because
+//! the running ones may all succeed. Addresses are not counted, or one hanging directory would hold up all their users.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,10 +10,6 @@ use tessera_node::UserQueues;
 use tokio::sync::Notify;
 
 use super::{FailureLimiter, LimitKey, MICROS_PER_MINUTE};
-
-/// An address from which users log in may run this many logins until it reaches its limit. Otherwise a few guesses
-/// through a busy server would make its users log in one at a time. Any excess of failures lengthens its wait.
-const SHARED_ADDRESS_SLOTS: u64 = 256;
 
 type Counts = Arc<Mutex<BTreeMap<LimitKey, Running>>>;
 
@@ -60,7 +56,7 @@ enum Reservation {
 }
 
 impl FailureLimiter {
-    /// Waits until all keys can afford one more failure. Returns `None` once one of them has reached its limit.
+    /// Waits until the name and user can afford one more failure. Returns `None` once any key has reached its limit.
     pub(crate) async fn reserve(&self, keys: &[LimitKey]) -> Option<Slot> {
         let (mut queued_for, mut turn) = (None, None);
         loop {
@@ -88,17 +84,16 @@ impl FailureLimiter {
             if left == 0 {
                 return Reservation::OverLimit;
             }
-            let Some(running) = counts.get_mut(key).filter(|running| running.count >= left) else { continue };
-            let is_shared = matches!(key, LimitKey::Client(..))
-                && keys.first().is_some_and(|address| self.lookups.has_users(*address));
-            if !is_shared || running.count >= SHARED_ADDRESS_SLOTS {
+            if let Some(running) = counts.get_mut(key).filter(|running| running.count >= left) {
                 return Reservation::Busy(*key, Arc::clone(running.released.get_or_insert_default()));
             }
         }
-        for key in keys {
+        let keys: Vec<LimitKey> =
+            keys.iter().copied().filter(|key| !matches!(key, LimitKey::Client(..))).collect();
+        for key in &keys {
             counts.entry(*key).or_default().count += 1;
         }
-        Reservation::Granted(Slot { counts: Arc::clone(&self.in_flight.counts), keys: keys.to_vec() })
+        Reservation::Granted(Slot { counts: Arc::clone(&self.in_flight.counts), keys })
     }
 
     /// Returns `None` if the key has no limit, and 0 exactly when [`Self::retry_after`] reports the key.
@@ -142,22 +137,31 @@ mod tests {
 
     #[tokio::test]
     async fn a_burst_stops_at_the_limit_only_if_it_fails() {
-        for (keys, allowed) in [(&ALICE[..], 1), (&[ADDRESS][..], 2)] {
-            let limiter = limiter();
-            assert_eq!(burst(&limiter, keys, false).await, 300);
-            assert_eq!(burst(&limiter, keys, true).await, allowed);
-            assert!(limiter.in_flight.counts.lock().unwrap().is_empty());
+        let limiter = limiter();
+        assert_eq!(burst(&limiter, &ALICE, false).await, 300);
+        assert_eq!(burst(&limiter, &ALICE, true).await, 1);
+        assert!(limiter.in_flight.counts.lock().unwrap().is_empty());
+    }
+
+    #[test]
+    fn no_login_waits_for_its_address_or_network() {
+        let limiter = limiter();
+        for client in ["192.0.2.1", "2001:db8::1"] {
+            let keys = limiter.client_keys(client);
+            let slots: Vec<_> = (0..300).map(|_| limiter.reserve(&keys).now_or_never().flatten()).collect();
+            assert!(slots.iter().all(Option::is_some), "{client}");
+            drop(slots);
         }
     }
 
     #[test]
-    fn an_address_with_users_runs_many_logins_but_a_name_does_not() {
-        let limiter = limiter();
-        limiter.record_login(&[ADDRESS]);
-        for (keys, allowed) in [(&ALICE[..], 1), (&[ADDRESS][..], 256)] {
-            let slots: Vec<_> = (0..300).filter_map(|_| limiter.reserve(keys).now_or_never()).collect();
-            assert_eq!(slots.iter().flatten().count(), allowed);
+    fn excess_failures_lengthen_the_wait() {
+        let limiter = FailureLimiter::new(Limits::default());
+        for _ in 0..1000 {
+            limiter.record_failure_at(&[ADDRESS], &[], 0);
         }
+        // At ten a second, 400 excess failures and the next attempt take 40.1 seconds.
+        assert_eq!(limiter.retry_after_at(&[ADDRESS], 0).unwrap().1.as_millis(), 40_100);
     }
 
     #[test]

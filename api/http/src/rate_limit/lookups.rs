@@ -29,10 +29,6 @@ impl Lookups {
         clients.with_users.insert(client);
     }
 
-    pub(super) fn has_users(&self, client: LimitKey) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).with_users.contains(&client)
-    }
-
     /// Counts a lookup against the client's widest network. Returns true if it is allowed.
     pub(super) fn claim(&self, client: LimitKey, network: LimitKey, minute: u64) -> bool {
         let mut clients = self.0.lock().unwrap_or_else(PoisonError::into_inner);
