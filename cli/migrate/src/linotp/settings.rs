@@ -64,7 +64,10 @@ pub(super) fn translate(
     for (key, value) in installation.settings_under("") {
         let group = key.split('.').next().unwrap_or(key);
         let is_resolver = group.ends_with("resolver") && settings::find(key).is_none();
-        if is_resolver || NON_SETTING_PREFIXES.split(' ').any(|other| other == group) {
+        if is_resolver
+            || key == settings::REVIEWED_LEVEL_KEY
+            || NON_SETTING_PREFIXES.split(' ').any(|other| other == group)
+        {
             continue;
         }
         plan.add_setting(key, value, secret_keys.contains(key) || is_key_pair_setting(key));

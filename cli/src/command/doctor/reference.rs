@@ -28,7 +28,8 @@ With `--json`, the report has `from` (null if no upgrade awaits review), `to`, `
 
 Until the last node is upgraded, the active format level identifies the starting version. The cluster then records that
 level, and backups keep the record. Restoring an older version's backup counts as an upgrade. The doctor starts from the
-oldest upgrade that `upgrade.reviewed_level` does not cover.
+recorded level, or from `upgrade.reviewed_level` if that is higher. This setting cannot exceed the active level, and is
+not part of configuration files or rollbacks.
 
 Versions before 0.3.0 kept no such record. For example, if you went from 0.1.0 to 0.2.0 without following the steps,
 pass `--from 0.1.0`.

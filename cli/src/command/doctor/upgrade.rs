@@ -120,14 +120,19 @@ pub(super) async fn report(
 /// Returns the format level that the unreviewed upgrade starts from, if there is one.
 async fn starting_level(client: &Client, active: Option<u32>) -> anyhow::Result<Option<u32>> {
     let active = active.context("the server reports no format level")?;
+    let code = Finding::UpgradeSteps(active).code();
     if active < RECORDED_RISES_LEVEL {
-        // A new cluster stays at level 1 until all its members answer, but is marked as reviewed.
-        let is_new =
-            active == 1 && client.config_entry(REVIEWED_LEVEL_KEY).await? == Some(FORMAT_LEVEL.to_string());
+        // A new cluster stays at level 1 until all its members answer, but is marked as reviewed. Its doctor must agree,
+        // because 0.1.0 stores any value.
+        let is_new = active == 1
+            && client.config_entry(REVIEWED_LEVEL_KEY).await? == Some(FORMAT_LEVEL.to_string())
+            && client
+                .doctor()
+                .await
+                .is_ok_and(|report| report.findings.iter().all(|finding| finding.code != code));
         return Ok((!is_new).then_some(active));
     }
     let findings = client.doctor().await?.findings;
-    let code = Finding::UpgradeSteps(active).code();
     let Some(finding) = findings.iter().find(|finding| finding.code == code) else {
         return Ok((active < FORMAT_LEVEL).then_some(active));
     };

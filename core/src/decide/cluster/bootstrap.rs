@@ -10,10 +10,10 @@ use crate::decide::admins::session::{SIGNING_KEY_NAME, cluster_secret};
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decision::Stop;
-use crate::record::{FORMAT_LEVEL, Key, RealmV1, Record, ResolverKind, ResolverV1};
+use crate::record::{Key, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Keyring, SealError, SecretText};
-use crate::settings::{REVIEWED_LEVEL_KEY, TABLE};
+use crate::settings::TABLE;
 use crate::state::StateRead;
 use crate::user::{RealmName, ResolverName};
 
@@ -59,8 +59,7 @@ impl Request for Bootstrap {
                 data_migration::mark_all_migrations_complete(cx);
             }
         } else {
-            // The level rises once all members answer, which must not look like an upgrade.
-            set_plaintext_setting(cx, REVIEWED_LEVEL_KEY, &FORMAT_LEVEL.to_string());
+            super::format_upgrade::mark_new_cluster(cx);
         }
         for (key, value) in
             TABLE.iter().filter_map(|spec| Some((spec.key, spec.initial?))).chain(LINOTP_ENTRIES)

@@ -18,7 +18,6 @@ use crate::record::IndexKey;
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::secret::SecretText;
 use crate::settings;
-use crate::settings::REVIEWED_LEVEL_KEY;
 use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 
 /// Returns the whole configuration, with secrets masked.
@@ -114,8 +113,8 @@ fn defines_role(id: &ItemId, item: &Item) -> bool {
 /// Returns true for items that exist without anyone having defined them.
 fn is_built_in(id: &ItemId) -> bool {
     let name = id.name.as_str();
-    let is_automatic = [NAME_KEY, HIDE_CHECKLIST_KEY, REVIEWED_LEVEL_KEY].contains(&name)
-        || LegacyProviderKey::parse(name).is_some();
+    let is_automatic =
+        [NAME_KEY, HIDE_CHECKLIST_KEY].contains(&name) || LegacyProviderKey::parse(name).is_some();
     id.selects_default()
         || (id.kind == Kind::Setting && is_automatic)
         || (id.kind == Kind::Realm && name == ADMIN_REALM)

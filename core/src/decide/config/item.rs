@@ -11,7 +11,7 @@ use crate::configuration::fields::resolver::implied_values;
 use crate::decision::Refusal;
 use crate::record::{Channel, Key, ResolverKind};
 use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER};
-use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, parse_bool};
+use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, REVIEWED_LEVEL_KEY, parse_bool};
 
 /// The history stores the names of the variants, so never rename one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -111,10 +111,11 @@ impl ItemId {
     /// example, stop working without their partition's keys.
     pub(super) fn is_internal(&self) -> bool {
         let name = self.name.as_str();
-        let is_internal_setting = [MODIFIED_KEY, "sql_data_model_version", "license", "license_duration"]
-            .contains(&name)
-            || name.starts_with("SecretKey.Partition.")
-            || name.starts_with("PublicKey.Partition.");
+        let is_internal_setting =
+            [MODIFIED_KEY, REVIEWED_LEVEL_KEY, "sql_data_model_version", "license", "license_duration"]
+                .contains(&name)
+                || name.starts_with("SecretKey.Partition.")
+                || name.starts_with("PublicKey.Partition.");
         (self.kind == Kind::Setting && is_internal_setting)
             || (self.kind == Kind::Resolver && name == LOCAL_ADMIN_RESOLVER)
     }

@@ -20,9 +20,8 @@ use crate::policy::role::Holder;
 use crate::policy::{Identity, Policy, PolicyChanges, Scope};
 use crate::record::{Key, RealmV1, Record};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use crate::settings::MODIFIED_KEY;
-use crate::settings::REVIEWED_LEVEL_KEY;
 use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY, is_branding_key};
+use crate::settings::{MODIFIED_KEY, REVIEWED_LEVEL_KEY};
 use crate::user::UserEntry;
 
 /// `right` is the access to the configuration that the request needs.

@@ -8,7 +8,8 @@ use crate::decide::stored::settings::{mark_modified, remove_setting};
 use crate::settings::masking::{mask, unmask};
 use crate::settings::security::REJECT_OTHER_CLIENTS;
 use crate::settings::{
-    branding, check, is_always_secret, needs_plaintext, parse_switch, stored_key, stored_value,
+    REVIEWED_LEVEL_KEY, branding, check, is_always_secret, needs_plaintext, parse_switch, stored_key,
+    stored_value,
 };
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -195,6 +196,12 @@ impl Entry<'_> {
             if self.is_secret() && needs_plaintext(self.key) {
                 return Err(Refusal::invalid(self.key, "this setting cannot be stored encrypted").into());
             }
+        }
+        if key == REVIEWED_LEVEL_KEY
+            && value != stored
+            && value.trim().parse::<u32>().is_ok_and(|level| level > format_level(cx))
+        {
+            return Err(Refusal::invalid(self.key, "the cluster has not reached this format level").into());
         }
         let is_iana_zone =
             key == TIME_ZONE_KEY && Zone::parse(&value).is_some_and(|zone| zone.iana_name().is_some());
