@@ -59,7 +59,6 @@ def test_steps_follow_the_configuration_and_quote_no_values(cluster, tmp_path):
     for name, found in {
         "forwarded-logins": "policy old",
         "false-values": "policy no",
-        "checkstatus-logins": "policy all",
         "shared-token-rights": "policy all",
         "motp-aegis": "motp tokens",
         "password-hashes": "resolver staff",
@@ -74,6 +73,21 @@ def test_steps_follow_the_configuration_and_quote_no_values(cluster, tmp_path):
     for name in ("vonage-numbers", "ldap-account-states", "authorize-all-logins", "syslog-framing"):
         assert after[name]["status"] == "not_applicable", name
     assert SECRET not in str(after)
+
+
+def test_steps_cover_permissions_that_no_policy_names(cluster):
+    admin = cluster.administrator()
+    for action, active, found in [
+        ("show", False, ["no active admin policy"]),
+        ("show", True, []),
+        ("*", True, ["policy desk"]),
+    ]:
+        admin.post("/system/setPolicy", name="desk", scope="admin", action=action, realm="*", user="*", active=str(active))
+        listed = steps(cluster)
+        assert listed["checkstatus-logins"]["found"] == listed["trigger-challenge-right"]["found"] == found
+        assert listed["role-holders"]["status"] == "not_applicable"
+    cluster.tessera("admin", "role", "set", "admin", "--role=owner")
+    assert steps(cluster)["role-holders"]["status"] == "applies"
 
 
 def test_steps_stay_listed_if_the_caller_cannot_read_their_data(cluster):

@@ -19,6 +19,9 @@ use super::inventory::{Inventory, Known};
 pub(super) enum Condition {
     Action(String),
     Scope(String),
+    /// The scope has no active policy, so every administrator has its permissions.
+    OpenScope(String),
+    Role,
     FalseAction,
     /// The setting has any stored value.
     Setting(String),
@@ -30,6 +33,7 @@ pub(super) enum Condition {
     AnyResolver,
     Provider(String),
     SmsProvider,
+    VoiceProvider,
     AnyProvider,
     Token(String),
     RadiusClient,
@@ -47,6 +51,12 @@ impl Condition {
                 has_item(policy, |key, _| key.eq_ignore_ascii_case(name) || (key == "*" && is_in_scope))
             }),
             Self::Scope(name) => policies(cluster, |policy| policy.scope.eq_ignore_ascii_case(name)),
+            Self::OpenScope(name) => {
+                let is_open =
+                    !cluster.policies.as_ref()?.iter().any(|policy| policy.active && policy.scope == *name);
+                Ok(is_open.then(|| format!("no active {name} policy")).into_iter().collect())
+            }
+            Self::Role => policies(cluster, |policy| policy.name.starts_with("role_")),
             Self::FalseAction => policies(cluster, |policy| has_item(policy, |_, value| value.is_false())),
             Self::Setting(key) => setting(cluster, key, |value| value.is_some()),
             Self::SettingOn(key) => setting(cluster, key, |value| value.is_some_and(|text| text != "False")),
@@ -61,6 +71,9 @@ impl Condition {
             }),
             Self::SmsProvider => select("provider", &cluster.providers, |(channel, one)| {
                 (*channel == Channel::Sms).then_some(&one.name)
+            }),
+            Self::VoiceProvider => select("provider", &cluster.providers, |(channel, one)| {
+                (*channel == Channel::Voice).then_some(&one.name)
             }),
             Self::AnyProvider => select("provider", &cluster.providers, |(_, one)| Some(&one.name)),
             Self::Token(name) => {
@@ -81,7 +94,7 @@ impl Condition {
     pub(super) fn is_valid(&self) -> bool {
         match self {
             Self::Action(name) => Scope::ALL.into_iter().any(|scope| defines(scope, name)),
-            Self::Scope(name) => Scope::find(name).is_some(),
+            Self::Scope(name) | Self::OpenScope(name) => Scope::find(name).is_some(),
             Self::Setting(key) | Self::SettingOn(key) | Self::SettingOff(key) => {
                 tessera_core::settings::find(key).is_some()
             }
@@ -93,7 +106,9 @@ impl Condition {
                 .any(|channel| ProviderClass::find(channel, class).is_some()),
             Self::Token(name) => tessera_core::record::TokenType::find(name).is_some(),
             Self::FalseAction
+            | Self::Role
             | Self::AnyResolver
+            | Self::VoiceProvider
             | Self::SmsProvider
             | Self::AnyProvider
             | Self::RadiusClient
@@ -108,6 +123,8 @@ impl fmt::Display for Condition {
         match self {
             Self::Action(name) => write!(f, "a policy has `{name}`"),
             Self::Scope(name) => write!(f, "a policy has the scope `{name}`"),
+            Self::OpenScope(name) => write!(f, "no active policy has the scope `{name}`"),
+            Self::Role => f.write_str("you have assigned a role"),
             Self::FalseAction => f.write_str("a policy has a false value"),
             Self::Setting(key) => write!(f, "`{key}` is set"),
             Self::SettingOn(key) => write!(f, "`{key}` is on"),
@@ -116,6 +133,7 @@ impl fmt::Display for Condition {
             Self::AnyResolver => f.write_str("you have a resolver"),
             Self::Provider(class) => write!(f, "a provider has the class `{class}`"),
             Self::SmsProvider => f.write_str("you have an SMS provider"),
+            Self::VoiceProvider => f.write_str("you have a voice provider"),
             Self::AnyProvider => f.write_str("you have a provider"),
             Self::Token(name) => write!(f, "you have `{name}` tokens"),
             Self::RadiusClient => f.write_str("you have a RADIUS client"),
