@@ -310,25 +310,9 @@ pub enum Certificate {
 impl Finding {
     /// Returns the finding's stable code, which scripts rely on.
     #[must_use]
-    #[expect(clippy::too_many_lines, reason = "a table of codes")]
     pub const fn code(&self) -> &'static str {
         match self {
-            Self::Login(LoginProblem::OneFactor(_)) => "client_one_factor",
-            Self::Login(LoginProblem::FactorsUnchecked { .. }) => "client_factors_unchecked",
-            Self::Login(LoginProblem::RealmShutOut { .. }) => "realm_shut_out",
-            Self::Login(LoginProblem::MatchesNobody { .. }) => "policy_matches_nobody",
-            Self::Login(LoginProblem::IgnoredExclusion(_)) => "policy_exclusion_ignored",
-            Self::Login(LoginProblem::Unchecked(_)) => "logins_unchecked",
-            Self::Login(LoginProblem::GracePeriod { .. }) => "application_grace_period",
-            Self::Login(LoginProblem::EmptyGroup { .. }) => "application_group_empty",
-            Self::Login(LoginProblem::RenamedGroup { .. }) => "oidc_group_renamed",
-            Self::Login(LoginProblem::NoConnection(_)) => "application_without_connection",
-            Self::Login(LoginProblem::Issuer(_, IssuerProblem::Missing)) => "oidc_issuer_missing",
-            Self::Login(LoginProblem::Issuer(_, IssuerProblem::Changed { .. })) => "oidc_issuer_changed",
-            Self::Login(LoginProblem::Issuer(_, IssuerProblem::PasskeyDomain(_))) => "oidc_passkey_domain",
-            Self::Login(LoginProblem::Issuer(_, IssuerProblem::ReusableUserIds(_))) => "oidc_user_ids",
-            Self::Login(LoginProblem::NoOneTapPush(_)) => "application_push_confirmation",
-            Self::Login(LoginProblem::Autoenrollment { .. }) => "application_autoenrollment",
+            Self::Login(problem) => problem.code(),
             Self::PassOnUserNotFound => "pass_on_user_not_found",
             Self::PassOnUserNoToken => "pass_on_user_no_token",
             Self::UnreadableSetting { .. } => "setting_unreadable",
@@ -432,6 +416,29 @@ impl Finding {
             | Self::NodesUnreachable(_) => false,
         };
         if is_serious { Severity::Serious } else { Severity::Warning }
+    }
+}
+
+impl LoginProblem {
+    const fn code(&self) -> &'static str {
+        match self {
+            Self::OneFactor(_) => "client_one_factor",
+            Self::FactorsUnchecked { .. } => "client_factors_unchecked",
+            Self::RealmShutOut { .. } => "realm_shut_out",
+            Self::MatchesNobody { .. } => "policy_matches_nobody",
+            Self::IgnoredExclusion(_) => "policy_exclusion_ignored",
+            Self::Unchecked(_) => "logins_unchecked",
+            Self::GracePeriod { .. } => "application_grace_period",
+            Self::EmptyGroup { .. } => "application_group_empty",
+            Self::RenamedGroup { .. } => "oidc_group_renamed",
+            Self::NoConnection(_) => "application_without_connection",
+            Self::Issuer(_, IssuerProblem::Missing) => "oidc_issuer_missing",
+            Self::Issuer(_, IssuerProblem::Changed { .. }) => "oidc_issuer_changed",
+            Self::Issuer(_, IssuerProblem::PasskeyDomain(_)) => "oidc_passkey_domain",
+            Self::Issuer(_, IssuerProblem::ReusableUserIds(_)) => "oidc_user_ids",
+            Self::NoOneTapPush(_) => "application_push_confirmation",
+            Self::Autoenrollment { .. } => "application_autoenrollment",
+        }
     }
 }
 
