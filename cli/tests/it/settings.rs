@@ -1,7 +1,7 @@
 //! Tests that every way of writing a setting validates it, and what `tessera config set` prints.
 
 use serde_json::{Value, json};
-use tessera_core::settings::{TABLE, ValueType};
+use tessera_core::settings::{REVIEWED_LEVEL_KEY, TABLE, ValueType};
 
 use crate::dev::PASSWORD;
 use crate::dev_cluster::DevCluster;
@@ -28,7 +28,8 @@ fn typed_keys() -> Vec<&'static str> {
         "prefer_first_resolver.office",
         "branding.accent",
     ];
-    rows.map(|spec| spec.key).chain(others).collect()
+    // Files and migrations never carry the reviewed level, whatever its value.
+    rows.map(|spec| spec.key).filter(|key| *key != REVIEWED_LEVEL_KEY).chain(others).collect()
 }
 
 /// Signs in, and returns a function that posts a form and returns the reply's body.
@@ -105,6 +106,7 @@ async fn nonsense_is_rejected_for_every_setting_by_every_route() {
             format!("REPLACE INTO Config (Key, Value, Type) VALUES ('{prefixed}', '{NONSENSE}', 'text')");
         old_server.execute(&row).await;
     }
+    assert!(post("/system/setConfig", &[(REVIEWED_LEVEL_KEY, NONSENSE)]).await.contains("expected"));
     assert_eq!(client.config().await.unwrap(), before);
 
     let mut plan = old_server.read().await;
