@@ -46,7 +46,7 @@ use tracing::Span;
 use self::contention::{HeldQueues, is_caused_by_guesses};
 use self::job::Job;
 use self::list_permits::{ListLimiter, ListPermits};
-use self::slow_questions::{extra_time, is_failed_hash};
+use self::slow_questions::{extra_time, is_failed_hash, sends_credential};
 use self::user_queue::UserQueues;
 use crate::keys::entropy::{self, NoEntropy};
 use crate::keys::jose::SigningError;
@@ -201,6 +201,8 @@ struct RequestState {
     commit_reserve: Duration,
     /// How much the deadline has been extended to allow for slow external queries.
     extension: Duration,
+    /// Time spent behind the user's other requests, until it is added to the deadline.
+    queued: Duration,
     answers: Vec<(Question, Answer)>,
     permits: ListPermits,
     /// Whether an earlier attempt produced a transaction that the log does not accept.
@@ -213,6 +215,7 @@ impl RequestState {
             deadline: Instant::now() + max_wait,
             commit_reserve: COMMIT_RESERVE.min(max_wait / 10),
             extension: Duration::ZERO,
+            queued: Duration::ZERO,
             answers: Vec::new(),
             permits: ListPermits::default(),
             is_too_large: false,
@@ -224,6 +227,10 @@ impl RequestState {
         let needed = questions.iter().map(extra_time).fold(self.extension, Duration::max);
         self.deadline += needed - self.extension;
         self.extension = needed;
+        // A guess that is sent without time for its answer would look like an outage, and count as no failure.
+        if questions.iter().any(sends_credential) {
+            self.deadline += std::mem::take(&mut self.queued);
+        }
     }
 
     fn answer_deadline(&self) -> Instant {
@@ -343,7 +350,11 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         lazy_timeout_at(deadline, pin!(self.store.wait_for_time()))
             .await
             .map_err(|_| RunError::Unavailable)?;
-        let mut queues = self.enter_queue(job.request.queue_key(), deadline).await?;
+        let queued_at = Instant::now();
+        // A request that would get its turn too late for a lookup is busy, and must not blame the resolver.
+        let last_turn = progress.answer_deadline() - progress.commit_reserve;
+        let mut queues = self.enter_queue(job.request.queue_key(), last_turn).await?;
+        progress.queued = queued_at.elapsed();
         let mut state = if job.meta.needs_read_barrier {
             Box::pin(self.latest_state(deadline)).await?
         } else {

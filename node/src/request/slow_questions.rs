@@ -30,6 +30,14 @@ pub(super) fn extra_time(question: &Question) -> Duration {
     }
 }
 
+/// Returns true if a question may let another server judge a password or an OTP.
+pub(super) const fn sends_credential(question: &Question) -> bool {
+    matches!(
+        question,
+        Question::ForwardLogin { .. } | Question::ValidateYubico { .. } | Question::CheckPassword { .. }
+    )
+}
+
 /// Returns true if this node was too busy to hash an administrator's password, which says nothing about the password.
 pub(super) const fn is_failed_hash(answered: &(Question, Answer)) -> bool {
     matches!(

@@ -100,6 +100,7 @@ impl Replica for MockStore {
 struct MockConnectors {
     calls: AtomicUsize,
     unresponsive: bool,
+    delay: Option<Duration>,
     /// If set, answers are held back until enough pending questions have reached this barrier.
     barrier: Option<Barrier>,
 }
@@ -113,6 +114,9 @@ impl ExternalServices for MockConnectors {
         let is_down = matches!(question, Question::ForwardLogin { login, .. } if login.user == OUTAGE_USER);
         if self.unresponsive || is_down {
             std::future::pending::<()>().await;
+        }
+        if let Some(delay) = self.delay {
+            sleep(delay).await;
         }
         if let Some(barrier) = &self.barrier {
             barrier.wait().await;
@@ -336,6 +340,46 @@ async fn hash_timeout_is_not_a_wrong_password() {
     assert!(matches!(runner.run(&HashProbe, Caller::default()).await, Err(RunError::Busy)));
 }
 
+fn forward(user: &str, timeout_seconds: Option<u64>) -> Question {
+    let login = ForwardedLogin {
+        client: None,
+        user: user.to_owned(),
+        pass: SecretText::from("x"),
+        transaction: None,
+        parameters: Vec::new(),
+        timeout_seconds,
+        http: Default::default(),
+    };
+    Question::ForwardLogin { servers: Vec::new(), login: Box::new(login) }
+}
+
+/// Forwards a login after the same user's earlier ones, and replies with whether it got a verdict.
+struct QueuedForward;
+
+impl Request for QueuedForward {
+    type Reply = bool;
+
+    fn queue_key(&self) -> Option<String> {
+        Some("eva".to_owned())
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
+        cx.ask(forward("eva", None)).map(|answer| matches!(answer, Answer::Verdict(_)))
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_queued_login_gets_its_verdict_or_is_not_sent() {
+    let mut runner = runner(MockStore::new((0..20).map(|_| committed())));
+    runner.connectors.delay = Some(Duration::from_secs(3));
+    let results =
+        futures::future::join_all((0..20).map(|_| runner.run(&QueuedForward, Caller::default()))).await;
+    // Within the five seconds of a request, turns come after 0 and 3 seconds.
+    assert!(matches!(results[..2], [Ok(Ok(true)), Ok(Ok(true))]), "{results:?}");
+    assert!(results[2..].iter().all(|result| matches!(result, Err(RunError::Busy))), "{results:?}");
+    assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), 2);
+}
+
 /// A request that needs an answer from either of two servers, the first of which is down.
 struct FailoverRequest;
 
@@ -343,20 +387,8 @@ impl Request for FailoverRequest {
     type Reply = usize;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<usize, Stop> {
-        let server = |user: &str| Question::ForwardLogin {
-            servers: Vec::new(),
-            login: Box::new(ForwardedLogin {
-                client: None,
-                user: user.to_owned(),
-                pass: SecretText::from("x"),
-                transaction: None,
-                parameters: Vec::new(),
-                timeout_seconds: None,
-                http: Default::default(),
-            }),
-        };
         if cx.facts.answers.is_empty() {
-            cx.ask_all(vec![server(OUTAGE_USER), server("eva")])?;
+            cx.ask_all(vec![forward(OUTAGE_USER, None), forward("eva", None)])?;
         }
         Ok(cx.facts.answers.len())
     }
@@ -376,16 +408,7 @@ impl Request for SlowForward {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let login = ForwardedLogin {
-            client: None,
-            user: OUTAGE_USER.to_owned(),
-            pass: SecretText::from("x"),
-            transaction: None,
-            parameters: Vec::new(),
-            timeout_seconds: Some(15),
-            http: Default::default(),
-        };
-        cx.ask(Question::ForwardLogin { servers: Vec::new(), login: Box::new(login) }).map(drop)
+        cx.ask(forward(OUTAGE_USER, Some(15))).map(drop)
     }
 }
 
