@@ -37,7 +37,7 @@ use crate::reply::{Reply, ReplyOutcome, accepts_problem, plain_page};
 use crate::request_id::{self, RequestId};
 use crate::selfservice_cookie::UserCookie;
 use crate::state::SharedState;
-use crate::throttle::{self, RejectionDelay, address_sources};
+use crate::throttle::{self, Attempt, address_sources};
 use crate::timeout::RequestTimeout;
 
 /// The log target for requests and their spans. Operators refer to it in filters.
@@ -148,9 +148,6 @@ async fn handle(
         ControlFlow::Continue((limit_state, keys)) => (Arc::new(limit_state), keys),
         ControlFlow::Break(page) => return page,
     };
-    if let Some(delay) = RejectionDelay::for_request(endpoint, &params) {
-        limit_state.delay_rejection(delay);
-    }
     let mut call = Call {
         shared: shared.clone(),
         user_cookie: UserCookie::read(&shared.settings, &parts, &params),
@@ -181,6 +178,7 @@ async fn handle(
     if let Some(page) = throttled {
         return page;
     }
+    let _attempt = Attempt::start(&shared.failure_limiter, &limit_state, endpoint, &call.params);
     call.headers = parts.headers;
     let (session, audit) = (call.session.clone(), FailureContext::capture(&call, endpoint));
     let handler_result = match prepare(&mut call, endpoint).await {

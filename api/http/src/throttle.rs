@@ -1,6 +1,7 @@
 //! Applies rate limits twice: before a request runs, based on its parameters, and again once the login subject and the
 //! request's writes are known (see the `guarded` submodule).
 
+mod attempt;
 pub mod guarded;
 mod rejection_delay;
 
@@ -20,6 +21,7 @@ use tessera_core::decision::facts::Caller;
 use tessera_core::record::EntryPoint;
 use tessera_core::user::{Owner, UserId};
 
+pub(crate) use self::attempt::Attempt;
 pub use self::rejection_delay::RejectionDelay;
 use crate::client_address::AddressSources;
 use crate::endpoint::Endpoint;

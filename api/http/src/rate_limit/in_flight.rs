@@ -30,7 +30,7 @@ struct Running {
 #[derive(Debug)]
 pub(crate) struct Slot {
     counts: Counts,
-    keys: Vec<LimitKey>,
+    pub(crate) keys: Vec<LimitKey>,
 }
 
 impl Drop for Slot {
