@@ -11,6 +11,10 @@ jobs:
   tests:
     uses: ./.github/workflows/tests.yml
 
+  advisories:
+    uses: ./.github/workflows/tier.yml
+    with: { tier: advisories }
+
   build:
     strategy:
       matrix:
@@ -31,8 +35,8 @@ jobs:
         with: { init-shell: none }
       - run: .ci/hosted prepare
       - run: .ci/hosted import-key
-        if: vars.TESSERA_SIGNING_KEY != ''
         env:
+          TESSERA_SIGNING_KEY: ${{ vars.TESSERA_SIGNING_KEY }}
           PRIVATE_KEY: ${{ secrets.TESSERA_PRIVATE_KEY }}
       - run: deploy/release/build
         env:
@@ -47,7 +51,7 @@ jobs:
           if-no-files-found: error
 
   draft:
-    needs: [tests, build]
+    needs: [tests, advisories, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -18,9 +18,10 @@ jobs:
     with:
       tier: ${{ matrix.tier }}
 
-  # The test cluster needs cgroup v1, which GitHub's runners lack. Without a runner of your own, this job fails and says so.
+  # The test cluster needs cgroup v1, which GitHub's runners lack. Without a runner of your own, it shows as skipped.
   kubernetes:
+    if: vars.TESSERA_KUBERNETES_RUNNER != ''
     uses: ./.github/workflows/tier.yml
     with:
       tier: kubernetes
-      runner: ${{ vars.TESSERA_KUBERNETES_RUNNER || 'ubuntu-24.04' }}
+      runner: ${{ vars.TESSERA_KUBERNETES_RUNNER }}

@@ -61,3 +61,13 @@ def test_a_draft_is_uploaded_only_if_the_checksums_of_both_architectures_hold(tm
         check=False,
     )
     assert (draft.returncode == 0, draft.stdout.count(" /")) == (uploads > 0, uploads), draft
+
+
+@pytest.mark.parametrize(
+    ("variable", "missing"), [("PRIVATE_KEY", "TESSERA_SIGNING_KEY"), ("TESSERA_SIGNING_KEY", "PRIVATE_KEY")]
+)
+def test_half_of_the_signing_settings_stops_a_release(variable, missing):
+    result = subprocess.run(
+        [REPOSITORY / ".ci/hosted", "import-key"], env={variable: "x"}, capture_output=True, text=True, check=False
+    )
+    assert result.returncode != 0 and missing in result.stderr
