@@ -36,6 +36,8 @@ impl Failures {
 pub(crate) async fn run(node: Node) {
     let mut failures = BTreeMap::<u64, Failures>::new();
     loop {
+        // A slow peer must not stretch the interval: a follower measures its lag by what the other peers have applied.
+        let next_poll = tokio::time::sleep(POLL_INTERVAL);
         let members = node.members().await;
         failures.retain(|id, _| members.names.contains_key(id));
         for (NodeStatus { id, raft_addr: address, reachable, error, .. }, _) in &members.nodes {
@@ -54,7 +56,7 @@ pub(crate) async fn run(node: Node) {
         let tolerance = members.failure_tolerance.and_then(|voters| voters.try_into().ok());
         node.metrics().failure_tolerance.set(tolerance.unwrap_or(-1));
         node.metrics().quarantined.set(node.store().is_quarantined().into());
-        tokio::time::sleep(POLL_INTERVAL).await;
+        next_poll.await;
     }
 }
 
