@@ -119,7 +119,7 @@ impl Call {
     }
 
     /// Changes the selected tokens. Large selections are split into several transactions, which continue even if the
-    /// client disconnects.
+    /// request times out.
     pub async fn run_on_selected_tokens<R>(
         self,
         request: impl Fn(Selection) -> R + Send + Sync + 'static,

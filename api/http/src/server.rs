@@ -257,6 +257,9 @@ where
         // requests.
         .header_read_timeout(None)
         .max_buf_size(HEAD_BYTES_MAX)
+        // Finish a request whose client hangs up. Otherwise a password that has reached a slow directory would be
+        // neither audited nor counted as a guess.
+        .half_close(true)
         // Send headers and body in one write. `pipeline_flush` also does that, but drops replies to malformed requests.
         .writev(false);
     let mut connection = std::pin::pin!(server.serve_connection(TokioIo::new(stream), service));
@@ -285,28 +288,47 @@ where
 
 #[cfg(test)]
 mod tests {
-    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, duplex};
+    use std::sync::atomic::{AtomicBool, Ordering};
+
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, duplex};
+    use tokio::task::JoinHandle;
     use tokio::time::{sleep, timeout};
 
     use super::*;
 
     const LIMIT: Duration = Duration::from_millis(200);
 
+    async fn send(request: &str, routes: axum::Router) -> (DuplexStream, JoinHandle<()>) {
+        let (mut client, stream) = duplex(4096);
+        client.write_all(request.as_bytes()).await.unwrap();
+        let server = tokio::spawn(async move {
+            let (_serve, server_state) = watch::channel(ServerState::Normal);
+            let (_close, closing) = watch::channel(false);
+            let limit = ConnectionLimit::from_rlimit();
+            let control = ConnectionControl { server_state, closing, limit, head_timeout: LIMIT };
+            serve_http(stream, ([127, 0, 0, 1], 1).into(), routes.into(), control).await;
+        });
+        (client, server)
+    }
+
+    #[tokio::test]
+    async fn a_request_is_finished_although_its_client_hangs_up() {
+        static IS_FINISHED: AtomicBool = AtomicBool::new(false);
+        let routes = axum::Router::new().fallback(async || {
+            sleep(LIMIT).await;
+            IS_FINISHED.store(true, Ordering::Relaxed);
+        });
+        let (client, server) = send("GET / HTTP/1.1\r\nHost: a\r\n\r\n", routes).await;
+        drop(client);
+        server.await.unwrap();
+        assert!(IS_FINISHED.load(Ordering::Relaxed));
+    }
+
     /// Reads until the server closes the connection. The handler takes longer than the timeout for reading the request
     /// headers.
     async fn read_until_closed(request: &str) -> String {
-        let (_serve, serving) = watch::channel(ServerState::Normal);
-        let (_close, closing) = watch::channel(false);
-        let phase = ConnectionControl {
-            server_state: serving,
-            closing,
-            limit: ConnectionLimit::from_rlimit(),
-            head_timeout: LIMIT,
-        };
-        let routes = axum::Router::new().fallback(async || sleep(LIMIT * 2).await).into();
-        let (mut client, stream) = duplex(4096);
-        client.write_all(request.as_bytes()).await.unwrap();
-        tokio::spawn(serve_http(stream, ([127, 0, 0, 1], 1).into(), routes, phase));
+        let routes = axum::Router::new().fallback(async || sleep(LIMIT * 2).await);
+        let (mut client, _server) = send(request, routes).await;
         let mut read = String::new();
         timeout(Duration::from_secs(60), client.read_to_string(&mut read)).await.unwrap().unwrap();
         read

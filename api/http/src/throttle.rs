@@ -87,7 +87,7 @@ impl LimitState {
         self.lock_observations().rejection_delay = Some(delay);
     }
 
-    /// Waits out the rejection delay. Call [`record_outcome`] first, because a client could hang up during the wait.
+    /// Waits out the rejection delay. Call [`record_outcome`] first, because the request could time out during the wait.
     pub async fn wait_before_reply(&self, shared: &SharedState, outcome: ReplyOutcome) {
         let until = {
             let observed = self.lock_observations();

@@ -23,7 +23,7 @@ const REPORTED_SOURCES: u64 = 4;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum WriteKind {
     /// A failed login that writes only an audit row. The limit on failed logins normally blocks such requests first,
-    /// but it does not cover RADIUS clients or clients that disconnect before the reply.
+    /// but it does not cover RADIUS clients.
     FailedLogin,
     /// Like [`Self::FailedLogin`], from an address that the client has reported. Each address has its own allowance.
     ReportedLogin(IpAddr),

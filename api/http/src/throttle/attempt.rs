@@ -1,5 +1,5 @@
-//! Counts a login as failed if its request is cancelled. Otherwise a client could guess without limit at a server that
-//! rejects more slowly than it accepts, by hanging up whenever the reply is late.
+//! Counts a login as failed if its request is cancelled, as on a timeout. Otherwise a client could guess without limit at
+//! a server that accepts in time but rejects too late.
 
 use std::sync::PoisonError;
 
@@ -9,7 +9,7 @@ use crate::params::Params;
 use crate::rate_limit::FailureLimiter;
 
 /// A running handler. If it is dropped before the outcome is recorded, the request's name gets a failure. The address
-/// gets none, because a gateway may give up on all its users during an outage.
+/// gets none, because all logins of a gateway may time out during an outage.
 pub(crate) struct Attempt<'a> {
     limiter: &'a FailureLimiter,
     state: &'a LimitState,

@@ -146,7 +146,7 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let first = if dry_run { preview::first_rows(&job.rows) } else { Vec::new() };
     let mut summary = Summary { preview: first, failed_rows: failed, notes, ..Summary::default() };
     let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
-    // Spawn a task so that the import continues if the client disconnects.
+    // Spawn a task so that the import continues if the request is cancelled.
     let task = tokio::spawn(async move {
         let end = import.run(&mut |reports| summary.add(reports)).await;
         (summary, end)

@@ -263,7 +263,7 @@ async fn import(
     let (node, caller) = (call.shared.node.clone(), call.caller.clone());
     let import = token_import::Import { node, job, dry_run: false, caller, permit };
     let mut summary = Summary { failed_rows: failed, notes, ..Summary::default() };
-    // Run in a separate task so that the import continues if the client disconnects.
+    // Run in a separate task so that the import continues if the request is cancelled.
     let task = tokio::spawn(async move {
         import.run(&mut |reports| summary.add(reports)).await?;
         Ok::<_, ImportJobError>(summary)

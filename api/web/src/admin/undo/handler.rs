@@ -59,7 +59,7 @@ pub(crate) async fn review(call: Call) -> Result<Reply, Failure> {
     let heading = ctx.language.say("Undo changes", "Änderungen rückgängig machen");
     if call.params.has("action") {
         call.extend_timeout(RESTORE_TIMEOUT);
-        // Run in a separate task so that the restore continues if the client disconnects.
+        // Run in a separate task so that the restore continues if the request is cancelled.
         let task = tokio::spawn(restore_all(call, filter).instrument(request_span()));
         let report = task.await.map_err(|_| Failure::Run(RunError::Unavailable))??;
         return Ok(ctx.page(heading, &report.render(ctx.language, heading), None));

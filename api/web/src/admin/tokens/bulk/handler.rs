@@ -59,7 +59,7 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     let count = serials.len();
     let (call, action) = (Arc::new(call), Arc::<str>::from(action));
     let redirect = Flash { action: &action, subject: "", count }.redirect_with_undo(&call, &back);
-    // Run in a separate task so that the action continues if the client disconnects.
+    // Run in a separate task so that the action continues if the request is cancelled.
     let task = async move {
         let apply_one = |serial: String| {
             let (call, action) = (Arc::clone(&call), Arc::clone(&action));
