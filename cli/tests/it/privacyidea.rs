@@ -24,12 +24,13 @@ fn a_migration_changes_only_the_verdicts_that_it_announces() {
 
 mod soak {
     #[test]
-    #[ignore = "soak: migrates 50 sites from privacyIDEA and eduMFA"]
+    #[ignore = "soak: migrates random sites from privacyIDEA and eduMFA"]
     fn migrations_change_only_the_verdicts_that_they_announce() {
-        let first = std::env::var("TESSERA_SITE_SEED").map_or(0, |seed| seed.parse().unwrap());
+        let number = |name, default: u64| std::env::var(name).map_or(default, |text| text.parse().unwrap());
+        let (first, count) = (number("TESSERA_SITE_SEED", 0), number("TESSERA_SITES", 50));
         // These sites have rare combinations that have revealed differences.
         let known = [12, 21, 26, 31, 32, 37];
-        super::compare_verdicts((first..first + 50).filter(|seed| !known.contains(seed)).chain(known));
+        super::compare_verdicts((first..first + count).filter(|seed| !known.contains(seed)).chain(known));
     }
 }
 

@@ -363,7 +363,8 @@ async fn walk(seed: u64) -> BTreeSet<&'static str> {
 #[tokio::test(flavor = "multi_thread")]
 async fn no_caller_gets_laxer_rules_than_its_connection_has() {
     let first = env_number("TESSERA_MODEL_SEED").unwrap_or(0);
-    let worlds = env_number("TESSERA_MODEL_WORLDS").unwrap_or(WORLDS).max(WORLDS);
+    // The variable counts the worlds of the other model. This one grows in proportion.
+    let worlds = (env_number("TESSERA_MODEL_WORLDS").unwrap_or(0) * WORLDS / super::WORLDS).max(WORLDS);
     let walks = stream::iter(first..first + worlds).map(|seed| Box::pin(walk(seed)));
     let successes = walks.buffer_unordered(CONCURRENT_WORLDS).concat().await;
     let expected = NAMES.into_iter().chain(PATHS).chain([
