@@ -67,10 +67,15 @@ def set_policy(admin, name, scope, action, user="*", realm="office"):
     admin.post("/system/setPolicy", name=name, scope=scope, action=action, realm=realm, user=user, client="", time="")
 
 
-def migrate(admin, kind, items):
+def upload(text):
+    """Returns the body and headers that send the text as the parameter `file`."""
     head = 'Content-Disposition: form-data; name="file"; filename="items.json"'
-    body = f"--edge\r\n{head}\r\n\r\n{json.dumps(items)}\r\n--edge--\r\n".encode()
-    return admin.request("POST", f"/migration/{kind}", body, {"Content-Type": "multipart/form-data; boundary=edge"})
+    body = f"--edge\r\n{head}\r\n\r\n{text}\r\n--edge--\r\n".encode()
+    return body, {"Content-Type": "multipart/form-data; boundary=edge"}
+
+
+def migrate(admin, kind, items):
+    return admin.request("POST", f"/migration/{kind}", *upload(json.dumps(items)))
 
 
 def migrated_token(serial, realm, **more):

@@ -20,11 +20,15 @@ RP_ID = "example.org"
 TOKEN_ID = 7
 
 
-def rsa_sign(message):
+def rsa_key():
     p, q = (3 * 2**1022 + high * 2**1000 + low for high, low in ((3, 929), (2, 69)))
     d = pow(65537, -1, (p - 1) * (q - 1))
     numbers = rsa.RSAPrivateNumbers(p, q, d, d % (p - 1), d % (q - 1), pow(q, -1, p), rsa.RSAPublicNumbers(65537, p * q))
-    return numbers.private_key().sign(message, PKCS1v15(), SHA256())
+    return numbers.private_key()
+
+
+def rsa_sign(message):
+    return rsa_key().sign(message, PKCS1v15(), SHA256())
 
 
 class Passkey:
@@ -43,15 +47,18 @@ class Passkey:
     def enroll(self, admin, **more):
         """Registers the ES256 key, and returns the user handle."""
         admin.post("/admin/init", type="fido2", serial=self.serial, **more)
-        request, point = admin.detail["registerrequest"], self.key.public_key().public_numbers()
+        request = admin.detail["registerrequest"]
+        admin.post("/admin/init", type="fido2", serial=self.serial, attestationResponse=self.attest(request))
+        return request["user"]["id"]
+
+    def attest(self, request):
+        point = self.key.public_key().public_numbers()
         cose_key = bytes.fromhex(f"a5010203262001215820{point.x:064x}225820{point.y:064x}")
         data = sha(request["rp"]["id"].encode()) + b"\x45" + bytes(20) + len(self.id).to_bytes(2) + self.id + cose_key
         # CBOR for {"fmt": "none", "attStmt": {}, "authData": data}.
         attestation = b"\xa3cfmtdnonegattStmt\xa0hauthDataX" + bytes([len(data)]) + data
         client = json.dumps({"type": "webauthn.create", "challenge": request["challenge"], "origin": ORIGIN}).encode()
-        response = self.credential({"clientDataJSON": text_of(client), "attestationObject": text_of(attestation)})
-        admin.post("/admin/init", type="fido2", serial=self.serial, attestationResponse=response)
-        return request["user"]["id"]
+        return self.credential({"clientDataJSON": text_of(client), "attestationObject": text_of(attestation)})
 
     def assertion(self, request, counter):
         data = sha(RP_ID.encode()) + b"\x05" + counter.to_bytes(4)
