@@ -5,8 +5,9 @@ import os
 import pytest
 
 from harness.process import run
-from released.archive import freeze, missing_lines
+from released.archive import current_lines
 from released.client_api import JSON_OUTPUT, Crate
+from released.listings import breaks
 
 pytestmark = [pytest.mark.deploy, pytest.mark.no_namespaces]
 SAMPLE = """
@@ -48,8 +49,8 @@ COMPATIBLE = [
 
 
 def test_no_item_is_gone_or_changed(tmp_path):
-    gone = missing_lines(freeze("client-api.txt", tmp_path))
-    assert not gone, "\n".join(gone)
+    if report := breaks("client-api.txt", current_lines("client-api.txt", tmp_path)):
+        pytest.fail(report)
 
 
 def test_only_breaking_changes_remove_lines(tmp_path):

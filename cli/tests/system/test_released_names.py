@@ -2,15 +2,26 @@
 
 import pytest
 
-from released.archive import freeze, missing_lines
+from released.archive import current_lines
+from released.listings import NOT_COVERED, breaks, without_fields
 from released.names import is_hidden_alias
 
 pytestmark = pytest.mark.deploy
 
 
-def test_no_name_is_gone(tmp_path):
-    gone = [name for name in missing_lines(freeze("names.txt", tmp_path)) if not is_hidden_alias(name)]
-    assert not gone, "\n".join(gone)
+@pytest.fixture(scope="module")
+def names(directory):
+    return current_lines("names.txt", directory)
+
+
+@pytest.fixture(scope="module")
+def fields(directory):
+    return current_lines("fields.txt", directory)
+
+
+def test_no_name_is_gone(names):
+    if report := breaks("names.txt", names, is_hidden_alias):
+        pytest.fail(report)
 
 
 def test_only_accepted_names_count_as_aliases():
@@ -19,6 +30,29 @@ def test_only_accepted_names_count_as_aliases():
         assert not is_hidden_alias(f"cli tessera {name}")
 
 
-def test_no_reply_field_is_gone_or_has_another_type(tmp_path):
-    gone = missing_lines(freeze("fields.txt", tmp_path))
-    assert not gone, "\n".join(gone)
+def test_no_reply_field_is_gone_or_has_another_type(fields):
+    if report := breaks("fields.txt", fields):
+        pytest.fail(report)
+
+
+def test_every_command_and_route_has_a_call_or_a_reason(names, fields):
+    uncovered = without_fields(names, fields)
+    assert not (new := sorted(uncovered - NOT_COVERED.keys())), f"add calls to released/calls.txt for {new}"
+    assert not (stale := sorted(NOT_COVERED.keys() - uncovered)), f"remove {stale} from released/listings.py"
+
+
+@pytest.mark.parametrize(
+    ("part", "old", "new", "now"),
+    [
+        ("fields.txt", "/a: .b number", "/a: .b integer", None),
+        ("fields.txt", "/a: .b integer", "/a: .b number", "/a: .b number"),
+        ("fields.txt", "/a: .b string", "/a: .c string", "gone"),
+        ("names.txt", "metric a gauge", "metric a counter", "metric a counter"),
+        ("client-api.txt", "A.b: u8", "A.b: u16", "A.b: u16"),
+        ("client-api.txt", "A: impl Clone for A", "A: impl Debug for A", "gone"),
+    ],
+)
+def test_a_break_names_the_release_and_the_current_line(tmp_path, part, old, new, now):
+    (tmp_path / "1.0").mkdir()
+    (tmp_path / "1.0" / part).write_text(old)
+    assert breaks(part, {new}, frozen=tmp_path).splitlines()[1:] == ([f"release 1.0: {old}", f"    now: {now}"] if now else [])

@@ -12,7 +12,7 @@ from harness.process import attempt, run
 from harness.wait import wait_for
 from released.configuration import ADMIN_PASSWORD
 
-FROZEN = Path(__file__).with_name("frozen")
+FROZEN = Path(__file__).resolve().with_name("frozen")
 
 
 def freeze(part, directory):
@@ -21,11 +21,8 @@ def freeze(part, directory):
     return directory / part
 
 
-def missing_lines(listing):
-    """Returns the lines of each release's listing that this one lacks."""
-    released = {line for file in FROZEN.glob(f"*/{listing.name}") for line in file.read_text().splitlines()}
-    assert released, f"no release has {listing.name}"
-    return sorted(released - set(listing.read_text().splitlines()))
+def current_lines(part, directory):
+    return set(freeze(part, directory).read_text().splitlines())
 
 
 def unpack(release, directory):

@@ -1,10 +1,11 @@
 """Runs an administrator's script, and lists the fields and types of the JSON that it receives.
 
-Add the calls of each new release. Never change an existing call: it stands for programs that are already in use.
+Add new calls to `calls.txt`. Never change an existing call: it stands for programs that are already in use.
 """
 
 import base64
 import json
+import re
 import shlex
 from pathlib import Path
 from typing import Any
@@ -20,7 +21,8 @@ from released import clients
 from released.clients import BLOCKED, ORIGIN, code, log_in, passwd
 from released.services import MAIL, SCIM_TOKEN, SCIM_URL, SYSLOG, WEBHOOK, Services
 
-URL, RADIUS = "https://127.0.0.1:7480", 1812
+URL, RADIUS = "https://127.0.0.1:7480", 11812
+ALL_ROUTES = {"TESSERA_HTTP_COMPATIBILITY": "privacyidea,getsession", "TESSERA_HTTP_DISABLED_CONTROLLERS": ""}
 CONFIGURATION = f"""
 resolvers.staff = {{ type = "passwdresolver", fileName = "staff", content = {{ from_file = "users" }} }}
 realms.office.resolvers = ["staff"]
@@ -39,6 +41,9 @@ DefaultRealm = "office"
 """
 # Whether these have a value depends on the moment of the call.
 TRANSIENT = (".counts.kept replies", ".counts.queued notices", ".counts.messages", ".nodes[].checkpoint")
+TRANSIENT += ("/cluster/status: .result.value.nodes[].digest", ".recording_since")
+# Keys that are not field names: IDs, counters, generated serials and the policies of roles.
+GENERATED = re.compile(r"^[\d.]+$|^[A-Z\d]{2,}[\dA-F]{8}$|\brole_\w+_[\da-f]{12}")
 REPORTS = """admin list, admin api-key list, audit search, audit verify, cluster status, cluster compare, key status,
 monitor config, monitor logins, monitor tokens, policy show limit, provider list, radius client list, realm list,
 resolver list, resolver test staff, token show ALICE, user list, why alice"""
@@ -53,12 +58,12 @@ class Script:
     def record(self, source: str, value: Any, path: str = "") -> Any:
         if isinstance(value, dict):
             for name, item in value.items():
-                self.record(source, item, f"{path}.{name}")
+                self.record(source, item, f"{path}.{GENERATED.sub('*', name)}")
         elif isinstance(value, list):
             for item in value:
                 self.record(source, item, f"{path}[]")
         elif value is not None:
-            kind = {str: "string", bool: "boolean"}.get(type(value), "number")
+            kind = {str: "string", bool: "boolean", int: "integer", float: "number"}[type(value)]
             self.fields.add(f"{source}: {path or '.'} {kind}")
         return value
 
@@ -84,7 +89,7 @@ class Script:
     def setup(self) -> None:
         ports = f"--http-port 7480 --cluster-port 7580 --radius-port {RADIUS}"
         self.cli("setup", f"--dir node --host 127.0.0.1 {ports} --admin-password-file -", stdin=PASSWORD)
-        self.node.start(**LONG_COMMIT_TIMEOUT)
+        self.node.start(**ALL_ROUTES, **LONG_COMMIT_TIMEOUT)
         self.admin, self.client = Client(URL, ADMIN, PASSWORD, ca=self.node.ca), self.node.client()
         self.cli("login", f"--url {URL} --ca node/ca.pem --user {ADMIN} --password -", stdin=PASSWORD)
 
@@ -220,12 +225,3 @@ class Script:
         self.cli("app show", "wiki")
         self.cli("app signing-keys", "--rotate")
         self.cli("app remove", "sso --yes")
-
-
-def reply_fields(directory: Path) -> set[str]:
-    with Services() as services:
-        script = Script(directory, services)
-        services.callback(script.node.kill)
-        for step in "setup configuration logins events rollout undo leavers migration roles operations applications".split():
-            getattr(script, step)()
-    return {field for field in script.fields if not any(name in field for name in TRANSIENT)}

@@ -11,9 +11,9 @@ sys.path.extend(map(str, Path(__file__).resolve().parents[1:3]))
 from harness.paths import PROGRAM
 from harness.process import run
 from released.archive import FROZEN
+from released.calls import reply_fields
 from released.client_api import client_api
 from released.data_set import make_data_set
-from released.fields import reply_fields
 from released.names import public_names
 from released.namespaces import enter_namespaces
 
@@ -37,7 +37,7 @@ def main() -> None:
     parser.add_argument("--only", choices=PARTS, help="create just this file")
     options = parser.parse_args()
     output = options.output or FROZEN / run(PROGRAM, "--version").split()[1]
-    files = [output / part for part in PARTS if options.only in (None, part)]
+    files = [output.resolve() / part for part in PARTS if options.only in (None, part)]
     if existing := [str(file) for file in files if file.exists()]:
         sys.exit(f"already frozen: {', '.join(existing)}")
     if options.only != "client-api.txt":
