@@ -1,5 +1,6 @@
 """Finds, creates and opens what is frozen of a release."""
 
+import hashlib
 import json
 import shutil
 import sys
@@ -13,6 +14,7 @@ from harness.wait import wait_for
 from released.configuration import ADMIN_PASSWORD
 
 FROZEN = Path(__file__).resolve().with_name("frozen")
+CHECKSUMS = FROZEN.with_suffix(".sha256")
 
 
 def freeze(part, directory):
@@ -23,6 +25,11 @@ def freeze(part, directory):
 
 def current_lines(part, directory):
     return set(freeze(part, directory).read_text().splitlines())
+
+
+def checksum_line(file):
+    """Returns a line of `CHECKSUMS`, in the format of sha256sum."""
+    return f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.relative_to(FROZEN.parent)}"
 
 
 def unpack(release, directory):

@@ -10,7 +10,7 @@ sys.path.extend(map(str, Path(__file__).resolve().parents[1:3]))
 
 from harness.paths import PROGRAM
 from harness.process import run
-from released.archive import FROZEN
+from released.archive import CHECKSUMS, FROZEN, checksum_line
 from released.calls import reply_fields
 from released.client_api import client_api
 from released.data_set import make_data_set
@@ -49,6 +49,9 @@ def main() -> None:
     output.mkdir(parents=True, exist_ok=True)
     for file, content in contents.items():
         file.write_bytes(content)
+        if file.is_relative_to(FROZEN):
+            with CHECKSUMS.open("a") as checksums:
+                print(checksum_line(file), file=checksums)
         print(f"{file}: {len(content) >> 10} KiB")
 
 
