@@ -97,7 +97,7 @@ pub(crate) const TOTP_LOOKUP: Doc = Doc::new(
     ONE_SERIAL,
     &[
         required("otp", Secret, "the OTP"),
-        optional("window", Text, "time span to search in each direction (default: `24h`)"),
+        optional("window", Text, "how far back to search, excluding the current OTP (default: `24h`)"),
     ],
 ])
 .differs_from_linotp("The window is at most 31 days.");
