@@ -12,6 +12,7 @@ pytestmark = [pytest.mark.deploy, pytest.mark.no_namespaces]
 BUILD = "deploy/release/build"
 MOCKS = {
     "deploy/release/check-tools": "",
+    "deploy/release/check-updates": "",
     "deploy/notices/describe.py": "",
     "deploy/release/compile": 'mkdir -p target/programs; cat "$@" >target/programs/profile',
     "deploy/release/package": 'cp -r "$1" "$2"',
@@ -57,6 +58,7 @@ def test_builds_again_with_the_profile_of_the_previous_build(shell, tmp_path):
         ("TESSERA_HOMEPAGE=example.com", "TESSERA_HOMEPAGE"),
         ("TESSERA_IMAGE=example.com/tessera:1", "TESSERA_IMAGE"),
         ("FAILING=check-tools", ""),
+        ("FAILING=check-updates", ""),
         ("FAILING=describe.py", ""),
     ],
 )
