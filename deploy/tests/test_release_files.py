@@ -82,7 +82,10 @@ def test_manual_verifies_a_download_and_rejects_changed_checksums(signed, tmp_pa
     download = shutil.copytree(signed, tmp_path / "download")
     run("sh", "-ec", script, cwd=download)
     run("sed", "--in-place", "1d", download / SUMS)
-    assert "BAD signature" in attempt("sh", "-ec", script, cwd=download).stderr
+    forged = attempt("sh", "-c", script, cwd=download)
+    assert forged.returncode != 0 and "BAD signature" in forged.stderr and ": OK" not in forged.stdout
+    empty = shutil.copytree(signed, tmp_path / "empty", ignore=shutil.ignore_patterns("*tessera*"))
+    assert "no file was verified" in attempt("sh", "-c", script, cwd=empty).stderr
 
 
 def test_second_run_differs_only_in_signatures(release, signed):
