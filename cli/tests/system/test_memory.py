@@ -29,7 +29,8 @@ pytestmark = pytest.mark.soak
 
 PROGRAM = Path(os.environ.get("TESSERA_MEMORY_BIN", TARGET / "release/tessera")).resolve()
 TOKENS = int(os.environ.get("TESSERA_MEMORY_TOKENS", "500000"))
-MEBIBYTES = int(os.environ.get("TESSERA_MEMORY_MIB", "1024"))
+# What docs/operations/scaling.md recommends for that many tokens.
+MEBIBYTES = int(os.environ.get("TESSERA_MEMORY_MIB", "2048"))
 CLIENTS = 10
 CALLS = Path(__file__).with_name("memory_calls.txt")
 # The number of assigned tokens.
