@@ -79,11 +79,18 @@ def test_checksums_cover_every_file_and_names_have_the_architecture(release):
 def test_manual_verifies_a_download_and_rejects_changed_checksums(signed, tmp_path):
     page = (REPOSITORY / "docs/reference/platforms.md").read_text()
     script = re.search(r"<!-- test: signature -->\n```sh\n(.*?)```", page, re.DOTALL)[1].replace("x86_64", MACHINE)
+    keys = run("gpg", "--with-colons", "--show-keys", signed / "signing-key.asc")
+    script = f"fingerprint={re.search('fpr:+([0-9A-F]+)', keys)[1]}\n{script}"
     download = shutil.copytree(signed, tmp_path / "download")
     run("sh", "-ec", script, cwd=download)
     run("sed", "--in-place", "1d", download / SUMS)
     forged = attempt("sh", "-c", script, cwd=download)
     assert forged.returncode != 0 and "BAD signature" in forged.stderr and ": OK" not in forged.stdout
+    other = new_key("nistp256")
+    run("gpg", "--yes", "--local-user", other, "--armor", "--detach-sign", download / SUMS)
+    run("sh", "-c", f"gpg --armor --export {other} >>signing-key.asc", cwd=download)
+    forged = attempt("sh", "-c", script, cwd=download)
+    assert forged.returncode != 0 and "Good signature" in forged.stderr and ": OK" not in forged.stdout
     empty = shutil.copytree(signed, tmp_path / "empty", ignore=shutil.ignore_patterns("*tessera*"))
     assert "no file was verified" in attempt("sh", "-c", script, cwd=empty).stderr
 
