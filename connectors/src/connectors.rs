@@ -237,7 +237,7 @@ impl Connectors {
                 Answer::Users(self.users_by_id(resolver, user_ids, keyring).await?)
             }
             // The node handles queueing itself.
-            Question::ListPermit { .. } => Answer::Loaded,
+            Question::ListPermit { .. } | Question::Reserve { .. } => Answer::Loaded,
             Question::VerifySignature { public_key, message, signature } => {
                 Answer::Verdict(subscription_signature::verify(public_key, message.as_bytes(), signature)?)
             }

@@ -6,6 +6,7 @@
 pub mod availability;
 mod error_kind;
 pub mod facts;
+pub mod reservation;
 pub(crate) mod upstream_reply;
 pub mod upstream_request;
 

@@ -8,8 +8,10 @@
 //! for long lists (`list_permits`).
 
 mod contention;
+mod error;
 mod job;
 pub(crate) mod list_permits;
+mod reservation;
 mod slow_questions;
 pub(crate) mod user_queue;
 
@@ -30,8 +32,9 @@ use tessera_core::context::{Context, Request};
 use tessera_core::decide::decide_dyn;
 use tessera_core::decide::messages::outbox::FinishDelivery;
 use tessera_core::decide::messages::undelivered_login::ChallengedLogin;
-use tessera_core::decision::facts::{Answer, Caller, Facts, Question};
-use tessera_core::decision::{Decision, Defect, Effect, Refusal, Step};
+use tessera_core::decision::facts::{Answer, Caller, Facts, LongList, Question};
+use tessera_core::decision::reservation::Reservation;
+use tessera_core::decision::{Decision, Effect, Refusal, Step};
 use tessera_core::message::OutgoingMessage;
 use tessera_core::record::{IndexKey, Key};
 use tessera_core::secret::Keyring;
@@ -44,12 +47,12 @@ use tokio::time::{Instant, error::Elapsed, sleep, timeout_at};
 use tracing::Span;
 
 use self::contention::{HeldQueues, is_caused_by_guesses};
+pub use self::error::{RunDefect, RunError};
 use self::job::Job;
 use self::list_permits::{ListLimiter, ListPermits};
 use self::slow_questions::{extra_time, is_failed_hash, sends_credential};
 use self::user_queue::UserQueues;
-use crate::keys::entropy::{self, NoEntropy};
-use crate::keys::jose::SigningError;
+use crate::keys::entropy;
 use crate::keys::keyring::NodeKeys;
 use crate::telemetry::metrics::NodeMetrics;
 use crate::telemetry::request_span;
@@ -66,64 +69,8 @@ const COMMIT_RESERVE: Duration = Duration::from_millis(500);
 const EAGER_RETRY_LIMIT: usize = 32;
 /// A commit may run this far past the request's deadline, so that one that starts late can still succeed.
 const COMMIT_GRACE: Duration = Duration::from_millis(250);
-/// Polling interval while a request waits for a message to leave the outbox.
-const OUTBOX_POLL_INTERVAL: Duration = Duration::from_millis(25);
-
-/// A request failed without a reply. Do not reword the first three messages: released CLI versions match on them.
-#[derive(Debug, thiserror::Error)]
-pub enum RunError {
-    /// There is no leader, or the cluster was too slow. Nothing was changed.
-    #[error("the cluster is not available")]
-    Unavailable,
-    /// The transaction may or may not have been applied.
-    #[error("the outcome of the request is not known")]
-    OutcomeUnknown,
-    /// Too many requests are waiting, or this one conflicted too often. Nothing was changed.
-    #[error("the node is busy")]
-    Busy,
-    /// An invariant was violated, or the request exceeded the limit on connector queries. Nothing was changed.
-    #[error("internal error while processing the request")]
-    Defect(#[source] RunDefect),
-}
-
-/// An internal error that prevented a decision.
-#[derive(Debug, thiserror::Error)]
-pub enum RunDefect {
-    /// An invariant of the replicated data is violated.
-    #[error(transparent)]
-    Decision(#[from] Defect),
-    /// The request exceeded the limit on connector queries.
-    #[error("too many external lookups in one request")]
-    TooManyQuestions,
-    #[error(transparent)]
-    Entropy(#[from] NoEntropy),
-    #[error(transparent)]
-    Signing(Box<SigningError>),
-    /// The store does not know this node's session and did not open a new one.
-    #[error("this node's session with the replicated store was lost")]
-    Session,
-    /// The transaction is larger than the log accepts.
-    #[error("the transaction is too large")]
-    TooLarge,
-}
-
-impl From<Defect> for RunError {
-    fn from(defect: Defect) -> Self {
-        Self::Defect(defect.into())
-    }
-}
-
-impl RunError {
-    /// Returns the metric label for this error.
-    const fn label(&self) -> &'static str {
-        match self {
-            Self::Unavailable => "unavailable",
-            Self::OutcomeUnknown => "outcome_unknown",
-            Self::Busy => "busy",
-            Self::Defect(_) => "defect",
-        }
-    }
-}
+/// Polling interval while a request waits for an earlier attempt to finish.
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// The request loop's interface to the replicated store.
 pub(crate) trait Replica: Sync {
@@ -180,6 +127,12 @@ impl ExternalServices for tessera_connectors::Connectors {
     }
 }
 
+enum Evaluation {
+    Decided(Decision<()>),
+    /// See [`Question::Reserve`].
+    NeedsReservation(Box<Reservation>, Vec<Question>),
+}
+
 /// A committed decision whose effects have not run yet.
 struct CommittedDecision<S> {
     reply: Result<(), Refusal>,
@@ -203,6 +156,7 @@ struct RequestState {
     extension: Duration,
     /// Time spent behind the user's other requests, until it is added to the deadline.
     queued: Duration,
+    reservation_wait: Duration,
     answers: Vec<(Question, Answer)>,
     permits: ListPermits,
     /// Whether an earlier attempt produced a transaction that the log does not accept.
@@ -216,6 +170,7 @@ impl RequestState {
             commit_reserve: COMMIT_RESERVE.min(max_wait / 10),
             extension: Duration::ZERO,
             queued: Duration::ZERO,
+            reservation_wait: Duration::ZERO,
             answers: Vec::new(),
             permits: ListPermits::default(),
             is_too_large: false,
@@ -312,7 +267,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             if Instant::now() >= deadline {
                 return true;
             }
-            sleep(OUTBOX_POLL_INTERVAL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -364,7 +319,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         let mut conflicts = 0;
         while conflicts < ATTEMPTS_MAX {
             let Decision { reply, txn, commits, effects, subjects } =
-                self.decide(job, caller, &*state, &mut progress).await?;
+                self.decide_with_reservation(job, caller, &mut state, &mut progress).await?;
             let deadline = progress.deadline;
             if !commits && !is_newest {
                 // Use a read barrier, since there is no commit to detect stale reads or a lost quorum.
@@ -424,7 +379,10 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
     ) -> BoxFuture<'a, Result<Result<(), Refusal>, RunError>> {
         Box::pin(async move {
             let mut progress = RequestState::new(self.request_timeout);
-            Ok(self.decide(&mut Job::new(request), caller, state, &mut progress).await?.reply)
+            match self.decide(&mut Job::new(request), caller, state, &mut progress).await? {
+                Evaluation::Decided(decision) => Ok(decision.reply),
+                Evaluation::NeedsReservation(..) => Err(RunError::Defect(RunDefect::ReadOnly)),
+            }
         })
     }
 
@@ -436,7 +394,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         caller: &Caller,
         state: &S::State,
         progress: &mut RequestState,
-    ) -> Result<Decision<()>, RunError> {
+    ) -> Result<Evaluation, RunError> {
         let (configuration, keyring) = (self.configuration_of(state), self.keys.keyring_for(state));
         let entropy = entropy::decision_seed().map_err(|error| RunError::Defect(error.into()))?;
         let now = self.store.now().max(state.time());
@@ -458,15 +416,15 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             // Exclude compute time from the timeout, or a list that is slow to build would always time out.
             progress.deadline += started.map_or(Duration::ZERO, |started| started.elapsed());
             let questions = match step {
-                Step::Done(decision) => return Ok(decision),
+                Step::Done(decision) => return Ok(Evaluation::Decided(decision)),
                 Step::Defect(defect) => return Err(defect.into()),
                 Step::Ask(questions) => questions,
             };
+            if let [Question::Reserve { reservation, questions }] = questions.as_slice() {
+                return Ok(Evaluation::NeedsReservation(reservation.clone(), questions.clone()));
+            }
             if let [Question::ListPermit { list, .. }] = questions.as_slice() {
-                let queried_at = Instant::now();
-                self.list_limiter.acquire(*list, &mut progress.permits).await.map_err(|_| RunError::Busy)?;
-                // Waiting for a permit does not count towards the deadline.
-                progress.deadline += queried_at.elapsed();
+                self.acquire_permit(*list, progress).await?;
                 progress.answers.extend(questions.into_iter().map(|permit| (permit, Answer::Loaded)));
                 continue;
             }
@@ -509,6 +467,14 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 }
             }
         }
+    }
+
+    /// Waiting for a permit does not count towards the deadline.
+    async fn acquire_permit(&self, list: LongList, progress: &mut RequestState) -> Result<(), RunError> {
+        let started = Instant::now();
+        self.list_limiter.acquire(list, &mut progress.permits).await.map_err(|_| RunError::Busy)?;
+        progress.deadline += started.elapsed();
+        Ok(())
     }
 
     async fn ask(

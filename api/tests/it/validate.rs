@@ -2,6 +2,7 @@ mod applications;
 mod check;
 mod check_s;
 mod check_t;
+mod forwarded_retries;
 mod idempotency;
 mod lock;
 mod resolvers;

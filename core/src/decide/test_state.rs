@@ -448,7 +448,9 @@ impl TestState {
                 let users = self.users_of(&resolver.spec).into_iter();
                 Answer::Users(users.filter(|user| user_ids.contains(&user.user_id)).collect())
             }
-            Question::LoadResolver { .. } | Question::ListPermit { .. } => Answer::Loaded,
+            Question::LoadResolver { .. } | Question::ListPermit { .. } | Question::Reserve { .. } => {
+                Answer::Loaded
+            }
             Question::TestResolver { resolver } => {
                 let users = self.directory.iter().filter(|user| user.resolver == resolver.spec).count();
                 Answer::ResolverTested(ResolverTest::RowCount(users.try_into().expect("few users")))

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use crate::algo::foreign_hash::ForeignHash;
+use crate::decision::reservation::Reservation;
 use crate::decision::upstream_request::HttpOptions;
 use crate::message::ProviderRef;
 use crate::message::template::Content;
@@ -258,6 +259,27 @@ pub enum Question {
         /// The page of tokens found so far, as in [`Self::UsersById`].
         page: Option<Arc<SerialPage>>,
     },
+    /// Requests a reservation. The node answers once it has committed one, or else decides again in a later state.
+    Reserve {
+        reservation: Box<Reservation>,
+        /// The questions that wait for it, whose timeouts determine how long it lasts.
+        questions: Vec<Self>,
+    },
+}
+
+impl Question {
+    /// Returns true if another server may consume an OTP, so that asking twice changes the answer.
+    #[must_use]
+    pub const fn consumes_otp(&self) -> bool {
+        matches!(self, Self::ForwardLogin { .. } | Self::ValidateYubico { .. })
+    }
+}
+
+#[must_use]
+pub fn held_reservation(answers: &[(Question, Answer)]) -> Option<&Reservation> {
+    answers.iter().find_map(|(question, _)| {
+        if let Question::Reserve { reservation, .. } = question { Some(&**reservation) } else { None }
+    })
 }
 
 /// A page of the token list whose owner names have not been resolved yet.
@@ -342,7 +364,7 @@ pub enum Answer {
     PasswordRefused(AccountRestriction),
     /// Answers `CheckPassword` if the directory would not say whether the password is correct. Holds its error code.
     PasswordCheckRefused(String),
-    /// Signals success for `LoadResolver`, `PasswordCheckHealth` and `ListPermit`.
+    /// Signals success for `LoadResolver`, `PasswordCheckHealth`, `ListPermit` and `Reserve`.
     Loaded,
     /// Answers `HashPassword` and `PasswordFingerprint`.
     Hash(SecretText),

@@ -60,6 +60,21 @@ pub struct ReplyV1 {
     pub detail: Option<Box<str>>,
 }
 
+impl ReplyV1 {
+    /// Returns an empty reply, for use as a marker that nodes of every version can apply and expire.
+    pub(crate) const fn marker(request: PinHash, expires_at: UnixMillis) -> Self {
+        Self {
+            request,
+            expires_at,
+            accepted: false,
+            auth_info: None,
+            root: None,
+            challenges: Vec::new(),
+            detail: None,
+        }
+    }
+}
+
 /// The part of a stored reply that describes one challenge.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IssuedChallengeV1 {

@@ -32,10 +32,7 @@ pub(super) fn extra_time(question: &Question) -> Duration {
 
 /// Returns true if a question may let another server judge a password or an OTP.
 pub(super) const fn sends_credential(question: &Question) -> bool {
-    matches!(
-        question,
-        Question::ForwardLogin { .. } | Question::ValidateYubico { .. } | Question::CheckPassword { .. }
-    )
+    question.consumes_otp() || matches!(question, Question::CheckPassword { .. })
 }
 
 /// Returns true if this node was too busy to hash an administrator's password, which says nothing about the password.

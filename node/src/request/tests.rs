@@ -57,6 +57,8 @@ struct MockStore {
     committed: Mutex<Vec<Txn>>,
     revision: AtomicU64,
     barriers: AtomicUsize,
+    /// If set, cluster time advances from this instant.
+    clock: Option<Instant>,
 }
 
 impl MockStore {
@@ -92,7 +94,7 @@ impl Replica for MockStore {
     async fn wait_for_time(&self) {}
 
     fn now(&self) -> UnixMillis {
-        UnixMillis(500)
+        UnixMillis(500 + self.clock.map_or(0, |start| u64::try_from(start.elapsed().as_millis()).unwrap()))
     }
 }
 
@@ -378,6 +380,42 @@ async fn a_queued_login_gets_its_verdict_or_is_not_sent() {
     assert!(matches!(results[..2], [Ok(Ok(true)), Ok(Ok(true))]), "{results:?}");
     assert!(results[2..].iter().all(|result| matches!(result, Err(RunError::Busy))), "{results:?}");
     assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), 2);
+}
+
+/// Forwards a login under a reservation, and replies with whether it got a verdict.
+struct ReservedForward;
+
+impl Request for ReservedForward {
+    type Reply = bool;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
+        let request = cx.facts.keyring.hash_pin("", [0; 16])?;
+        let reservation = Box::new(Reservation { reply_id: "5f0c".into(), request });
+        cx.ask(Question::Reserve { reservation, questions: vec![forward("eva", None)] })?;
+        QueuedForward.decide(cx)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_without_a_quorum_leaves_the_otp_for_the_retry() {
+    let runner = runner(MockStore::default());
+    assert!(matches!(runner.run(&ReservedForward, Caller::default()).await, Err(RunError::OutcomeUnknown)));
+    assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_abandoned_reservation_is_taken_over_unless_the_wait_was_long() {
+    for (seconds, expected) in [(6, Some(Ok(true))), (20, None)] {
+        let started = Instant::now();
+        let mut runner =
+            runner(MockStore { clock: Some(started), ..MockStore::new([committed(), committed()]) });
+        // The mock's record expires at the time that equals its revision.
+        runner.store.revision.store(500 + seconds * 1000, Ordering::SeqCst);
+        runner.connectors.delay = Some(Duration::from_secs(3));
+        assert_eq!(runner.run(&ReservedForward, Caller::default()).await.ok(), expected);
+        assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), usize::from(expected.is_some()));
+        assert!(started.elapsed() >= Duration::from_secs(seconds - 1));
+    }
 }
 
 /// A request that needs an answer from either of two servers, the first of which is down.

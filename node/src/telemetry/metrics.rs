@@ -251,7 +251,7 @@ const fn question_label(question: &Question) -> &'static str {
         Question::UsersById { .. } => "users_by_id",
         Question::VerifySignature { .. } => "verify_signature",
         Question::PasswordFingerprint { .. } => "password_mark",
-        Question::ListPermit { .. } => "turn",
+        Question::ListPermit { .. } | Question::Reserve { .. } => "turn",
         Question::GenerateSigningKey => "key",
     }
 }

@@ -7,7 +7,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use crate::server::{OTPS, Server, TestResponse, form_request};
 
-async fn send(server: &Server, path: &str, key: &str, form: &str) -> TestResponse {
+pub(super) async fn send(server: &Server, path: &str, key: &str, form: &str) -> TestResponse {
     let request = form_request(path).header("Idempotency-Key", key).body(Body::from(form.to_owned()));
     server.send(request.unwrap()).await
 }

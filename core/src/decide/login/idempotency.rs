@@ -20,6 +20,8 @@ use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decide::auth_context::CallingStation;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
 use crate::decide::directory::user::UserParams;
+use crate::decision::facts::{Question, held_reservation};
+use crate::decision::reservation::Reservation;
 use crate::decision::{Effect, Refusal, Stop};
 use crate::record::{ChallengeAttributeV1, IssuedChallengeV1, Key, Record, ReplyV1, TokenType};
 use crate::secret::SecretText;
@@ -88,7 +90,8 @@ pub(super) fn with_idempotency(
     // Requests with different Calling-Station-Ids are separate logins, even if the RADIUS client and key match. Nodes
     // below this format level ignore the Calling-Station-Id.
     let station = check.source.calling_station.as_ref().filter(|_| format_level(cx) >= GUARDS_LEVEL);
-    let key = reply_key(&cx.login.scoped(&cx.facts.caller.client), key, station);
+    let reply_id = reply_id(&cx.login.scoped(&cx.facts.caller.client), key, station);
+    let key = Key::Reply(reply_id.clone());
     if let Some(Record::Reply(stored)) = cx.view.get(&key)
         && stored.expires_at > cx.facts.now
     {
@@ -100,14 +103,28 @@ pub(super) fn with_idempotency(
         cx.note("repeated request; returned the original reply");
         return Ok(drop_undelivered(cx, from_record(&stored)));
     }
-    let verdict = decide(cx)?;
-    let salt = cx.random.bytes();
-    let request = cx.facts.keyring.hash_pin(fingerprint(check, kind).expose(), salt)?;
+    let hash_request = |cx: &mut Context<'_>| {
+        cx.facts.keyring.hash_pin(fingerprint(check, kind).expose(), cx.random.bytes())
+    };
+    let verdict = match decide(cx) {
+        Err(Stop::Ask(question)) if needs_reservation(cx, &question) => {
+            let reservation = Box::new(Reservation { reply_id, request: hash_request(cx)? });
+            let questions = cx.concurrent_questions.drain(..).chain([question]).collect();
+            return Err(Stop::Ask(Question::Reserve { reservation, questions }));
+        }
+        result => result?,
+    };
+    let request = hash_request(cx)?;
     let expires_at = cx.facts.now.plus_seconds(u64::from(REPLY_TTL_SECONDS));
     if let Some(reply) = to_record(&verdict, request, expires_at) {
         cx.view.put(key, Record::Reply(Arc::new(reply)));
     }
     Ok(verdict)
+}
+
+fn needs_reservation(cx: &Context<'_>, question: &Question) -> bool {
+    cx.concurrent_questions.iter().chain([question]).any(Question::consumes_otp)
+        && held_reservation(cx.facts.answers).is_none()
 }
 
 /// Removes challenges whose message could not be delivered. Like the original request, the retry waits for messages
@@ -125,8 +142,8 @@ fn drop_undelivered(cx: &mut Context<'_>, mut verdict: Verdict) -> Verdict {
     verdict
 }
 
-/// Returns the storage key for a reply. It is per client, so clients cannot read or block each other's replies.
-fn reply_key(client: &str, key: &str, station: Option<&CallingStation>) -> Key {
+/// Returns the ID of a stored reply. It is per client, so clients cannot read or block each other's replies.
+fn reply_id(client: &str, key: &str, station: Option<&CallingStation>) -> Arc<str> {
     let mut hash = Sha256::new();
     hash.update(client.as_bytes());
     hash.update([0]);
@@ -135,7 +152,7 @@ fn reply_key(client: &str, key: &str, station: Option<&CallingStation>) -> Key {
         hash.update([0]);
         hash.update(station.as_str());
     }
-    Key::Reply(HEXLOWER.encode(hash.finalize().split_at(16).0).into())
+    HEXLOWER.encode(hash.finalize().split_at(16).0).into()
 }
 
 fn to_record(

@@ -1,7 +1,6 @@
 //! Counts a confirmed push as one login, whether the client learns of it by polling, by a final check or by both.
 //!
-//! A poll must leave the confirmation for the final check. The first poll that sees it therefore stores an empty reply
-//! as a marker, a record that nodes of every version can apply and expire.
+//! A poll must leave the confirmation for the final check. The first poll that sees it therefore stores a marker.
 
 use std::sync::Arc;
 
@@ -28,15 +27,8 @@ pub(super) fn report(cx: &mut Context<'_>, id: &TransactionId) -> Result<bool, S
     if !matches!(status, Ok(PhoneStatus::Accepted(_))) || was_reported(cx, id) {
         return Ok(false);
     }
-    let marker = ReplyV1 {
-        request: cx.facts.keyring.hash_pin(id.as_str(), cx.random.bytes())?,
-        expires_at: found.record.expires_at,
-        accepted: false,
-        auth_info: None,
-        root: None,
-        challenges: Vec::new(),
-        detail: None,
-    };
+    let request = cx.facts.keyring.hash_pin(id.as_str(), cx.random.bytes())?;
+    let marker = ReplyV1::marker(request, found.record.expires_at);
     cx.view.put(marker_key(id), Record::Reply(Arc::new(marker)));
     Ok(true)
 }

@@ -1,0 +1,64 @@
+//! Why a request got no reply.
+
+use tessera_core::decision::Defect;
+
+use crate::keys::entropy::NoEntropy;
+use crate::keys::jose::SigningError;
+
+/// A request failed without a reply. Do not reword the first three messages: released CLI versions match on them.
+#[derive(Debug, thiserror::Error)]
+pub enum RunError {
+    /// There is no leader, or the cluster was too slow. Nothing was changed.
+    #[error("the cluster is not available")]
+    Unavailable,
+    /// The transaction may or may not have been applied.
+    #[error("the outcome of the request is not known")]
+    OutcomeUnknown,
+    /// Too many requests are waiting, or this one conflicted too often. Nothing was changed.
+    #[error("the node is busy")]
+    Busy,
+    /// An invariant was violated, or the request exceeded the limit on connector queries. Nothing was changed.
+    #[error("internal error while processing the request")]
+    Defect(#[source] RunDefect),
+}
+
+/// An internal error that prevented a decision.
+#[derive(Debug, thiserror::Error)]
+pub enum RunDefect {
+    /// An invariant of the replicated data is violated.
+    #[error(transparent)]
+    Decision(#[from] Defect),
+    /// The request exceeded the limit on connector queries.
+    #[error("too many external lookups in one request")]
+    TooManyQuestions,
+    #[error(transparent)]
+    Entropy(#[from] NoEntropy),
+    #[error(transparent)]
+    Signing(Box<SigningError>),
+    /// The store does not know this node's session and did not open a new one.
+    #[error("this node's session with the replicated store was lost")]
+    Session,
+    /// The transaction is larger than the log accepts.
+    #[error("the transaction is too large")]
+    TooLarge,
+    #[error("a read-only request needs a commit")]
+    ReadOnly,
+}
+
+impl From<Defect> for RunError {
+    fn from(defect: Defect) -> Self {
+        Self::Defect(defect.into())
+    }
+}
+
+impl RunError {
+    /// Returns the metric label for this error.
+    pub(super) const fn label(&self) -> &'static str {
+        match self {
+            Self::Unavailable => "unavailable",
+            Self::OutcomeUnknown => "outcome_unknown",
+            Self::Busy => "busy",
+            Self::Defect(_) => "defect",
+        }
+    }
+}
