@@ -101,6 +101,12 @@ class Client:
         return HTTPConnection(self.url.netloc, timeout=self.timeout)
 
 
+def upload(content: bytes) -> tuple[bytes, Headers]:
+    """Returns the body and headers that send the content as the parameter `file`."""
+    head = b'--part\r\nContent-Disposition: form-data; name="file"; filename="file"\r\n\r\n'
+    return head + content + b"\r\n--part--\r\n", {"Content-Type": "multipart/form-data; boundary=part"}
+
+
 def responds(url: str, ca: Path | None = None) -> bool:
     """Returns True if the URL answers with status 200."""
     try:

@@ -20,7 +20,7 @@ from pathlib import Path
 
 import pytest
 
-from harness.client import Client
+from harness.client import Client, upload
 from harness.cluster import Cluster
 from harness.paths import TARGET
 from harness.wait import run_concurrently
@@ -139,9 +139,7 @@ class Call:
         if session := client.cookies.get("user_selfservice"):
             request = self.path, f"{self.parameters}&session={session}"
         if self.file:
-            head = b'--part\r\nContent-Disposition: form-data; name="file"; filename="file"\r\n\r\n'
-            body = head + self.file.read_bytes() + b"\r\n--part--\r\n"
-            request = f"{self.path}?{self.parameters}", body, {"Content-Type": "multipart/form-data; boundary=part"}
+            request = f"{self.path}?{self.parameters}", *upload(self.file.read_bytes())
         try:
             with client.open(self.method, *request) as reply:
                 return reply.status, sum(map(len, iter(lambda: reply.read(1 << 20), b"")))

@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from nacl.signing import SigningKey
 
 from harness import otp
+from harness.client import upload
 from harness.cluster import ADMIN, CLUSTER_ID, LONG_COMMIT_TIMEOUT, PASSWORD, Cluster, Node
 from harness.paths import REPOSITORY
 from harness.wait import TIMEOUT, wait_for
@@ -113,8 +114,8 @@ class Calls(Script):
         if area == "userservice" and "password" not in body:
             body["session"] = client.cookies.get("user_selfservice", "")
         if body.get("file", "").startswith("@"):
-            content = (self.directory / body.pop("file")[1:]).read_text()
-            path, (body, headers) = f"{path}?{urlencode(body)}", clients.upload(content)
+            content = (self.directory / body.pop("file")[1:]).read_bytes()
+            path, (body, headers) = f"{path}?{urlencode(body)}", upload(content)
         with client.open(method, path, body, headers) as response:
             text, media_type = response.read(), response.headers.get_content_type()
         failure = f"{source} failed: {response.status} {b' '.join(text[:1000].split())}"

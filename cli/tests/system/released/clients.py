@@ -7,7 +7,7 @@ from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
 
 from gateways.packets import Request
 from harness import otp
-from harness.client import Client
+from harness.client import Client, upload
 
 # These values are stored in the data.
 ORIGIN, CALLBACK = "https://otp.example.org", "https://wiki.example.org/callback"
@@ -67,15 +67,8 @@ def set_policy(admin, name, scope, action, user="*", realm="office"):
     admin.post("/system/setPolicy", name=name, scope=scope, action=action, realm=realm, user=user, client="", time="")
 
 
-def upload(text):
-    """Returns the body and headers that send the text as the parameter `file`."""
-    head = 'Content-Disposition: form-data; name="file"; filename="items.json"'
-    body = f"--edge\r\n{head}\r\n\r\n{text}\r\n--edge--\r\n".encode()
-    return body, {"Content-Type": "multipart/form-data; boundary=edge"}
-
-
 def migrate(admin, kind, items):
-    return admin.request("POST", f"/migration/{kind}", *upload(json.dumps(items)))
+    return admin.request("POST", f"/migration/{kind}", *upload(json.dumps(items).encode()))
 
 
 def migrated_token(serial, realm, **more):
