@@ -4,8 +4,10 @@
 # steps are scripts so that deploy/tests/test_pods.py can test them without a container engine.
 
 FROM rust:1.95-slim-bookworm AS build
+# Naming libc6 and libgcc-s1 updates them, because their files go into the final image.
 RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends ca-certificates openssl python3 slapd \
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+        ca-certificates libc6 libgcc-s1 openssl python3 slapd \
     && rustup component add llvm-tools
 WORKDIR /source
 COPY . .
