@@ -1,6 +1,6 @@
 //! Announces the tokens for which Tessera's fixed login rules give another result than privacyIDEA's.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_client::Secret;
 use tessera_client::migration::MigratedToken;
@@ -18,6 +18,7 @@ const SERIALS_MAX: usize = 100;
 pub(super) fn announce(policies: &[Row], plan: &mut Plan) {
     failure_counting(plan);
     twins(plan);
+    remaining_tokens(plan);
     unusable_phones(policies, plan);
     resync(plan);
     let has_no_pin = |policy: &&Row| {
@@ -90,6 +91,28 @@ fn twins(plan: &mut Plan) {
     }
 }
 
+/// privacyIDEA 3.10 checks all tokens of a login under the policies of the first token's owner and that owner's realm.
+fn remaining_tokens(plan: &mut Plan) {
+    let mut kept = BTreeSet::new();
+    for token in plan.tokens.iter().filter(|token| token.active) {
+        let Some(owner) = &token.owner else { continue };
+        kept.extend(token.realms.iter().map(|realm| (&owner.resolver, &owner.user_id, realm)));
+    }
+    for lost in &plan.lost_access {
+        let has_other = |realm: &&String| kept.contains(&(&lost.owner.resolver, &lost.owner.user_id, *realm));
+        for realm in lost.realms.iter().filter(has_other).collect::<BTreeSet<_>>() {
+            let (realms, user_ids) = (vec![realm.clone()], vec![lost.owner.user_id.clone()]);
+            plan.report
+                .entry(Kind::Token, &lost.serial)
+                .note(format!(
+                    "the user's other tokens in {realm} follow their own PIN and challenge policies, whereas the old \
+                     server may have applied this token's"
+                ))
+                .affect(Direction::Either, Logins { realms, user_ids, ..Logins::all() });
+        }
+    }
+}
+
 /// With `push_wait`, privacyIDEA 3.10 and eduMFA ask even an unusable phone, and then reject the whole login.
 fn unusable_phones(policies: &[Row], plan: &mut Plan) {
     const LIMITS: [&str; 3] = ["validity_period_start", "validity_period_end", "count_auth_success_max"];
@@ -108,7 +131,33 @@ fn unusable_phones(policies: &[Row], plan: &mut Plan) {
 
 #[cfg(test)]
 mod tests {
+    use tessera_client::migration::MigratedOwner;
+
     use super::*;
+    use crate::plan::LostAccess;
+
+    #[test]
+    fn a_token_that_leaves_a_realm_affects_its_owners_other_tokens_there() {
+        let owner = |id: &str| MigratedOwner { resolver: "staff".to_owned(), user_id: id.to_owned() };
+        for (user, realm, is_affected) in [("1", "desk", true), ("2", "desk", false), ("1", "uni", false)] {
+            let other = MigratedToken {
+                owner: Some(owner(user)),
+                realms: vec![realm.to_owned()],
+                active: true,
+                ..MigratedToken::default()
+            };
+            let lost =
+                LostAccess { serial: "P".to_owned(), owner: owner("1"), realms: vec!["desk".to_owned()] };
+            let mut plan = Plan { tokens: vec![other], lost_access: vec![lost], ..Plan::default() };
+            announce(&[], &mut plan);
+            let effects = &plan.report.entry(Kind::Token, "P").affects;
+            assert_eq!(
+                effects.iter().any(|effect| effect.direction == Direction::Either),
+                is_affected,
+                "{user} {realm}"
+            );
+        }
+    }
 
     #[test]
     fn a_disabled_phone_matters_only_with_push_wait() {
