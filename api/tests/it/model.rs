@@ -7,7 +7,7 @@
 //!
 //! `TESSERA_MODEL_WORLDS` sets the number of worlds, and `TESSERA_MODEL_SEED` the seed of the first.
 //!
-//! A failure prints its seed and steps. `./test soak` draws 1,000 other worlds.
+//! A failure prints its seed and steps. `./test soak` draws other worlds.
 //!
 //! Add a new writing route to `model/changes/` or, with a reason, to `excluded_routes.txt`. `oracle.rs` follows the
 //! manual, never the code. `applications.rs` is a separate walk, whose callers pose as a laxer application.

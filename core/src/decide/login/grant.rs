@@ -173,7 +173,7 @@ impl Admission<'_> {
             }
             confirm_holder(cx, user, serial, &token);
             if token.owner.as_ref() == Some(&user.owner) {
-                trust::update_login(cx, serial, user);
+                trust::update_login(cx, serial, &user.login);
             }
         } else if !account_status::allows_token(cx, serial)? {
             return Ok(Some(cx.login.failure.unwrap_or(FailureReason::AccountDisabled)));

@@ -96,6 +96,11 @@ impl Enrollment {
             found.merge_ownership(locate(&record.removed_in), true);
             found.has_former_factor |= !record.removed_in.is_empty() || !record.upstream_in.is_empty();
         }
+        // The token has moved to a resolver that this realm does not use yet, or stayed in one that it no longer uses.
+        if found.in_other_realms.iter().any(|(_, token)| token.realms.contains(&user.realm)) {
+            found.merge_ownership(TokenOwnership::ThisRealm, true);
+            found.has_former_factor = true;
+        }
         // Administrators' sign-ins are never forwarded, so a token on another server would lock them out.
         if !user.is_administrator() {
             found.verified_upstream =

@@ -14,12 +14,13 @@ use std::sync::Arc;
 
 use super::verify_enrollment::is_unverified;
 use crate::context::{Context, TRUST_LEVEL};
-use crate::decide::directory::user::{KnownUser, realms_of};
+use crate::decide::directory::user::realms_of;
 pub(crate) use crate::decide::reports::enrollment::has_completed_enrollment;
 use crate::policy::NO_REALM;
 use crate::record::{IndexKey, Key, Record, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
-use crate::user::{Owner, RealmName, Serial, UNIQUE_ID_LENGTH};
+use crate::user::user_input::to_nfc;
+use crate::user::{Owner, RealmName, Serial, UNIQUE_ID_LENGTH, UserEntry};
 
 pub(crate) fn is_factor(token: &TokenV1) -> bool {
     token.owner.is_some() && !is_unverified(&token.info) && has_completed_enrollment(token)
@@ -39,12 +40,32 @@ fn store(cx: &mut Context<'_>, serial: &Serial, trust: TokenTrustV1) {
     cx.view.put(Key::TokenTrust(serial.clone()), Record::TokenTrust(Arc::new(trust)));
 }
 
-/// Follows a renamed user who has just logged in with this token.
-pub(crate) fn update_login(cx: &mut Context<'_>, serial: &Serial, user: &KnownUser) {
+/// Follows a renamed owner.
+pub(crate) fn update_login(cx: &mut Context<'_>, serial: &Serial, login: &str) {
     let Some(trust) = stored(cx, serial) else { return };
-    let login = user.login.to_lowercase();
+    let login = login.to_lowercase();
     if trust.login.as_deref() != Some(&login) {
         store(cx, serial, TokenTrustV1 { login: Some(login.into()), ..trust });
+    }
+}
+
+/// Updates the logins in the records that this request has moved to `users`. Until the realms switch to the new
+/// resolver, only these logins tell that the old accounts need a second factor.
+pub(crate) fn update_moved_logins(cx: &mut Context<'_>, users: &[Arc<UserEntry>]) {
+    let logins: BTreeMap<_, _> = users.iter().map(|user| (&user.user_id, user.login.as_str())).collect();
+    let login_of = |owner: &Owner| logins.get(&owner.user_id).map(|login| to_nfc(login));
+    let written: Vec<_> =
+        cx.view.pending_records().map(|(key, record)| (key.clone(), record.clone())).collect();
+    for (key, record) in written {
+        if let (Key::Token(serial), Record::Token(token)) = (&key, &record)
+            && let Some(login) = token.owner.as_ref().and_then(login_of)
+        {
+            update_login(cx, serial, &login);
+        } else if let Record::RequiredFactor(required) = record
+            && let Some(login) = login_of(&required.owner)
+        {
+            required::store(cx, Arc::unwrap_or_clone(required), &login);
+        }
     }
 }
 

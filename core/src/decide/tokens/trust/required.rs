@@ -58,7 +58,7 @@ pub(super) fn update(
     true
 }
 
-fn store(cx: &mut Context<'_>, mut required: RequiredFactorV1, login: &str) {
+pub(super) fn store(cx: &mut Context<'_>, mut required: RequiredFactorV1, login: &str) {
     if !login.is_empty() {
         required.login = login.to_lowercase().into();
     }
@@ -182,7 +182,10 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
     }
     Ok(match upstream::look_up_elsewhere(cx, owner)? {
         UserLookup::Entry(entry) => {
-            is_in_this_realm
+            // The factor is meant for another of the user's realms, in which its own account cannot log in.
+            let (own, theirs) = (realms_of(cx, &user.owner), realms_of(cx, owner));
+            let is_stranded = realms.iter().any(|realm| own.contains(realm) && !theirs.contains(realm));
+            (is_in_this_realm || is_stranded)
                 && entry.login.to_lowercase() == user.login.to_lowercase()
                 && !user.precedes(&cx.view.configuration(), &owner.resolver)
         }

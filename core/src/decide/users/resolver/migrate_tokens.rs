@@ -11,7 +11,7 @@ use crate::decide::directory::{resolver_ref, search_resolver};
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::pending;
-use crate::decide::tokens::trust::required;
+use crate::decide::tokens::trust::{self, required};
 use crate::decide::tokens::undo_journal;
 use crate::decision::facts::LongList;
 use crate::decision::{Refusal, Stop};
@@ -73,6 +73,8 @@ pub(super) fn move_tokens(
     };
     let former_realms = realms_with(from);
     let gains_realms = realms_with(to).iter().any(|realm| !former_realms.contains(realm));
+    // It must also name the realms that lack the new resolver, or its owner would count as tokenless there.
+    let changes_realms = configuration.sources.contains_key(to) && realms_with(to) != former_realms;
     cx.intent = TokenIntent::Move;
     let new_account = |Owner { resolver, user_id }: &Owner| {
         let user_id = ids.map_or(Some(user_id), |ids| ids.get(user_id))?.clone();
@@ -90,7 +92,7 @@ pub(super) fn move_tokens(
             if let Some(owner) = token.owner.as_mut().filter(|owner| owner.resolver == *from) {
                 owner.resolver = to.clone();
                 owner.user_id = id.clone();
-                if gains_realms && token.realms.is_empty() {
+                if (gains_realms || changes_realms) && token.realms.is_empty() {
                     token.realms.clone_from(&former_realms);
                 }
             }
@@ -175,6 +177,8 @@ impl Request for MigrateResolver {
         let ids = map_user_ids(cx, &from, &to)?;
         move_subjects(cx, &from, &to.spec, &ids)?;
         let MoveCounts { tokens, total: scanned } = move_tokens(cx, &from.spec, &to.spec, Some(&ids))?;
+        let users = search_resolver(cx, &to, &[])?.needed_to("compare users")?;
+        trust::update_moved_logins(cx, &users);
         application_groups::migrate(cx, &from.spec, &to.spec, tokens < scanned)?;
         cx.note(&format!(
             "{tokens} tokens of {scanned} migrated from {} to {}",

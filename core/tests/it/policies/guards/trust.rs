@@ -8,6 +8,7 @@ use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, SetActive};
 use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decide::tokens::trust::backfill::{Backfill, tokens_without_login, unrecorded_tokens};
+use tessera_core::decide::users::resolver::MigrateResolver;
 use tessera_core::decision::facts::RemoteReply;
 use tessera_core::record::InfoValue;
 
@@ -349,6 +350,59 @@ fn need_for_a_factor_survives_renaming_the_resolver_and_the_user() {
     site.state.directory.retain(|user| user.entry.login != "anna");
     site.state.add_user("staff", "anne", "1001");
     site.check("anne", "x", false).check("eva", "x", true);
+}
+
+/// Anna has a token in r1, whose users need none. She also has an account in the resolver `new`, which no realm uses.
+fn site_before_a_move(new_id: &str) -> Site {
+    let mut site = site();
+    site.state.add_realm("unused", &["new"]);
+    site.state.delete(Key::Realm("unused".into()));
+    site.policy(policy_with_action("passOnNoToken").realm("r1"));
+    site.state.add_user("res1", "anna", "1001");
+    site.state.add_user("new", "anna", new_id);
+    site.enroll("A1", PIN, "anna", "r1");
+    site
+}
+
+fn rename_anna(site: &mut Site) {
+    for user in site.state.directory.iter_mut().filter(|user| user.entry.login == "anna") {
+        Arc::make_mut(&mut user.entry).login = "anne".to_owned();
+    }
+}
+
+fn move_tokens(site: &mut Site) {
+    by_admin(site, &MigrateResolver { from: Some("res1".to_owned()), to: Some("new".to_owned()) });
+}
+
+#[test]
+fn moving_tokens_exempts_no_renamed_user() {
+    for (new_id, has_lost_token) in [("1001", false), ("7", false), ("1001", true), ("7", true)] {
+        let mut site = site_before_a_move(new_id);
+        if has_lost_token {
+            by_admin(
+                &mut site,
+                &Assign { serials: vec!["A1".to_owned()], user: UserParams::login("hans"), pin: None },
+            );
+        }
+        rename_anna(&mut site);
+        move_tokens(&mut site);
+        site.check("anne", "x", false).check("eva", "x", true);
+    }
+    let mut site = site_before_a_move("1001");
+    move_tokens(&mut site);
+    rename_anna(&mut site);
+    site.check("anne", "x", false);
+}
+
+#[test]
+fn moving_tokens_exempts_no_one_in_realms_that_they_do_not_name() {
+    for (new_id, has_realm) in [("1001", false), ("7", false), ("1001", true), ("7", true)] {
+        let mut site = site_before_a_move(new_id);
+        site.policy(policy_with_action("passOnNoToken").name("everywhere"));
+        site.state.change_token("A1", |token| token.realms.retain(|_| has_realm));
+        move_tokens(&mut site);
+        site.check("anna", "x", false).check("anna@r12", "x", false).check("eva@r12", "x", true);
+    }
 }
 
 /// The `anna` with ID 1001 in `res1` has lost her token and is gone. An `anna` in `resolver` has the token `A2`.
