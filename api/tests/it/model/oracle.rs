@@ -227,13 +227,15 @@ impl Model {
     }
 
     /// Checks a self-service session in which a change succeeded.
-    pub(super) fn check_session(&self, session: &Session, after: &Self) -> Result<(), Violation> {
+    pub(super) fn check_session(&self, session: &Session, path: &str, after: &Self) -> Result<(), Violation> {
+        // Disabling a token needs no fresh factor.
+        let is_exempt = session.has_enrolled && path == "/userservice/disable";
         let is_foreign = |token: &&Token| token.owner.is_some_and(|owner| owner != session.account.person);
         if self.tokens.iter().filter(is_foreign).any(|token| !after.tokens.contains(token)) {
             Err("a user changes another person's token")
         } else if self.directory.iter().all(|account| account.person != session.account.person) {
             Err("a leaver's session works")
-        } else if session.proof == Proof::Password && self.has_factor(session.account.person) {
+        } else if session.proof == Proof::Password && self.has_factor(session.account.person) && !is_exempt {
             Err("a password changes the tokens of a person who has a second factor")
         } else {
             Ok(())

@@ -188,6 +188,8 @@ pub(super) struct Session {
     pub(super) realm: Realm,
     pub(super) proof: Proof,
     pub(super) cookie: String,
+    /// Whether the session has set up a token, which does not end it.
+    pub(super) has_enrolled: bool,
 }
 
 /// Lets whoever knows the key log in to the realm as the person.

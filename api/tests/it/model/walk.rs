@@ -203,7 +203,10 @@ impl Walk {
         effect(&mut model, &json);
         let mut authority = Authority::Staff(staff);
         if let Some(session) = session {
-            self.model.check_session(session, &model)?;
+            self.model.check_session(session, route.path, &model)?;
+            for open in self.sessions.iter_mut().filter(|open| open.cookie == session.cookie) {
+                open.has_enrolled |= matches!(route.path, "/userservice/enroll" | "/userservice/assign");
+            }
             authority = Authority::User(session.realm, session.proof);
         }
         model.settle(&self.model, authority, removal);

@@ -232,6 +232,7 @@ impl Walk {
                 realm,
                 proof,
                 cookie,
+                has_enrolled: false,
             });
         }
         Ok(())
