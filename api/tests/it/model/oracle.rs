@@ -256,8 +256,9 @@ impl Model {
         for id in 0..self.persons.len() {
             let is_released = removal == Removal::Deliberate
                 && before.tokens_of(id).any(|old| {
-                    self.token(&old.serial)
-                        .is_none_or(|new| new.owner != old.owner || new.realms != old.realms)
+                    self.token(&old.serial).is_none_or(|new| {
+                        new.owner.is_none() || (new.owner == old.owner && new.realms != old.realms)
+                    })
                 });
             let mut person = self.persons[id].clone();
             if is_released {
