@@ -97,7 +97,11 @@ impl Enrollment {
             found.has_former_factor |= !record.removed_in.is_empty() || !record.upstream_in.is_empty();
         }
         // The token has moved to a resolver that this realm does not use yet, or stayed in one that it no longer uses.
-        if found.in_other_realms.iter().any(|(_, token)| token.realms.contains(&user.realm)) {
+        let is_stranded = |(_, token): &(Serial, Arc<TokenV1>)| match &token.owner {
+            Some(owner) if token.realms.is_empty() => realms_of(cx, owner).is_empty(),
+            _ => token.realms.contains(&user.realm),
+        };
+        if found.in_other_realms.iter().any(is_stranded) {
             found.merge_ownership(TokenOwnership::ThisRealm, true);
             found.has_former_factor = true;
         }

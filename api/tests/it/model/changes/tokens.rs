@@ -236,9 +236,10 @@ fn move_to_resolver(draw: &mut Draw<'_>) -> Option<Change> {
     let to = if from == "users" { "mirror" } else { "users" };
     Some(Change::new(format!("from={from}&to={to}"), move |model, _| {
         let before = model.clone();
+        let gains_realms = before.config.realms.values().any(|resolver| *resolver == to);
         for token in model.tokens.iter_mut().filter(|token| token.resolver == from) {
             if before.directory.iter().any(|account| token.owner == Some(account.person)) {
-                if token.realms == all_realms() {
+                if gains_realms && token.realms == all_realms() {
                     token.realms = before.reach(token);
                 }
                 token.resolver = to;

@@ -182,9 +182,10 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
     }
     Ok(match upstream::look_up_elsewhere(cx, owner)? {
         UserLookup::Entry(entry) => {
-            // The factor is meant for another of the user's realms, in which its own account cannot log in.
+            // The factor is meant for one of the user's realms, in which its own account cannot log in.
             let (own, theirs) = (realms_of(cx, &user.owner), realms_of(cx, owner));
-            let is_stranded = realms.iter().any(|realm| own.contains(realm) && !theirs.contains(realm));
+            let is_stranded = (realms.is_empty() && theirs.is_empty())
+                || realms.iter().any(|realm| own.contains(realm) && !theirs.contains(realm));
             (is_in_this_realm || is_stranded)
                 && entry.login.to_lowercase() == user.login.to_lowercase()
                 && !user.precedes(&cx.view.configuration(), &owner.resolver)

@@ -73,8 +73,6 @@ pub(super) fn move_tokens(
     };
     let former_realms = realms_with(from);
     let gains_realms = realms_with(to).iter().any(|realm| !former_realms.contains(realm));
-    // It must also name the realms that lack the new resolver, or its owner would count as tokenless there.
-    let changes_realms = configuration.sources.contains_key(to) && realms_with(to) != former_realms;
     cx.intent = TokenIntent::Move;
     let new_account = |Owner { resolver, user_id }: &Owner| {
         let user_id = ids.map_or(Some(user_id), |ids| ids.get(user_id))?.clone();
@@ -92,7 +90,7 @@ pub(super) fn move_tokens(
             if let Some(owner) = token.owner.as_mut().filter(|owner| owner.resolver == *from) {
                 owner.resolver = to.clone();
                 owner.user_id = id.clone();
-                if (gains_realms || changes_realms) && token.realms.is_empty() {
+                if gains_realms && token.realms.is_empty() {
                     token.realms.clone_from(&former_realms);
                 }
             }

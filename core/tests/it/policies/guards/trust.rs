@@ -15,7 +15,7 @@ use tessera_core::record::InfoValue;
 use super::familiar_networks::{ATTACKER, HOME};
 use super::forwarding::FORWARD;
 use super::*;
-use crate::policies::site::{answer, enrollment_policy, pin_and_otp};
+use crate::policies::site::{HOTP_CODES, answer, enrollment_policy, pin_and_otp};
 
 /// Hans is an administrator with a token in r1, and a password obtains a token in `lab`.
 fn site_with_lab() -> Site {
@@ -402,6 +402,8 @@ fn moving_tokens_exempts_no_one_in_realms_that_they_do_not_name() {
         site.state.change_token("A1", |token| token.realms.retain(|_| has_realm));
         move_tokens(&mut site);
         site.check("anna", "x", false).check("anna@r12", "x", false).check("eva@r12", "x", true);
+        site.state.add_realm("later", &["new"]);
+        site.check("anna@later", &[PIN, HOTP_CODES[0]].concat(), !has_realm);
     }
 }
 
