@@ -56,6 +56,8 @@ impl Authority {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Removal {
     Deliberate,
+    /// Unlike a reassignment, this also releases a person whose token goes back to someone else.
+    Undo,
     Automatic,
 }
 
@@ -254,10 +256,14 @@ impl Model {
             }
         }
         for id in 0..self.persons.len() {
-            let is_released = removal == Removal::Deliberate
+            let is_released = removal != Removal::Automatic
                 && before.tokens_of(id).any(|old| {
                     self.token(&old.serial).is_none_or(|new| {
-                        new.owner.is_none() || (new.owner == old.owner && new.realms != old.realms)
+                        if new.owner == old.owner {
+                            new.realms != old.realms
+                        } else {
+                            new.owner.is_none() || removal == Removal::Undo
+                        }
                     })
                 });
             let mut person = self.persons[id].clone();

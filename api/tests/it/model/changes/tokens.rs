@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::{Change, Draw, Table};
 use crate::model::keys::{KeyId, Secret};
+use crate::model::oracle::Removal;
 use crate::model::site::user_id;
 use crate::model::state::{PIN, Realms, Source, Status, Token, all_realms};
 
@@ -228,7 +229,7 @@ fn undo(draw: &mut Draw<'_>) -> Option<Change> {
         model.put(token);
         model.forget_deleted_realms();
     });
-    Some(change.deliberate())
+    Some(Change { removal: Removal::Undo, ..change })
 }
 
 fn move_to_resolver(draw: &mut Draw<'_>) -> Option<Change> {
