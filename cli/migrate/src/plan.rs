@@ -294,7 +294,9 @@ impl Plan {
             }
             let risk = if is_risky { " and may log in without a second factor" } else { "" };
             let entry = self.report.entry(Kind::Token, serial);
-            entry.note(format!("the owner ({resolver} {user_id}) has no other token{risk}"));
+            let scope =
+                if remaining.contains_key(&(resolver, user_id)) { " in one of its realms" } else { "" };
+            entry.note(format!("the owner ({resolver} {user_id}) has no other token{scope}{risk}"));
             if is_risky {
                 entry.affect(Direction::MayAccept, Logins::with_token(serial, Some(owner)));
             }

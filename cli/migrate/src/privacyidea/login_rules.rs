@@ -105,8 +105,8 @@ fn remaining_tokens(plan: &mut Plan) {
             plan.report
                 .entry(Kind::Token, &lost.serial)
                 .note(format!(
-                    "the user's other tokens in {realm} follow their own PIN and challenge policies, whereas the old \
-                     server may have applied this token's"
+                    "the user's other tokens in {realm} may now need another PIN or none, because the old server \
+                     could check them under the policies of this token's realm"
                 ))
                 .affect(Direction::Either, Logins { realms, user_ids, ..Logins::all() });
         }

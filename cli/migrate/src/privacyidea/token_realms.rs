@@ -68,7 +68,8 @@ impl<'a> TokenRealms<'a> {
             // A token without a realm would be valid in all realms.
             token.active &= !token.realms.is_empty();
             entry.note(
-                "the owner has no realm, so the token works in its own realms, or is disabled if it has none",
+                "the owner has no realm, so the token works in its own realms, or is disabled if it has none; \
+                 logins with the owner's other tokens may change too",
             );
             entry.affect(Direction::Either, logins());
             return None;
