@@ -99,6 +99,7 @@ pub fn decide_dyn(
     let result = result.and_then(|()| tokens::key_counters::follow_writes(&mut cx));
     let result = result.and_then(|()| follow_administrators(&mut cx));
     let result = result.and_then(|()| config::history::record_changes(&mut cx));
+    let result = result.map(|()| directory::resolver_history::follow_writes(&mut cx));
     let result = result.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
     let result = result.map(|()| undo::later_changes::supersede_entries(&mut cx));
     let result = result.and_then(|()| tokens::trust::changes::record_changes(&mut cx));

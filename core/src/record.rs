@@ -38,6 +38,7 @@ mod oidc;
 mod policy;
 mod protection;
 mod radius_client;
+mod resolver_history;
 mod session;
 mod sink;
 mod token;
@@ -91,6 +92,7 @@ pub use protection::{
     FamiliarNetworksV1, LoginNetwork, SourceBlockV1, SourceFailuresV1, UnfamiliarFailuresV1, WatchedSourceV1,
 };
 pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusClientV2, RadiusCredential, RadiusOptionsV1};
+pub use resolver_history::{AccountMoveV1, MovedAccountV1, ResolverHistoryV1};
 pub use session::{SessionStage, SessionV1};
 pub use sink::{
     SinkCursorV1, SinkFailureV1, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1, SyslogOptions,
@@ -114,7 +116,7 @@ pub use undo::{OperationV1, UndoAction, UndoEntryV1, UndoStatus};
 /// | 3 | rewinding the state's time |
 /// | 4 | push and security key tokens; user sessions; RADIUS clients, cached logins |
 /// | 5 | challenge origins; prompt and message counters; administrator sign-outs; RADIUS client options |
-/// | 6 | token authorities, required factors, used OTPs by key, roles by user ID; audit gaps; OIDC |
+/// | 6 | token authorities, required factors, used OTPs by key, roles by user ID; audit gaps; OIDC; resolver history |
 pub const FORMAT_LEVEL: u32 = 6;
 
 /// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
@@ -230,6 +232,10 @@ pub enum Key {
     OidcSubject(Arc<str>),
     /// Requires format level 6.
     SigningKeys,
+    /// Requires format level 6.
+    ResolverHistory,
+    /// Keyed by [`AccountMoveV1::accounts`]. Requires format level 6.
+    MovedAccounts(Arc<str>),
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -302,6 +308,9 @@ pub enum Record {
     OidcSubject(Arc<OidcSubjectV1>),
     /// Oldest first.
     SigningKeys(Arc<[SigningKeyV1]>),
+    ResolverHistory(Arc<ResolverHistoryV1>),
+    /// Sorted.
+    MovedAccounts(Arc<[MovedAccountV1]>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -417,6 +426,8 @@ impl Record {
                 | Self::SinkCursor(_)
                 | Self::SinkFraming(_)
                 | Self::OidcSubject(_)
+                | Self::ResolverHistory(_)
+                | Self::MovedAccounts(_)
                 | Self::SigningKeys(_)
                 | Self::ConfigHistory(_)
                 | Self::ConfigChange(_)
@@ -501,6 +512,8 @@ impl Record {
             | Self::SinkCursor(_)
             | Self::SinkFraming(_)
             | Self::OidcSubject(_)
+            | Self::ResolverHistory(_)
+            | Self::MovedAccounts(_)
             | Self::SigningKeys(_)
             | Self::ConfigHistory(_)
             | Self::ConfigChange(_)

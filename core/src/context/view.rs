@@ -193,6 +193,22 @@ impl<'a> View<'a> {
         self.writes.iter().map(|(key, _)| key)
     }
 
+    /// Estimates how much more this decision can write.
+    pub(crate) fn spare_bytes(&self) -> usize {
+        /// Of the 4 MiB of a transaction, the rest is for the audit row and for the records derived from the writes.
+        const BUDGET: usize = 3_900_000;
+        let mut size = bincode::enc::write::SizeWriter::default();
+        let measured = self.pending_records().try_for_each(|(key, record)| {
+            let precondition = (key, u64::MAX);
+            bincode::serde::encode_into_writer(
+                (key, record, precondition),
+                &mut size,
+                bincode::config::standard(),
+            )
+        });
+        measured.map_or(0, |()| BUDGET.saturating_sub(size.bytes_written))
+    }
+
     pub(crate) fn is_written(&self, key: &Key) -> bool {
         self.writes.get(key).is_some()
     }

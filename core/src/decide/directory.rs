@@ -6,6 +6,7 @@ pub(crate) mod group_names;
 pub mod groups;
 pub(crate) mod known_logins;
 pub(crate) mod outage;
+pub(crate) mod resolver_history;
 pub(crate) mod roster_search;
 pub mod subject;
 pub mod user;

@@ -137,6 +137,8 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::SinkFraming(_)
         | Record::OidcSession(_)
         | Record::OidcSubject(_)
+        | Record::ResolverHistory(_)
+        | Record::MovedAccounts(_)
         | Record::SigningKeys(_)
         | Record::ConfigHistory(_)
         | Record::ConfigChange(_)

@@ -73,6 +73,8 @@ impl Key {
             Self::SinkFraming(name) => (54, name.as_str()),
             Self::OidcSubject(owner) => (55, &**owner),
             Self::SigningKeys => (56, ""),
+            Self::ResolverHistory => (57, ""),
+            Self::MovedAccounts(id) => (58, &**id),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -145,6 +147,8 @@ impl Key {
             54 => Self::SinkFraming(text.into()),
             55 => Self::OidcSubject(text.into()),
             56 => Self::SigningKeys,
+            57 => Self::ResolverHistory,
+            58 => Self::MovedAccounts(text.into()),
             _ => return None,
         })
     }
@@ -269,6 +273,8 @@ mod tests {
             Key::SinkFraming("a".into()),
             Key::OidcSubject("a".into()),
             Key::SigningKeys,
+            Key::ResolverHistory,
+            Key::MovedAccounts("a".into()),
             Key::ConfigHistory,
             Key::ConfigChange("1".into()),
             Key::Upgrades,

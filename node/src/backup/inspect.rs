@@ -179,6 +179,8 @@ const fn record_label(key: &Key) -> &'static str {
         Key::SinkFraming(_) => "event sink framings",
         Key::OidcSubject(_) => "OpenID Connect subjects",
         Key::SigningKeys => "lists of ID token signing keys",
+        Key::ResolverHistory => "lists of replaced resolvers",
+        Key::MovedAccounts(_) => "lists of moved accounts",
         Key::Message(_) => "messages",
         Key::ReportFloors => "lists of deleted reports",
         Key::ApiKey(_) => "API keys",

@@ -1,4 +1,4 @@
-//! Binary encoding for storage and the network. This is the only module that uses `bincode` directly.
+//! Binary encoding for storage and the network. This is the only module that encodes with `bincode`.
 //!
 //! The encoding is little-endian, with varint integers and positional struct fields. The envelope is
 //! `magic u8 | format version u8 | kind u8 | flags u8 | crc32 u32 | len u32 | body`. The checksum covers the first four

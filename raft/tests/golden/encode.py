@@ -314,6 +314,8 @@ FILES = {
         "used_otps": variant(48, text("x")),
         "oidc_subject": variant(55, text("x")),
         "signing_keys": variant(56),
+        "resolver_history": variant(57),
+        "moved_accounts": variant(58, text("x")),
     },
     "record": {
         "token": variant(0, TOKEN),
@@ -413,6 +415,8 @@ FILES = {
         ),
         "oidc_subject": variant(58, bytes([5] * 16), bytes([6] * 8), u(300), variant(1), option(bytes([7] * 8)), u(1)),
         "signing_keys": variant(59, many([text("k") + variant(1) + octets(bytes([4, 5])) + SEALED + u(300)])),
+        "resolver_history": variant(60, many([text("a") + text("b")]), many([text("c") + text("d") + text("x") + u(1)])),
+        "moved_accounts": variant(61, many([bytes([5] * 8) + text("7")])),
         "learned_logins": variant(30, text("alice@corp"), u(5), u(6), u(7), flag(True), u(300)),
         "familiar_networks": variant(35, many(network + u(300) for network in NETWORKS)),
         "unfamiliar_failures": variant(36, u(13), u(10), u(2), option(u(200)), many(NETWORKS[:1]), option(u(300))),

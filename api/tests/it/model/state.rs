@@ -199,6 +199,8 @@ pub(super) type Grant = (KeyId, PersonId, Realm);
 pub(super) struct Model {
     pub(super) config: Config,
     pub(super) saved_config: Option<SavedConfig>,
+    /// The realms that have used both resolvers.
+    pub(super) switched_realms: Realms,
     pub(super) directory: Vec<Account>,
     pub(super) persons: Vec<Person>,
     pub(super) keys: Vec<Key>,
@@ -296,8 +298,16 @@ impl Model {
         grants
     }
 
+    pub(super) fn restore_config(&mut self, config: Config) {
+        let switched =
+            self.config.realms.iter().filter(|(realm, resolver)| config.resolver(realm) != **resolver);
+        self.switched_realms.extend(switched.map(|(realm, _)| realm));
+        self.config = config;
+    }
+
     /// Takes tokens out of the realms that no longer exist, and disables assigned ones that have no other.
     pub(super) fn forget_deleted_realms(&mut self) {
+        self.switched_realms.retain(|realm| self.config.realms.contains_key(realm));
         for token in self.tokens.iter_mut().filter(|token| token.realms != all_realms()) {
             let had_realm = !token.realms.is_empty();
             token.realms.retain(|realm| self.config.realms.contains_key(realm));

@@ -1,4 +1,4 @@
-"""The data set's records beyond tokens and basic configuration. Their users are in the realms `works`, `cloud` and `plant`."""
+"""The data set's records beyond tokens and basic configuration. Their users have realms of their own."""
 
 from typing import Any
 
@@ -39,6 +39,7 @@ class Records:
         self.protection()
         self.migration()
         self.jobs()
+        self.replaced_resolver()
         self.administrators()
         return self.logins
 
@@ -155,6 +156,22 @@ class Records:
         self.set_staff(STAFF)
         self.admin.post("/system/leavers/run", approve=self.admin.get("/system/leavers/plan")["id"])
         wait_for("the leavers job", lambda: not self.admin.get("/admin/show", serial="LEAVER")["data"][0]["LinOtp.Isactive"])
+
+    def replaced_resolver(self) -> None:
+        """Stops halfway through a replacement in which the two users swap IDs."""
+        tessera = self.cluster.tessera
+        for name, users in (("former", "mia noah"), ("latter", "noah mia")):
+            file = self.cluster.directory / name
+            file.write_text(passwd(users))
+            tessera("resolver", "add", name, "--type=passwd", "--file", file, "--in-cluster")
+        for realm in ("depot", "yard"):
+            tessera("realm", "set", realm, "--resolver=former")
+        set_policy(self.admin, "newcomers", "authentication", "passthru", "mia, noah", "*")
+        self.admin.post("/admin/init", type="hmac", serial="MIA", otpkey=SEED, pin="p", user="mia", realm="depot")
+        self.admin.post("/tools/migrate_resolver", **{"from": "former", "to": "latter"})
+        tessera("realm", "set", "depot", "--resolver=latter")
+        self.expect("a moved token", True, "mia@depot", 0)
+        self.logins.append(Login("the password of a moved token's owner", False, {"user": "mia@yard"}, "geheim"))
 
     def administrators(self) -> None:
         self.admin.post("/admins/roles/add", username="helen", password=ADMIN_PASSWORD, role="helpdesk", realms="works")

@@ -119,6 +119,8 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::LeaverMark(_)
         | Key::TokenTrust(_)
         | Key::RequiredFactor(_)
+        | Key::ResolverHistory
+        | Key::MovedAccounts(_)
         | Key::MigratedPolicy(_)
         | Key::LearnedLogins(_)
         | Key::Upgrades => true,

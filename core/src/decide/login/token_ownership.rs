@@ -12,8 +12,8 @@ use crate::decide::directory::user::{KnownUser, UserLookup, realms_of};
 use crate::decide::directory::{LoginMatch, match_login};
 use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm};
 use crate::decide::reports::enrollment::awaits_first_use;
-use crate::decide::tokens::trust::upstream::{forwarded_realms, look_up_elsewhere};
-use crate::decide::tokens::trust::{Factors, has_completed_enrollment, required};
+use crate::decide::tokens::trust::upstream::{forwarded_realms, forwarded_realms_of, look_up_elsewhere};
+use crate::decide::tokens::trust::{Factors, has_completed_enrollment, linked_accounts, required};
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
@@ -96,7 +96,11 @@ impl Enrollment {
             found.merge_ownership(locate(&record.removed_in), true);
             found.has_former_factor |= !record.removed_in.is_empty() || !record.upstream_in.is_empty();
         }
-        // The token has moved to a resolver that this realm does not use yet, or stayed in one that it no longer uses.
+        let linked = linked_accounts::find(cx, user)?;
+        for account in &linked {
+            found.add_linked_tokens(cx, user, account);
+        }
+        // The token is in a resolver that this realm does not use. No link records that if an earlier version caused it.
         let is_stranded = |(_, token): &(Serial, Arc<TokenV1>)| match &token.owner {
             Some(owner) if token.realms.is_empty() => realms_of(cx, owner).is_empty(),
             _ => token.realms.contains(&user.realm),
@@ -110,6 +114,9 @@ impl Enrollment {
             found.verified_upstream =
                 records.iter().map(|record| locate(&record.upstream_in)).max().unwrap_or_default();
             found.forwarded = locate(&forwarded_realms(cx, &user.owner, &user.entry)?);
+            for account in &linked {
+                found.forwarded = found.forwarded.max(locate(&forwarded_realms_of(cx, account)?));
+            }
         }
         if found.completed.max(found.upstream()) == TokenOwnership::OtherRealms {
             found.trusted_elsewhere = Factors::new(cx, found.in_other_realms.clone()).trusted();
@@ -233,6 +240,18 @@ impl Enrollment {
             self.add(
                 if in_other_realm { TokenOwnership::OtherRealms } else { TokenOwnership::ThisRealm },
                 (serial, token),
+            );
+        }
+    }
+
+    fn add_linked_tokens(&mut self, cx: &mut Context<'_>, user: &KnownUser, account: &Owner) {
+        for (serial, token) in tokens(cx, account) {
+            let is_here = linked_accounts::covers(cx, account, &token, &user.realm);
+            let is_counted = self.in_other_realms.iter().any(|(other, _)| *other == serial);
+            self.has_former_factor |= is_here || !is_counted;
+            self.merge_token(
+                if is_here { TokenOwnership::ThisRealm } else { TokenOwnership::OtherRealms },
+                &token,
             );
         }
     }

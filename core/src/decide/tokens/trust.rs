@@ -6,6 +6,7 @@
 
 pub mod backfill;
 pub(crate) mod changes;
+pub(crate) mod linked_accounts;
 pub(crate) mod required;
 pub(crate) mod upstream;
 
@@ -49,8 +50,8 @@ pub(crate) fn update_login(cx: &mut Context<'_>, serial: &Serial, login: &str) {
     }
 }
 
-/// Updates the logins in the records that this request has moved to `users`. Until the realms switch to the new
-/// resolver, only these logins tell that the old accounts need a second factor.
+/// Updates the logins in the records that this request has moved to `users`. They identify the owners while the
+/// new resolver is unavailable.
 pub(crate) fn update_moved_logins(cx: &mut Context<'_>, users: &[Arc<UserEntry>]) {
     let logins: BTreeMap<_, _> = users.iter().map(|user| (&user.user_id, user.login.as_str())).collect();
     let login_of = |owner: &Owner| logins.get(&owner.user_id).map(|login| to_nfc(login));

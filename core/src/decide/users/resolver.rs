@@ -5,6 +5,7 @@ mod config_keys;
 mod connection_test;
 mod draft_test;
 mod import_users;
+mod link_accounts;
 mod lost_users;
 mod migrate_tokens;
 mod parameters;

@@ -15,6 +15,7 @@ mod limits;
 mod model;
 mod pairing;
 mod push_only;
+mod replaced_resolvers;
 mod replay;
 mod separate_otp;
 mod single_sign_on;

@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use tessera_core::record::{Record, RequiredFactorV1, TokenIssuer, TokenTrustV1, TrustLevel};
+use tessera_core::record::{
+    AccountMoveV1, MovedAccountV1, Record, RequiredFactorV1, ResolverHistoryV1, TokenIssuer, TokenTrustV1,
+    TrustLevel,
+};
 use tessera_core::time::UnixMillis;
 
 use super::{check_enum, owner};
@@ -25,6 +28,17 @@ pub(super) fn required_factor() -> Record {
         upstream_in: Vec::new(),
         blocked_in: vec!["b".into()],
     }))
+}
+
+pub(super) fn resolver_history() -> Record {
+    Record::ResolverHistory(Arc::new(ResolverHistoryV1 {
+        removals: [("a".into(), "b".into())].into(),
+        moves: vec![AccountMoveV1 { from: "c".into(), to: "d".into(), accounts: "x".into(), is_stale: true }],
+    }))
+}
+
+pub(super) fn moved_accounts() -> Record {
+    Record::MovedAccounts(Arc::new([MovedAccountV1 { from: [5; 8], to: "7".into() }]))
 }
 
 #[test]

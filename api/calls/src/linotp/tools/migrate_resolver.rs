@@ -17,6 +17,9 @@ struct MigrationResponse {
     target: ResolverSummary,
     value: bool,
     message: String,
+    /// The users whose tokens stayed in the source, because the target has no unique user with their name.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unmatched_users: Vec<String>,
 }
 
 pub(crate) const MIGRATE_RESOLVER: Doc = Doc::new(
@@ -32,7 +35,13 @@ pub(crate) const MIGRATE_RESOLVER: Doc = Doc::new(
 
 pub(crate) async fn migrate_resolver(call: Call) -> Result<Reply, Failure> {
     let request = MigrateResolver { from: call.params.get_owned("from"), to: call.params.get_owned("to") };
-    let MigrationSummary { from, to, tokens, total } = call.run(request).await?;
+    let MigrationSummary { from, to, tokens, total, unmatched_users } = call.run(request).await?;
     let message = format!("{tokens} tokens of {total} migrated");
-    Ok(reply::value(MigrationResponse { src: from.into(), target: to.into(), value: true, message }))
+    Ok(reply::value(MigrationResponse {
+        src: from.into(),
+        target: to.into(),
+        value: true,
+        message,
+        unmatched_users,
+    }))
 }

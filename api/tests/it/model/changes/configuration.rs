@@ -99,13 +99,13 @@ fn toggle_self_enrollment(draw: &mut Draw<'_>) -> Option<Change> {
 
 fn roll_back(draw: &mut Draw<'_>) -> Option<Change> {
     let saved = draw.model.saved_config.take_if(|saved| saved.config != draw.model.config)?;
-    draw.model.config = saved.config;
+    draw.model.restore_config(saved.config);
     Some(request(format!("orphan_tokens=true&version={}", saved.version)))
 }
 
 fn apply_file(draw: &mut Draw<'_>) -> Option<Change> {
     let saved = draw.model.saved_config.take_if(|saved| saved.config != draw.model.config)?;
-    draw.model.config = saved.config;
+    draw.model.restore_config(saved.config);
     Some(request(format!("orphan_tokens=true&prune=true&file={}", encode(&saved.file))))
 }
 

@@ -237,11 +237,15 @@ fn move_to_resolver(draw: &mut Draw<'_>) -> Option<Change> {
     let to = if from == "users" { "mirror" } else { "users" };
     Some(Change::new(format!("from={from}&to={to}"), move |model, _| {
         let before = model.clone();
-        let gains_realms = before.config.realms.values().any(|resolver| *resolver == to);
+        let gains_realms = before
+            .config
+            .realms
+            .iter()
+            .any(|(realm, resolver)| *resolver == to && !before.switched_realms.contains(realm));
         for token in model.tokens.iter_mut().filter(|token| token.resolver == from) {
             if before.directory.iter().any(|account| token.owner == Some(account.person)) {
                 if gains_realms && token.realms == all_realms() {
-                    token.realms = before.reach(token);
+                    token.realms = &before.reach(token) | &before.switched_realms;
                 }
                 token.resolver = to;
             }

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use super::{is_factor, is_supported, upstream};
+use super::{is_factor, is_supported, linked_accounts, upstream};
 use crate::context::Context;
 use crate::decide::directory::is_deleted;
 use crate::decide::directory::known_logins::{KnownAccount, accounts_named, all_accounts_named};
@@ -142,6 +142,9 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Require
             let account = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
             found.extend(stored(cx, &account).map(Arc::unwrap_or_clone));
         }
+    }
+    for account in linked_accounts::find(cx, user)? {
+        found.push(read(cx, &account));
     }
     for account in accounts_named(cx, &user.login) {
         if user.matches_owner(&account.owner) || !is_earlier_account(cx, user, &account)? {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
+use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, user_by_id};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::{Identity, Subject};
@@ -45,6 +45,24 @@ pub(crate) fn forwarded_realms(
         }
     }
     Ok(realms)
+}
+
+/// Like [`forwarded_realms`], for an account that has not been looked up.
+pub(crate) fn forwarded_realms_of(cx: &mut Context<'_>, account: &Owner) -> Result<Vec<RealmName>, Stop> {
+    let mut candidates = Vec::new();
+    for realm in realms_of(cx, account) {
+        if realm.as_str() != ADMIN_REALM && has_policy(cx, None, &realm)? {
+            candidates.push(realm);
+        }
+    }
+    if candidates.is_empty() {
+        return Ok(candidates);
+    }
+    match look_up_elsewhere(cx, account)? {
+        UserLookup::Entry(entry) => forwarded_realms(cx, account, &entry),
+        UserLookup::Absent => Ok(Vec::new()),
+        UserLookup::Unavailable(_) => Ok(candidates),
+    }
 }
 
 pub(super) fn may_forward(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {

@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
+use super::link_accounts::{UserIdMap, link_moved, link_unmatched};
 use super::{ResolverView, application_groups};
 use crate::context::{Context, CounterRule, Request, TokenIntent};
 use crate::decide::directory::outage::truncation;
 use crate::decide::directory::subject;
-use crate::decide::directory::{resolver_ref, search_resolver};
+use crate::decide::directory::{resolver_history, resolver_ref, search_resolver};
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::pending;
@@ -23,9 +24,6 @@ use crate::user::{Owner, ResolverName, ResolverSpec, Serial, UserId};
 
 /// Maximum number of tokens rewritten per transaction. Each takes about 330 bytes of the 4 MB transaction limit.
 const TOKENS_MAX: usize = 10_000;
-
-/// Maps old user IDs to new ones.
-pub(super) type UserIdMap = BTreeMap<UserId, UserId>;
 
 /// The number of tokens moved, and the total in the source resolver.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -71,8 +69,11 @@ pub(super) fn move_tokens(
         let realms = configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(spec));
         realms.map(|(name, _)| name.clone()).collect()
     };
-    let former_realms = realms_with(from);
-    let gains_realms = realms_with(to).iter().any(|realm| !former_realms.contains(realm));
+    let (old_realms, new_realms) = (realms_with(from), realms_with(to));
+    // A realm may have switched to the new resolver already.
+    let mut former_realms = resolver_history::realms_served(cx, from);
+    former_realms.retain(|realm| old_realms.contains(realm) || new_realms.contains(realm));
+    let gains_realms = new_realms.iter().any(|realm| !former_realms.contains(realm));
     cx.intent = TokenIntent::Move;
     let new_account = |Owner { resolver, user_id }: &Owner| {
         let user_id = ids.map_or(Some(user_id), |ids| ids.get(user_id))?.clone();
@@ -156,6 +157,8 @@ pub struct MigrationSummary {
     pub tokens: usize,
     /// Number of tokens in the source resolver before the migration.
     pub total: usize,
+    /// The logins of the source resolver's users whose tokens stayed there.
+    pub unmatched_users: Vec<String>,
 }
 
 impl Request for MigrateResolver {
@@ -178,12 +181,15 @@ impl Request for MigrateResolver {
         let users = search_resolver(cx, &to, &[])?.needed_to("compare users")?;
         trust::update_moved_logins(cx, &users);
         application_groups::migrate(cx, &from.spec, &to.spec, tokens < scanned)?;
+        let old_users = search_resolver(cx, &from, &[])?.needed_to("compare users")?;
+        let unmatched_users = link_unmatched(cx, (&from.spec, &old_users), (&to.spec, &users), &ids);
+        link_moved(cx, &from.spec, &to.spec, &ids);
         cx.note(&format!(
             "{tokens} tokens of {scanned} migrated from {} to {}",
             from_view.name, to_view.name
         ));
         cx.audit.success = true;
-        Ok(MigrationSummary { from: from_view, to: to_view, tokens, total: scanned })
+        Ok(MigrationSummary { from: from_view, to: to_view, tokens, total: scanned, unmatched_users })
     }
 }
 

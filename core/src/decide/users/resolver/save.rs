@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::link_accounts::link_moved;
 use super::migrate_tokens::{map_user_ids, move_subjects, move_tokens};
 use super::parameters::{ParameterReader, PreviousResolver, changes_user_ids, plain_text, reseal_for_rename};
 use super::{application_groups, is_valid_name, required};
@@ -10,7 +11,7 @@ use crate::configuration::fields::resolver::PROXY_CREDENTIALS;
 use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::context::{Context, HTTP_RESOLVERS_LEVEL, Request, format_level};
 use crate::decide::admins::roles;
-use crate::decide::directory::subject;
+use crate::decide::directory::{resolver_history, subject};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::facts::{Answer, Question};
 use crate::decision::{Defect, Refusal, Stop};
@@ -89,7 +90,13 @@ impl Request for SetResolver {
                 move_tokens(cx, &old_spec, &spec, ids.as_ref())?;
                 roles::bindings::follow_resolver(cx, old_name.as_str(), name.as_str(), ids.as_ref());
             }
+            if let Some(ids) = &ids {
+                // Other resolvers may read the same directory with the old IDs.
+                link_moved(cx, &old_spec, &old_spec, ids);
+                resolver_history::follow_new_ids(cx, &old_spec);
+            }
             if old_name != name {
+                resolver_history::follow_rename(cx, &old_spec, &spec);
                 rewrite_realms(cx, &old_spec, &spec);
                 subject::follow_renamed_resolver(cx, &old_spec, &spec);
                 rewrite_policies(cx, old_name.as_str(), name.as_str());

@@ -27,14 +27,14 @@ fn site_with_lab() -> Site {
     site
 }
 
-fn by_admin<R: Request>(site: &mut Site, request: &R) -> R::Reply {
+pub(super) fn by_admin<R: Request>(site: &mut Site, request: &R) -> R::Reply {
     site.state.now = site.state.now.plus_seconds(1);
     let reply = site.as_admin("superadmin").state.run(request).unwrap();
     site.state.caller.administrator = None;
     reply
 }
 
-fn remove(site: &mut Site, serial: &str) {
+pub(super) fn remove(site: &mut Site, serial: &str) {
     by_admin(site, &Remove { serials: vec![serial.to_owned()], ..Remove::default() });
 }
 

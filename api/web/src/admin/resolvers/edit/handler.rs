@@ -191,11 +191,14 @@ fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Markup
         ),
         remaining => say!(
             ctx.language,
-            "{count} of {total} tokens moved to {to}. No matching user was found for the remaining {remaining}.",
-            "{count} von {total} Token nach {to} verschoben. Bei {remaining} wurde der Besitzer dort nicht gefunden."
+            "{count} of {total} tokens moved to {to}. No matching user was found for the remaining {remaining}. \
+             Reassign them, because their owners may count as having no token there.",
+            "{count} von {total} Token nach {to} verschoben. Bei {remaining} wurde der Besitzer dort nicht gefunden. \
+             Weisen Sie diese neu zu, sonst gelten ihre Besitzer dort möglicherweise als Benutzer ohne Token."
         ),
     };
-    ctx.page(name, content, Some(Notice { tone: Tone::Success, text: &text, undo: None }))
+    let tone = if count < total { Tone::Warn } else { Tone::Success };
+    ctx.page(name, content, Some(Notice { tone, text: &text, undo: None }))
 }
 
 impl EditPage {

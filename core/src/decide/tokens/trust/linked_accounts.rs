@@ -1,0 +1,194 @@
+//! Finds a person's accounts on the other side of a resolver replacement, where their user ID may differ.
+//!
+//! These accounts only rule out exemptions. Their tokens never prove the person's identity, so a wrong match cannot let
+//! anyone in.
+
+use std::collections::BTreeSet;
+
+use super::upstream::look_up_elsewhere;
+use crate::context::Context;
+use crate::decide::directory::known_logins::all_accounts_named;
+use crate::decide::directory::user::{KnownUser, UserLookup};
+use crate::decide::directory::{is_deleted, prefetch_login, resolver_history, user_by_login};
+use crate::decision::Stop;
+use crate::record::{IndexKey, Key, ResolverHistoryV1, TokenV1};
+use crate::resolver::resolver_name::is_local_admin_resolver;
+use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH};
+
+pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<BTreeSet<Owner>, Stop> {
+    let Some(history) = resolver_history::read(cx).filter(|_| !is_local_admin_resolver(&user.owner.resolver))
+    else {
+        return Ok(BTreeSet::new());
+    };
+    let links = resolver_history::links(cx, &history);
+    let named = all_accounts_named(cx, &user.login).into_iter().map(|account| account.owner).collect();
+    let search = Search { user, history: &history, links, named };
+    let mut found = search.by_current_login(cx)?;
+    found.extend(search.by_recorded_login(cx)?);
+    found.extend(user.owners().cloned());
+    search.follow_moves(cx, &mut found)?;
+    found.retain(|account| !user.matches_owner(account));
+    search.add_overlapping(cx, &mut found)?;
+    Ok(found)
+}
+
+/// Returns true if a linked account's token was valid in this realm before the replacement, or will be after it.
+pub(crate) fn covers(cx: &mut Context<'_>, owner: &Owner, token: &TokenV1, realm: &RealmName) -> bool {
+    let history = resolver_history::read(cx).unwrap_or_default();
+    let mut resolvers = BTreeSet::from([&owner.resolver]);
+    for moved in history.moves.iter().rev() {
+        if resolvers.contains(&moved.to) {
+            resolvers.insert(&moved.from);
+        }
+    }
+    let served: Vec<_> =
+        resolvers.into_iter().flat_map(|spec| resolver_history::realms_served(cx, spec)).collect();
+    // A token that names none of its owner's realms counts in all of them.
+    token.realms.contains(realm)
+        || (served.contains(realm) && !token.realms.iter().any(|named| served.contains(named)))
+}
+
+struct Search<'a> {
+    user: &'a KnownUser,
+    history: &'a ResolverHistoryV1,
+    links: BTreeSet<(ResolverSpec, ResolverSpec)>,
+    /// The accounts that had the user's login when their second factor was last seen.
+    named: BTreeSet<Owner>,
+}
+
+impl Search<'_> {
+    fn is_own(&self, resolver: &ResolverSpec) -> bool {
+        self.user.owners().any(|own| own.resolver == *resolver)
+    }
+
+    /// Skips unavailable resolvers, because taking a failed directory out of a realm must end the realm's outage.
+    fn by_current_login(&self, cx: &mut Context<'_>) -> Result<BTreeSet<Owner>, Stop> {
+        let linked = self.links.iter().filter(|(one, other)| self.is_own(one) && !self.is_own(other));
+        let resolvers: Vec<_> =
+            linked.map(|(_, other)| other).filter(|spec| !self.is_retired(cx, spec)).collect();
+        prefetch_login(cx, &resolvers, &self.user.login)?;
+        let (was_unavailable, mut found) = (cx.resolver_unavailable, BTreeSet::new());
+        for resolver in resolvers {
+            if let UserLookup::Entry(entry) = user_by_login(cx, resolver, &self.user.login)? {
+                found.insert(Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() });
+            }
+        }
+        cx.resolver_unavailable = was_unavailable;
+        Ok(found)
+    }
+
+    /// Returns true if a resolver has handed over its tokens and realms, so that its directory may be shut down.
+    fn is_retired(&self, cx: &mut Context<'_>, resolver: &ResolverSpec) -> bool {
+        let last = self.history.moves.iter().rfind(|moved| moved.from == *resolver || moved.to == *resolver);
+        is_deleted(cx, resolver)
+            || (last.is_some_and(|moved| moved.from == *resolver && !moved.is_stale)
+                && cx.view.configuration().realms.values().all(|realm| !realm.resolvers.contains(resolver)))
+    }
+
+    fn by_recorded_login(&self, cx: &mut Context<'_>) -> Result<Vec<Owner>, Stop> {
+        let mut found = Vec::new();
+        for account in self.named.iter().filter(|account| !self.is_own(&account.resolver)) {
+            for (one, other) in &self.links {
+                // One of the two accounts may be in a resolver that reads the same directory as the linked one.
+                let is_linked = match (self.is_own(one), account.resolver == *other) {
+                    (true, true) => true,
+                    (true, false) => self.has_login(cx, &with_resolver(account, other))?,
+                    (false, true) => self.has_login(cx, &with_resolver(&self.user.owner, one))?,
+                    (false, false) => false,
+                };
+                if is_linked && self.has_login(cx, account)? {
+                    found.push(account.clone());
+                    break;
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Adds the accounts to which the tokens of those in `found` have moved, whatever their logins are now.
+    fn follow_moves(&self, cx: &mut Context<'_>, found: &mut BTreeSet<Owner>) -> Result<(), Stop> {
+        // Reached through an ID that may be another person's.
+        let mut doubtful = BTreeSet::<Owner>::new();
+        for moved in &self.history.moves {
+            let passing = doubtful.iter().filter(|account| account.resolver == moved.from);
+            let sources: Vec<_> = found.iter().chain(passing).cloned().collect();
+            for source in sources {
+                let Some(target) = resolver_history::destination(cx, moved, &source.user_id) else {
+                    continue;
+                };
+                let is_same_account =
+                    has_unique_id(&source) || (source.resolver == moved.from && !moved.is_stale);
+                if found.contains(&source) && is_same_account {
+                    found.insert(target);
+                } else if self.user.matches_owner(&source)
+                    && !moved.is_stale
+                    && !self.is_own(&moved.to)
+                    && self.is_listed_in(cx, &moved.from)?
+                {
+                    found.extend([with_resolver(&source, &moved.from), target]);
+                } else {
+                    doubtful.insert(target);
+                }
+            }
+        }
+        for account in doubtful {
+            if !found.contains(&account) && has_records(cx, &account) && self.has_login(cx, &account)? {
+                found.insert(account);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns true if another resolver has the user with the same ID and login.
+    fn is_listed_in(&self, cx: &mut Context<'_>, resolver: &ResolverSpec) -> Result<bool, Stop> {
+        Ok(!self.is_retired(cx, resolver)
+            && self.has_login(cx, &with_resolver(&self.user.owner, resolver))?)
+    }
+
+    /// Adds the same accounts in other resolvers that read the same directories.
+    fn add_overlapping(&self, cx: &mut Context<'_>, found: &mut BTreeSet<Owner>) -> Result<(), Stop> {
+        let configuration = cx.view.configuration();
+        for account in found.clone() {
+            for resolver in configuration.sources.keys().filter(|spec| !is_local_admin_resolver(spec)) {
+                let other = with_resolver(&account, resolver);
+                if !self.is_own(resolver)
+                    && !found.contains(&other)
+                    && has_records(cx, &other)
+                    && (has_unique_id(&other) || self.has_login(cx, &other)?)
+                {
+                    found.insert(other);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns true if the account has the user's login, had it last, or cannot be checked.
+    fn has_login(&self, cx: &mut Context<'_>, account: &Owner) -> Result<bool, Stop> {
+        let found = if is_deleted(cx, &account.resolver) {
+            UserLookup::Absent
+        } else {
+            look_up_elsewhere(cx, account)?
+        };
+        Ok(match found {
+            UserLookup::Entry(entry) => entry.login.to_lowercase() == self.user.login.to_lowercase(),
+            UserLookup::Absent => self.named.contains(account),
+            UserLookup::Unavailable(_) => true,
+        })
+    }
+}
+
+fn with_resolver(account: &Owner, resolver: &ResolverSpec) -> Owner {
+    Owner { resolver: resolver.clone(), user_id: account.user_id.clone() }
+}
+
+fn has_unique_id(account: &Owner) -> bool {
+    account.user_id.as_str().len() >= UNIQUE_ID_LENGTH
+}
+
+/// Returns true if the account had a token or a record of one before this request.
+pub(crate) fn has_records(cx: &Context<'_>, account: &Owner) -> bool {
+    let state = cx.view.untracked_state();
+    state.index_len(&IndexKey::TokensOfOwner(account.clone())) > 0
+        || state.record(&Key::RequiredFactor(account.key_text())).is_some()
+}

@@ -1,0 +1,34 @@
+//! Records of how resolvers have replaced each other.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::user::{RealmName, ResolverSpec, UserId};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResolverHistoryV1 {
+    /// The resolvers that were taken out of a realm, for as long as both exist.
+    pub removals: BTreeSet<(RealmName, ResolverSpec)>,
+    /// Oldest first.
+    pub moves: Vec<AccountMoveV1>,
+}
+
+/// States that the second factors of some accounts in `from` are held by accounts in `to`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AccountMoveV1 {
+    pub from: ResolverSpec,
+    pub to: ResolverSpec,
+    /// The key of the accounts. They are stored apart, so that renaming a resolver need not rewrite them.
+    pub accounts: Arc<str>,
+    /// Whether the IDs may now denote other users, because a resolver has changed its IDs or given up its name.
+    pub is_stale: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct MovedAccountV1 {
+    /// The start of the user ID's SHA-256 hash, because two whole IDs per token would not fit into a large move.
+    pub from: [u8; 8],
+    pub to: UserId,
+}
