@@ -102,7 +102,7 @@ impl Enrollment {
         }
         // The token is in a resolver that this realm does not use. No link records that if an earlier version caused it.
         let is_stranded = |(_, token): &(Serial, Arc<TokenV1>)| match &token.owner {
-            Some(owner) if token.realms.is_empty() => realms_of(cx, owner).is_empty(),
+            Some(owner) if token.realms.is_empty() => linked_accounts::related_realms(cx, owner).is_empty(),
             _ => token.realms.contains(&user.realm),
         };
         if found.in_other_realms.iter().any(is_stranded) {

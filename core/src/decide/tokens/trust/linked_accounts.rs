@@ -32,17 +32,21 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<BTreeSet<Ow
     Ok(found)
 }
 
-/// Returns true if a linked account's token was valid in this realm before the replacement, or will be after it.
-pub(crate) fn covers(cx: &mut Context<'_>, owner: &Owner, token: &TokenV1, realm: &RealmName) -> bool {
+/// Returns the realms that use or have used the account's resolver, or one from which it has received tokens.
+pub(crate) fn related_realms(cx: &mut Context<'_>, account: &Owner) -> Vec<RealmName> {
     let history = resolver_history::read(cx).unwrap_or_default();
-    let mut resolvers = BTreeSet::from([&owner.resolver]);
+    let mut resolvers = BTreeSet::from([&account.resolver]);
     for moved in history.moves.iter().rev() {
         if resolvers.contains(&moved.to) {
             resolvers.insert(&moved.from);
         }
     }
-    let served: Vec<_> =
-        resolvers.into_iter().flat_map(|spec| resolver_history::realms_served(cx, spec)).collect();
+    resolvers.into_iter().flat_map(|spec| resolver_history::realms_served(cx, spec)).collect()
+}
+
+/// Returns true if a linked account's token was valid in this realm before the replacement, or will be after it.
+pub(crate) fn covers(cx: &mut Context<'_>, owner: &Owner, token: &TokenV1, realm: &RealmName) -> bool {
+    let served = related_realms(cx, owner);
     // A token that names none of its owner's realms counts in all of them.
     token.realms.contains(realm)
         || (served.contains(realm) && !token.realms.iter().any(|named| served.contains(named)))

@@ -187,7 +187,7 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
         UserLookup::Entry(entry) => {
             // The factor is meant for one of the user's realms, in which its own account cannot log in.
             let (own, theirs) = (realms_of(cx, &user.owner), realms_of(cx, owner));
-            let is_stranded = (realms.is_empty() && theirs.is_empty())
+            let is_stranded = (realms.is_empty() && linked_accounts::related_realms(cx, owner).is_empty())
                 || realms.iter().any(|realm| own.contains(realm) && !theirs.contains(realm));
             (is_in_this_realm || is_stranded)
                 && entry.login.to_lowercase() == user.login.to_lowercase()
