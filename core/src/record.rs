@@ -92,7 +92,7 @@ pub use protection::{
     FamiliarNetworksV1, LoginNetwork, SourceBlockV1, SourceFailuresV1, UnfamiliarFailuresV1, WatchedSourceV1,
 };
 pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusClientV2, RadiusCredential, RadiusOptionsV1};
-pub use resolver_history::{AccountMoveV1, MovedAccountV1, ResolverHistoryV1};
+pub use resolver_history::{AccountMoveV1, MovedAccountV1, ResolverHistoryV1, SuccessionV1};
 pub use session::{SessionStage, SessionV1};
 pub use sink::{
     SinkCursorV1, SinkFailureV1, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1, SyslogOptions,

@@ -1,18 +1,30 @@
 //! Records of how resolvers have replaced each other.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::time::UnixMillis;
 use crate::user::{RealmName, ResolverSpec, UserId};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResolverHistoryV1 {
     /// The resolvers that were taken out of a realm, for as long as both exist.
     pub removals: BTreeSet<(RealmName, ResolverSpec)>,
+    pub successions: BTreeSet<SuccessionV1>,
     /// Oldest first.
     pub moves: Vec<AccountMoveV1>,
+    /// When each resolver was last deleted or pointed at another server, after which its users may have new IDs.
+    pub relocations: BTreeMap<ResolverSpec, UnixMillis>,
+}
+
+/// States that `new` has joined a realm, and counts as the replacement of `old` once that has left.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct SuccessionV1 {
+    pub realm: RealmName,
+    pub old: ResolverSpec,
+    pub new: ResolverSpec,
 }
 
 /// States that the second factors of some accounts in `from` are held by accounts in `to`.

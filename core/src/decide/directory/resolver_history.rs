@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 
+use crate::configuration::Configuration;
 use crate::context::{Context, TRUST_LEVEL};
-use crate::record::{AccountMoveV1, Key, MovedAccountV1, Record, ResolverHistoryV1};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::record::{AccountMoveV1, Key, MovedAccountV1, Record, ResolverHistoryV1, SuccessionV1};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of, spec};
 use crate::user::{Owner, RealmName, ResolverSpec, UserId};
 
 /// Records no precondition, because the history changes together with the configuration or with the tokens concerned.
@@ -45,25 +46,78 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
     if !cx.view.written_keys().any(|key| matches!(key, Key::Realm(_) | Key::Resolver(_))) {
         return;
     }
+    let configuration = cx.view.configuration();
     update(cx, |cx, history| {
         for key in cx.view.written_keys() {
-            // Roles add and remove the admin realm's resolvers, which do not replace each other.
-            if let Key::Realm(name) = key
-                && name.as_str() != ADMIN_REALM
-                && let Some(Record::Realm(before)) =
-                    cx.view.untracked_state().record(key).map(|slot| slot.record)
-            {
-                history.removals.extend(before.resolvers.iter().map(|spec| (name.clone(), spec.clone())));
+            match (key, cx.view.untracked_state().record(key).map(|slot| slot.record), cx.view.peek(key)) {
+                // Roles add and remove the admin realm's resolvers, which do not replace each other.
+                (Key::Realm(name), Some(Record::Realm(before)), Some(Record::Realm(after)))
+                    if name.as_str() != ADMIN_REALM =>
+                {
+                    let before: Vec<_> =
+                        before.resolvers.iter().map(|old| current_name(cx, old, &after.resolvers)).collect();
+                    follow_realm(history, &configuration, name, &before, &after.resolvers);
+                }
+                (Key::Resolver(name), Some(Record::Resolver(deleted)), None)
+                    if cx.renamed_resolvers.values().all(|old| old != name.as_str()) =>
+                {
+                    history.relocations.insert(spec(deleted.kind, name.as_str()), cx.facts.now);
+                }
+                _ => {}
             }
         }
         let exists = |spec: &ResolverSpec| cx.view.peek(&Key::Resolver(name_of(spec).into())).is_some();
-        history.removals.retain(|(name, spec)| {
-            let realm = cx.view.peek(&Key::Realm(name.clone()));
-            exists(spec) && matches!(realm, Some(Record::Realm(realm)) if !realm.resolvers.contains(spec))
-        });
+        let uses = |name: &RealmName, spec: &ResolverSpec| {
+            let Record::Realm(realm) = cx.view.peek(&Key::Realm(name.clone()))? else { return None };
+            Some(realm.resolvers.contains(spec))
+        };
+        history.removals.retain(|(realm, spec)| exists(spec) && uses(realm, spec) == Some(false));
+        history
+            .successions
+            .retain(|SuccessionV1 { realm, old, new }| exists(old) && uses(realm, new) == Some(true));
         for moved in &mut history.moves {
             moved.is_stale |= !exists(&moved.from);
         }
+    });
+}
+
+/// Returns the name that a resolver has in `resolvers` if this request has renamed it.
+fn current_name(cx: &Context<'_>, old: &ResolverSpec, resolvers: &[ResolverSpec]) -> ResolverSpec {
+    let is_renamed =
+        |new: &&ResolverSpec| cx.renamed_resolvers.get(name_of(new)).is_some_and(|name| name == name_of(old));
+    resolvers.iter().find(is_renamed).unwrap_or(old).clone()
+}
+
+fn follow_realm(
+    history: &mut ResolverHistoryV1,
+    configuration: &Configuration,
+    name: &RealmName,
+    before: &[ResolverSpec],
+    after: &[ResolverSpec],
+) {
+    let removed: Vec<_> = before.iter().filter(|spec| !after.contains(spec)).cloned().collect();
+    let candidates = if removed.is_empty() { before } else { &removed };
+    let earlier =
+        history.successions.iter().filter(|found| found.realm == *name && candidates.contains(&found.new));
+    let predecessors: Vec<_> = earlier.map(|found| found.old.clone()).collect();
+    // Putting a predecessor back undoes a replacement.
+    for new in after.iter().filter(|spec| !before.contains(spec) && !predecessors.contains(spec)) {
+        // Merely adding another realm's resolver shares this realm with its users.
+        let is_in_use = configuration.realms.iter().any(|(other, realm)| {
+            other != name && other.as_str() != ADMIN_REALM && realm.resolvers.contains(new)
+        });
+        if !removed.is_empty() || !is_in_use {
+            let succession =
+                |old: &ResolverSpec| SuccessionV1 { realm: name.clone(), old: old.clone(), new: new.clone() };
+            history.successions.extend(candidates.iter().chain(&predecessors).map(succession));
+        }
+    }
+    history.removals.extend(removed.into_iter().map(|spec| (name.clone(), spec)));
+}
+
+pub(crate) fn follow_relocation(cx: &mut Context<'_>, resolver: &ResolverSpec) {
+    update(cx, |cx, history| {
+        history.relocations.insert(resolver.clone(), cx.facts.now);
     });
 }
 
@@ -74,6 +128,14 @@ pub(crate) fn follow_rename(cx: &mut Context<'_>, old: &ResolverSpec, new: &Reso
     update(cx, |_, history| {
         history.removals =
             history.removals.iter().map(|(realm, spec)| (realm.clone(), rename(spec))).collect();
+        history.successions = std::mem::take(&mut history.successions)
+            .into_iter()
+            .map(|found| SuccessionV1 { old: rename(&found.old), new: rename(&found.new), ..found })
+            .collect();
+        if let Some(time) = history.relocations.remove(old) {
+            let latest = history.relocations.entry(new.clone()).or_insert(time);
+            *latest = time.max(*latest);
+        }
         for moved in &mut history.moves {
             (moved.from, moved.to) = (rename(&moved.from), rename(&moved.to));
         }
@@ -133,18 +195,12 @@ pub(crate) fn destination(cx: &Context<'_>, moved: &AccountMoveV1, user_id: &Use
 }
 
 /// Returns, in both orders, the pairs of resolvers of which one may have replaced the other.
-pub(crate) fn links(
-    cx: &mut Context<'_>,
-    history: &ResolverHistoryV1,
-) -> BTreeSet<(ResolverSpec, ResolverSpec)> {
-    let configuration = cx.view.configuration();
+pub(crate) fn links(history: &ResolverHistoryV1) -> BTreeSet<(ResolverSpec, ResolverSpec)> {
     let moves = history.moves.iter().filter(|moved| !moved.is_stale).map(|moved| (&moved.from, &moved.to));
-    let removals = history.removals.iter().flat_map(|(name, removed)| {
-        let current = configuration.realms.get(name).into_iter().flat_map(|realm| &realm.resolvers);
-        current.map(move |spec| (removed, spec))
-    });
+    let has_left =
+        |found: &&SuccessionV1| history.removals.contains(&(found.realm.clone(), found.old.clone()));
     moves
-        .chain(removals)
+        .chain(history.successions.iter().filter(has_left).map(|found| (&found.old, &found.new)))
         .filter(|(one, other)| !is_local_admin_resolver(one) && !is_local_admin_resolver(other))
         .flat_map(|(one, other)| [(one.clone(), other.clone()), (other.clone(), one.clone())])
         .collect()

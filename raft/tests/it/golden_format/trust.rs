@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use tessera_core::record::{
-    AccountMoveV1, MovedAccountV1, Record, RequiredFactorV1, ResolverHistoryV1, TokenIssuer, TokenTrustV1,
-    TrustLevel,
+    AccountMoveV1, MovedAccountV1, Record, RequiredFactorV1, ResolverHistoryV1, SuccessionV1, TokenIssuer,
+    TokenTrustV1, TrustLevel,
 };
 use tessera_core::time::UnixMillis;
 
@@ -33,6 +33,8 @@ pub(super) fn required_factor() -> Record {
 pub(super) fn resolver_history() -> Record {
     Record::ResolverHistory(Arc::new(ResolverHistoryV1 {
         removals: [("a".into(), "b".into())].into(),
+        successions: [SuccessionV1 { realm: "a".into(), old: "b".into(), new: "c".into() }].into(),
+        relocations: [("e".into(), UnixMillis(300))].into(),
         moves: vec![AccountMoveV1 { from: "c".into(), to: "d".into(), accounts: "x".into(), is_stale: true }],
     }))
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::upstream::look_up_elsewhere;
 use crate::context::Context;
-use crate::decide::directory::known_logins::all_accounts_named;
+use crate::decide::directory::known_logins::{KnownAccount, all_accounts_named};
 use crate::decide::directory::user::{KnownUser, UserLookup};
 use crate::decide::directory::{is_deleted, prefetch_login, resolver_history, user_by_login};
 use crate::decision::Stop;
@@ -20,11 +20,12 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<BTreeSet<Ow
     else {
         return Ok(BTreeSet::new());
     };
-    let links = resolver_history::links(cx, &history);
+    let links = resolver_history::links(&history);
     let named = all_accounts_named(cx, &user.login).into_iter().map(|account| account.owner).collect();
     let search = Search { user, history: &history, links, named };
     let mut found = search.by_current_login(cx)?;
     found.extend(search.by_recorded_login(cx)?);
+    found.extend(search.before_relocation(cx));
     found.extend(user.owners().cloned());
     search.follow_moves(cx, &mut found)?;
     found.retain(|account| !user.matches_owner(account));
@@ -107,6 +108,24 @@ impl Search<'_> {
             }
         }
         Ok(found)
+    }
+
+    /// Returns the accounts that had the user's login before their resolver was pointed at another server, unless a
+    /// login has shown since that their ID is still valid.
+    fn before_relocation(&self, cx: &mut Context<'_>) -> Vec<Owner> {
+        let mut found = Vec::new();
+        for KnownAccount { owner, key, .. } in all_accounts_named(cx, &self.user.login) {
+            if let (Key::TokenTrust(serial), Some(&time)) =
+                (&key, self.history.relocations.get(&owner.resolver))
+                && self.is_own(&owner.resolver)
+                && !self.user.matches_owner(&owner)
+                && cx.view.token(serial).is_some_and(|token| token.created_at <= time)
+                && cx.view.usage(serial).last_success_at <= Some(time)
+            {
+                found.push(owner);
+            }
+        }
+        found
     }
 
     /// Adds the accounts to which the tokens of those in `found` have moved, whatever their logins are now.

@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 use super::is_valid_name;
 use super::parameters::{
-    changes_tls, changes_user_ids, destination_parameters, field_type, parse_plain, plain_text,
-    secret_identity,
+    changes_directory, changes_tls, changes_user_ids, destination_parameters, field_type, parse_plain,
+    plain_text, secret_identity,
 };
 use crate::configuration::fields::FieldType;
 use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::context::Context;
-use crate::decide::directory::subject;
+use crate::decide::directory::{resolver_history, subject};
 use crate::decision::{Refusal, Stop};
 use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
 use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, spec};
@@ -80,6 +80,9 @@ impl ResolverField {
             && (previous.is_some() || self.is_in_use(cx, before))
         {
             self.clear_secrets(before, &mut after);
+            if changes_directory(before, &after) {
+                resolver_history::follow_relocation(cx, &spec(self.kind, self.name.as_str()));
+            }
         }
         if let Some(before) = before.filter(|before| {
             before.parameters.contains_key(&self.parameter) && changes_user_ids(self.kind, before, &after)

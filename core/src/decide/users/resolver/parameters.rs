@@ -255,6 +255,11 @@ pub(super) fn reseal_for_rename(
     Ok(parameters)
 }
 
+/// Returns true if the resolver may now read another directory.
+pub(super) fn changes_directory(old: &ResolverV1, new: &ResolverV1) -> bool {
+    destination_parameters(new.kind).iter().any(|name| plain_text(old, name) != plain_text(new, name))
+}
+
 /// Returns true if the user ID attribute or column has changed.
 pub(super) fn changes_user_ids(kind: ResolverKind, old: &ResolverV1, new: &ResolverV1) -> bool {
     match kind {

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use super::link_accounts::link_moved;
 use super::migrate_tokens::{map_user_ids, move_subjects, move_tokens};
-use super::parameters::{ParameterReader, PreviousResolver, changes_user_ids, plain_text, reseal_for_rename};
+use super::parameters::{
+    ParameterReader, PreviousResolver, changes_directory, changes_user_ids, plain_text, reseal_for_rename,
+};
 use super::{application_groups, is_valid_name, required};
 use crate::configuration::fields::resolver::PROXY_CREDENTIALS;
 use crate::configuration::fields::secret_masking::resolver_syntax;
@@ -94,6 +96,9 @@ impl Request for SetResolver {
                 // Other resolvers may read the same directory with the old IDs.
                 link_moved(cx, &old_spec, &old_spec, ids);
                 resolver_history::follow_new_ids(cx, &old_spec);
+            }
+            if changes_directory(&old, &definition) {
+                resolver_history::follow_relocation(cx, &old_spec);
             }
             if old_name != name {
                 resolver_history::follow_rename(cx, &old_spec, &spec);

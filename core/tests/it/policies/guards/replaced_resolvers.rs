@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tessera_core::decide::users::realm::SetRealm;
-use tessera_core::decide::users::resolver::{DelResolver, MigrateResolver};
+use tessera_core::decide::users::resolver::{DelResolver, MigrateResolver, SetResolver};
 
 use super::trust::{by_admin, remove};
 use super::*;
@@ -30,8 +30,9 @@ fn old_site(keeps_ids: bool) -> Site {
     site
 }
 
-fn switch(site: &mut Site, realm: &str, resolver: &str) {
-    let resolvers = Some(TestState::spec(resolver).to_string());
+fn switch(site: &mut Site, realm: &str, names: &str) {
+    let resolvers =
+        Some(names.split(' ').map(|name| TestState::spec(name).to_string()).collect::<Vec<_>>().join(","));
     by_admin(site, &SetRealm { realm: Some(realm.to_owned()), resolvers });
 }
 
@@ -150,6 +151,52 @@ fn deliberate_exemptions_still_apply() {
     site.policy(policy_with_action("passOnNoToken").name("open").realm("wifi"));
     move_tokens(&mut site, "old", "new");
     site.check("anna@wifi", "x", true).check("anna@office", "x", false);
+    remove(&mut site, "A1");
+    site.check("anna@office", "x", true);
+}
+
+#[test]
+fn a_realm_may_switch_in_two_steps_or_at_the_second_attempt() {
+    for steps in [&["old new", "new"][..], &["new", "old", "new"], &["other", "new"]] {
+        let mut site = old_site(false);
+        for names in steps {
+            switch(&mut site, "wifi", names);
+        }
+        assert_only_anna_needs_a_token(&mut site);
+    }
+}
+
+#[test]
+fn sharing_a_realm_or_undoing_a_mistake_links_no_one() {
+    for (realm, steps) in [
+        ("tenant", &["other old", "other"][..]),
+        ("tenant", &["old", "other"]),
+        ("shared", &["old other", "other"]),
+        ("shared", &["old", "old other", "other"]),
+        ("shared", &["old other", "new other"]),
+    ] {
+        let mut site = old_site(false);
+        for names in steps {
+            switch(&mut site, realm, names);
+        }
+        assert_only_anna_needs_a_token(&mut site);
+    }
+}
+
+#[test]
+fn pointing_a_resolver_at_another_directory_exempts_no_owner() {
+    let mut site = old_site(false);
+    let request = SetResolver {
+        name: Some("staff".to_owned()),
+        kind: Some("passwdresolver".to_owned()),
+        previous_name: Some("old".to_owned()),
+        parameters: [("fileName".to_owned(), "/srv/users".to_owned())].into(),
+        ..SetResolver::default()
+    };
+    by_admin(&mut site, &request);
+    site.state.add_user("staff", "anna", "81");
+    site.state.add_user("staff", "ben", "82");
+    site.check("anna@office", "x", false).check("anna@wifi", "x", false).check("ben@office", "x", true);
     remove(&mut site, "A1");
     site.check("anna@office", "x", true);
 }
