@@ -179,9 +179,8 @@ impl WhyArgs {
                 }
                 if has_former_factor {
                     output::line(
-                        "the user has had a second factor and still needs one; enroll a token, or lift that: remove \
-                         any token of their earlier account, unless it is a namesake's, and run \
-                         `tessera token remove --owner`",
+                        "the user has had a second factor and still needs one; to lift that, remove any token of \
+                         their earlier account (not a namesake's) and run `tessera token remove --owner`",
                     );
                 }
             }
