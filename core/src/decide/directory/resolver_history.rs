@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 
-use crate::configuration::Configuration;
 use crate::context::{Context, TRUST_LEVEL};
 use crate::record::{AccountMoveV1, Key, MovedAccountV1, Record, ResolverHistoryV1, SuccessionV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of, spec};
@@ -46,17 +45,23 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
     if !cx.view.written_keys().any(|key| matches!(key, Key::Realm(_) | Key::Resolver(_))) {
         return;
     }
-    let configuration = cx.view.configuration();
+    let mut realms: BTreeSet<_> = cx.view.configuration().realms.keys().cloned().collect();
+    realms.extend(
+        cx.view
+            .written_keys()
+            .filter_map(|key| if let Key::Realm(name) = key { Some(name.clone()) } else { None }),
+    );
+    realms.remove(&RealmName::from(ADMIN_REALM));
     update(cx, |cx, history| {
         for key in cx.view.written_keys() {
             match (key, cx.view.untracked_state().record(key).map(|slot| slot.record), cx.view.peek(key)) {
                 // Roles add and remove the admin realm's resolvers, which do not replace each other.
                 (Key::Realm(name), Some(Record::Realm(before)), Some(Record::Realm(after)))
-                    if name.as_str() != ADMIN_REALM =>
+                    if realms.contains(name) =>
                 {
                     let before: Vec<_> =
                         before.resolvers.iter().map(|old| current_name(cx, old, &after.resolvers)).collect();
-                    follow_realm(history, &configuration, name, &before, &after.resolvers);
+                    follow_realm(history, name, &before, &after.resolvers);
                 }
                 (Key::Resolver(name), Some(Record::Resolver(deleted)), None)
                     if cx.renamed_resolvers.values().all(|old| old != name.as_str()) =>
@@ -72,9 +77,16 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
             Some(realm.resolvers.contains(spec))
         };
         history.removals.retain(|(realm, spec)| exists(spec) && uses(realm, spec) == Some(false));
-        history
-            .successions
-            .retain(|SuccessionV1 { realm, old, new }| exists(old) && uses(realm, new) == Some(true));
+        history.successions.retain(|SuccessionV1 { realm, old, new }| {
+            let has_old_left = |realm: &RealmName| history.removals.contains(&(realm.clone(), old.clone()));
+            // A resolver with a realm of its own is another tenant's, which merely shares this one.
+            let is_own = |other: &RealmName| {
+                uses(other, new) == Some(true) && uses(other, old) == Some(false) && !has_old_left(other)
+            };
+            exists(old)
+                && uses(realm, new) == Some(true)
+                && (has_old_left(realm) || !realms.iter().any(is_own))
+        });
         for moved in &mut history.moves {
             moved.is_stale |= !exists(&moved.from);
         }
@@ -90,7 +102,6 @@ fn current_name(cx: &Context<'_>, old: &ResolverSpec, resolvers: &[ResolverSpec]
 
 fn follow_realm(
     history: &mut ResolverHistoryV1,
-    configuration: &Configuration,
     name: &RealmName,
     before: &[ResolverSpec],
     after: &[ResolverSpec],
@@ -102,15 +113,10 @@ fn follow_realm(
     let predecessors: Vec<_> = earlier.map(|found| found.old.clone()).collect();
     // Putting a predecessor back undoes a replacement.
     for new in after.iter().filter(|spec| !before.contains(spec) && !predecessors.contains(spec)) {
-        // Merely adding another realm's resolver shares this realm with its users.
-        let is_in_use = configuration.realms.iter().any(|(other, realm)| {
-            other != name && other.as_str() != ADMIN_REALM && realm.resolvers.contains(new)
-        });
-        if !removed.is_empty() || !is_in_use {
-            let succession =
-                |old: &ResolverSpec| SuccessionV1 { realm: name.clone(), old: old.clone(), new: new.clone() };
-            history.successions.extend(candidates.iter().chain(&predecessors).map(succession));
-        }
+        let succession =
+            |old: &ResolverSpec| SuccessionV1 { realm: name.clone(), old: old.clone(), new: new.clone() };
+        let inherited = predecessors.iter().filter(|_| !removed.is_empty());
+        history.successions.extend(candidates.iter().chain(inherited).map(succession));
     }
     history.removals.extend(removed.into_iter().map(|spec| (name.clone(), spec)));
 }

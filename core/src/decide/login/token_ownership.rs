@@ -21,7 +21,7 @@ use crate::policy::value::ActionValue;
 use crate::record::{IndexKey, Key, TokenV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::UNIQUE_ID_LENGTH;
-use crate::user::{Owner, RealmName, Serial};
+use crate::user::{Owner, RealmName, ResolverSpec, Serial};
 
 /// Where a person has tokens, relative to the current realm. Variants are ordered from least to most restrictive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,6 +73,8 @@ pub(crate) struct Enrollment {
     verified_upstream: TokenOwnership,
     /// Whether a second factor is required because of a token that the person no longer has here.
     pub(crate) has_former_factor: bool,
+    /// The resolver of a linked account that has a token.
+    pub(crate) linked_resolver: Option<ResolverSpec>,
     /// Whether the person has a device that can log in, but does not count as `completed` yet.
     pub(crate) has_unused_device: bool,
     trusted_elsewhere: Vec<Serial>,
@@ -249,6 +251,7 @@ impl Enrollment {
             let is_here = linked_accounts::covers(cx, account, &token, &user.realm);
             let is_counted = self.in_other_realms.iter().any(|(other, _)| *other == serial);
             self.has_former_factor |= is_here || !is_counted;
+            self.linked_resolver = Some(account.resolver.clone());
             self.merge_token(
                 if is_here { TokenOwnership::ThisRealm } else { TokenOwnership::OtherRealms },
                 &token,

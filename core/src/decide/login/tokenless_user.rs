@@ -19,6 +19,7 @@ use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
 use crate::policy::catalogue::enrollment::AUTOASSIGNMENT;
 use crate::record::FirstFactor;
+use crate::resolver::resolver_name::name_of;
 
 /// Handles a login by a user who has no token in this realm. The first matching rule wins.
 pub(crate) fn decide_login(
@@ -65,7 +66,9 @@ pub(crate) fn decide_login(
     {
         return Ok(verdict);
     }
-    if enrollment.has_former_factor {
+    if let Some(resolver) = &enrollment.linked_resolver {
+        cx.note(&format!("a linked account in resolver {} has a token", name_of(resolver)));
+    } else if enrollment.has_former_factor {
         cx.note("the user has had a second factor, and still needs one");
     } else if enrollment.forwarded != TokenOwnership::NoTokens {
         cx.note("the user may have a token on a forward_server");

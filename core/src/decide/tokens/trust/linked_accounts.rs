@@ -25,7 +25,7 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<BTreeSet<Ow
     let search = Search { user, history: &history, links, named };
     let mut found = search.by_current_login(cx)?;
     found.extend(search.by_recorded_login(cx)?);
-    found.extend(search.before_relocation(cx));
+    found.extend(search.before_relocation(cx)?);
     found.extend(user.owners().cloned());
     search.follow_moves(cx, &mut found)?;
     found.retain(|account| !user.matches_owner(account));
@@ -112,20 +112,24 @@ impl Search<'_> {
 
     /// Returns the accounts that had the user's login before their resolver was pointed at another server, unless a
     /// login has shown since that their ID is still valid.
-    fn before_relocation(&self, cx: &mut Context<'_>) -> Vec<Owner> {
+    fn before_relocation(&self, cx: &mut Context<'_>) -> Result<Vec<Owner>, Stop> {
         let mut found = Vec::new();
         for KnownAccount { owner, key, .. } in all_accounts_named(cx, &self.user.login) {
             if let (Key::TokenTrust(serial), Some(&time)) =
                 (&key, self.history.relocations.get(&owner.resolver))
-                && self.is_own(&owner.resolver)
                 && !self.user.matches_owner(&owner)
                 && cx.view.token(serial).is_some_and(|token| token.created_at <= time)
                 && cx.view.usage(serial).last_success_at <= Some(time)
+                // The user's resolver may be a second one for the old or the new directory.
+                && (self.is_own(&owner.resolver)
+                    || owner.user_id == self.user.owner.user_id
+                    || (self.history.relocations.contains_key(&self.user.owner.resolver)
+                        && self.is_listed_in(cx, &owner.resolver)?))
             {
                 found.push(owner);
             }
         }
-        found
+        Ok(found)
     }
 
     /// Adds the accounts to which the tokens of those in `found` have moved, whatever their logins are now.

@@ -196,7 +196,32 @@ fn pointing_a_resolver_at_another_directory_exempts_no_owner() {
     by_admin(&mut site, &request);
     site.state.add_user("staff", "anna", "81");
     site.state.add_user("staff", "ben", "82");
+    site.check("anna@vpn", "x", false).check("anna@tenant", "x", true);
+    by_admin(
+        &mut site,
+        &SetResolver { name: Some("remote".to_owned()), previous_name: Some("part".to_owned()), ..request },
+    );
+    site.state.add_user("remote", "anna", "81");
+    site.check("anna@vpn", "x", false);
     site.check("anna@office", "x", false).check("anna@wifi", "x", false).check("ben@office", "x", true);
     remove(&mut site, "A1");
     site.check("anna@office", "x", true);
+}
+
+#[test]
+fn the_realm_that_starts_to_switch_last_may_finish_first() {
+    let mut site = old_site(false);
+    for (realm, names) in [("office", "old new"), ("wifi", "old new"), ("wifi", "new")] {
+        switch(&mut site, realm, names);
+    }
+    site.check("anna@wifi", "x", false).check("ben@wifi", "x", true);
+}
+
+#[test]
+fn a_tenant_may_join_a_shared_realm_before_it_gets_its_own() {
+    let mut site = old_site(false);
+    for (realm, names) in [("all", "old"), ("all", "old new"), ("own", "new"), ("all", "new")] {
+        switch(&mut site, realm, names);
+    }
+    site.check("anna@own", "x", true);
 }

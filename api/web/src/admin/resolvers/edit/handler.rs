@@ -192,9 +192,9 @@ fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Markup
         remaining => say!(
             ctx.language,
             "{count} of {total} tokens moved to {to}. No matching user was found for the remaining {remaining}. \
-             Reassign them, because their owners may count as having no token there.",
+             Reassign them when you switch the realms, or their owners may count as having no token.",
             "{count} von {total} Token nach {to} verschoben. Bei {remaining} wurde der Besitzer dort nicht gefunden. \
-             Weisen Sie diese neu zu, sonst gelten ihre Besitzer dort möglicherweise als Benutzer ohne Token."
+             Weisen Sie diese beim Umstellen der Realms neu zu, sonst gelten ihre Besitzer möglicherweise als Benutzer ohne Token."
         ),
     };
     let tone = if count < total { Tone::Warn } else { Tone::Success };
