@@ -225,3 +225,13 @@ fn a_tenant_may_join_a_shared_realm_before_it_gets_its_own() {
     }
     site.check("anna@own", "x", true);
 }
+
+#[test]
+fn a_token_left_in_a_realm_counts_without_a_link() {
+    let mut site = old_site(false);
+    remove(&mut site, "A1");
+    switch(&mut site, "wifi", "new");
+    site.enroll("A2", PIN, "anna", "wifi");
+    switch(&mut site, "wifi", "old");
+    site.check("anna@wifi", "x", false).check("anna@office", "x", false).check("ben@office", "x", true);
+}
