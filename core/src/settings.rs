@@ -17,6 +17,7 @@ mod formats;
 pub(crate) mod leavers;
 pub mod masking;
 mod notifications;
+pub mod organizations;
 pub mod protection;
 pub mod security;
 mod spec;
@@ -67,6 +68,8 @@ pub struct Settings {
     default_realm: Option<RealmName>,
     /// Cached, so that a login need not build the key.
     first_resolver_realms: BTreeMap<Box<str>, bool>,
+    /// By resolver name.
+    organizations: BTreeMap<Box<str>, Box<str>>,
 }
 
 /// Whether and how precisely login times are recorded (`token.last_access`).
@@ -112,6 +115,7 @@ impl Settings {
             self.values.splice(position, [(key.clone(), value)]);
         }
         self.cache_first_resolver(key.as_str());
+        self.cache_organization(key.as_str());
         self.entries.insert(key, entry);
         if is_default_realm {
             self.default_realm =

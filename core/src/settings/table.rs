@@ -25,6 +25,7 @@ pub const REVIEWED_LEVEL_KEY: &str = "upgrade.reviewed_level";
 pub(super) const TYPE_VALIDITY: &str = "<Type>ChallengeValidityTime";
 pub(super) const TYPE_PROMPT: &str = "<TYPE>_CHALLENGE_PROMPT";
 pub(super) const FIRST_RESOLVER: &str = "prefer_first_resolver.<realm>";
+pub(super) const ORGANIZATION: &str = "resolver_organization.<resolver>";
 pub(super) const LOG_LEVEL: &str = "log_level";
 
 /// Declares [`TABLE`]. `=> name: Type` adds a method to [`Settings`] that returns the row's effective value.
@@ -47,6 +48,7 @@ table! {
     row("splitAtSign", Switch(True), "True").alias("", "False").if_invalid("False") => split_at_sign: bool;
     row(user_lookup::PRIVACYIDEA_NAMES, SWITCH, "False") => has_privacyidea_names: bool;
     row(FIRST_RESOLVER, SWITCH, "False");
+    row(ORGANIZATION, Text, "");
     row("AutoResync", SWITCH, "False") => auto_resync_enabled: bool;
     row("AutoResyncTimeout", COUNT, "300").initially("240") => auto_resync_timeout_seconds: u32;
     row("token.last_access", formats::LAST_ACCESS, "False") => last_access_format: &str;

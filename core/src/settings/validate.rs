@@ -1,6 +1,7 @@
 //! Looks up keys in the table, and validates their values.
 
-use super::table::{FIRST_RESOLVER, LOG_LEVEL, TABLE, TYPE_PROMPT, TYPE_VALIDITY};
+use super::organizations::organization_resolver;
+use super::table::{FIRST_RESOLVER, LOG_LEVEL, ORGANIZATION, TABLE, TYPE_PROMPT, TYPE_VALIDITY};
 use super::user_lookup::first_resolver_realm;
 use super::{DEFAULT_REALM, Spec, ValueType, stored_key};
 use crate::record::TokenType;
@@ -24,6 +25,8 @@ fn family(key: &str) -> Option<&'static str> {
         (name == name.to_uppercase()).then_some(TYPE_PROMPT)
     } else if first_resolver_realm(key).is_some() {
         Some(FIRST_RESOLVER)
+    } else if organization_resolver(key).is_some() {
+        Some(ORGANIZATION)
     } else {
         key.strip_prefix(LOG_LEVEL)?.starts_with('.').then_some(LOG_LEVEL)
     }

@@ -9,10 +9,12 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of};
-use crate::decide::directory::{LoginMatch, match_login};
+use crate::decide::directory::{LoginMatch, match_login, resolver_history};
 use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm};
 use crate::decide::reports::enrollment::awaits_first_use;
-use crate::decide::tokens::trust::upstream::{forwarded_realms, forwarded_realms_of, look_up_elsewhere};
+use crate::decide::tokens::trust::upstream::{
+    forwarded_realms, forwarded_realms_of, forwarding_realms, look_up_elsewhere,
+};
 use crate::decide::tokens::trust::{Factors, has_completed_enrollment, linked_accounts, required};
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::Stop;
@@ -75,6 +77,8 @@ pub(crate) struct Enrollment {
     pub(crate) has_former_factor: bool,
     /// The resolver of a linked account that has a token.
     pub(crate) linked_resolver: Option<ResolverSpec>,
+    /// A resolver of the person's organization that could not say whether they have an account there.
+    pub(crate) unchecked_resolver: Option<ResolverSpec>,
     /// Whether the person has a device that can log in, but does not count as `completed` yet.
     pub(crate) has_unused_device: bool,
     trusted_elsewhere: Vec<Serial>,
@@ -88,7 +92,8 @@ impl Enrollment {
         if found.completed == TokenOwnership::ThisRealm {
             return Ok(found);
         }
-        let records = required::find(cx, user)?;
+        let linked = linked_accounts::find(cx, user)?;
+        let records = required::find_with(cx, user, &linked)?;
         let locate = |realms: &[RealmName]| match realms {
             [] => TokenOwnership::NoTokens,
             _ if realms.contains(&user.realm) => TokenOwnership::ThisRealm,
@@ -97,9 +102,13 @@ impl Enrollment {
         for record in &records {
             found.merge_ownership(locate(&record.removed_in), true);
             found.has_former_factor |= !record.removed_in.is_empty() || !record.upstream_in.is_empty();
+            let is_namesake =
+                record.owner.resolver != user.owner.resolver && record.owner.user_id != user.owner.user_id;
+            if is_namesake && !record.removed_in.is_empty() && !tokens(cx, &record.owner).is_empty() {
+                found.linked_resolver = Some(record.owner.resolver.clone());
+            }
         }
-        let linked = linked_accounts::find(cx, user)?;
-        for account in &linked {
+        for account in &linked.accounts {
             found.add_linked_tokens(cx, user, account);
         }
         // The token is in a resolver that this realm does not use. No link records that if an earlier version caused it.
@@ -116,8 +125,12 @@ impl Enrollment {
             found.verified_upstream =
                 records.iter().map(|record| locate(&record.upstream_in)).max().unwrap_or_default();
             found.forwarded = locate(&forwarded_realms(cx, &user.owner, &user.entry)?);
-            for account in &linked {
+            for account in &linked.accounts {
                 found.forwarded = found.forwarded.max(locate(&forwarded_realms_of(cx, account)?));
+            }
+            for resolver in &linked.unchecked {
+                found.forwarded = found.forwarded.max(locate(&forwarding_realms(cx, resolver)?));
+                found.add_unchecked(cx, user, resolver);
             }
         }
         if found.completed.max(found.upstream()) == TokenOwnership::OtherRealms {
@@ -256,6 +269,18 @@ impl Enrollment {
                 if is_here { TokenOwnership::ThisRealm } else { TokenOwnership::OtherRealms },
                 &token,
             );
+        }
+    }
+
+    /// Assumes a token in each realm that the resolver has served. A link that is only inferred does not justify that.
+    fn add_unchecked(&mut self, cx: &mut Context<'_>, user: &KnownUser, resolver: &ResolverSpec) {
+        if linked_accounts::shares_organization(&cx.view.configuration().settings, user, resolver) {
+            let is_here = resolver_history::realms_served(cx, resolver).contains(&user.realm);
+            self.merge_ownership(
+                if is_here { TokenOwnership::Unknown } else { TokenOwnership::OtherRealms },
+                true,
+            );
+            self.unchecked_resolver = Some(resolver.clone());
         }
     }
 

@@ -70,6 +70,10 @@ pub(crate) fn decide_login(
         cx.note(&format!("a linked account in resolver {} has a token", name_of(resolver)));
     } else if enrollment.has_former_factor {
         cx.note("the user has had a second factor, and still needs one");
+    } else if let Some(resolver) = &enrollment.unchecked_resolver {
+        cx.note(&format!("cannot check for a linked account in resolver {}", name_of(resolver)));
+        cx.record_failure_reason(FailureReason::ResolverUnavailable);
+        return Ok(Verdict::default());
     } else if enrollment.forwarded != TokenOwnership::NoTokens {
         cx.note("the user may have a token on a forward_server");
     } else if ownership == TokenOwnership::OtherRealms {

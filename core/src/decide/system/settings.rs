@@ -19,12 +19,13 @@ use self::flat_table::{display_value, value};
 pub(crate) use self::flat_table::{flat_config, setting_syntax};
 pub(crate) use self::warnings::write_warnings;
 use super::provider::{LegacyProviderKey, config_warnings};
-use crate::context::{APPLICATIONS_LEVEL, Context, Request, format_level};
+use crate::context::{APPLICATIONS_LEVEL, Context, Request, TRUST_LEVEL, format_level};
 use crate::decide::users::resolver::ResolverField;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Channel, Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
+use crate::settings::organizations::organization_resolver;
 use crate::settings::user_lookup::is_lookup_switch;
 use crate::time::time_zone::{WallTime, Zone};
 use crate::user::SettingKey;
@@ -217,6 +218,9 @@ impl Entry<'_> {
             && format_level(cx) < APPLICATIONS_LEVEL
         {
             return Err(Refusal::invalid(self.key, "can be turned on once all nodes run this version").into());
+        }
+        if organization_resolver(key).is_some() && format_level(cx) < TRUST_LEVEL {
+            return Err(Refusal::invalid(self.key, "can be set once all nodes run this version").into());
         }
         let (value, kind) = if self.is_secret() {
             let sealed = cx.seal(Purpose::Setting, key, submitted.as_bytes())?;

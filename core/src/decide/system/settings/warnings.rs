@@ -5,6 +5,7 @@ use super::{LegacyProviderKey, writable_key};
 use crate::context::Context;
 use crate::record::{Channel, Key, Record, SettingValue};
 use crate::settings::branding::is_branding_key;
+use crate::settings::organizations::organization_resolver;
 use crate::settings::{DEFAULT_REALM, PATH_WARNING, check, find, has_path, nearest_key, needs_plaintext};
 use crate::user::RealmName;
 
@@ -66,6 +67,11 @@ fn problem(cx: &mut Context<'_>, name: &str, value: &SettingValue) -> Option<Str
     };
     if name == "selfservice.url" && has_path(text) {
         return Some(PATH_WARNING.to_owned());
+    }
+    if organization_resolver(name)
+        .is_some_and(|resolver| cx.view.peek(&Key::Resolver(resolver.into())).is_none())
+    {
+        return Some("names a resolver that does not exist".to_owned());
     }
     // Other values are valid, because they work for imported tokens and for codes that are sent.
     let app_values = match name {

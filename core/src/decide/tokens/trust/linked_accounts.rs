@@ -1,36 +1,77 @@
-//! Finds a person's accounts on the other side of a resolver replacement, where their user ID may differ.
+//! Finds a person's accounts with other user IDs: in their organization, or on the other side of a resolver replacement.
 //!
 //! These accounts only rule out exemptions. Their tokens never prove the person's identity, so a wrong match cannot let
 //! anyone in.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::upstream::look_up_elsewhere;
+use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::known_logins::{KnownAccount, all_accounts_named};
 use crate::decide::directory::user::{KnownUser, UserLookup};
-use crate::decide::directory::{is_deleted, prefetch_login, resolver_history, user_by_login};
+use crate::decide::directory::{LoginMatch, is_deleted, match_login, prefetch_login, resolver_history};
 use crate::decision::Stop;
 use crate::record::{IndexKey, Key, ResolverHistoryV1, TokenV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
+use crate::settings::Settings;
+use crate::settings::organizations::Organizations;
 use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH};
 
-pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<BTreeSet<Owner>, Stop> {
-    let Some(history) = resolver_history::read(cx).filter(|_| !is_local_admin_resolver(&user.owner.resolver))
-    else {
-        return Ok(BTreeSet::new());
-    };
-    let links = resolver_history::links(&history);
-    let named = all_accounts_named(cx, &user.login).into_iter().map(|account| account.owner).collect();
-    let search = Search { user, history: &history, links, named };
-    let mut found = search.by_current_login(cx)?;
-    found.extend(search.by_recorded_login(cx)?);
-    found.extend(search.before_relocation(cx)?);
-    found.extend(user.owners().cloned());
-    search.follow_moves(cx, &mut found)?;
-    found.retain(|account| !user.matches_owner(account));
-    search.add_overlapping(cx, &mut found)?;
-    Ok(found)
+#[derive(Debug, Default)]
+pub(crate) struct LinkedAccounts {
+    pub(crate) accounts: BTreeSet<Owner>,
+    /// The linked resolvers that could not say who has the user's login.
+    pub(crate) unchecked: Vec<ResolverSpec>,
+}
+
+pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<LinkedAccounts, Stop> {
+    let (configuration, history) = (cx.view.configuration(), resolver_history::read(cx));
+    let settings = &configuration.settings;
+    if is_local_admin_resolver(&user.owner.resolver) || (history.is_none() && !settings.has_organizations()) {
+        return Ok(LinkedAccounts::default());
+    }
+    let history = history.unwrap_or_default();
+    let named = all_accounts_named(cx, &user.login).into_iter().map(|account| account.owner);
+    let named = named.filter(|account| !is_separate(settings, user, account)).collect();
+    let search = Search { user, settings, history: &history, links: links(&configuration, &history), named };
+    let LinkedAccounts { mut accounts, unchecked } = search.by_current_login(cx)?;
+    accounts.extend(search.by_recorded_login(cx)?);
+    accounts.extend(search.before_relocation(cx)?);
+    accounts.extend(user.owners().cloned());
+    search.follow_moves(cx, &mut accounts)?;
+    accounts.retain(|account| !user.matches_owner(account) && !is_separate(settings, user, account));
+    search.add_overlapping(cx, &mut accounts)?;
+    Ok(LinkedAccounts { accounts, unchecked })
+}
+
+/// Returns, in both orders, the pairs of resolvers in which a login means one person. Organizations override the history.
+fn links(
+    configuration: &Configuration,
+    history: &ResolverHistoryV1,
+) -> BTreeSet<(ResolverSpec, ResolverSpec)> {
+    let settings = &configuration.settings;
+    let mut links = resolver_history::links(history);
+    links.retain(|(one, other)| settings.compare_organizations(one, other) != Organizations::Different);
+    let mut members = BTreeMap::<_, Vec<&ResolverSpec>>::new();
+    for spec in configuration.sources.keys() {
+        let Some(organization) = settings.organization(spec) else { continue };
+        let earlier = members.entry(organization).or_default();
+        links.extend(
+            earlier.iter().flat_map(|&other| [(spec.clone(), other.clone()), (other.clone(), spec.clone())]),
+        );
+        earlier.push(spec);
+    }
+    links
+}
+
+pub(crate) fn shares_organization(settings: &Settings, user: &KnownUser, resolver: &ResolverSpec) -> bool {
+    user.owners().any(|own| settings.compare_organizations(&own.resolver, resolver) == Organizations::Same)
+}
+
+/// Returns true if the account is known to be another person's.
+pub(super) fn is_separate(settings: &Settings, user: &KnownUser, account: &Owner) -> bool {
+    user.owners().all(|own| settings.separates(own, account))
 }
 
 /// Returns the realms that use or have used the account's resolver, or one from which it has received tokens.
@@ -55,6 +96,7 @@ pub(crate) fn covers(cx: &mut Context<'_>, owner: &Owner, token: &TokenV1, realm
 
 struct Search<'a> {
     user: &'a KnownUser,
+    settings: &'a Settings,
     history: &'a ResolverHistoryV1,
     links: BTreeSet<(ResolverSpec, ResolverSpec)>,
     /// The accounts that had the user's login when their second factor was last seen.
@@ -66,16 +108,26 @@ impl Search<'_> {
         self.user.owners().any(|own| own.resolver == *resolver)
     }
 
-    /// Skips unavailable resolvers, because taking a failed directory out of a realm must end the realm's outage.
-    fn by_current_login(&self, cx: &mut Context<'_>) -> Result<BTreeSet<Owner>, Stop> {
+    /// Reports no outage, because taking a failed directory out of a realm must end the realm's outage.
+    fn by_current_login(&self, cx: &mut Context<'_>) -> Result<LinkedAccounts, Stop> {
         let linked = self.links.iter().filter(|(one, other)| self.is_own(one) && !self.is_own(other));
-        let resolvers: Vec<_> =
-            linked.map(|(_, other)| other).filter(|spec| !self.is_retired(cx, spec)).collect();
+        let mut resolvers: Vec<_> = linked.map(|(_, other)| other).collect();
+        resolvers
+            .retain(|spec| shares_organization(self.settings, self.user, spec) || !self.is_retired(cx, spec));
+        resolvers.retain(|spec| !is_deleted(cx, spec));
         prefetch_login(cx, &resolvers, &self.user.login)?;
-        let (was_unavailable, mut found) = (cx.resolver_unavailable, BTreeSet::new());
+        let (was_unavailable, mut found) = (cx.resolver_unavailable, LinkedAccounts::default());
         for resolver in resolvers {
-            if let UserLookup::Entry(entry) = user_by_login(cx, resolver, &self.user.login)? {
-                found.insert(Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() });
+            match match_login(cx, resolver, &self.user.login)? {
+                LoginMatch::One(UserLookup::Entry(entry)) => {
+                    found
+                        .accounts
+                        .insert(Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() });
+                }
+                LoginMatch::One(UserLookup::Absent) => {}
+                LoginMatch::One(UserLookup::Unavailable(_)) | LoginMatch::Ambiguous => {
+                    found.unchecked.extend((!self.is_retired(cx, resolver)).then(|| resolver.clone()));
+                }
             }
         }
         cx.resolver_unavailable = was_unavailable;
@@ -91,8 +143,13 @@ impl Search<'_> {
     }
 
     fn by_recorded_login(&self, cx: &mut Context<'_>) -> Result<Vec<Owner>, Stop> {
-        let mut found = Vec::new();
-        for account in self.named.iter().filter(|account| !self.is_own(&account.resolver)) {
+        // This includes the user's own resolver, whose directory may have been rebuilt with new IDs.
+        let (mut found, others): (Vec<_>, Vec<_>) = self
+            .named
+            .iter()
+            .cloned()
+            .partition(|account| shares_organization(self.settings, self.user, &account.resolver));
+        for account in others.iter().filter(|account| !self.is_own(&account.resolver)) {
             for (one, other) in &self.links {
                 // One of the two accounts may be in a resolver that reads the same directory as the linked one.
                 let is_linked = match (self.is_own(one), account.resolver == *other) {
@@ -158,6 +215,7 @@ impl Search<'_> {
                 }
             }
         }
+        doubtful.retain(|account| !is_separate(self.settings, self.user, account));
         for account in doubtful {
             if !found.contains(&account) && has_records(cx, &account) && self.has_login(cx, &account)? {
                 found.insert(account);
@@ -180,6 +238,7 @@ impl Search<'_> {
                 let other = with_resolver(&account, resolver);
                 if !self.is_own(resolver)
                     && !found.contains(&other)
+                    && !is_separate(self.settings, self.user, &other)
                     && has_records(cx, &other)
                     && (has_unique_id(&other) || self.has_login(cx, &other)?)
                 {

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use super::linked_accounts::{LinkedAccounts, is_separate};
 use super::{is_factor, is_supported, linked_accounts, upstream};
 use crate::context::Context;
 use crate::decide::directory::is_deleted;
@@ -131,8 +132,17 @@ pub(crate) fn move_accounts(
     }
 }
 
+fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<RequiredFactorV1>, Stop> {
+    let linked = linked_accounts::find(cx, user)?;
+    find_with(cx, user, &linked)
+}
+
 /// Returns what is recorded for this person. A token that an earlier account of theirs left behind counts as removed.
-pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<RequiredFactorV1>, Stop> {
+pub(crate) fn find_with(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    linked: &LinkedAccounts,
+) -> Result<Vec<RequiredFactorV1>, Stop> {
     let mut found: Vec<_> = user.owners().map(|owner| read(cx, owner)).collect();
     if is_local_admin_resolver(&user.owner.resolver) {
         return Ok(found);
@@ -143,9 +153,7 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Require
             found.extend(stored(cx, &account).map(Arc::unwrap_or_clone));
         }
     }
-    for account in linked_accounts::find(cx, user)? {
-        found.push(read(cx, &account));
-    }
+    found.extend(linked.accounts.iter().map(|account| read(cx, account)));
     for account in accounts_named(cx, &user.login) {
         if user.matches_owner(&account.owner) || !is_earlier_account(cx, user, &account)? {
             continue;
@@ -166,7 +174,8 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Require
 /// Returns true if an account with the user's login may be theirs, from before a move in or between directories.
 fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAccount) -> Result<bool, Stop> {
     let KnownAccount { owner, realms, .. } = account;
-    if is_local_admin_resolver(&owner.resolver) {
+    if is_local_admin_resolver(&owner.resolver) || is_separate(&cx.view.configuration().settings, user, owner)
+    {
         return Ok(false);
     }
     let is_in_this_realm = realms.contains(&user.realm);
@@ -197,7 +206,7 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
     })
 }
 
-/// A DN changes when the entry moves. Any other new ID in the same resolver means a new person.
+/// A DN changes when the entry moves. Any other new ID means a new person, unless the resolver has an organization.
 fn has_changeable_id(owner: &Owner) -> bool {
     owner.user_id.as_str().contains('=')
 }
@@ -211,9 +220,14 @@ fn earlier_accounts(
     realms: &[RealmName],
     may_look_up: bool,
 ) -> Result<Vec<Owner>, Stop> {
-    let mut accounts = Vec::new();
+    let (configuration, mut accounts) = (cx.view.configuration(), Vec::new());
     for KnownAccount { owner: account, .. } in accounts_named(cx, login) {
-        let may_have_moved = account.resolver != owner.resolver || has_changeable_id(&account);
+        let may_have_moved = match account.resolver == owner.resolver {
+            true => {
+                has_changeable_id(&account) || configuration.settings.organization(&owner.resolver).is_some()
+            }
+            false => !configuration.settings.separates(owner, &account),
+        };
         if account == *owner || !may_have_moved || stored(cx, &account).is_none() {
             continue;
         }

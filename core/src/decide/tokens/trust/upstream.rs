@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, user_by_id};
+use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::{Identity, Subject};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
-use crate::user::{Owner, RealmName, UNIQUE_ID_LENGTH, UserEntry};
+use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH, UserEntry};
 
 /// Returns the realms in which a policy could forward one of the person's logins, from any client and at any time.
 pub(crate) fn forwarded_realms(
@@ -49,12 +49,7 @@ pub(crate) fn forwarded_realms(
 
 /// Like [`forwarded_realms`], for an account that has not been looked up.
 pub(crate) fn forwarded_realms_of(cx: &mut Context<'_>, account: &Owner) -> Result<Vec<RealmName>, Stop> {
-    let mut candidates = Vec::new();
-    for realm in realms_of(cx, account) {
-        if realm.as_str() != ADMIN_REALM && has_policy(cx, None, &realm)? {
-            candidates.push(realm);
-        }
-    }
+    let candidates = forwarding_realms(cx, &account.resolver)?;
     if candidates.is_empty() {
         return Ok(candidates);
     }
@@ -63,6 +58,20 @@ pub(crate) fn forwarded_realms_of(cx: &mut Context<'_>, account: &Owner) -> Resu
         UserLookup::Absent => Ok(Vec::new()),
         UserLookup::Unavailable(_) => Ok(candidates),
     }
+}
+
+/// Returns the realms in which a policy could forward the logins of any of a resolver's users.
+pub(crate) fn forwarding_realms(
+    cx: &mut Context<'_>,
+    resolver: &ResolverSpec,
+) -> Result<Vec<RealmName>, Stop> {
+    let mut realms = Vec::new();
+    for (name, realm) in &cx.view.configuration().realms {
+        if name.as_str() != ADMIN_REALM && realm.resolvers.contains(resolver) && has_policy(cx, None, name)? {
+            realms.push(name.clone());
+        }
+    }
+    Ok(realms)
 }
 
 pub(super) fn may_forward(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {

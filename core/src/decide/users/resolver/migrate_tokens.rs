@@ -20,6 +20,7 @@ use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{IndexKey, Key};
 use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver};
+use crate::settings::organizations::Organizations;
 use crate::user::{Owner, ResolverName, ResolverSpec, Serial, UserId};
 
 /// Maximum number of tokens rewritten per transaction. Each takes about 330 bytes of the 4 MB transaction limit.
@@ -174,6 +175,13 @@ impl Request for MigrateResolver {
         let (to, to_view) = find_resolver(cx, self.to.as_deref(), "to")?;
         if from.spec == to.spec {
             return Err(Refusal::Invalid("source and target must differ".to_owned()).about("to").into());
+        }
+        if cx.view.configuration().settings.compare_organizations(&from.spec, &to.spec)
+            == Organizations::Different
+        {
+            let text =
+                "the resolvers differ in resolver_organization, so the tokens would pass to other people";
+            return Err(Refusal::Conflict(text.to_owned()).about("to").into());
         }
         let ids = map_user_ids(cx, &from, &to)?;
         move_subjects(cx, &from, &to.spec, &ids)?;

@@ -14,7 +14,7 @@ use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::context::{Context, HTTP_RESOLVERS_LEVEL, Request, format_level};
 use crate::decide::admins::roles;
 use crate::decide::directory::{resolver_history, subject};
-use crate::decide::stored::settings::mark_modified;
+use crate::decide::stored::settings::{mark_modified, remove_setting};
 use crate::decision::facts::{Answer, Question};
 use crate::decision::{Defect, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -23,6 +23,7 @@ use crate::record::{Key, Parameter, PolicyV1, RealmV1, Record, ResolverKind, Res
 use crate::resolver::failure::ResolverFailure;
 use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, ResolverRef, name_of};
 use crate::settings::masking::{secret_required, unmask};
+use crate::settings::organizations::organization_key;
 use crate::settings::parse_bool;
 use crate::user::{ResolverName, ResolverSpec};
 
@@ -105,6 +106,7 @@ impl Request for SetResolver {
                 rewrite_realms(cx, &old_spec, &spec);
                 subject::follow_renamed_resolver(cx, &old_spec, &spec);
                 rewrite_policies(cx, old_name.as_str(), name.as_str());
+                move_organization(cx, old_name.as_str(), name.as_str());
                 application_groups::rename(cx, &old_name, &name)?;
                 roles::store::rename_resolver(cx, old_name.as_str(), name.as_str());
                 cx.renamed_resolvers.insert(name.to_string(), old_name.to_string());
@@ -232,6 +234,14 @@ fn rewrite_realms(cx: &mut Context<'_>, old: &ResolverSpec, new: &ResolverSpec) 
         let rename = |spec: &ResolverSpec| if spec == old { new.clone() } else { spec.clone() };
         let resolvers = realm.resolvers.iter().map(rename).collect();
         cx.view.put(Key::Realm(name.clone()), Record::Realm(Arc::new(RealmV1 { resolvers })));
+    }
+}
+
+fn move_organization(cx: &mut Context<'_>, old: &str, new: &str) {
+    let old_key = organization_key(old);
+    if let Some(setting) = cx.view.peek(&Key::Setting(old_key.as_str().into())) {
+        remove_setting(cx, &old_key);
+        cx.view.put(Key::Setting(organization_key(new).as_str().into()), setting);
     }
 }
 

@@ -61,6 +61,10 @@ const OTHER_SETTINGS: &[(&str, &str)] = &[
         "prefer_first_resolver.<realm>",
         "`True` makes a user of that realm belong only to the [first resolver](policy-matching.md#resolver-order) with their login.",
     ),
+    (
+        "resolver_organization.<resolver>",
+        "The [organization](login-rules.md#organizations) whose users the resolver holds. Within one, a login means one person.",
+    ),
     ("<Type>ChallengeValidityTime", "The challenge lifetime of any other token type, in seconds."),
     ("OcraDefaultSuite", "The suite of new `ocra2` tokens."),
     ("QrOcraDefaultSuite", "The suite of `ocra2` tokens that are enrolled by QR code."),

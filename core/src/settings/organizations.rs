@@ -1,0 +1,59 @@
+//! Says whose users each resolver holds, because a second directory of the same people looks like another tenant's.
+
+use super::Settings;
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, name_of};
+use crate::user::{Owner, ResolverSpec};
+
+const PREFIX: &str = "resolver_organization.";
+
+#[must_use]
+pub fn organization_key(resolver: &str) -> String {
+    [PREFIX, resolver].concat()
+}
+
+/// Returns the resolver of an [`organization_key`]. Local administrators are never linked to other accounts.
+pub(crate) fn organization_resolver(key: &str) -> Option<&str> {
+    key.strip_prefix(PREFIX).filter(|name| *name != LOCAL_ADMIN_RESOLVER)
+}
+
+/// How the organizations of two resolvers compare.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Organizations {
+    Same,
+    Different,
+    /// At least one is not set. Treating that as different would let a newly added resolver bypass the old one's tokens.
+    Unknown,
+}
+
+impl Settings {
+    /// Returns the name in lower case. It outlives the resolver, as the resolver's tokens do.
+    pub(crate) fn organization(&self, resolver: &ResolverSpec) -> Option<&str> {
+        self.organizations.get(name_of(resolver)).map(AsRef::as_ref)
+    }
+
+    pub(crate) fn has_organizations(&self) -> bool {
+        !self.organizations.is_empty()
+    }
+
+    pub(crate) fn compare_organizations(&self, one: &ResolverSpec, other: &ResolverSpec) -> Organizations {
+        match self.organization(one).zip(self.organization(other)) {
+            Some((one, other)) if one == other => Organizations::Same,
+            Some(_) => Organizations::Different,
+            None => Organizations::Unknown,
+        }
+    }
+
+    /// Returns true if two accounts are known to be different people's. A shared ID suggests one directory, so it wins.
+    pub(crate) fn separates(&self, one: &Owner, other: &Owner) -> bool {
+        one.user_id != other.user_id
+            && self.compare_organizations(&one.resolver, &other.resolver) == Organizations::Different
+    }
+
+    pub(super) fn cache_organization(&mut self, key: &str) {
+        let Some(resolver) = organization_resolver(key) else { return };
+        match self.effective(key).map(|name| name.trim().to_lowercase()).filter(|name| !name.is_empty()) {
+            Some(name) => self.organizations.insert(resolver.into(), name.into()),
+            None => self.organizations.remove(resolver),
+        };
+    }
+}
