@@ -17,6 +17,8 @@ pub struct ResolverHistoryV1 {
     pub moves: Vec<AccountMoveV1>,
     /// When each resolver was last deleted or pointed at another server, after which its users may have new IDs.
     pub relocations: BTreeMap<ResolverSpec, UnixMillis>,
+    /// The resolvers that a realm had when it was last deleted, until a realm of that name uses them all again.
+    pub deleted_realms: BTreeSet<(RealmName, ResolverSpec)>,
 }
 
 /// States that `new` has joined a realm, and counts as the replacement of `old` once that has left.

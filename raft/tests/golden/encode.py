@@ -421,6 +421,7 @@ FILES = {
             many([text("a") + text("b") + text("c")]),
             many([text("c") + text("d") + text("x") + u(1)]),
             many([text("e") + u(300)]),
+            many([text("f") + text("g")]),
         ),
         "moved_accounts": variant(61, many([bytes([5] * 8) + text("7")])),
         "learned_logins": variant(30, text("alice@corp"), u(5), u(6), u(7), flag(True), u(300)),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 
+use crate::configuration::Configuration;
 use crate::context::{Context, TRUST_LEVEL};
 use crate::record::{AccountMoveV1, Key, MovedAccountV1, Record, ResolverHistoryV1, SuccessionV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of, spec};
@@ -63,6 +64,12 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
                         before.resolvers.iter().map(|old| current_name(cx, old, &after.resolvers)).collect();
                     follow_realm(history, name, &before, &after.resolvers);
                 }
+                (Key::Realm(name), Some(Record::Realm(deleted)), None) => {
+                    history.deleted_realms.retain(|(realm, _)| realm != name);
+                    history
+                        .deleted_realms
+                        .extend(deleted.resolvers.iter().map(|spec| (name.clone(), spec.clone())));
+                }
                 (Key::Resolver(name), Some(Record::Resolver(deleted)), None)
                     if cx.renamed_resolvers.values().all(|old| old != name.as_str()) =>
                 {
@@ -77,6 +84,10 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
             Some(realm.resolvers.contains(spec))
         };
         history.removals.retain(|(realm, spec)| exists(spec) && uses(realm, spec) == Some(false));
+        let deleted = history.deleted_realms.clone();
+        history.deleted_realms.retain(|(realm, _)| {
+            deleted.iter().any(|(name, spec)| name == realm && uses(realm, spec) != Some(true))
+        });
         history.successions.retain(|SuccessionV1 { realm, old, new }| {
             let has_old_left = |realm: &RealmName| history.removals.contains(&(realm.clone(), old.clone()));
             // A resolver with a realm of its own is another tenant's, which merely shares this one.
@@ -132,8 +143,9 @@ pub(crate) fn follow_rename(cx: &mut Context<'_>, old: &ResolverSpec, new: &Reso
     follow_new_ids(cx, new);
     let rename = |spec: &ResolverSpec| if spec == old { new.clone() } else { spec.clone() };
     update(cx, |_, history| {
-        history.removals =
-            history.removals.iter().map(|(realm, spec)| (realm.clone(), rename(spec))).collect();
+        for pairs in [&mut history.removals, &mut history.deleted_realms] {
+            *pairs = pairs.iter().map(|(realm, spec)| (realm.clone(), rename(spec))).collect();
+        }
         history.successions = std::mem::take(&mut history.successions)
             .into_iter()
             .map(|found| SuccessionV1 { old: rename(&found.old), new: rename(&found.new), ..found })
@@ -201,11 +213,22 @@ pub(crate) fn destination(cx: &Context<'_>, moved: &AccountMoveV1, user_id: &Use
 }
 
 /// Returns, in both orders, the pairs of resolvers of which one may have replaced the other.
-pub(crate) fn links(history: &ResolverHistoryV1) -> BTreeSet<(ResolverSpec, ResolverSpec)> {
+pub(crate) fn links(
+    configuration: &Configuration,
+    history: &ResolverHistoryV1,
+) -> BTreeSet<(ResolverSpec, ResolverSpec)> {
     let moves = history.moves.iter().filter(|moved| !moved.is_stale).map(|moved| (&moved.from, &moved.to));
     let has_left =
         |found: &&SuccessionV1| history.removals.contains(&(found.realm.clone(), found.old.clone()));
+    let recreated = history.deleted_realms.iter().flat_map(|(name, old)| {
+        let realm = configuration.realms.get(name).filter(|realm| !realm.resolvers.contains(old));
+        let resolvers = realm.into_iter().flat_map(|realm| &realm.resolvers);
+        resolvers
+            .filter(|&new| !history.deleted_realms.contains(&(name.clone(), new.clone())))
+            .map(move |new| (old, new))
+    });
     moves
+        .chain(recreated)
         .chain(history.successions.iter().filter(has_left).map(|found| (&found.old, &found.new)))
         .filter(|(one, other)| !is_local_admin_resolver(one) && !is_local_admin_resolver(other))
         .flat_map(|(one, other)| [(one.clone(), other.clone()), (other.clone(), one.clone())])

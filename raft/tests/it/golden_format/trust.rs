@@ -35,6 +35,7 @@ pub(super) fn resolver_history() -> Record {
         removals: [("a".into(), "b".into())].into(),
         successions: [SuccessionV1 { realm: "a".into(), old: "b".into(), new: "c".into() }].into(),
         relocations: [("e".into(), UnixMillis(300))].into(),
+        deleted_realms: [("f".into(), "g".into())].into(),
         moves: vec![AccountMoveV1 { from: "c".into(), to: "d".into(), accounts: "x".into(), is_stale: true }],
     }))
 }

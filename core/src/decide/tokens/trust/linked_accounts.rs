@@ -51,7 +51,7 @@ fn links(
     history: &ResolverHistoryV1,
 ) -> BTreeSet<(ResolverSpec, ResolverSpec)> {
     let settings = &configuration.settings;
-    let mut links = resolver_history::links(history);
+    let mut links = resolver_history::links(configuration, history);
     links.retain(|(one, other)| settings.compare_organizations(one, other) != Organizations::Different);
     let mut members = BTreeMap::<_, Vec<&ResolverSpec>>::new();
     for spec in configuration.sources.keys() {
