@@ -149,6 +149,7 @@ impl WhyArgs {
                     fields.insert("former_factor".to_owned(), has_former_factor.into());
                     for name in [
                         "last_login_unknown",
+                        "linked_resolver",
                         "hash_problem",
                         "recipient_problems",
                         "failure",
@@ -178,14 +179,24 @@ impl WhyArgs {
                     output::line(&format!("the last login is unknown: {cause}"));
                 }
                 if has_former_factor {
-                    output::line(
-                        "the user has had a second factor and still needs one; to lift that, remove any token of \
-                         their earlier account (not a namesake's) and run `tessera token remove --owner`",
-                    );
+                    print_former_factor(result.get("linked_resolver").and_then(Value::as_str));
                 }
             }
         }
         Ok(())
+    }
+}
+
+fn print_former_factor(linked_resolver: Option<&str>) {
+    match linked_resolver {
+        Some(resolver) => output::line(&format!(
+            "a linked account in resolver {resolver} has a token, so the user counts as having one; move or reassign it \
+             if it is theirs, and otherwise enroll one or check the settings resolver_organization.*"
+        )),
+        None => output::line(
+            "the user has had a second factor and still needs one; to lift that, remove any token of \
+             their earlier account (not a namesake's) and run `tessera token remove --owner`",
+        ),
     }
 }
 

@@ -35,7 +35,7 @@ use crate::record::{EntryPoint, TokenType};
 use crate::resolver::hash_problem::HashProblem;
 use crate::time::UnixMillis;
 use crate::token::forward;
-use crate::user::{ApplicationName, RealmName, Serial};
+use crate::user::{ApplicationName, RealmName, ResolverName, Serial};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Diagnose {
@@ -70,6 +70,8 @@ pub struct Diagnosis {
     pub rules: Vec<&'static str>,
     /// Whether the user still needs a second factor because of a token that they no longer have here.
     pub has_former_factor: bool,
+    /// The resolver of a linked account whose token counts as the user's, although they cannot log in with it.
+    pub linked_resolver: Option<ResolverName>,
     /// The user's tokens for this realm, ordered by serial.
     pub tokens: Vec<DiagnosedToken>,
     /// Selects the user's logins in the audit log; `None` if the caller may not see them.
@@ -214,6 +216,7 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
         rules: report.rules.iter().map(|rule| rule.name()).collect(),
         tokens: Vec::new(),
         has_former_factor: false,
+        linked_resolver: None,
         logins: None,
         accounts: Accounts::default(),
         uses_token_pin: true,
@@ -226,7 +229,10 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
     let password = password::inspect(cx, user, report)?;
     (found.password_problem, found.hash_problem) = (password.problem, password.hash_problem);
     found.uses_token_pin = find_pin_mode(cx, user)? == OtpPinMode::TokenPin;
-    found.has_former_factor = Enrollment::load(cx, user)?.has_former_factor;
+    let enrollment = Enrollment::load(cx, user)?;
+    found.has_former_factor = enrollment.has_former_factor;
+    found.linked_resolver =
+        enrollment.linked_resolver.filter(|_| found.has_former_factor).map(|spec| spec.resolver());
     found.accounts = Accounts::new(user.owners());
     let of_tokens = match found.tokens.iter().map(|token| token.reason).min() {
         Some(best) => best,

@@ -44,6 +44,9 @@ struct LoginDiagnosisResponse {
     /// True if the user has had a token that no one removed on purpose, and so still needs a second factor.
     #[serde(skip_serializing_if = "Option::is_none")]
     former_factor: Option<bool>,
+    /// The resolver of a linked account whose token rules out exemptions for this user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    linked_resolver: Option<String>,
     user: String,
     realm: Option<String>,
     /// Settings and policy actions that let unknown users, or users without a token, log in.
@@ -145,6 +148,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         password_problem,
         hash_problem,
         has_former_factor,
+        linked_resolver,
         rules,
         tokens,
         logins,
@@ -160,6 +164,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         reason: reason.name(),
         failure: found.failure.map(FailureReason::code),
         former_factor: has_former_factor.then_some(true),
+        linked_resolver: linked_resolver.as_ref().map(ToString::to_string),
         password_problem: password_problem.map(DiagnosisReason::name),
         hash_problem: hash_problem.as_ref().map(ToString::to_string),
         user: login,

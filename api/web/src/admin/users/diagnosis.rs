@@ -234,6 +234,13 @@ impl UserPage<'_> {
     }
 
     fn no_token_text(&self, language: Language) -> String {
+        if let Some(resolver) = self.linked_resolver.as_ref().filter(|_| self.bypass_rules.is_empty()) {
+            return say!(
+                language,
+                "A linked account in resolver {resolver} has a token, so a password is not enough. Enroll a token for this account.",
+                "Ein verknüpftes Konto im Resolver {resolver} hat ein Token, daher genügt kein Passwort. Richten Sie für dieses Konto ein Token ein."
+            );
+        }
         if self.bypass_rules.is_empty() && self.has_former_factor {
             return language.say("This user has had a second factor, so a password is not enough. Enroll a new token.", "Dieser Benutzer hatte einen zweiten Faktor, daher genügt kein Passwort. Richten Sie ein neues Token ein.").to_owned();
         }

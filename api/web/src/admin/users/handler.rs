@@ -96,6 +96,7 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         reason: diagnosis.reason,
         password_problem: diagnosis.password_problem,
         has_former_factor: diagnosis.has_former_factor,
+        linked_resolver: diagnosis.linked_resolver.as_ref().map(ToString::to_string),
         bypass_rules: &diagnosis.rules,
         protection: &diagnosis.protection,
         lock_ends: lock_ends.map(|end| Some(ctx.timestamp(&call, end?))).collect(),

@@ -61,6 +61,7 @@ pub(crate) struct UserPage<'a> {
     /// Settings and policies that allow logging in without a token.
     pub(crate) bypass_rules: &'a [&'static str],
     pub(crate) has_former_factor: bool,
+    pub(crate) linked_resolver: Option<String>,
     pub(crate) last_login: LastLogin,
     pub(crate) protection: &'a ProtectionStatus,
     /// When the lock on each of `protection.tokens` ends.
