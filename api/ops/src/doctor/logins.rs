@@ -9,6 +9,7 @@ use tessera_core::decide::system::issuer::IssuerProblem;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::{ApplicationName, PolicyName, RadiusClientName, RealmName};
 
+use super::resolver::describe_namesakes;
 use super::{AffectedObject, Description, names, shell_quote};
 use crate::applications::issuer_texts;
 
@@ -32,6 +33,7 @@ pub(super) fn describe(language: Language, problem: &LoginProblem) -> Descriptio
         LoginProblem::FactorsUnchecked { client, users } => return describe_unchecked(language, client.as_ref(), *users),
         LoginProblem::RealmShutOut { realm, new_policy } => return describe_shut_out(language, realm, new_policy),
         LoginProblem::GracePeriod { application, until } => return describe_grace(language, application, *until),
+        LoginProblem::Namesakes { resolver, others, users } => return describe_namesakes(language, resolver, others, *users),
         LoginProblem::MatchesNobody { policy, condition } => (
             AffectedObject::Policy,
             policy.as_str(),

@@ -104,6 +104,10 @@ fn logins() -> Vec<Example> {
         (LoginProblem::IgnoredExclusion("example".into()), ""),
         (LoginProblem::Unchecked("staff".into()), ""),
         (
+            LoginProblem::Namesakes { resolver: "pilot".into(), others: vec!["staff".into()], users: 12 },
+            "See [organizations](login-rules.md#organizations). It uses the cached user lists.",
+        ),
+        (
             LoginProblem::GracePeriod {
                 application: "vpn".into(),
                 until: UnixMillis::from_seconds(1_900_000_000),

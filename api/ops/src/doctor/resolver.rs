@@ -2,6 +2,7 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::settings::organizations::organization_key;
 use tessera_core::user::{PolicyName, ResolverName};
 
 use super::{AffectedObject, Description};
@@ -25,6 +26,46 @@ pub(super) fn describe_dn_as_id(language: Language, name: &ResolverName) -> Desc
         names: vec![name.to_string()],
         message,
         fix: fix.to_owned(),
+        command: None,
+    }
+}
+
+pub(super) fn describe_namesakes(
+    language: Language,
+    name: &ResolverName,
+    others: &[ResolverName],
+    users: usize,
+) -> Description {
+    let resolvers = others.iter().filter(|other| *other != name).chain([name]);
+    let keys = resolvers
+        .map(|resolver| format!("`{}`", organization_key(resolver.as_str())))
+        .collect::<Vec<_>>()
+        .join(", ");
+    let fix = if others.iter().all(|other| other == name) {
+        say!(
+            language,
+            "Reassign or delete the tokens of the old IDs. To keep requiring a token for these logins, set {keys}.",
+            "Weisen Sie die Token der alten IDs neu zu oder löschen Sie sie. Damit diese Anmeldenamen weiter ein Token brauchen, setzen Sie {keys}."
+        )
+    } else {
+        say!(
+            language,
+            "Set these to one name if the resolvers hold the same people, and otherwise to different names: {keys}.",
+            "Setzen Sie diese Einstellungen auf denselben Namen, wenn die Resolver dieselben Personen enthalten, sonst auf verschiedene: {keys}."
+        )
+    };
+    let others = others.iter().map(ResolverName::as_str).collect::<Vec<_>>().join(", ");
+    Description {
+        object: AffectedObject::Resolver,
+        names: vec![name.to_string()],
+        message: say!(
+            language,
+            "Resolver {name} has users without a token ({users}) whose login is that of a token owner with another ID in {others}. \
+             If they are the same people, exemptions may bypass their tokens. If not, they may lose their exemptions.",
+            "Der Resolver {name} hat Benutzer ohne Token ({users}), deren Anmeldename in {others} einem Token-Besitzer mit anderer ID gehört. \
+             Sind es dieselben Personen, können Ausnahmen ihre Token umgehen. Andernfalls können sie ihre Ausnahmen verlieren."
+        ),
+        fix,
         command: None,
     }
 }

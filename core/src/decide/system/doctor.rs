@@ -8,6 +8,7 @@ mod cluster;
 mod conditions;
 mod finding;
 mod leavers;
+mod namesakes;
 mod one_factor;
 pub(super) mod policies;
 mod providers;
@@ -79,6 +80,7 @@ impl Request for CheckConfiguration {
         findings.extend(providers::check_settings(&configuration, cx.facts.keyring));
         let mut problems = conditions::check_all(cx)?;
         problems.extend(one_factor::check_clients(cx)?);
+        problems.extend(namesakes::check(cx)?);
         findings.extend(conditions::into_findings(problems));
         Ok(findings)
     }

@@ -181,6 +181,12 @@ pub enum LoginProblem {
     IgnoredExclusion(PolicyName),
     /// A check needed all users and groups of this resolver.
     Unchecked(ResolverName),
+    /// This many users without a token have the login of a token owner in `others`, but another ID.
+    Namesakes {
+        resolver: ResolverName,
+        others: Vec<ResolverName>,
+        users: usize,
+    },
     GracePeriod {
         application: ApplicationName,
         until: UnixMillis,
@@ -431,6 +437,7 @@ impl LoginProblem {
             Self::GracePeriod { .. } => "application_grace_period",
             Self::EmptyGroup { .. } => "application_group_empty",
             Self::RenamedGroup { .. } => "oidc_group_renamed",
+            Self::Namesakes { .. } => "resolver_organization_unset",
             Self::NoConnection(_) => "application_without_connection",
             Self::Issuer(_, IssuerProblem::Missing) => "oidc_issuer_missing",
             Self::Issuer(_, IssuerProblem::Changed { .. }) => "oidc_issuer_changed",
