@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tessera_core::decide::users::realm::SetRealm;
+use tessera_core::decide::users::realm::{DelRealm, SetRealm};
 use tessera_core::decide::users::resolver::{DelResolver, MigrateResolver, SetResolver};
 
 use super::trust::{by_admin, remove};
@@ -11,7 +11,7 @@ use crate::policies::site::pin_and_otp;
 
 /// Anna has a token in `office`. Each of her IDs is also that of Ben, who has none, if they differ. The realm `vpn` reads
 /// the old directory through another resolver, and `tenant` has an unrelated Anna.
-fn old_site(keeps_ids: bool) -> Site {
+pub(super) fn old_site(keeps_ids: bool) -> Site {
     let mut site = site();
     for (realm, resolver) in
         [("office", "new"), ("office", "old"), ("wifi", "old"), ("vpn", "part"), ("tenant", "other")]
@@ -30,21 +30,21 @@ fn old_site(keeps_ids: bool) -> Site {
     site
 }
 
-fn switch(site: &mut Site, realm: &str, names: &str) {
+pub(super) fn switch(site: &mut Site, realm: &str, names: &str) {
     let resolvers =
         Some(names.split(' ').map(|name| TestState::spec(name).to_string()).collect::<Vec<_>>().join(","));
     by_admin(site, &SetRealm { realm: Some(realm.to_owned()), resolvers });
 }
 
-fn move_tokens(site: &mut Site, from: &str, to: &str) -> Vec<String> {
+pub(super) fn move_tokens(site: &mut Site, from: &str, to: &str) -> Vec<String> {
     by_admin(site, &MigrateResolver { from: Some(from.to_owned()), to: Some(to.to_owned()) }).unmatched_users
 }
 
-fn delete(site: &mut Site, resolver: &str) {
+pub(super) fn delete(site: &mut Site, resolver: &str) {
     assert!(by_admin(site, &DelResolver { resolver: Some(resolver.to_owned()) }));
 }
 
-fn rename_anna(site: &mut Site, resolvers: &[&str]) {
+pub(super) fn rename_anna(site: &mut Site, resolvers: &[&str]) {
     for user in site.state.directory.iter_mut().filter(|user| user.entry.login == "anna") {
         if resolvers.iter().any(|name| user.resolver == TestState::spec(name)) {
             Arc::make_mut(&mut user.entry).login = "anne".to_owned();
@@ -53,7 +53,7 @@ fn rename_anna(site: &mut Site, resolvers: &[&str]) {
 }
 
 #[track_caller]
-fn assert_only_anna_needs_a_token(site: &mut Site) {
+pub(super) fn assert_only_anna_needs_a_token(site: &mut Site) {
     for realm in ["office", "wifi", "vpn"] {
         for (login, is_exempt) in [("anna", false), ("anne", false), ("ben", true)] {
             site.check(&format!("{login}@{realm}"), "x", is_exempt);
@@ -234,4 +234,32 @@ fn a_token_left_in_a_realm_counts_without_a_link() {
     site.enroll("A2", PIN, "anna", "wifi");
     switch(&mut site, "wifi", "old");
     site.check("anna@wifi", "x", false).check("anna@office", "x", false).check("ben@office", "x", true);
+}
+
+#[test]
+fn a_realm_that_is_deleted_and_recreated_has_replaced_its_resolver() {
+    for (realm, before, after) in
+        [("office", "old", "new"), ("wifi", "old", "new"), ("all", "old other", "new other")]
+    {
+        let mut site = old_site(false);
+        switch(&mut site, realm, before);
+        assert!(by_admin(&mut site, &DelRealm { realm: Some(realm.to_owned()) }));
+        switch(&mut site, realm, after);
+        assert_only_anna_needs_a_token(&mut site);
+    }
+}
+
+#[test]
+fn an_outage_of_the_old_directory_exempts_no_forwarded_user() {
+    let mut site = old_site(false);
+    site.policy(
+        policy_with_action("forward_server=https://otp.example/validate/check")
+            .name("relay")
+            .realm("office")
+            .user("ben"),
+    );
+    switch(&mut site, "wifi", "new");
+    site.check("ben@wifi", "x", false);
+    site.state.unavailable_resolvers.insert(TestState::spec("old"));
+    site.check("ben@wifi", "x", false);
 }

@@ -1,0 +1,142 @@
+//! The resolvers' organizations decide whether users with the same login are one person.
+
+use std::sync::Arc;
+
+use tessera_core::decide::system::doctor::{CheckConfiguration, Finding, LoginProblem};
+use tessera_core::decide::users::resolver::{MigrateResolver, SetResolver};
+
+use super::replaced_resolvers::{
+    assert_only_anna_needs_a_token, delete, move_tokens, old_site, rename_anna, switch,
+};
+use super::trust::{by_admin, remove};
+use super::*;
+use crate::policies::site::pin_and_otp;
+
+fn declare(site: &mut Site) {
+    for (resolver, name) in [("old", "Corp"), ("part", "corp"), ("new", " corp "), ("other", "acme")] {
+        site.state.set(&format!("resolver_organization.{resolver}"), name);
+    }
+}
+
+fn pilot_site() -> Site {
+    let mut site = old_site(false);
+    declare(&mut site);
+    switch(&mut site, "pilot", "new");
+    site
+}
+
+#[test]
+fn a_pilot_realm_exempts_no_owner_and_accepts_no_linked_token() {
+    let mut site = pilot_site();
+    site.check("anna@pilot", "x", false).check("anna@pilot", &pin_and_otp(0), false).check(
+        "ben@pilot",
+        "x",
+        true,
+    );
+    rename_anna(&mut site, &["old", "part", "new"]);
+    site.check("anne@pilot", "x", false);
+    assert_only_anna_needs_a_token(&mut site);
+    remove(&mut site, "A1");
+    site.check("anne@pilot", "x", true);
+}
+
+#[test]
+fn a_rebuilt_directory_exempts_no_owner() {
+    let mut site = pilot_site();
+    for user in &mut site.state.directory {
+        Arc::make_mut(&mut user.entry).user_id = format!("1{}", user.entry.user_id).as_str().into();
+    }
+    assert_only_anna_needs_a_token(&mut site);
+}
+
+#[test]
+fn an_owner_may_enroll_and_be_renamed_after_the_last_move() {
+    let mut site = pilot_site();
+    remove(&mut site, "A1");
+    move_tokens(&mut site, "old", "new");
+    site.enroll("A2", PIN, "anna", "office");
+    rename_anna(&mut site, &["old", "part", "new"]);
+    for realm in ["office", "wifi", "vpn"] {
+        switch(&mut site, realm, "new");
+    }
+    delete(&mut site, "part");
+    assert_only_anna_needs_a_token(&mut site);
+}
+
+#[test]
+fn another_organization_gets_its_exemptions_back() {
+    for (realm, steps) in [("mistake", ["old", "other"]), ("office", ["old other", "other"])] {
+        let mut site = old_site(false);
+        for names in steps {
+            switch(&mut site, realm, names);
+        }
+        site.state.set("resolver_organization.other", "acme");
+        site.check("anna@tenant", "x", false);
+        declare(&mut site);
+        site.check("anna@tenant", "x", true).check("anna@wifi", "x", false);
+        switch(&mut site, "office", "other");
+        switch(&mut site, "wifi", "new");
+        delete(&mut site, "old");
+        site.check("anna@tenant", "x", true).check("anna@wifi", "x", false);
+    }
+}
+
+#[test]
+fn the_same_id_and_login_stay_one_person() {
+    let mut site = pilot_site();
+    site.state.set("resolver_organization.part", "sales");
+    assert_only_anna_needs_a_token(&mut site);
+}
+
+#[test]
+fn an_outage_suspends_only_that_organizations_exemptions() {
+    let mut site = pilot_site();
+    switch(&mut site, "vpn", "old");
+    delete(&mut site, "part");
+    rename_anna(&mut site, &["old", "new"]);
+    site.state.unavailable_resolvers.insert(TestState::spec("old"));
+    site.check("anne@pilot", "x", false).check("anna@tenant", "x", true);
+    site.policy(policy_with_action("passOnNoToken").name("open").realm("pilot")).check(
+        "ben@pilot",
+        "x",
+        true,
+    );
+}
+
+#[test]
+fn a_renamed_resolver_keeps_its_organization() {
+    let mut site = pilot_site();
+    let request = SetResolver {
+        name: Some("staff".to_owned()),
+        kind: Some("passwdresolver".to_owned()),
+        previous_name: Some("new".to_owned()),
+        parameters: [("fileName".to_owned(), "/srv/users".to_owned())].into(),
+        ..SetResolver::default()
+    };
+    by_admin(&mut site, &request);
+    site.state.add_user("staff", "anna", "81");
+    site.state.add_user("staff", "ben", "82");
+    site.check("anna@pilot", "x", false).check("ben@pilot", "x", true);
+}
+
+#[test]
+fn tokens_do_not_move_to_another_organization() {
+    let mut site = pilot_site();
+    let request = MigrateResolver { from: Some("old".to_owned()), to: Some("other".to_owned()) };
+    assert!(site.state.run(&request).unwrap_err().to_string().contains("resolver_organization"));
+}
+
+#[test]
+fn the_doctor_reports_namesakes_until_both_resolvers_have_an_organization() {
+    let namesakes = |site: &mut Site| {
+        let mut findings = by_admin(site, &CheckConfiguration);
+        findings.retain(|finding| finding.code() == "resolver_organization_unset");
+        findings
+    };
+    let mut site = old_site(false);
+    site.state.set("resolver_organization.old", "corp");
+    let expected = LoginProblem::Namesakes { resolver: "other".into(), others: vec!["old".into()], users: 1 };
+    assert_eq!(namesakes(&mut site), [Finding::Login(expected)]);
+    declare(&mut site);
+    assert_eq!(namesakes(&mut site), []);
+}
