@@ -7,12 +7,13 @@ use serde_json::Value;
 use super::application::take_keys;
 use super::describe::current;
 use super::history::{self, Details};
-use super::item::{Item, ItemChange, Kind};
+use super::item::{Item, ItemChange, ItemId, Kind};
 use super::transaction::{ChangeOptions, ChangeReport, Plan, QUESTIONS_MAX};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::condition::user::with_resolver_renamed;
+use crate::settings::organizations::organization_key;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RollbackTarget {
@@ -101,7 +102,20 @@ impl Request for RollbackConfig {
             }
             plan.targets.insert(id, before);
         }
+        pin_organizations(cx, &mut plan);
         plan.execute(cx, self.options)
+    }
+}
+
+/// Keeps a reverted rename from carrying along an organization that is being reverted too.
+fn pin_organizations(cx: &mut Context<'_>, plan: &mut Plan) {
+    for (old, new) in &plan.renames {
+        let ids = [old, new].map(|name| ItemId::new(Kind::Setting, &organization_key(name)));
+        if ids.iter().any(|id| plan.targets.contains_key(id)) {
+            for id in ids {
+                plan.targets.entry(id).or_insert_with_key(|id| current(cx, id));
+            }
+        }
     }
 }
 

@@ -25,6 +25,7 @@ use crate::decision::facts::{LongList, Question};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::settings::masking::{Syntax, mask};
+use crate::settings::organizations::organization_resolver;
 use crate::user::ResolverName;
 
 /// A larger plan takes a list permit, which makes the node decide it outside the threads that serve logins.
@@ -62,6 +63,8 @@ pub struct ChangeReport {
 enum Phase {
     Settings,
     RenameResolvers,
+    /// A rename moves these settings.
+    Organizations,
     Resolvers,
     RemoveLeaves,
     RemoveRealms,
@@ -244,6 +247,7 @@ impl Plan {
         match (id.kind, exists) {
             (Kind::Setting, true) if id.selects_default() => Phase::Defaults,
             (Kind::Setting, false) if id.selects_default() => Phase::RemoveDefaults,
+            (Kind::Setting, _) if organization_resolver(&id.name).is_some() => Phase::Organizations,
             (Kind::Setting, _) => Phase::Settings,
             (Kind::Resolver, true) if self.renames.contains_key(&id.name) => Phase::RenameResolvers,
             (Kind::Resolver, true) => Phase::Resolvers,

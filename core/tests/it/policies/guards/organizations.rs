@@ -123,7 +123,14 @@ fn a_renamed_resolver_keeps_its_organization() {
 fn tokens_do_not_move_to_another_organization() {
     let mut site = pilot_site();
     let request = MigrateResolver { from: Some("old".to_owned()), to: Some("other".to_owned()) };
-    assert!(site.state.run(&request).unwrap_err().to_string().contains("resolver_organization"));
+    assert!(
+        site.as_admin("superadmin")
+            .state
+            .run(&request)
+            .unwrap_err()
+            .to_string()
+            .contains("resolver_organization")
+    );
 }
 
 #[test]
