@@ -274,8 +274,11 @@ impl Enrollment {
 
     /// Assumes a token in each realm that the resolver has served. A link that is only inferred does not justify that.
     fn add_unchecked(&mut self, cx: &mut Context<'_>, user: &KnownUser, resolver: &ResolverSpec) {
-        if linked_accounts::shares_organization(&cx.view.configuration().settings, user, resolver) {
-            let is_here = resolver_history::realms_served(cx, resolver).contains(&user.realm);
+        let served = resolver_history::realms_served(cx, resolver);
+        if !served.is_empty()
+            && linked_accounts::shares_organization(&cx.view.configuration().settings, user, resolver)
+        {
+            let is_here = served.contains(&user.realm);
             self.merge_ownership(
                 if is_here { TokenOwnership::Unknown } else { TokenOwnership::OtherRealms },
                 true,

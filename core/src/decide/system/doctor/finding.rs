@@ -109,7 +109,7 @@ pub enum Finding {
     },
     /// An LDAP resolver identifies users by their DN, which changes when they are moved or renamed.
     UserIdIsDn(ResolverName),
-    /// A realm's resolver failed a lookup from this node.
+    /// A resolver in a realm or organization failed a lookup from this node.
     ResolverUnavailable(ResolverName),
     /// Clients reach these nodes over plain HTTP.
     PlainHttp {

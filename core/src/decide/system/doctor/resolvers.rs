@@ -26,7 +26,9 @@ pub(super) fn unstable_user_ids(configuration: &Configuration) -> impl Iterator<
 pub(super) fn unavailable(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
     let configuration = cx.view.configuration();
     let failed = GetResolverOverview::default().decide(cx)?.unavailable_resolvers.into_keys();
-    let used =
-        failed.filter(|spec| configuration.realms.values().any(|realm| realm.resolvers.contains(spec)));
+    let used = failed.filter(|spec| {
+        configuration.settings.organization(spec).is_some()
+            || configuration.realms.values().any(|realm| realm.resolvers.contains(spec))
+    });
     Ok(used.map(|spec| Finding::ResolverUnavailable(name_of(&spec).into())).collect())
 }

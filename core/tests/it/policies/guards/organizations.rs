@@ -104,6 +104,14 @@ fn an_outage_suspends_only_that_organizations_exemptions() {
 }
 
 #[test]
+fn an_outage_of_a_resolver_that_no_realm_has_used_rejects_no_one() {
+    let mut site = old_site(false);
+    declare(&mut site);
+    site.state.unavailable_resolvers.insert(TestState::spec("new"));
+    assert_only_anna_needs_a_token(&mut site);
+}
+
+#[test]
 fn a_renamed_resolver_keeps_its_organization() {
     let mut site = pilot_site();
     let request = SetResolver {
