@@ -99,6 +99,27 @@ fn tokens_follow_a_resolver_back_to_its_old_name() {
 }
 
 #[test]
+fn an_organization_is_rolled_back_together_with_a_rename() {
+    let mut state = configured();
+    state.set_format_level(6);
+    let organizations = |state: &TestState| {
+        ["staff", "crew"]
+            .map(|name| setting(state, &format!("resolver_organization.{name}")).unwrap_or_default())
+    };
+    set(&mut state, "resolver_organization.staff", "corp");
+    set(&mut state, "resolver_organization.crew", "leftover");
+    let [name, previous_name, kind] = ["crew", "staff", "passwdresolver"].map(|text| Some(text.to_owned()));
+    let parameters = [("fileName".to_owned(), "users".to_owned())].into();
+    state.run(&SetResolver { name, previous_name, kind, readonly: None, parameters }).unwrap();
+    for (version, expected) in [(1, ["", ""]), (2, ["corp", ""]), (3, ["corp", "leftover"])] {
+        assert_eq!(organizations(&state), ["", "corp"]);
+        roll_back(&mut state, Version(version)).unwrap();
+        assert_eq!(organizations(&state), expected);
+        roll_back(&mut state, Version(4)).unwrap();
+    }
+}
+
+#[test]
 fn only_the_latest_thousand_changes_are_kept() {
     let mut state = cluster();
     (1..=1002).for_each(|number| set(&mut state, "n", &number.to_string()));

@@ -38,15 +38,17 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<LinkedAccou
     let LinkedAccounts { mut accounts, unchecked } = search.by_current_login(cx)?;
     accounts.extend(search.by_recorded_login(cx)?);
     accounts.extend(search.before_relocation(cx)?);
+    accounts.retain(|account| !is_separate(settings, user, account));
+    // A move has said who is who, which a mistyped organization must not undo.
     accounts.extend(user.owners().cloned());
     search.follow_moves(cx, &mut accounts)?;
-    accounts.retain(|account| !user.matches_owner(account) && !is_separate(settings, user, account));
+    accounts.retain(|account| !user.matches_owner(account));
     search.add_overlapping(cx, &mut accounts)?;
     Ok(LinkedAccounts { accounts, unchecked })
 }
 
 /// Returns, in both orders, the pairs of resolvers in which a login means one person. Organizations override the history.
-fn links(
+pub(crate) fn links(
     configuration: &Configuration,
     history: &ResolverHistoryV1,
 ) -> BTreeSet<(ResolverSpec, ResolverSpec)> {

@@ -238,11 +238,13 @@ fn rewrite_realms(cx: &mut Context<'_>, old: &ResolverSpec, new: &ResolverSpec) 
 }
 
 fn move_organization(cx: &mut Context<'_>, old: &str, new: &str) {
-    let old_key = organization_key(old);
-    if let Some(setting) = cx.view.peek(&Key::Setting(old_key.as_str().into())) {
-        remove_setting(cx, &old_key);
-        cx.view.put(Key::Setting(organization_key(new).as_str().into()), setting);
+    let [old, new] = [old, new].map(organization_key);
+    match cx.view.peek(&Key::Setting(old.as_str().into())) {
+        Some(setting) => cx.view.put(Key::Setting(new.as_str().into()), setting),
+        // A deleted resolver may have left one.
+        None => remove_setting(cx, &new),
     }
+    remove_setting(cx, &old);
 }
 
 /// A policy that kept the old name would stop restricting the resolver's users.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use tessera_core::decide::system::doctor::{CheckConfiguration, Finding, LoginProblem};
+use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::users::resolver::{MigrateResolver, SetResolver};
 
 use super::replaced_resolvers::{
@@ -78,6 +79,24 @@ fn another_organization_gets_its_exemptions_back() {
         switch(&mut site, "wifi", "new");
         delete(&mut site, "old");
         site.check("anna@tenant", "x", true).check("anna@wifi", "x", false);
+    }
+}
+
+#[test]
+fn a_mistyped_organization_does_not_undo_a_move() {
+    let mut site = pilot_site();
+    move_tokens(&mut site, "old", "new");
+    site.state.set("resolver_organization.new", "crop");
+    assert_only_anna_needs_a_token(&mut site);
+}
+
+#[test]
+fn ending_a_link_or_naming_an_unknown_resolver_causes_a_warning() {
+    let mut site = pilot_site();
+    for (resolver, expected) in [("new", "new and old now have different"), ("nwe", "does not exist")] {
+        let entry = (format!("resolver_organization.{resolver}"), "crop".to_owned());
+        let reply = by_admin(&mut site, &SetConfig::Bulk([entry].into()));
+        assert!(reply.warnings[0].contains(expected), "{reply:?}");
     }
 }
 
