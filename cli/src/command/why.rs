@@ -190,8 +190,8 @@ impl WhyArgs {
 fn print_former_factor(linked_resolver: Option<&str>) {
     match linked_resolver {
         Some(resolver) => output::line(&format!(
-            "a linked account in resolver {resolver} has a token, so the user counts as having one; move or reassign it \
-             if it is theirs, and otherwise enroll one or check the settings resolver_organization.*"
+            "a linked account in resolver {resolver} has a token, which limits the user's exemptions; move or \
+             reassign it if it is theirs, and otherwise enroll one or check the settings resolver_organization.*"
         )),
         None => output::line(
             "the user has had a second factor and still needs one; to lift that, remove any token of \
