@@ -219,7 +219,7 @@ impl Entry<'_> {
         {
             return Err(Refusal::invalid(self.key, "can be turned on once all nodes run this version").into());
         }
-        if organization_resolver(key).is_some() && format_level(cx) < TRUST_LEVEL {
+        if organization_resolver(key).is_some() && !value.is_empty() && format_level(cx) < TRUST_LEVEL {
             return Err(Refusal::invalid(self.key, "can be set once all nodes run this version").into());
         }
         let (value, kind) = if self.is_secret() {
