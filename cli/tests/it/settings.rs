@@ -162,3 +162,22 @@ fn config_set_prints_what_changed_without_secrets() {
     let changed = env.run_for_json(&["config", "set", "DefaultOtpLen", "8"]);
     assert_eq!(changed, json!({ "set": "DefaultOtpLen", "old": "6", "new": "8" }));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_form_warns_of_a_mistyped_organization() {
+    let temp = tempfile::tempdir().unwrap();
+    let env = DevCluster::start(temp.path(), "site", 1);
+    let users = temp.path().join("users");
+    std::fs::write(&users, "alice:x:1001:1001::/home/alice:/bin/sh\n").unwrap();
+    let post = session(&env.urls[0]).await;
+    let file = users.to_str().unwrap();
+    post("/system/setResolver", &[("name", "pilot"), ("type", "passwdresolver"), ("fileName", file)]).await;
+    for (key, value, expected) in [
+        ("resolver_organization.gone", "corp", "Resolver gone does not exist."),
+        ("resolver_organization.pilot", "crop", "other organizations: corp."),
+    ] {
+        let page =
+            post("/manage/settings", &[("action", "save"), ("new-key", key), ("new-value", value)]).await;
+        assert!(page.contains(expected), "{page}");
+    }
+}

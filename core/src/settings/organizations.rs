@@ -1,10 +1,14 @@
 //! Says whose users each resolver holds, because a second directory of the same people looks like another tenant's.
 
+use std::collections::BTreeSet;
+
 use super::Settings;
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, name_of};
 use crate::user::{Owner, ResolverSpec};
 
 const PREFIX: &str = "resolver_organization.";
+/// The number of organizations that a warning lists.
+const LISTED_MAX: usize = 10;
 
 #[must_use]
 pub fn organization_key(resolver: &str) -> String {
@@ -12,7 +16,8 @@ pub fn organization_key(resolver: &str) -> String {
 }
 
 /// Returns the resolver of an [`organization_key`]. Local administrators are never linked to other accounts.
-pub(crate) fn organization_resolver(key: &str) -> Option<&str> {
+#[must_use]
+pub fn organization_resolver(key: &str) -> Option<&str> {
     key.strip_prefix(PREFIX).filter(|name| *name != LOCAL_ADMIN_RESOLVER)
 }
 
@@ -47,6 +52,20 @@ impl Settings {
     pub(crate) fn separates(&self, one: &Owner, other: &Owner) -> bool {
         one.user_id != other.user_id
             && self.compare_organizations(&one.resolver, &other.resolver) == Organizations::Different
+    }
+
+    /// Lists the other organizations if a resolver has left its `previous` one or started a new one, as a typo would do.
+    #[must_use]
+    pub fn separated_organizations(&self, resolver: &str, previous: &str) -> Option<String> {
+        let (own, previous) = (self.organizations.get(resolver)?, previous.trim().to_lowercase());
+        let of_others = self.organizations.iter().filter(|(name, _)| ***name != *resolver);
+        let mut others: BTreeSet<&str> = of_others.map(|(_, organization)| &**organization).collect();
+        let is_joining = others.remove(&**own) && previous.is_empty();
+        if is_joining || **own == *previous || others.is_empty() {
+            return None;
+        }
+        let rest = (others.len() > LISTED_MAX).then_some("…");
+        Some(others.into_iter().take(LISTED_MAX).chain(rest).collect::<Vec<_>>().join(", "))
     }
 
     pub(super) fn cache_organization(&mut self, key: &str) {

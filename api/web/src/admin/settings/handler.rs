@@ -231,8 +231,14 @@ async fn render_page(call: &Call, submission: Submission) -> Result<Reply, Failu
     }
     let saved =
         last_saved(call).filter(|_| submission.problems.is_empty() && submission.new_setting_error.is_none());
-    let line = saved.as_ref().map(|saved| (saved.describe_change(language), saved.render_undo(&ctx, call)));
-    let notice = line.as_ref().map(|(text, undo)| Notice { tone: Tone::Success, text, undo: undo.clone() });
+    let line = saved.as_ref().map(|saved| {
+        let configuration = call.shared.node.configuration();
+        let mut sentences = vec![saved.describe_change(language)];
+        sentences.extend(saved.changes.iter().filter_map(|change| change.warning(language, &configuration)));
+        let tone = if sentences.len() > 1 { Tone::Warn } else { Tone::Success };
+        (tone, sentences.join(" "), saved.render_undo(&ctx, call))
+    });
+    let notice = line.as_ref().map(|(tone, text, undo)| Notice { tone: *tone, text, undo: undo.clone() });
     Ok(ctx.page(Tab::Settings.name(language), &page.render(language), notice))
 }
 

@@ -9,8 +9,13 @@ use maud::Markup;
 use percent_encoding::percent_decode_str;
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::configuration::Configuration;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
 use tessera_core::settings::check;
+use tessera_core::settings::organizations::organization_resolver;
+use tessera_core::settings::stored_key;
+use tessera_core::user::ResolverName;
 
 use super::view::{render_undo, saved_message};
 use super::{catalogue, value};
@@ -37,6 +42,27 @@ pub(crate) struct UndoRecord {
 
 fn signature(secret: &str, text: &str) -> String {
     URL_SAFE_NO_PAD.encode(hmac_sha256(secret.as_bytes(), &[b"saved settings", text.as_bytes()]))
+}
+
+impl SavedChange {
+    /// Points out what may be a typo in a resolver's organization.
+    pub(super) fn warning(&self, language: Language, configuration: &Configuration) -> Option<String> {
+        let resolver = organization_resolver(stored_key(&self.key))?;
+        let (before, _) = self.values.as_ref().filter(|(_, after)| !after.is_empty())?;
+        if !configuration.resolvers.contains_key(&ResolverName::from(resolver)) {
+            return Some(say!(
+                language,
+                "Resolver {resolver} does not exist.",
+                "Der Resolver {resolver} existiert nicht."
+            ));
+        }
+        let others = configuration.settings.separated_organizations(resolver, before)?;
+        Some(say!(
+            language,
+            "Exemptions for users of {resolver} ignore the tokens of these other organizations: {others}.",
+            "Ausnahmen für Benutzer von {resolver} ignorieren die Token dieser anderen Organisationen: {others}."
+        ))
+    }
 }
 
 impl UndoRecord {

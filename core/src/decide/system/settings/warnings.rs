@@ -3,11 +3,9 @@
 use super::conditional_update::MANAGED_KEYS;
 use super::{LegacyProviderKey, writable_key};
 use crate::context::Context;
-use crate::decide::directory::resolver_history;
-use crate::decide::tokens::trust::linked_accounts;
 use crate::record::{Channel, Key, Record, SettingValue};
 use crate::settings::branding::is_branding_key;
-use crate::settings::organizations::{Organizations, organization_resolver};
+use crate::settings::organizations::organization_resolver;
 use crate::settings::{DEFAULT_REALM, PATH_WARNING, check, find, has_path, nearest_key, needs_plaintext};
 use crate::user::RealmName;
 
@@ -25,30 +23,28 @@ pub(crate) fn write_warnings(cx: &mut Context<'_>) -> Vec<String> {
     let mut warnings: Vec<String> = all.by_ref().take(WARNINGS_MAX).collect();
     warnings.extend(all.next().map(|_| "further warnings about settings are omitted".to_owned()));
     warnings.extend(issuer_warning(cx));
-    warnings.extend(unlink_warnings(cx, &keys));
+    warnings.extend(organization_warnings(cx, &keys));
     warnings
 }
 
-/// A mistyped organization would otherwise end a link unnoticed.
-fn unlink_warnings(cx: &mut Context<'_>, keys: &[Key]) -> Vec<String> {
-    if !keys
-        .iter()
-        .any(|key| matches!(key, Key::Setting(name) if organization_resolver(name.as_str()).is_some()))
-    {
+fn organization_warnings(cx: &mut Context<'_>, keys: &[Key]) -> Vec<String> {
+    let settings =
+        keys.iter().filter_map(|key| if let Key::Setting(name) = key { Some(name.as_str()) } else { None });
+    let written: Vec<_> = settings.filter_map(|key| Some((key, organization_resolver(key)?))).collect();
+    if written.is_empty() {
         return Vec::new();
     }
     let before = cx.view.configuration();
     let after = cx.view.pending_configuration(Some(before.policies.clone()));
-    let links = linked_accounts::links(&before, &resolver_history::read(cx).unwrap_or_default());
-    links
-        .iter()
-        .filter(|(one, other)| one < other && after.settings.compare_organizations(one, other) == Organizations::Different)
-        .take(WARNINGS_MAX)
-        .map(|(one, other)| {
-            let (one, other) = (one.resolver(), other.resolver());
-            format!("{one} and {other} now have different organizations, so a token in one no longer rules out exemptions for the same login in the other")
-        })
-        .collect()
+    let warnings = written.into_iter().filter_map(|(key, resolver)| {
+        let others = after
+            .settings
+            .separated_organizations(resolver, before.settings.text(key).unwrap_or_default())?;
+        Some(format!(
+            "exemptions for users of {resolver} ignore the tokens of these other organizations: {others}"
+        ))
+    });
+    warnings.take(WARNINGS_MAX).collect()
 }
 
 pub(super) fn issuer_warning(cx: &mut Context<'_>) -> Option<String> {

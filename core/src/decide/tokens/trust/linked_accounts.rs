@@ -48,7 +48,7 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<LinkedAccou
 }
 
 /// Returns, in both orders, the pairs of resolvers in which a login means one person. Organizations override the history.
-pub(crate) fn links(
+fn links(
     configuration: &Configuration,
     history: &ResolverHistoryV1,
 ) -> BTreeSet<(ResolverSpec, ResolverSpec)> {

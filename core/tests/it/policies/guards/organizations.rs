@@ -91,12 +91,22 @@ fn a_mistyped_organization_does_not_undo_a_move() {
 }
 
 #[test]
-fn ending_a_link_or_naming_an_unknown_resolver_causes_a_warning() {
-    let mut site = pilot_site();
-    for (resolver, expected) in [("new", "new and old now have different"), ("nwe", "does not exist")] {
-        let entry = (format!("resolver_organization.{resolver}"), "crop".to_owned());
-        let reply = by_admin(&mut site, &SetConfig::Bulk([entry].into()));
-        assert!(reply.warnings[0].contains(expected), "{reply:?}");
+fn a_possible_typo_causes_a_warning() {
+    let mut site = old_site(false);
+    for (resolver, name, expected) in [
+        ("old", "corp", None),
+        ("new", "crop", Some("other organizations: corp")),
+        ("new", "Crop", None),
+        ("part", "corp", None),
+        ("part", "crop", Some("other organizations: corp")),
+        ("nwe", "corp", Some("does not exist")),
+    ] {
+        let entry = (format!("resolver_organization.{resolver}"), name.to_owned());
+        let warnings = by_admin(&mut site, &SetConfig::Bulk([entry].into())).warnings.concat();
+        assert!(
+            expected.map_or(warnings.is_empty(), |text| warnings.ends_with(text)),
+            "{resolver}: {warnings}"
+        );
     }
 }
 
