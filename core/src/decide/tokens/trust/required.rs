@@ -174,11 +174,14 @@ pub(crate) fn find_with(
 /// Returns true if an account with the user's login may be theirs, from before a move in or between directories.
 fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAccount) -> Result<bool, Stop> {
     let KnownAccount { owner, realms, .. } = account;
-    if is_local_admin_resolver(&owner.resolver) || is_separate(&cx.view.configuration().settings, user, owner)
+    let is_in_this_realm = realms.contains(&user.realm);
+    // A token in this very realm counts in any case, so that a mistyped organization cannot waive it.
+    let is_token_here = is_in_this_realm && matches!(account.key, Key::TokenTrust(_));
+    if is_local_admin_resolver(&owner.resolver)
+        || (!is_token_here && is_separate(&cx.view.configuration().settings, user, owner))
     {
         return Ok(false);
     }
-    let is_in_this_realm = realms.contains(&user.realm);
     if owner.user_id == user.owner.user_id {
         // The tokens of an existing resolver are found by this ID.
         let is_found_by_id = matches!(account.key, Key::TokenTrust(_))

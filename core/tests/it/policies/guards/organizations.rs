@@ -91,6 +91,14 @@ fn a_mistyped_organization_does_not_undo_a_move() {
 }
 
 #[test]
+fn a_mistyped_organization_does_not_waive_a_token_in_its_own_realm() {
+    let mut site = pilot_site();
+    site.state.set("resolver_organization.new", "crop");
+    switch(&mut site, "office", "new");
+    site.check("anna@office", "x", false).check("ben@office", "x", true);
+}
+
+#[test]
 fn a_possible_typo_causes_a_warning() {
     let mut site = old_site(false);
     for (resolver, name, expected) in [
