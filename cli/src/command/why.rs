@@ -191,11 +191,12 @@ fn print_former_factor(linked_resolver: Option<&str>) {
     match linked_resolver {
         Some(resolver) => output::line(&format!(
             "a linked account in resolver {resolver} has a token, which limits the user's exemptions; move or \
-             reassign it if it is theirs, and otherwise enroll one or check the settings resolver_organization.*"
+             reassign it if it is theirs, delete it if its owner has left, and otherwise enroll one or check \
+             the settings resolver_organization.*"
         )),
         None => output::line(
             "the user has had a second factor and still needs one; to lift that, remove any token of \
-             their earlier account (not a namesake's) and run `tessera token remove --owner`",
+             their earlier account (not a namesake's) and run `tessera token remove --owner` in the token's realm",
         ),
     }
 }
