@@ -12,9 +12,8 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::configuration::Configuration;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
-use tessera_core::settings::check;
 use tessera_core::settings::organizations::organization_resolver;
-use tessera_core::settings::stored_key;
+use tessera_core::settings::{check, stored_key};
 use tessera_core::user::ResolverName;
 
 use super::view::{render_undo, saved_message};

@@ -90,7 +90,7 @@ fn problem(cx: &mut Context<'_>, name: &str, value: &SettingValue) -> Option<Str
         return Some(PATH_WARNING.to_owned());
     }
     if organization_resolver(name)
-        .is_some_and(|resolver| cx.view.peek(&Key::Resolver(resolver.into())).is_none())
+        .is_some_and(|resolver| !text.is_empty() && cx.view.peek(&Key::Resolver(resolver.into())).is_none())
     {
         return Some("names a resolver that does not exist".to_owned());
     }
