@@ -74,7 +74,7 @@ test("a leader failure between clicks causes no error page or duplicate action",
   /** Kills the leader, presses a button right away and waits for the expected text. */
   const pressWithoutLeader = async (label, expected) => {
     const leader = await cluster.leader();
-    await cluster.kill(leader);
+    await balancer.killBetweenRequests(cluster, leader);
     await admin.press(label);
     await admin.expectText(expected);
     await cluster.restart(leader);

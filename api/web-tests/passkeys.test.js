@@ -120,7 +120,7 @@ test("a passkey enrolled on one node works on the others, even if the leader fai
   const leader = await cluster.leader();
   const others = cluster.nodes.filter((node) => node !== leader);
   const challenge = await requestChallenge(login, leader);
-  await cluster.kill(leader);
+  await balancer.killBetweenRequests(cluster, leader);
   assert.equal(await logIn(login, challenge, await signChallenge(page, challenge.signrequest), others[0]), true);
   await cluster.restart(leader);
 

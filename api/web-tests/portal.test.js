@@ -346,6 +346,20 @@ describe("common user tasks", { concurrency: true }, () => {
   }
 });
 
+test("a page keeps waiting for the phone after failed polls", async () => {
+  const { user } = await openWindow();
+  const { login } = fixtures.nextUser();
+  await user.signInDirectly(login, codeNow(await fixtures.enroll("totp", "TOTP0000POLL", login)));
+  const failures = [(route) => route.fulfill({ status: 502 }), (route) => route.abort("connectionreset")];
+  await user.page.route(/\/waiting/, (route) => (failures.length > 0 ? failures.shift()(route) : route.continue()));
+  await user.press("Add another");
+  await user.press("Push notification");
+  await pairPhone(await user.page.getByRole("link", { name: "Open the app", includeHidden: true }).getAttribute("href"));
+  await user.page.getByText(/^Tap \w$/).waitFor();
+  assert.deepEqual(failures, []);
+  await user.page.context().close();
+});
+
 // Each task runs to its midpoint and pauses. Then the leader is killed and the tasks resume a few at a time, the first
 // of them before a new leader is elected.
 describe("with the mouse, during a leader failure", { concurrency: 4 }, () => {
@@ -365,7 +379,7 @@ describe("with the mouse, during a leader failure", { concurrency: 4 }, () => {
       });
     }
     const leader = await cluster.leader();
-    await cluster.kill(leader);
+    await balancer.killBetweenRequests(cluster, leader);
     // The test's own API calls go to the first node, which must be alive.
     cluster.nodes = cluster.nodes.filter((node) => node !== leader);
   });

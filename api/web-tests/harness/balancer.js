@@ -3,6 +3,9 @@
 import { once } from "node:events";
 import { Agent, createServer, request as send } from "node:http";
 import { buffer } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+
+import { waitUntil } from "./cluster.js";
 
 /** Opens a new connection per request, so that a dead node is detected before anything is sent to it. */
 const agent = new Agent({ keepAlive: false });
@@ -23,14 +26,17 @@ async function tryForward(address, { method, url, headers }, body) {
 export class Balancer {
   #next = 0;
   #server;
+  /** The node that is handling each request. */
+  #inFlight = new Map();
+  #drained;
 
   /** @param {{ id: number, http: string }[]} nodes */
   static async start(nodes) {
     const balancer = new Balancer();
     balancer.#server = createServer((request, response) => {
       balancer.#forward(nodes, request, response).catch((error) => {
-        response.writeHead(502).end(String(error));
-      });
+        if (!response.headersSent) response.writeHead(502).end(String(error));
+      }).finally(() => balancer.#inFlight.delete(request));
     });
     balancer.#server.listen(0, "127.0.0.1");
     await once(balancer.#server, "listening");
@@ -46,13 +52,28 @@ export class Balancer {
     // Assets come from a different node than their page and do not advance the rotation.
     const first = request.url.startsWith("/static/") ? this.#next : this.#next++;
     for (let attempt = 0; attempt < nodes.length; attempt++) {
-      const reply = await tryForward(nodes[(first + attempt) % nodes.length].http, request, body);
+      const node = nodes[(first + attempt) % nodes.length];
+      if (node === this.#drained) continue;
+      this.#inFlight.set(request, node);
+      const reply = await tryForward(node.http, request, body);
       if (!reply) continue;
       response.writeHead(reply.statusCode, reply.headers);
-      reply.pipe(response);
-      return;
+      return pipeline(reply, response);
     }
     response.writeHead(503).end("no node is reachable");
+  }
+
+  /**
+   * Kills a node while it has no request from this balancer. Even an idle page polls and loads assets, and such a request
+   * would get a 502, as it does from the balancers in `deploy/load-balancers`.
+   * @param {import("./cluster.js").Cluster} cluster
+   * @param {{ id: number }} node
+   */
+  async killBetweenRequests(cluster, node) {
+    this.#drained = node;
+    await waitUntil(`node ${node.id} has responded`, () => ![...this.#inFlight.values()].includes(node));
+    await cluster.kill(node);
+    this.#drained = undefined;
   }
 
   async stop() {
