@@ -235,6 +235,11 @@ pub(crate) fn links(
         .collect()
 }
 
+/// Returns true if a resolver was taken out of a realm.
+pub(crate) fn has_left(cx: &Context<'_>, resolver: &ResolverSpec, realm: &RealmName) -> bool {
+    read(cx).is_some_and(|history| history.removals.contains(&(realm.clone(), resolver.clone())))
+}
+
 /// Returns the realms that use or have used a resolver.
 pub(crate) fn realms_served(cx: &mut Context<'_>, resolver: &ResolverSpec) -> Vec<RealmName> {
     let (configuration, history) = (cx.view.configuration(), read(cx).unwrap_or_default());

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of};
-use crate::decide::directory::{LoginMatch, match_login, resolver_history};
+use crate::decide::directory::{LoginMatch, match_login};
 use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm};
 use crate::decide::reports::enrollment::awaits_first_use;
 use crate::decide::tokens::trust::upstream::{
@@ -111,6 +111,9 @@ impl Enrollment {
         for account in &linked.accounts {
             found.add_linked_tokens(cx, user, account);
         }
+        for resolver in &linked.unchecked {
+            found.add_unchecked(cx, user, resolver);
+        }
         // The token is in a resolver that this realm does not use. No link records that if an earlier version caused it.
         let is_stranded = |(_, token): &(Serial, Arc<TokenV1>)| match &token.owner {
             Some(owner) if token.realms.is_empty() => linked_accounts::related_realms(cx, owner).is_empty(),
@@ -130,7 +133,6 @@ impl Enrollment {
             }
             for resolver in &linked.unchecked {
                 found.forwarded = found.forwarded.max(locate(&forwarding_realms(cx, resolver)?));
-                found.add_unchecked(cx, user, resolver);
             }
         }
         if found.completed.max(found.upstream()) == TokenOwnership::OtherRealms {
@@ -272,19 +274,19 @@ impl Enrollment {
         }
     }
 
-    /// Assumes a token in each realm that the resolver has served. A link that is only inferred does not justify that.
+    /// Assumes that the user has a token in the resolver. A link that is only inferred does not justify that.
     fn add_unchecked(&mut self, cx: &mut Context<'_>, user: &KnownUser, resolver: &ResolverSpec) {
-        let served = resolver_history::realms_served(cx, resolver);
-        if !served.is_empty()
-            && linked_accounts::shares_organization(&cx.view.configuration().settings, user, resolver)
-        {
-            let is_here = served.contains(&user.realm);
-            self.merge_ownership(
-                if is_here { TokenOwnership::Unknown } else { TokenOwnership::OtherRealms },
-                true,
-            );
-            self.unchecked_resolver = Some(resolver.clone());
+        if !linked_accounts::shares_organization(&cx.view.configuration().settings, user, resolver) {
+            return;
         }
+        let Some(realms) = required::possible_realms(cx, resolver) else { return };
+        // Administrators get no exemptions anyway, and must still be able to use their tokens of other realms.
+        let is_here = realms.contains(&user.realm) && !user.is_administrator();
+        self.merge_ownership(
+            if is_here { TokenOwnership::Unknown } else { TokenOwnership::OtherRealms },
+            true,
+        );
+        self.unchecked_resolver = Some(resolver.clone());
     }
 
     fn add(&mut self, ownership: TokenOwnership, (serial, token): (Serial, Arc<TokenV1>)) {

@@ -1,14 +1,15 @@
 //! Users who need a second factor although they have no token here.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::linked_accounts::{LinkedAccounts, is_separate};
 use super::{is_factor, is_supported, linked_accounts, upstream};
 use crate::context::Context;
-use crate::decide::directory::is_deleted;
 use crate::decide::directory::known_logins::{KnownAccount, accounts_named, all_accounts_named};
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, tokens_of};
+use crate::decide::directory::{is_deleted, resolver_history};
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
@@ -19,6 +20,20 @@ use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH};
 pub(super) fn stored(cx: &Context<'_>, owner: &Owner) -> Option<Arc<RequiredFactorV1>> {
     let slot = cx.view.untracked_state().record(&Key::RequiredFactor(owner.key_text()))?;
     if let Record::RequiredFactor(required) = slot.record { Some(required) } else { None }
+}
+
+fn stored_for_resolver(cx: &Context<'_>, resolver: &ResolverSpec) -> Vec<Arc<RequiredFactorV1>> {
+    let first = Key::RequiredFactor(Owner { resolver: resolver.clone(), user_id: "".into() }.key_text());
+    let mut records = Vec::new();
+    cx.view.untracked_state().scan(&first, &mut |_, slot| {
+        let Record::RequiredFactor(found) = &slot.record else { return ControlFlow::Break(()) };
+        if found.owner.resolver != *resolver {
+            return ControlFlow::Break(());
+        }
+        records.push(found.clone());
+        ControlFlow::Continue(())
+    });
+    records
 }
 
 fn read(cx: &mut Context<'_>, owner: &Owner) -> RequiredFactorV1 {
@@ -99,16 +114,9 @@ pub(crate) fn move_accounts(
     limit: usize,
     new_account: impl Fn(&Owner) -> Option<Owner>,
 ) {
-    let first = Key::RequiredFactor(Owner { resolver: from.clone(), user_id: "".into() }.key_text());
-    let mut moving = Vec::new();
-    cx.view.untracked_state().scan(&first, &mut |_, slot| {
-        let Record::RequiredFactor(found) = &slot.record else { return ControlFlow::Break(()) };
-        if found.owner.resolver != *from {
-            return ControlFlow::Break(());
-        }
-        moving.extend(new_account(&found.owner).map(|account| (found.clone(), account)));
-        ControlFlow::Continue(())
-    });
+    let with_account =
+        |found: Arc<RequiredFactorV1>| new_account(&found.owner).map(|account| (found, account));
+    let mut moving: Vec<_> = stored_for_resolver(cx, from).into_iter().filter_map(with_account).collect();
     // A lifted record only denies a grace period, so it must not displace one that requires a factor.
     moving.sort_by_key(|(found, _)| {
         found.removed_in.is_empty() && found.upstream_in.is_empty() && found.blocked_in.is_empty()
@@ -130,6 +138,26 @@ pub(crate) fn move_accounts(
             required.blocked_in.extend_from_slice(&found.blocked_in);
         });
     }
+}
+
+/// Returns the realms in which a resolver's users may need a second factor, or `None` if none of them needs one.
+pub(crate) fn possible_realms(cx: &mut Context<'_>, resolver: &ResolverSpec) -> Option<Vec<RealmName>> {
+    let served = resolver_history::realms_served(cx, resolver);
+    if !served.is_empty() {
+        return Some(served);
+    }
+    // The history lacks deleted realms and changes by earlier versions. Only this rare case pays for a scan.
+    let (records, mut has_tokens) = (stored_for_resolver(cx, resolver), false);
+    let recorded = records.iter().flat_map(|found| found.removed_in.iter().chain(&found.upstream_in));
+    let mut names: BTreeSet<_> = recorded.map(RealmName::as_str).collect();
+    cx.view.untracked_state().tokens("", &mut |_, _, token, _| {
+        if token.owner.is_some_and(|owner| owner.resolver == *resolver.as_str()) {
+            has_tokens = true;
+            names.extend(token.realms.iter().map(|realm| realm.as_str()));
+        }
+        ControlFlow::Continue(())
+    });
+    (has_tokens || !names.is_empty()).then(|| names.into_iter().map(RealmName::from).collect())
 }
 
 fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<RequiredFactorV1>, Stop> {
@@ -174,9 +202,12 @@ pub(crate) fn find_with(
 /// Returns true if an account with the user's login may be theirs, from before a move in or between directories.
 fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAccount) -> Result<bool, Stop> {
     let KnownAccount { owner, realms, .. } = account;
-    let is_in_this_realm = realms.contains(&user.realm);
+    let is_token = matches!(account.key, Key::TokenTrust(_));
+    // A token without a realm was valid in every realm that its resolver has left.
+    let is_in_this_realm = realms.contains(&user.realm)
+        || (is_token && realms.is_empty() && resolver_history::has_left(cx, &owner.resolver, &user.realm));
     // A token in this very realm counts in any case, so that a mistyped organization cannot waive it.
-    let is_token_here = is_in_this_realm && matches!(account.key, Key::TokenTrust(_));
+    let is_token_here = is_in_this_realm && is_token;
     if is_local_admin_resolver(&owner.resolver)
         || (!is_token_here && is_separate(&cx.view.configuration().settings, user, owner))
     {
@@ -184,8 +215,7 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
     }
     if owner.user_id == user.owner.user_id {
         // The tokens of an existing resolver are found by this ID.
-        let is_found_by_id = matches!(account.key, Key::TokenTrust(_))
-            && cx.view.configuration().sources.contains_key(&owner.resolver);
+        let is_found_by_id = is_token && cx.view.configuration().sources.contains_key(&owner.resolver);
         return Ok(is_in_this_realm || !is_found_by_id);
     }
     let may_have_moved = match owner.resolver == user.owner.resolver {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tessera_core::decide::system::doctor::{CheckConfiguration, Finding, LoginProblem};
 use tessera_core::decide::system::settings::SetConfig;
+use tessera_core::decide::users::realm::DelRealm;
 use tessera_core::decide::users::resolver::{MigrateResolver, SetResolver};
 
 use super::replaced_resolvers::{
@@ -92,10 +93,13 @@ fn a_mistyped_organization_does_not_undo_a_move() {
 
 #[test]
 fn a_mistyped_organization_does_not_waive_a_token_in_its_own_realm() {
-    let mut site = pilot_site();
-    site.state.set("resolver_organization.new", "crop");
-    switch(&mut site, "office", "new");
-    site.check("anna@office", "x", false).check("ben@office", "x", true);
+    for has_realm in [true, false] {
+        let mut site = pilot_site();
+        site.state.change_token("A1", |token| token.realms.retain(|_| has_realm));
+        site.state.set("resolver_organization.new", "crop");
+        switch(&mut site, "office", "new");
+        site.check("anna@office", "x", false).check("ben@office", "x", true).check("anna@tenant", "x", true);
+    }
 }
 
 #[test]
@@ -146,6 +150,41 @@ fn an_outage_of_a_resolver_that_no_realm_has_used_rejects_no_one() {
     declare(&mut site);
     site.state.unavailable_resolvers.insert(TestState::spec("new"));
     assert_only_anna_needs_a_token(&mut site);
+}
+
+#[test]
+fn an_outage_exempts_no_owner_whose_realms_were_deleted() {
+    let mut site = pilot_site();
+    for realm in ["office", "wifi", "vpn"] {
+        assert!(by_admin(&mut site, &DelRealm { realm: Some(realm.to_owned()) }));
+    }
+    delete(&mut site, "part");
+    rename_anna(&mut site, &["old", "new"]);
+    site.state.unavailable_resolvers.insert(TestState::spec("old"));
+    site.check("anne@pilot", "x", false).check("anna@tenant", "x", true);
+}
+
+#[test]
+fn in_an_outage_an_administrator_needs_a_token_and_may_use_that_of_another_realm() {
+    let mut site = pilot_site();
+    // No token may be recorded under his login, as after a rename.
+    site.state.delete(Key::Token("H1".into()));
+    site.state.add_user("new", "hans", "73");
+    site.state.add_realm(ADMIN_REALM, &["new", "old"]);
+    site.policy(policy_with_action("mfa_login").name("admins").realm(ADMIN_REALM));
+    assert!(matches!(site.admin_sign_in("new", ""), SecondFactorResult::NotNeeded(_)));
+    site.state.unavailable_resolvers.insert(TestState::spec("old"));
+    assert!(matches!(site.admin_sign_in("new", ""), SecondFactorResult::Needed { .. }));
+    site.as_admin("superadmin").enroll("H2", PIN, "hans", "pilot");
+    assert!(matches!(site.admin_sign_in("new", &pin_and_otp(0)), SecondFactorResult::Accepted(_)));
+}
+
+#[test]
+fn the_diagnosis_names_the_linked_resolver() {
+    let mut site = pilot_site();
+    site.as_admin("superadmin");
+    assert_eq!(site.why("anna@pilot", "192.0.2.1").linked_resolver, Some("old".into()));
+    assert_eq!(site.why("ben@pilot", "192.0.2.1").linked_resolver, None);
 }
 
 #[test]
