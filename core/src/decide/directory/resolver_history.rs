@@ -235,9 +235,12 @@ pub(crate) fn links(
         .collect()
 }
 
-/// Returns true if a resolver was taken out of a realm.
-pub(crate) fn has_left(cx: &Context<'_>, resolver: &ResolverSpec, realm: &RealmName) -> bool {
-    read(cx).is_some_and(|history| history.removals.contains(&(realm.clone(), resolver.clone())))
+/// Returns true if an existing resolver was taken out of a realm, or if the realm was re-created without it.
+pub(crate) fn has_left(cx: &mut Context<'_>, resolver: &ResolverSpec, realm: &RealmName) -> bool {
+    let (configuration, pair) = (cx.view.configuration(), (realm.clone(), resolver.clone()));
+    read(cx).is_some_and(|history| history.removals.contains(&pair) || history.deleted_realms.contains(&pair))
+        && configuration.sources.contains_key(resolver)
+        && configuration.realms.get(realm).is_some_and(|realm| !realm.resolvers.contains(resolver))
 }
 
 /// Returns the realms that use or have used a resolver.

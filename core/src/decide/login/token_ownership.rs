@@ -15,7 +15,9 @@ use crate::decide::reports::enrollment::awaits_first_use;
 use crate::decide::tokens::trust::upstream::{
     forwarded_realms, forwarded_realms_of, forwarding_realms, look_up_elsewhere,
 };
-use crate::decide::tokens::trust::{Factors, has_completed_enrollment, linked_accounts, required};
+use crate::decide::tokens::trust::{
+    Factors, by_resolver, has_completed_enrollment, linked_accounts, required,
+};
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
@@ -279,7 +281,7 @@ impl Enrollment {
         if !linked_accounts::shares_organization(&cx.view.configuration().settings, user, resolver) {
             return;
         }
-        let Some(realms) = required::possible_realms(cx, resolver) else { return };
+        let Some(realms) = by_resolver::possible_realms(cx, resolver) else { return };
         // Administrators get no exemptions anyway, and must still be able to use their tokens of other realms.
         let is_here = realms.contains(&user.realm) && !user.is_administrator();
         self.merge_ownership(

@@ -5,6 +5,7 @@
 //! so removing other tokens never raises it.
 
 pub mod backfill;
+pub(crate) mod by_resolver;
 pub(crate) mod changes;
 pub(crate) mod linked_accounts;
 pub(crate) mod required;

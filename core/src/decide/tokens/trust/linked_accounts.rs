@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::by_resolver::scan_realms;
 use super::upstream::look_up_elsewhere;
 use crate::configuration::Configuration;
 use crate::context::Context;
@@ -18,11 +19,17 @@ use crate::settings::Settings;
 use crate::settings::organizations::Organizations;
 use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH};
 
+/// Pairs of resolvers in which a login means one person, in both orders.
+type Links = BTreeSet<(ResolverSpec, ResolverSpec)>;
+
 #[derive(Debug, Default)]
 pub(crate) struct LinkedAccounts {
     pub(crate) accounts: BTreeSet<Owner>,
     /// The linked resolvers that could not say who has the user's login.
     pub(crate) unchecked: Vec<ResolverSpec>,
+    /// The accounts with the user's login in resolvers of other organizations that the user's realm has replaced. Their
+    /// tokens for this realm still count, because the organization may be mistyped.
+    pub(super) former_namesakes: Vec<Owner>,
 }
 
 pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<LinkedAccounts, Stop> {
@@ -34,8 +41,13 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<LinkedAccou
     let history = history.unwrap_or_default();
     let named = all_accounts_named(cx, &user.login).into_iter().map(|account| account.owner);
     let named = named.filter(|account| !is_separate(settings, user, account)).collect();
-    let search = Search { user, settings, history: &history, links: links(&configuration, &history), named };
-    let LinkedAccounts { mut accounts, unchecked } = search.by_current_login(cx)?;
+    // Organizations override the history.
+    let (overridden, mut links): (Links, Links) = resolver_history::links(&configuration, &history)
+        .into_iter()
+        .partition(|(one, other)| settings.compare_organizations(one, other) == Organizations::Different);
+    links.extend(organization_links(&configuration));
+    let search = Search { user, settings, history: &history, links, named };
+    let LinkedAccounts { mut accounts, unchecked, .. } = search.by_current_login(cx)?;
     accounts.extend(search.by_recorded_login(cx)?);
     accounts.extend(search.before_relocation(cx)?);
     accounts.retain(|account| !is_separate(settings, user, account));
@@ -44,17 +56,11 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<LinkedAccou
     search.follow_moves(cx, &mut accounts)?;
     accounts.retain(|account| !user.matches_owner(account));
     search.add_overlapping(cx, &mut accounts)?;
-    Ok(LinkedAccounts { accounts, unchecked })
+    Ok(LinkedAccounts { accounts, unchecked, former_namesakes: search.former_namesakes(cx, &overridden)? })
 }
 
-/// Returns, in both orders, the pairs of resolvers in which a login means one person. Organizations override the history.
-fn links(
-    configuration: &Configuration,
-    history: &ResolverHistoryV1,
-) -> BTreeSet<(ResolverSpec, ResolverSpec)> {
-    let settings = &configuration.settings;
-    let mut links = resolver_history::links(configuration, history);
-    links.retain(|(one, other)| settings.compare_organizations(one, other) != Organizations::Different);
+fn organization_links(configuration: &Configuration) -> Links {
+    let (settings, mut links) = (&configuration.settings, Links::new());
     let mut members = BTreeMap::<_, Vec<&ResolverSpec>>::new();
     for spec in configuration.sources.keys() {
         let Some(organization) = settings.organization(spec) else { continue };
@@ -100,7 +106,7 @@ struct Search<'a> {
     user: &'a KnownUser,
     settings: &'a Settings,
     history: &'a ResolverHistoryV1,
-    links: BTreeSet<(ResolverSpec, ResolverSpec)>,
+    links: Links,
     /// The accounts that had the user's login when their second factor was last seen.
     named: BTreeSet<Owner>,
 }
@@ -110,16 +116,32 @@ impl Search<'_> {
         self.user.owners().any(|own| own.resolver == *resolver)
     }
 
-    /// Reports no outage, because taking a failed directory out of a realm must end the realm's outage.
     fn by_current_login(&self, cx: &mut Context<'_>) -> Result<LinkedAccounts, Stop> {
         let linked = self.links.iter().filter(|(one, other)| self.is_own(one) && !self.is_own(other));
         let mut resolvers: Vec<_> = linked.map(|(_, other)| other).collect();
         resolvers
             .retain(|spec| shares_organization(self.settings, self.user, spec) || !self.is_retired(cx, spec));
         resolvers.retain(|spec| !is_deleted(cx, spec));
-        prefetch_login(cx, &resolvers, &self.user.login)?;
+        let mut found = self.look_up(cx, &resolvers)?;
+        // A move may have left tokens behind, and more may have been enrolled since.
+        found.unchecked.retain(|spec| !self.is_retired(cx, spec) || scan_realms(cx, spec).is_some());
+        Ok(found)
+    }
+
+    fn former_namesakes(&self, cx: &mut Context<'_>, overridden: &Links) -> Result<Vec<Owner>, Stop> {
+        let overridden = overridden.iter().filter(|(one, _)| self.is_own(one));
+        let mut resolvers: Vec<_> = overridden.map(|(_, other)| other).collect();
+        resolvers.retain(|spec| {
+            resolver_history::has_left(cx, spec, &self.user.realm) && !self.is_retired(cx, spec)
+        });
+        Ok(self.look_up(cx, &resolvers)?.accounts.into_iter().collect())
+    }
+
+    /// Reports no outage, because taking a failed directory out of a realm must end the realm's outage.
+    fn look_up(&self, cx: &mut Context<'_>, resolvers: &[&ResolverSpec]) -> Result<LinkedAccounts, Stop> {
+        prefetch_login(cx, resolvers, &self.user.login)?;
         let (was_unavailable, mut found) = (cx.resolver_unavailable, LinkedAccounts::default());
-        for resolver in resolvers {
+        for &resolver in resolvers {
             match match_login(cx, resolver, &self.user.login)? {
                 LoginMatch::One(UserLookup::Entry(entry)) => {
                     found
@@ -128,7 +150,7 @@ impl Search<'_> {
                 }
                 LoginMatch::One(UserLookup::Absent) => {}
                 LoginMatch::One(UserLookup::Unavailable(_)) | LoginMatch::Ambiguous => {
-                    found.unchecked.extend((!self.is_retired(cx, resolver)).then(|| resolver.clone()));
+                    found.unchecked.push(resolver.clone());
                 }
             }
         }

@@ -1,39 +1,24 @@
 //! Users who need a second factor although they have no token here.
 
-use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::linked_accounts::{LinkedAccounts, is_separate};
-use super::{is_factor, is_supported, linked_accounts, upstream};
+use super::{by_resolver, is_factor, is_supported, linked_accounts, upstream};
 use crate::context::Context;
 use crate::decide::directory::known_logins::{KnownAccount, accounts_named, all_accounts_named};
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, tokens_of};
 use crate::decide::directory::{is_deleted, resolver_history};
+use crate::decide::rights::reach::placeholder_for;
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
-use crate::record::{Key, Record, RequiredFactorV1, TokenV1};
+use crate::record::{IndexKey, Key, Record, RequiredFactorV1, TokenV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH};
 
 pub(super) fn stored(cx: &Context<'_>, owner: &Owner) -> Option<Arc<RequiredFactorV1>> {
     let slot = cx.view.untracked_state().record(&Key::RequiredFactor(owner.key_text()))?;
     if let Record::RequiredFactor(required) = slot.record { Some(required) } else { None }
-}
-
-fn stored_for_resolver(cx: &Context<'_>, resolver: &ResolverSpec) -> Vec<Arc<RequiredFactorV1>> {
-    let first = Key::RequiredFactor(Owner { resolver: resolver.clone(), user_id: "".into() }.key_text());
-    let mut records = Vec::new();
-    cx.view.untracked_state().scan(&first, &mut |_, slot| {
-        let Record::RequiredFactor(found) = &slot.record else { return ControlFlow::Break(()) };
-        if found.owner.resolver != *resolver {
-            return ControlFlow::Break(());
-        }
-        records.push(found.clone());
-        ControlFlow::Continue(())
-    });
-    records
 }
 
 fn read(cx: &mut Context<'_>, owner: &Owner) -> RequiredFactorV1 {
@@ -116,7 +101,8 @@ pub(crate) fn move_accounts(
 ) {
     let with_account =
         |found: Arc<RequiredFactorV1>| new_account(&found.owner).map(|account| (found, account));
-    let mut moving: Vec<_> = stored_for_resolver(cx, from).into_iter().filter_map(with_account).collect();
+    let mut moving: Vec<_> =
+        by_resolver::required_factors(cx, from).into_iter().filter_map(with_account).collect();
     // A lifted record only denies a grace period, so it must not displace one that requires a factor.
     moving.sort_by_key(|(found, _)| {
         found.removed_in.is_empty() && found.upstream_in.is_empty() && found.blocked_in.is_empty()
@@ -138,26 +124,6 @@ pub(crate) fn move_accounts(
             required.blocked_in.extend_from_slice(&found.blocked_in);
         });
     }
-}
-
-/// Returns the realms in which a resolver's users may need a second factor, or `None` if none of them needs one.
-pub(crate) fn possible_realms(cx: &mut Context<'_>, resolver: &ResolverSpec) -> Option<Vec<RealmName>> {
-    let served = resolver_history::realms_served(cx, resolver);
-    if !served.is_empty() {
-        return Some(served);
-    }
-    // The history lacks deleted realms and changes by earlier versions. Only this rare case pays for a scan.
-    let (records, mut has_tokens) = (stored_for_resolver(cx, resolver), false);
-    let recorded = records.iter().flat_map(|found| found.removed_in.iter().chain(&found.upstream_in));
-    let mut names: BTreeSet<_> = recorded.map(RealmName::as_str).collect();
-    cx.view.untracked_state().tokens("", &mut |_, _, token, _| {
-        if token.owner.is_some_and(|owner| owner.resolver == *resolver.as_str()) {
-            has_tokens = true;
-            names.extend(token.realms.iter().map(|realm| realm.as_str()));
-        }
-        ControlFlow::Continue(())
-    });
-    (has_tokens || !names.is_empty()).then(|| names.into_iter().map(RealmName::from).collect())
 }
 
 fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<RequiredFactorV1>, Stop> {
@@ -182,6 +148,11 @@ pub(crate) fn find_with(
         }
     }
     found.extend(linked.accounts.iter().map(|account| read(cx, account)));
+    for account in &linked.former_namesakes {
+        if has_token_for(cx, account, &user.realm) {
+            found.push(RequiredFactorV1 { removed_in: vec![user.realm.clone()], ..empty(account) });
+        }
+    }
     for account in accounts_named(cx, &user.login) {
         if user.matches_owner(&account.owner) || !is_earlier_account(cx, user, &account)? {
             continue;
@@ -191,21 +162,37 @@ pub(crate) fn find_with(
             continue;
         };
         if cx.view.token(serial).is_some_and(|token| is_factor(&token)) {
-            let removed_in =
-                if account.realms.is_empty() { vec![user.realm.clone()] } else { account.realms };
+            let mut removed_in = account.realms;
+            if !removed_in.contains(&user.realm) && was_valid_in(&removed_in, &user.realm) {
+                removed_in.push(user.realm.clone());
+            }
             found.push(RequiredFactorV1 { removed_in, ..empty(&account.owner) });
         }
     }
     Ok(found)
 }
 
+/// Returns true if a token with these realms was valid in `realm` before its resolver left or the realm was deleted.
+fn was_valid_in(realms: &[RealmName], realm: &RealmName) -> bool {
+    realms.is_empty() || realms.contains(realm) || realms.contains(&placeholder_for(realm))
+}
+
+fn has_token_for(cx: &mut Context<'_>, account: &Owner, realm: &RealmName) -> bool {
+    cx.view.index(&IndexKey::TokensOfOwner(account.clone())).iter().any(|key| {
+        let Key::Token(serial) = key else { return false };
+        let token = cx.view.token(serial).filter(|token| is_factor(token));
+        token.is_some_and(|token| was_valid_in(&token.realms, realm))
+    })
+}
+
 /// Returns true if an account with the user's login may be theirs, from before a move in or between directories.
 fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAccount) -> Result<bool, Stop> {
     let KnownAccount { owner, realms, .. } = account;
     let is_token = matches!(account.key, Key::TokenTrust(_));
-    // A token without a realm was valid in every realm that its resolver has left.
     let is_in_this_realm = realms.contains(&user.realm)
-        || (is_token && realms.is_empty() && resolver_history::has_left(cx, &owner.resolver, &user.realm));
+        || (is_token
+            && was_valid_in(realms, &user.realm)
+            && resolver_history::has_left(cx, &owner.resolver, &user.realm));
     // A token in this very realm counts in any case, so that a mistyped organization cannot waive it.
     let is_token_here = is_in_this_realm && is_token;
     if is_local_admin_resolver(&owner.resolver)
@@ -220,7 +207,11 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
     }
     let may_have_moved = match owner.resolver == user.owner.resolver {
         true => has_changeable_id(owner),
-        false => realms.is_empty() || realms_of(cx, &user.owner).iter().any(|realm| realms.contains(realm)),
+        false => {
+            is_in_this_realm
+                || realms.is_empty()
+                || realms_of(cx, &user.owner).iter().any(|realm| realms.contains(realm))
+        }
     };
     if !may_have_moved {
         return Ok(false);

@@ -93,12 +93,22 @@ fn a_mistyped_organization_does_not_undo_a_move() {
 
 #[test]
 fn a_mistyped_organization_does_not_waive_a_token_in_its_own_realm() {
-    for has_realm in [true, false] {
+    for (has_realm, is_recreated) in [(true, false), (false, false), (true, true), (false, true)] {
         let mut site = pilot_site();
         site.state.change_token("A1", |token| token.realms.retain(|_| has_realm));
         site.state.set("resolver_organization.new", "crop");
+        if is_recreated {
+            assert!(by_admin(&mut site, &DelRealm { realm: Some("office".to_owned()) }));
+        }
         switch(&mut site, "office", "new");
         site.check("anna@office", "x", false).check("ben@office", "x", true).check("anna@tenant", "x", true);
+        site.state.unavailable_resolvers.insert(TestState::spec("old"));
+        site.check("anna@office", "x", false);
+        site.state.unavailable_resolvers.clear();
+        rename_anna(&mut site, &["old", "part", "new"]);
+        site.check("anne@office", "x", false).check("anne@pilot", "x", true);
+        site.state.change_token("A1", |token| token.realms = vec!["wifi".into()]);
+        site.check("anne@office", "x", true);
     }
 }
 
@@ -162,6 +172,27 @@ fn an_outage_exempts_no_owner_whose_realms_were_deleted() {
     rename_anna(&mut site, &["old", "new"]);
     site.state.unavailable_resolvers.insert(TestState::spec("old"));
     site.check("anne@pilot", "x", false).check("anna@tenant", "x", true);
+}
+
+#[test]
+fn an_outage_after_a_move_matters_only_if_a_token_was_left_behind() {
+    for is_complete in [true, false] {
+        let mut site = pilot_site();
+        if is_complete {
+            move_tokens(&mut site, "old", "new");
+        } else {
+            remove(&mut site, "A1");
+            move_tokens(&mut site, "old", "new");
+            site.enroll("A2", PIN, "anna", "office");
+        }
+        for realm in ["office", "wifi", "vpn"] {
+            switch(&mut site, realm, "new");
+        }
+        delete(&mut site, "part");
+        rename_anna(&mut site, &["old", "new"]);
+        site.state.unavailable_resolvers.insert(TestState::spec("old"));
+        site.check("anne@office", "x", false).check("ben@office", "x", is_complete);
+    }
 }
 
 #[test]
