@@ -245,9 +245,10 @@ pub(crate) fn has_left(cx: &mut Context<'_>, resolver: &ResolverSpec, realm: &Re
 
 /// Returns the realms that use or have used a resolver.
 pub(crate) fn realms_served(cx: &mut Context<'_>, resolver: &ResolverSpec) -> Vec<RealmName> {
-    let (configuration, history) = (cx.view.configuration(), read(cx).unwrap_or_default());
-    let served = configuration.realms.iter().filter(|&(name, realm)| {
-        realm.resolvers.contains(resolver) || history.removals.contains(&(name.clone(), resolver.clone()))
-    });
+    let configuration = cx.view.configuration();
+    let served = configuration
+        .realms
+        .iter()
+        .filter(|&(name, realm)| realm.resolvers.contains(resolver) || has_left(cx, resolver, name));
     served.map(|(name, _)| name.clone()).collect()
 }

@@ -16,13 +16,12 @@ use crate::decide::tokens::trust::upstream::{
     forwarded_realms, forwarded_realms_of, forwarding_realms, look_up_elsewhere,
 };
 use crate::decide::tokens::trust::{
-    Factors, by_resolver, has_completed_enrollment, linked_accounts, required,
+    Factors, by_resolver, confirmed_tokens, coverage, has_completed_enrollment, linked_accounts, required,
 };
-use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
 use crate::policy::value::ActionValue;
-use crate::record::{IndexKey, Key, TokenV1};
+use crate::record::TokenV1;
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::UNIQUE_ID_LENGTH;
 use crate::user::{Owner, RealmName, ResolverSpec, Serial};
@@ -102,11 +101,18 @@ impl Enrollment {
             _ => TokenOwnership::OtherRealms,
         };
         for record in &records {
-            found.merge_ownership(locate(&record.removed_in), true);
+            if !record.removed_in.is_empty() {
+                let is_here = coverage::loss_covers(cx, record, &user.realm);
+                found.merge_ownership(
+                    if is_here { TokenOwnership::ThisRealm } else { TokenOwnership::OtherRealms },
+                    true,
+                );
+            }
             found.has_former_factor |= !record.removed_in.is_empty() || !record.upstream_in.is_empty();
             let is_namesake =
                 record.owner.resolver != user.owner.resolver && record.owner.user_id != user.owner.user_id;
-            if is_namesake && !record.removed_in.is_empty() && !tokens(cx, &record.owner).is_empty() {
+            if is_namesake && !record.removed_in.is_empty() && !confirmed_tokens(cx, &record.owner).is_empty()
+            {
                 found.linked_resolver = Some(record.owner.resolver.clone());
             }
         }
@@ -117,9 +123,11 @@ impl Enrollment {
             found.add_unchecked(cx, user, resolver);
         }
         // The token is in a resolver that this realm does not use. No link records that if an earlier version caused it.
-        let is_stranded = |(_, token): &(Serial, Arc<TokenV1>)| match &token.owner {
-            Some(owner) if token.realms.is_empty() => linked_accounts::related_realms(cx, owner).is_empty(),
-            _ => token.realms.contains(&user.realm),
+        let is_stranded = |(_, token): &(Serial, Arc<TokenV1>)| {
+            token.owner.as_ref().is_some_and(|owner| {
+                coverage::token_covers(cx, owner, token, &user.realm)
+                    || (token.realms.is_empty() && coverage::related_realms(cx, owner).is_empty())
+            })
         };
         if found.in_other_realms.iter().any(is_stranded) {
             found.merge_ownership(TokenOwnership::ThisRealm, true);
@@ -219,7 +227,7 @@ impl Enrollment {
                 _ if ignores_namesakes => {}
                 LoginMatch::One(UserLookup::Entry(entry)) => {
                     let same_name = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
-                    tokens(cx, &same_name).iter().for_each(|(_, token)| {
+                    confirmed_tokens(cx, &same_name).iter().for_each(|(_, token)| {
                         self.merge_token(TokenOwnership::Unknown, token);
                     });
                 }
@@ -239,7 +247,7 @@ impl Enrollment {
         for resolver in configuration.sources.keys().filter(|spec| !own.contains(spec)) {
             let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
             if alias_has_tokens(cx, user, &same_id)? {
-                tokens(cx, &same_id)
+                confirmed_tokens(cx, &same_id)
                     .into_iter()
                     .for_each(|token| self.add(TokenOwnership::OtherRealms, token));
             }
@@ -250,7 +258,7 @@ impl Enrollment {
     /// Adds the tokens that the user has through an account in one of this realm's resolvers.
     fn add_owner_tokens(&mut self, cx: &mut Context<'_>, user: &KnownUser, owner: &Owner) {
         let owner_realms = realms_of(cx, owner);
-        for (serial, token) in tokens(cx, owner) {
+        for (serial, token) in confirmed_tokens(cx, owner) {
             let in_other_realm = !token.realms.contains(&user.realm)
                 && token.realms.iter().any(|realm| owner_realms.contains(realm));
             if token.realms.is_empty() || token.realms.contains(&user.realm) {
@@ -264,8 +272,8 @@ impl Enrollment {
     }
 
     fn add_linked_tokens(&mut self, cx: &mut Context<'_>, user: &KnownUser, account: &Owner) {
-        for (serial, token) in tokens(cx, account) {
-            let is_here = linked_accounts::covers(cx, account, &token, &user.realm);
+        for (serial, token) in confirmed_tokens(cx, account) {
+            let is_here = coverage::token_covers(cx, account, &token, &user.realm);
             let is_counted = self.in_other_realms.iter().any(|(other, _)| *other == serial);
             self.has_former_factor |= is_here || !is_counted;
             self.linked_resolver = Some(account.resolver.clone());
@@ -281,9 +289,9 @@ impl Enrollment {
         if !linked_accounts::shares_organization(&cx.view.configuration().settings, user, resolver) {
             return;
         }
-        let Some(realms) = by_resolver::possible_realms(cx, resolver) else { return };
+        let Some(may_cover) = by_resolver::may_cover(cx, resolver, &user.realm) else { return };
         // Administrators get no exemptions anyway, and must still be able to use their tokens of other realms.
-        let is_here = realms.contains(&user.realm) && !user.is_administrator();
+        let is_here = may_cover && !user.is_administrator();
         self.merge_ownership(
             if is_here { TokenOwnership::Unknown } else { TokenOwnership::OtherRealms },
             true,
@@ -316,7 +324,7 @@ impl Enrollment {
 fn alias_has_tokens(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Result<bool, Stop> {
     if is_local_admin_resolver(&other.resolver)
         || is_local_admin_resolver(&user.owner.resolver)
-        || tokens(cx, other).is_empty()
+        || confirmed_tokens(cx, other).is_empty()
     {
         return Ok(false);
     }
@@ -328,15 +336,6 @@ fn alias_has_tokens(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Re
         UserLookup::Absent => false,
         UserLookup::Unavailable(_) => true,
     })
-}
-
-fn tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Serial, Arc<TokenV1>)> {
-    let keys = cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
-    let read = |key| {
-        let Key::Token(serial) = key else { return None };
-        cx.view.token(&serial).filter(|token| !is_unverified(&token.info)).map(|token| (serial, token))
-    };
-    keys.into_iter().filter_map(read).collect()
 }
 
 /// Returns true if the user has, or might have, a fully enrolled token in the user's current realm.

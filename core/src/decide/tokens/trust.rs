@@ -7,6 +7,7 @@
 pub mod backfill;
 pub(crate) mod by_resolver;
 pub(crate) mod changes;
+pub(crate) mod coverage;
 pub(crate) mod linked_accounts;
 pub(crate) mod required;
 pub(crate) mod upstream;
@@ -26,6 +27,16 @@ use crate::user::{Owner, RealmName, Serial, UNIQUE_ID_LENGTH, UserEntry};
 
 pub(crate) fn is_factor(token: &TokenV1) -> bool {
     token.owner.is_some() && !is_unverified(&token.info) && has_completed_enrollment(token)
+}
+
+/// Returns an account's tokens in all realms, except those whose enrollment awaits verification.
+pub(crate) fn confirmed_tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Serial, Arc<TokenV1>)> {
+    let keys = cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
+    let read = |key| {
+        let Key::Token(serial) = key else { return None };
+        cx.view.token(&serial).filter(|token| !is_unverified(&token.info)).map(|token| (serial, token))
+    };
+    keys.into_iter().filter_map(read).collect()
 }
 
 /// The format level never falls, so it need not be a precondition.

@@ -13,6 +13,7 @@ mod forwarding;
 mod guesses;
 mod limits;
 mod model;
+mod named_realms;
 mod organizations;
 mod pairing;
 mod push_only;

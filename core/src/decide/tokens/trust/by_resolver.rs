@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use super::coverage::names_realm;
 use crate::context::Context;
 use crate::decide::directory::resolver_history;
-use crate::record::{Key, Record, RequiredFactorV1};
+use crate::decide::rights::reach::placeholder_for;
+use crate::record::{IndexKey, Key, Record, RequiredFactorV1};
 use crate::user::{Owner, RealmName, ResolverSpec};
 
 pub(super) fn required_factors(cx: &Context<'_>, resolver: &ResolverSpec) -> Vec<Arc<RequiredFactorV1>> {
@@ -23,15 +25,21 @@ pub(super) fn required_factors(cx: &Context<'_>, resolver: &ResolverSpec) -> Vec
     records
 }
 
-/// Returns the realms in which a resolver's users may need a second factor, or `None` if none of them needs one.
-pub(crate) fn possible_realms(cx: &mut Context<'_>, resolver: &ResolverSpec) -> Option<Vec<RealmName>> {
+/// Returns whether a resolver's users may need a second factor in `realm`, or `None` if they need none anywhere.
+pub(crate) fn may_cover(cx: &mut Context<'_>, resolver: &ResolverSpec, realm: &RealmName) -> Option<bool> {
     let served = resolver_history::realms_served(cx, resolver);
-    // The history lacks deleted realms and changes by earlier versions.
-    if served.is_empty() { scan_realms(cx, resolver) } else { Some(served) }
+    let scan = || scan_realms(cx, resolver).map(|realms| names_realm(&realms, realm));
+    // The history lacks changes by earlier versions, and those before a realm's last deletion.
+    if served.is_empty() {
+        return scan();
+    }
+    let has_orphans =
+        cx.view.untracked_state().index_len(&IndexKey::TokensInRealm(placeholder_for(realm))) > 0;
+    Some(served.contains(realm) || (has_orphans && scan() == Some(true)))
 }
 
 /// Returns the realms that a resolver's second factors name, or `None` if it has none. Reads all tokens, so a login may
-/// call it only in an outage of an unused resolver.
+/// call it only in an outage, and only if the history has no answer.
 pub(super) fn scan_realms(cx: &Context<'_>, resolver: &ResolverSpec) -> Option<Vec<RealmName>> {
     let (records, mut has_tokens) = (required_factors(cx, resolver), false);
     let recorded = records.iter().flat_map(|found| found.removed_in.iter().chain(&found.upstream_in));

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{Factors, is_factor, is_supported, realms_of_token, required, store, stored, upstream};
+use super::{Factors, coverage, is_factor, is_supported, realms_of_token, required, store, stored, upstream};
 use crate::context::view::TokenChange;
 use crate::context::{Context, TokenIntent};
 use crate::decide::directory::known_logins::looked_up_users;
@@ -222,6 +222,12 @@ fn record_losses(
     let serials: BTreeSet<&Serial> = lost.iter().map(|(serial, _)| serial).collect();
     let mut realms: BTreeSet<RealmName> =
         lost.iter().flat_map(|(_, token)| realms_of_token(cx, token)).collect();
+    // A disabled token is recorded without realms, so that they do not become the user's former home.
+    if cx.intent != TokenIntent::Removal
+        && lost.iter().any(|(_, token)| token.realms.is_empty() && token.active)
+    {
+        realms.extend(coverage::implied_realms(cx, owner));
+    }
     for (serial, (token, _)) in &factors.tokens {
         if !realms.is_empty() && is_factor(token) && !serials.contains(serial) {
             // Two concurrent losses must not each rely on the other's token. Deliberate removals then merely lift nothing.

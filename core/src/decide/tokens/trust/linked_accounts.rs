@@ -13,11 +13,11 @@ use crate::decide::directory::known_logins::{KnownAccount, all_accounts_named};
 use crate::decide::directory::user::{KnownUser, UserLookup};
 use crate::decide::directory::{LoginMatch, is_deleted, match_login, prefetch_login, resolver_history};
 use crate::decision::Stop;
-use crate::record::{IndexKey, Key, ResolverHistoryV1, TokenV1};
+use crate::record::{IndexKey, Key, ResolverHistoryV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::settings::Settings;
 use crate::settings::organizations::Organizations;
-use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH};
+use crate::user::{Owner, ResolverSpec, UNIQUE_ID_LENGTH};
 
 /// Pairs of resolvers in which a login means one person, in both orders.
 type Links = BTreeSet<(ResolverSpec, ResolverSpec)>;
@@ -80,26 +80,6 @@ pub(crate) fn shares_organization(settings: &Settings, user: &KnownUser, resolve
 /// Returns true if the account is known to be another person's.
 pub(super) fn is_separate(settings: &Settings, user: &KnownUser, account: &Owner) -> bool {
     user.owners().all(|own| settings.separates(own, account))
-}
-
-/// Returns the realms that use or have used the account's resolver, or one from which it has received tokens.
-pub(crate) fn related_realms(cx: &mut Context<'_>, account: &Owner) -> Vec<RealmName> {
-    let history = resolver_history::read(cx).unwrap_or_default();
-    let mut resolvers = BTreeSet::from([&account.resolver]);
-    for moved in history.moves.iter().rev() {
-        if resolvers.contains(&moved.to) {
-            resolvers.insert(&moved.from);
-        }
-    }
-    resolvers.into_iter().flat_map(|spec| resolver_history::realms_served(cx, spec)).collect()
-}
-
-/// Returns true if a linked account's token was valid in this realm before the replacement, or will be after it.
-pub(crate) fn covers(cx: &mut Context<'_>, owner: &Owner, token: &TokenV1, realm: &RealmName) -> bool {
-    let served = related_realms(cx, owner);
-    // A token that names none of its owner's realms counts in all of them.
-    token.realms.contains(realm)
-        || (served.contains(realm) && !token.realms.iter().any(|named| served.contains(named)))
 }
 
 struct Search<'a> {

@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
+use super::coverage::{related_realms, was_valid_in};
 use super::linked_accounts::{LinkedAccounts, is_separate};
-use super::{by_resolver, is_factor, is_supported, linked_accounts, upstream};
+use super::{by_resolver, confirmed_tokens, is_factor, is_supported, linked_accounts, upstream};
 use crate::context::Context;
 use crate::decide::directory::known_logins::{KnownAccount, accounts_named, all_accounts_named};
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, tokens_of};
 use crate::decide::directory::{is_deleted, resolver_history};
-use crate::decide::rights::reach::placeholder_for;
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
-use crate::record::{IndexKey, Key, Record, RequiredFactorV1, TokenV1};
+use crate::record::{Key, Record, RequiredFactorV1, TokenV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH};
 
@@ -149,7 +149,8 @@ pub(crate) fn find_with(
     }
     found.extend(linked.accounts.iter().map(|account| read(cx, account)));
     for account in &linked.former_namesakes {
-        if has_token_for(cx, account, &user.realm) {
+        let tokens = confirmed_tokens(cx, account);
+        if tokens.iter().any(|(_, token)| is_factor(token) && was_valid_in(&token.realms, &user.realm)) {
             found.push(RequiredFactorV1 { removed_in: vec![user.realm.clone()], ..empty(account) });
         }
     }
@@ -162,27 +163,12 @@ pub(crate) fn find_with(
             continue;
         };
         if cx.view.token(serial).is_some_and(|token| is_factor(&token)) {
-            let mut removed_in = account.realms;
-            if !removed_in.contains(&user.realm) && was_valid_in(&removed_in, &user.realm) {
-                removed_in.push(user.realm.clone());
-            }
+            let removed_in =
+                if account.realms.is_empty() { vec![user.realm.clone()] } else { account.realms };
             found.push(RequiredFactorV1 { removed_in, ..empty(&account.owner) });
         }
     }
     Ok(found)
-}
-
-/// Returns true if a token with these realms was valid in `realm` before its resolver left or the realm was deleted.
-fn was_valid_in(realms: &[RealmName], realm: &RealmName) -> bool {
-    realms.is_empty() || realms.contains(realm) || realms.contains(&placeholder_for(realm))
-}
-
-fn has_token_for(cx: &mut Context<'_>, account: &Owner, realm: &RealmName) -> bool {
-    cx.view.index(&IndexKey::TokensOfOwner(account.clone())).iter().any(|key| {
-        let Key::Token(serial) = key else { return false };
-        let token = cx.view.token(serial).filter(|token| is_factor(token));
-        token.is_some_and(|token| was_valid_in(&token.realms, realm))
-    })
 }
 
 /// Returns true if an account with the user's login may be theirs, from before a move in or between directories.
@@ -220,7 +206,7 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
         UserLookup::Entry(entry) => {
             // The factor is meant for one of the user's realms, in which its own account cannot log in.
             let (own, theirs) = (realms_of(cx, &user.owner), realms_of(cx, owner));
-            let is_stranded = (realms.is_empty() && linked_accounts::related_realms(cx, owner).is_empty())
+            let is_stranded = (realms.is_empty() && related_realms(cx, owner).is_empty())
                 || realms.iter().any(|realm| own.contains(realm) && !theirs.contains(realm));
             (is_in_this_realm || is_stranded)
                 && entry.login.to_lowercase() == user.login.to_lowercase()
