@@ -272,7 +272,7 @@ fn with_resolver(account: &Owner, resolver: &ResolverSpec) -> Owner {
     Owner { resolver: resolver.clone(), user_id: account.user_id.clone() }
 }
 
-fn has_unique_id(account: &Owner) -> bool {
+pub(super) fn has_unique_id(account: &Owner) -> bool {
     account.user_id.as_str().len() >= UNIQUE_ID_LENGTH
 }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::coverage::{related_realms, was_valid_in};
-use super::linked_accounts::{LinkedAccounts, is_separate};
+use super::linked_accounts::{LinkedAccounts, has_unique_id, is_separate};
 use super::{by_resolver, confirmed_tokens, is_factor, is_supported, linked_accounts, upstream};
 use crate::context::Context;
 use crate::decide::directory::known_logins::{KnownAccount, accounts_named, all_accounts_named};
@@ -14,7 +14,7 @@ use crate::decision::Stop;
 use crate::policy::catalogue::admin;
 use crate::record::{Key, Record, RequiredFactorV1, TokenV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH};
+use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
 pub(super) fn stored(cx: &Context<'_>, owner: &Owner) -> Option<Arc<RequiredFactorV1>> {
     let slot = cx.view.untracked_state().record(&Key::RequiredFactor(owner.key_text()))?;
@@ -141,7 +141,7 @@ pub(crate) fn find_with(
     if is_local_admin_resolver(&user.owner.resolver) {
         return Ok(found);
     }
-    if user.owner.user_id.as_str().len() >= UNIQUE_ID_LENGTH {
+    if has_unique_id(&user.owner) {
         for resolver in cx.view.configuration().sources.keys() {
             let account = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
             found.extend(stored(cx, &account).map(Arc::unwrap_or_clone));
@@ -247,15 +247,41 @@ fn earlier_accounts(
         }
         match may_look_up.then(|| upstream::look_up_elsewhere(cx, &account)).transpose()? {
             Some(UserLookup::Absent) => accounts.push(account),
-            Some(UserLookup::Entry(entry)) => {
-                // A realm's former directory may still list the user. Within the realm, this would be a namesake.
-                let has_left = realms_of(cx, &account).iter().all(|realm| !realms.contains(realm));
-                if has_left && entry.login.to_lowercase() == login.to_lowercase() {
-                    accounts.push(account);
-                }
+            Some(UserLookup::Entry(entry)) if is_left_behind(cx, &account, &entry, login, realms) => {
+                accounts.push(account);
             }
-            Some(UserLookup::Unavailable(_)) | None => {}
+            Some(UserLookup::Entry(_) | UserLookup::Unavailable(_)) | None => {}
         }
+    }
+    Ok(accounts)
+}
+
+/// A realm's former directory may still list the user. Within the realm, such an entry would be a namesake.
+fn is_left_behind(
+    cx: &mut Context<'_>,
+    account: &Owner,
+    entry: &UserEntry,
+    login: &str,
+    realms: &[RealmName],
+) -> bool {
+    entry.login.to_lowercase() == login.to_lowercase()
+        && realms_of(cx, account).iter().all(|realm| !realms.contains(realm))
+}
+
+/// Like [`earlier_accounts`], for the accounts whose records may bear an outdated login.
+fn renamed_accounts(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Owner>, Stop> {
+    let (realms, mut accounts) = (std::slice::from_ref(&user.realm), Vec::new());
+    for RequiredFactorV1 { owner: account, .. } in find(cx, user)? {
+        if stored(cx, &account).is_none() || is_separate(&cx.view.configuration().settings, user, &account) {
+            continue;
+        }
+        let is_theirs = user.matches_owner(&account)
+            || (account.user_id == user.owner.user_id && has_unique_id(&account))
+            || match upstream::look_up_elsewhere(cx, &account)? {
+                UserLookup::Entry(entry) => is_left_behind(cx, &account, &entry, &user.login, realms),
+                UserLookup::Absent | UserLookup::Unavailable(_) => false,
+            };
+        accounts.extend(is_theirs.then_some(account));
     }
     Ok(accounts)
 }
@@ -275,6 +301,15 @@ pub(super) fn lift(
         Vec::new()
     };
     accounts.extend(stored(cx, owner).map(|_| owner.clone()));
+    lift_accounts(cx, owner, accounts, realms)
+}
+
+fn lift_accounts(
+    cx: &mut Context<'_>,
+    owner: &Owner,
+    accounts: Vec<Owner>,
+    realms: &[RealmName],
+) -> Result<bool, Stop> {
     let mut has_changed = false;
     for account in accounts {
         // No one could name a deleted realm to lift its requirement.
@@ -298,7 +333,9 @@ pub(super) fn lift(
 
 /// Like [`lift`], when an administrator removes all of a user's tokens in a realm, even if there are none.
 pub(crate) fn reset(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    let has_changed = lift(cx, &user.owner, &user.login, std::slice::from_ref(&user.realm), true)?;
+    let (realms, renamed) = (std::slice::from_ref(&user.realm), renamed_accounts(cx, user)?);
+    let mut has_changed = lift(cx, &user.owner, &user.login, realms, true)?;
+    has_changed |= lift_accounts(cx, &user.owner, renamed, realms)?;
     if has_changed {
         cx.note("the rules for users without a token apply again");
     }
