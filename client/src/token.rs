@@ -35,7 +35,7 @@ impl TokenSelector {
         Self { serial: None, user: Some(user) }
     }
 
-    fn parameters(&self) -> Vec<(&str, &str)> {
+    pub(crate) fn parameters(&self) -> Vec<(&str, &str)> {
         let mut parameters = Vec::new();
         parameters.extend(self.serial.as_deref().map(|serial| ("serial", serial)));
         parameters.extend(self.user.iter().flat_map(UserRef::parameters));
@@ -202,29 +202,6 @@ impl Client {
     /// Transport and API errors; 1102 for an unknown serial.
     pub async fn verify_token(&self, serial: &str, otp: &str) -> Result<bool, ClientError> {
         self.post("/admin/verify", &[("serial", serial), ("otp", otp)]).await?.flag()
-    }
-
-    /// Removes tokens (`/admin/remove`); returns the number of tokens affected.
-    ///
-    /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial.
-    pub async fn remove_tokens(&self, selector: &TokenSelector) -> Result<u64, ClientError> {
-        self.post_undoable("/admin/remove", &selector.parameters()).await?.count()
-    }
-
-    /// Enables tokens (`/admin/enable`); returns the number of tokens affected.
-    pub async fn enable_tokens(&self, selector: &TokenSelector) -> Result<u64, ClientError> {
-        self.post("/admin/enable", &selector.parameters()).await?.count()
-    }
-
-    /// Disables tokens (`/admin/disable`); returns the number of tokens affected.
-    pub async fn disable_tokens(&self, selector: &TokenSelector) -> Result<u64, ClientError> {
-        self.post_undoable("/admin/disable", &selector.parameters()).await?.count()
-    }
-
-    /// Resets fail counters to 0 (`/admin/reset`); returns the number of tokens.
-    pub async fn reset_tokens(&self, selector: &TokenSelector) -> Result<u64, ClientError> {
-        self.post("/admin/reset", &selector.parameters()).await?.count()
     }
 
     /// Assigns a token to a user (`/admin/assign`), optionally with a new PIN.

@@ -318,12 +318,16 @@ pub fn failure(error: impl Into<ApiError>, id: u64) -> Reply {
 /// A `detail` object with a single message.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Message {
-    message: String,
+    pub message: String,
+    /// Tessera extension for token calls that find no token: `blocked` or `unblocked` if the call has done that to the
+    /// user's forwarded logins, or `requirement_lifted` if a former token no longer rules out exemptions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user_change: Option<&'static str>,
 }
 
 impl Message {
     pub fn new(text: impl Into<String>) -> Self {
-        Self { message: text.into() }
+        Self { message: text.into(), user_change: None }
     }
 }
 

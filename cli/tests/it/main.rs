@@ -66,6 +66,7 @@ mod support;
 mod systemd;
 mod terminal;
 mod token_types;
+mod tokenless_users;
 #[path = "../../../api/tests/it/tools.rs"]
 mod tools;
 mod undo;

@@ -4,10 +4,11 @@
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 
-use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
-use tessera_client::{Client, ClientError, Method, ShowRequest, TokenRow, TokenSelector, UserRef};
+use tessera_client::{
+    Client, ClientError, Method, ShowRequest, TokenAction, TokenRow, TokenSelector, UserChange, UserRef,
+};
 
 use super::batch_runner::{self, LISTED_ITEMS_MAX, format_count, print_changed};
 use super::{OwnerOptions, TYPES};
@@ -54,16 +55,24 @@ impl Change {
         }
     }
 
-    async fn request(self, client: &Client, selection: &TokenSelector) -> Result<u64, ClientError> {
-        match self {
-            Self::Enable => client.enable_tokens(selection).await,
-            Self::Disable => client.disable_tokens(selection).await,
-            Self::Remove => client.remove_tokens(selection).await,
-            Self::Reset => client.reset_tokens(selection).await,
+    /// Returns the number of changed tokens, and what has changed for a user who has none.
+    async fn request(
+        self,
+        client: &Client,
+        selection: &TokenSelector,
+    ) -> Result<(u64, Option<UserChange>), ClientError> {
+        let action = match self {
+            Self::Enable => TokenAction::Enable,
+            Self::Disable => TokenAction::Disable,
+            Self::Remove => TokenAction::Remove,
+            Self::Reset => TokenAction::Reset,
             Self::Unassign => {
-                client.unassign_token(selection.serial.as_deref().unwrap_or_default()).await.map(|()| 1)
+                client.unassign_token(selection.serial.as_deref().unwrap_or_default()).await?;
+                return Ok((1, None));
             }
-        }
+        };
+        let changed = client.change_tokens(action, selection).await?;
+        Ok((changed.count, changed.user_change))
     }
 
     /// Changes one token, retrying while the cluster is unreachable. All changes are idempotent, except that
@@ -145,14 +154,18 @@ impl Selection {
             ""
         };
         let selection = TokenSelector { serial: self.serial, user: self.owner.user() };
-        let user = selection.user.as_ref().filter(|_| change != Change::Reset);
-        let before = TokenlessState::fetch(client, user).await;
-        let changed = change.request(client, &selection).await?;
-        if changed == 0 {
-            let states = before.zip(TokenlessState::fetch(client, user).await);
-            let effect = states.and_then(|(before, after)| before.describe_change(after));
-            output::note(effect.with_context(|| format!("no token {}{suffix}", change.past_participle()))?);
+        let (changed, user_change) = change.request(client, &selection).await?;
+        if let Some(user_change) = user_change {
+            output::note(describe(user_change));
         }
+        if let (Change::Remove, 0, Some(user)) = (change, changed, &selection.user) {
+            report_former_factor(client, user).await;
+        }
+        anyhow::ensure!(
+            changed > 0 || user_change.is_some(),
+            "no token {}{suffix}",
+            change.past_participle()
+        );
         print_changed(format, change.past_participle(), changed)
     }
 
@@ -199,7 +212,8 @@ impl Selection {
             Some(user) if change == Change::Unassign => end_sessions(client, user).await,
             Some(user) => {
                 let selection = TokenSelector { serial: None, user: Some(user.clone()) };
-                let changed = usize::try_from(change.request(client, &selection).await?)?;
+                let (changed, _) = change.request(client, &selection).await?;
+                let changed = usize::try_from(changed)?;
                 return batch_runner::report(format, change.past_participle(), changed, &Vec::new());
             }
             None => {}
@@ -270,35 +284,26 @@ fn is_lost(token: &TokenRow) -> bool {
     !token.active && parsed.as_ref().unwrap_or(&token.info).get("reported_lost").is_some()
 }
 
-/// What a command can change for a user who has no token. The reply to the change counts only tokens.
-#[derive(Clone, Copy)]
-struct TokenlessState {
-    is_blocked: bool,
-    needs_factor: bool,
+const fn describe(change: UserChange) -> &'static str {
+    match change {
+        UserChange::Blocked => "the user's forwarded logins are blocked",
+        UserChange::Unblocked => "the user's forwarded logins are no longer blocked",
+        UserChange::RequirementLifted => "a former token of the user no longer counts in this realm",
+        _ => "the user's status has changed; see `tessera why`",
+    }
 }
 
-impl TokenlessState {
-    /// Returns `None` if the server cannot tell, as LinOTP cannot.
-    async fn fetch(client: &Client, user: Option<&UserRef>) -> Option<Self> {
-        let mut parameters = vec![("user", user?.login.as_str())];
-        parameters.extend(user?.realm.as_deref().map(|realm| ("realm", realm)));
-        let reply = client.call(Method::Get, "/admin/why", &parameters).await;
-        let reply = side_request::or_warn("check the user's login status", reply)?;
-        let result = reply.pointer("/result/value")?;
-        Some(Self {
-            is_blocked: result.get("reason")? == "disabled",
-            needs_factor: result.get("former_factor").is_some(),
-        })
-    }
-
-    fn describe_change(self, after: Self) -> Option<&'static str> {
-        match (self.is_blocked, after.is_blocked) {
-            (false, true) => Some("the user's forwarded logins are blocked"),
-            (true, false) => Some("the user's forwarded logins are no longer blocked"),
-            _ => {
-                (self.needs_factor && !after.needs_factor).then_some("the user now counts as having no token")
-            }
-        }
+/// Warns if a removal has not reopened all of the user's exemptions.
+async fn report_former_factor(client: &Client, user: &UserRef) {
+    let mut parameters = vec![("user", user.login.as_str())];
+    parameters.extend(user.realm.as_deref().map(|realm| ("realm", realm)));
+    let reply = client.call(Method::Get, "/admin/why", &parameters).await;
+    let reply = side_request::or_warn("check the user's login status", reply);
+    if reply.is_some_and(|reply| reply.pointer("/result/value/former_factor").is_some()) {
+        output::note(
+            "a former or linked token still limits the user's exemptions; it may belong to another realm or an \
+             unavailable resolver, or need an administrator of all realms; see `tessera why`",
+        );
     }
 }
 

@@ -64,6 +64,15 @@ pub struct ChangeCount {
     pub tokens: u32,
     /// Set if a serial or user was given but no token was changed.
     pub missing: Option<UnmatchedSelector>,
+    pub user_change: Option<UserChange>,
+}
+
+/// What an operation has changed for the selected user, apart from their tokens.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UserChange {
+    Blocked,
+    Unblocked,
+    RequirementLifted,
 }
 
 /// The selector that matched no tokens, reported in `detail.message`.
@@ -78,7 +87,12 @@ impl ChangeCount {
     #[must_use]
     pub fn sum(parts: Vec<Self>) -> Self {
         let tokens = parts.iter().fold(0, |sum: u32, part| sum.saturating_add(part.tokens));
-        Self { tokens, missing: parts.into_iter().find_map(|part| part.missing).filter(|_| tokens == 0) }
+        let user_change = parts.iter().find_map(|part| part.user_change);
+        Self {
+            tokens,
+            user_change,
+            missing: parts.into_iter().find_map(|part| part.missing).filter(|_| tokens == 0),
+        }
     }
 }
 
@@ -202,7 +216,7 @@ impl Selection {
             (0, None, user) if !user.is_empty() => Some(UnmatchedSelector::User(user.to_owned())),
             _ => None,
         };
-        ChangeCount { tokens: u32::try_from(tokens).unwrap_or(u32::MAX), missing }
+        ChangeCount { tokens: u32::try_from(tokens).unwrap_or(u32::MAX), missing, user_change: None }
     }
 }
 

@@ -20,7 +20,7 @@ use crate::decide::directory::subject;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
 use crate::decide::pin::store_device_pin;
 use crate::decide::rights::token_selection::{
-    ChangeCount, ChangesTokens, Selection, audit_serials, audit_tokens,
+    ChangeCount, ChangesTokens, Selection, UserChange, audit_serials, audit_tokens,
 };
 use crate::decide::rights::{
     require_permission_for_selection, require_permission_for_tokens, require_smart_card_access, require_user,
@@ -112,12 +112,14 @@ impl Request for Remove {
         cx.intent = TokenIntent::Removal;
         undo_journal::record_with_invitations(cx, UndoAction::Remove, &serials);
         cx.audit.success = !serials.is_empty();
+        let mut user_change = None;
         if let Some(user) = &user {
-            cx.audit.success |= required::reset(cx, user)?;
+            user_change = required::reset(cx, user)?.then_some(UserChange::RequirementLifted);
             block(cx, user)?;
         }
         let selection = Selection { user: self.user.clone(), ..Selection::default() };
-        Ok(selection.count(serials.len()))
+        cx.audit.success |= user_change.is_some();
+        Ok(ChangeCount { user_change, ..selection.count(serials.len()) })
     }
 }
 
@@ -195,15 +197,18 @@ impl Request for SetActive {
             undo_journal::record_with_invitations(cx, UndoAction::Disable, &serials);
         }
         cx.audit.success = !serials.is_empty();
+        let mut user_change = None;
         if let UserResolution::Known(user) = &selected.user
             && self.selection.serial_pattern().is_none()
         {
-            cx.audit.success |= required::set_blocked(cx, user, !self.active)?;
+            let change = if self.active { UserChange::Unblocked } else { UserChange::Blocked };
+            user_change = required::set_blocked(cx, user, !self.active)?.then_some(change);
             if !self.active {
                 block(cx, user)?;
             }
         }
-        Ok(self.selection.count(serials.len()))
+        cx.audit.success |= user_change.is_some();
+        Ok(ChangeCount { user_change, ..self.selection.count(serials.len()) })
     }
 }
 

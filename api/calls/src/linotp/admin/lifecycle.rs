@@ -7,18 +7,23 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, NO_DETAIL, Reply};
 use tessera_api_ops::undo::{OPERATION, join_operation};
-use tessera_core::decide::rights::token_selection::{ChangeCount, UnmatchedSelector};
+use tessera_core::decide::rights::token_selection::{ChangeCount, UnmatchedSelector, UserChange};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 
 /// Replies with the number of affected tokens. If there are none, the reply explains why.
 fn count_reply(count: ChangeCount) -> Reply {
-    let is_found = count.tokens > 0 || count.missing.is_none();
+    let is_found = count.tokens > 0 || count.missing.is_none() || count.user_change.is_some();
     let parameter = if matches!(count.missing, Some(UnmatchedSelector::User(_))) { "user" } else { "serial" };
-    let detail = count.missing.map(|missing| {
-        Message::new(match missing {
+    let detail = count.missing.map(|missing| Message {
+        message: match missing {
             UnmatchedSelector::Serial(serial) => format!("No token with serial {serial}"),
             UnmatchedSelector::User(user) => format!("No tokens for this user: {user}"),
-        })
+        },
+        user_change: count.user_change.map(|change| match change {
+            UserChange::Blocked => "blocked",
+            UserChange::Unblocked => "unblocked",
+            UserChange::RequirementLifted => "requirement_lifted",
+        }),
     });
     reply::success(count.tokens, 1, detail).not_found_unless(is_found, "token", parameter)
 }

@@ -25,15 +25,15 @@ fn remove(serials: &[&str], user: &str) -> Remove {
 }
 
 fn count(tokens: u32) -> Result<ChangeCount, Refusal> {
-    Ok(ChangeCount { tokens, missing: None })
+    Ok(ChangeCount { tokens, missing: None, user_change: None })
 }
 
 fn no_match_for_serial(serial: &str) -> Result<ChangeCount, Refusal> {
-    Ok(ChangeCount { tokens: 0, missing: Some(UnmatchedSelector::Serial(serial.into())) })
+    Ok(ChangeCount { tokens: 0, missing: Some(UnmatchedSelector::Serial(serial.into())), user_change: None })
 }
 
 fn no_match_for_user(user: &str) -> Result<ChangeCount, Refusal> {
-    Ok(ChangeCount { tokens: 0, missing: Some(UnmatchedSelector::User(user.into())) })
+    Ok(ChangeCount { tokens: 0, missing: Some(UnmatchedSelector::User(user.into())), user_change: None })
 }
 
 #[test]

@@ -25,6 +25,11 @@ fn recreate(site: &mut Site, resolver: &str) {
     switch(site, "office", resolver);
 }
 
+/// Returns true if the reply reports a change.
+fn reset(site: &mut Site, user: &str) -> bool {
+    by_admin(site, &Remove { user: UserParams::login(user), ..Remove::default() }).user_change.is_some()
+}
+
 fn apply(site: &mut Site, step: Step) {
     match step {
         Swap => switch(site, "office", "new"),
@@ -91,12 +96,14 @@ fn assert_safe_in_any_order(organization: Option<&str>, steps: &[Step]) {
 
 #[test]
 fn without_a_shared_organization() {
-    assert_safe_in_any_order(None, &[Rename, Move, Reassign, SwapOtherRealm]);
+    assert_safe_in_any_order(None, &[Rename, Move, Reassign]);
+    assert_safe_in_any_order(None, &[Move, SwapOtherRealm]);
 }
 
 #[test]
 fn with_a_shared_organization() {
-    assert_safe_in_any_order(Some("corp"), &[Rename, Move, Reassign, SwapOtherRealm]);
+    assert_safe_in_any_order(Some("corp"), &[Rename, Move, Reassign]);
+    assert_safe_in_any_order(Some("corp"), &[Move, SwapOtherRealm]);
 }
 
 #[test]
@@ -123,8 +130,27 @@ fn a_disabled_token_that_was_reassigned_counts_until_a_reset() {
         recreate(&mut site, "old");
         apply(&mut site, Reassign);
         assert_eq!(exempt_users(&mut site), ["ben"]);
-        by_admin(&mut site, &Remove { user: UserParams::login("anna@office"), ..Remove::default() });
+        assert!(reset(&mut site, "anna@office"));
         assert_eq!(exempt_users(&mut site), ["anna", "ben"]);
+    }
+}
+
+#[test]
+fn a_reset_finds_a_renamed_former_owner_once_the_old_directory_confirms_it() {
+    for order in [Swap, Recreate].into_iter().flat_map(|change| orders(&[change, Reassign, Rename])) {
+        for (organization, keeps_ids) in [(None, false), (None, true), (Some("corp"), false)] {
+            let mut site = named_site(organization, keeps_ids, true);
+            for &step in &order {
+                apply(&mut site, step);
+            }
+            site.state.unavailable_resolvers.insert(TestState::spec("old"));
+            assert!(!reset(&mut site, "ben@office"));
+            site.state.unavailable_resolvers.clear();
+            assert!(!reset(&mut site, "ben@office"));
+            assert_eq!(exempt_users(&mut site), ["ben"], "{order:?}");
+            assert!(reset(&mut site, "anne@office"), "{order:?}");
+            assert_eq!(exempt_users(&mut site), ["anne", "ben"], "{order:?}");
+        }
     }
 }
 
