@@ -78,7 +78,8 @@ pub(crate) enum Token {
     /// Disable tokens so that they cannot be used to log in.
     ///
     /// Disabling an unfinished token suspends its enrollment. With `--owner`, this also ends the user's sessions and
-    /// deletes tokens that are waiting for an enrollment link.
+    /// deletes tokens that are waiting for an enrollment link. It blocks the forwarded logins of a user without a token
+    /// until `token enable --owner`, but does not end exemptions such as `passthru`.
     #[command(after_help = lifecycle::examples("disable"))]
     Disable(Selection),
     /// Delete tokens; `tessera undo` can restore them for a limited time.

@@ -55,7 +55,24 @@ async fn blocking_forwarded_logins_is_reported() {
     let env = start(temp.path());
     let action = format!("forward_server={}/validate/check", env.urls[0]);
     run(&env, &format!("policy set old --scope authentication --action {action} --realm office"), true);
-    assert!(run(&env, "token disable --owner bob@office", true).contains("logins are blocked"));
+    let notes = run(&env, "token disable --owner bob@office", true);
+    assert!(notes.contains("logins are blocked") && notes.contains("still apply"), "{notes}");
     assert!(run(&env, "token enable --owner bob@office", true).contains("no longer blocked"));
     assert!(run(&env, "token enable --owner bob@office", false).contains("no token enabled"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn disabling_warns_if_exemptions_still_apply() {
+    let temp = tempfile::tempdir().unwrap();
+    let env = start(temp.path());
+    run(&env, "policy set open --scope authentication --action passOnNoToken", true);
+    run(&env, "config set selfservice.url https://mfa.example.org", true);
+    for (enroll, is_exempt) in
+        [("token invite bob --print", true), ("token init --type hmac --genkey --owner bob", false)]
+    {
+        run(&env, &format!("{enroll} --realm office"), true);
+        let notes = run(&env, "token disable --owner bob --realm office", true);
+        assert_eq!(notes.contains("still apply"), is_exempt, "{notes}");
+        run(&env, "token check --owner bob@office x", is_exempt);
+    }
 }

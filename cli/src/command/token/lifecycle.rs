@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 
 use clap::Args;
-use serde_json::json;
+use serde_json::{Value, json};
 use tessera_client::{
     Client, ClientError, Method, ShowRequest, TokenAction, TokenRow, TokenSelector, UserChange, UserRef,
 };
@@ -148,18 +148,18 @@ impl Selection {
     }
 
     async fn run_directly(self, client: &Client, format: Format, change: Change) -> anyhow::Result<()> {
-        let suffix = if self.blocked_user(change).is_some() {
-            "; the user's sessions and links, if any, were revoked"
-        } else {
-            ""
-        };
+        let blocked_user = self.blocked_user(change);
+        let suffix =
+            if blocked_user.is_some() { "; the user's sessions and links, if any, were revoked" } else { "" };
         let selection = TokenSelector { serial: self.serial, user: self.owner.user() };
         let (changed, user_change) = change.request(client, &selection).await?;
         if let Some(user_change) = user_change {
             output::note(describe(user_change));
         }
-        if let (Change::Remove, 0, Some(user)) = (change, changed, &selection.user) {
-            report_former_factor(client, user).await;
+        match (change, &blocked_user) {
+            (Change::Remove, Some(user)) if changed == 0 => warn_if_limited(client, user).await,
+            (Change::Disable, Some(user)) => warn_if_exempt(client, user).await,
+            _ => {}
         }
         anyhow::ensure!(
             changed > 0 || user_change.is_some(),
@@ -280,7 +280,7 @@ impl Selection {
 }
 
 fn is_lost(token: &TokenRow) -> bool {
-    let parsed = token.info.as_str().and_then(|text| serde_json::from_str::<serde_json::Value>(text).ok());
+    let parsed = token.info.as_str().and_then(|text| serde_json::from_str::<Value>(text).ok());
     !token.active && parsed.as_ref().unwrap_or(&token.info).get("reported_lost").is_some()
 }
 
@@ -289,17 +289,34 @@ const fn describe(change: UserChange) -> &'static str {
         UserChange::Blocked => "the user's forwarded logins are blocked",
         UserChange::Unblocked => "the user's forwarded logins are no longer blocked",
         UserChange::RequirementLifted => "a former token of the user no longer counts in this realm",
-        _ => "the user's status has changed; see `tessera why`",
+        UserChange::Other | _ => "the user's status has changed; see `tessera why`",
+    }
+}
+
+/// Returns `None` if the server cannot tell, as LinOTP cannot.
+async fn diagnose(client: &Client, user: &UserRef) -> Option<Value> {
+    let mut parameters = vec![("user", user.login.as_str())];
+    parameters.extend(user.realm.as_deref().map(|realm| ("realm", realm)));
+    let reply = client.call(Method::Get, "/admin/why", &parameters).await;
+    side_request::or_warn("check the user's login status", reply)?.pointer("/result/value").cloned()
+}
+
+/// Only a disabled token keeps a user out, and a revoked invitation leaves none.
+async fn warn_if_exempt(client: &Client, user: &UserRef) {
+    let Some(found) = diagnose(client, user).await else { return };
+    // The rules alone do not tell, because an outage suspends them and the portal has its own.
+    let is_known = found.get("reason").is_some_and(|reason| reason != "unknown_user");
+    if (is_known && found.pointer("/tokens/0").is_none()) || found.pointer("/rules/0").is_some() {
+        output::note(
+            "warning: the user has no enrolled token in this realm, so exemptions such as passthru may still apply; \
+             to keep the user out, create a token for them and disable it",
+        );
     }
 }
 
 /// Warns if a removal has not reopened all of the user's exemptions.
-async fn report_former_factor(client: &Client, user: &UserRef) {
-    let mut parameters = vec![("user", user.login.as_str())];
-    parameters.extend(user.realm.as_deref().map(|realm| ("realm", realm)));
-    let reply = client.call(Method::Get, "/admin/why", &parameters).await;
-    let reply = side_request::or_warn("check the user's login status", reply);
-    if reply.is_some_and(|reply| reply.pointer("/result/value/former_factor").is_some()) {
+async fn warn_if_limited(client: &Client, user: &UserRef) {
+    if diagnose(client, user).await.is_some_and(|found| found.get("former_factor").is_some()) {
         output::note(
             "a former or linked token still limits the user's exemptions; it may belong to another realm or an \
              unavailable resolver, or need an administrator of all realms; see `tessera why`",

@@ -154,6 +154,8 @@ impl UserPage<'_> {
             }
             p { (language.say("Open invitations are revoked for good. Existing VPN or SSH connections stay open. If the user has left, also disable the directory account.",
                 "Offene Einladungen werden endgültig widerrufen. Bestehende VPN- oder SSH-Verbindungen bleiben offen. Deaktivieren Sie bei einem Austritt auch das Verzeichniskonto.")) }
+            p { (language.say("A user without an enrolled token can still log in wherever no token is required.",
+                "Ein Benutzer ohne eingerichtetes Token kann sich weiterhin dort anmelden, wo kein Token nötig ist.")) }
             ul { @for item in self.tokens { li { (item.kind.name(language)) " " span.soft { (item.serial) } } } }
             div.buttons {
                 button.button.stop name="action" value="block" { (language.say("Disable", "Deaktivieren")) }
