@@ -11,7 +11,7 @@ use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of};
 use crate::decide::directory::{LoginMatch, match_login};
 use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm};
-use crate::decide::reports::enrollment::awaits_first_use;
+use crate::decide::reports::enrollment::{awaits_first_use, is_withdrawn};
 use crate::decide::tokens::trust::upstream::{
     forwarded_realms, forwarded_realms_of, forwarding_realms, look_up_elsewhere,
 };
@@ -67,8 +67,8 @@ impl TokenOwnership {
 pub(crate) struct Enrollment {
     /// The user's token ownership status, taking all confirmed tokens into account. Used for logins.
     pub(crate) any: TokenOwnership,
-    /// Like `any`, but excludes devices that were never paired. Used for self-service, because that is where users pair
-    /// their devices.
+    /// Like `any`, but excludes devices that await their first pairing. Used for self-service, because that is where users
+    /// pair their devices.
     pub(crate) completed: TokenOwnership,
     /// Where a policy could forward the person's logins, so that their token may be on another server.
     pub(crate) forwarded: TokenOwnership,
@@ -82,6 +82,7 @@ pub(crate) struct Enrollment {
     pub(crate) unchecked_resolver: Option<ResolverSpec>,
     /// Whether the person has a device that can log in, but does not count as `completed` yet.
     pub(crate) has_unused_device: bool,
+    has_withdrawn_device: bool,
     trusted_elsewhere: Vec<Serial>,
     in_other_realms: Vec<(Serial, Arc<TokenV1>)>,
     serials_in_realm: Vec<Serial>,
@@ -132,6 +133,10 @@ impl Enrollment {
         if found.in_other_realms.iter().any(is_stranded) {
             found.merge_ownership(TokenOwnership::ThisRealm, true);
             found.has_former_factor = true;
+        }
+        // A blocked user must not enroll with a password. An administrator must still be able to use other realms' tokens.
+        if found.has_withdrawn_device && !user.is_administrator() {
+            found.completed = TokenOwnership::ThisRealm;
         }
         // Administrators' sign-ins are never forwarded, so a token on another server would lock them out.
         if !user.is_administrator() {
@@ -308,6 +313,7 @@ impl Enrollment {
 
     fn merge_token(&mut self, ownership: TokenOwnership, token: &TokenV1) {
         self.merge_ownership(ownership, has_completed_enrollment(token));
+        self.has_withdrawn_device |= ownership == TokenOwnership::ThisRealm && is_withdrawn(token);
         self.has_unused_device |= awaits_first_use(token);
     }
 

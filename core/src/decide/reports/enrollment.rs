@@ -1,8 +1,19 @@
 //! The one definition of an enrolled user: the owner of a token that does not await its setup.
 
-use crate::record::{Key, Record, TokenHead, TokenType, TokenV1};
+use crate::record::{Key, PAIRING_STATE_KEY, Record, TokenHead, TokenType, TokenV1, token_info};
 use crate::state::StateRead;
 use crate::token::phone::WAS_PAIRED_KEY;
+
+/// Pairing state in which a token cannot be paired until it is enabled or unpaired. Types without pairing states get an
+/// info key of this name.
+pub(crate) const PAIRING_WITHDRAWN: &str = "pairing_withdrawn";
+
+/// Returns true if an administrator has disabled the token before its device was paired.
+pub(crate) fn is_withdrawn(token: &TokenV1) -> bool {
+    !token.active
+        && (token_info::text(&token.info, PAIRING_STATE_KEY) == Some(PAIRING_WITHDRAWN)
+            || token.info.contains_key(PAIRING_WITHDRAWN))
+}
 
 pub(crate) fn has_completed_enrollment(token: &TokenV1) -> bool {
     token.token_type.rules().pending_state(&token.info).is_none() || token.info.contains_key(WAS_PAIRED_KEY)

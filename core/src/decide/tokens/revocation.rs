@@ -19,13 +19,11 @@ use super::pending::is_pending;
 use super::verify_enrollment;
 use crate::context::Context;
 use crate::context::view::TokenChange;
+use crate::decide::reports::enrollment::PAIRING_WITHDRAWN;
 use crate::decision::Stop;
 use crate::record::token_info::FORWARD_SERIAL;
 use crate::record::{IndexKey, InfoValue, Key, PAIRING_STATE_KEY, Record, TokenType, TokenV1, token_info};
 use crate::user::{Owner, Serial};
-
-/// Pairing state in which a token cannot be paired until it is enabled or unpaired.
-const PAIRING_WITHDRAWN: &str = "pairing_withdrawn";
 
 #[derive(Default)]
 struct RevokedTokens {
@@ -87,14 +85,15 @@ fn cancel_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
         cx.view.delete(challenge);
     }
     let rules = token.token_type.rules();
-    let unpaired = rules.pending_state(&token.info).and_then(|_| rules.unpair(token));
-    let mut stopped = unpaired.map_or_else(
-        || token.clone(),
-        |mut unpaired| {
-            unpaired.info.insert(PAIRING_STATE_KEY.into(), InfoValue::Text(PAIRING_WITHDRAWN.into()));
-            unpaired
-        },
-    );
+    let mut stopped = token.clone();
+    if rules.pending_state(&token.info).is_some() {
+        if let Some(unpaired) = rules.unpair(token) {
+            stopped = unpaired;
+            stopped.info.insert(PAIRING_STATE_KEY.into(), InfoValue::Text(PAIRING_WITHDRAWN.into()));
+        } else if !is_pending(token) {
+            stopped.info.insert(PAIRING_WITHDRAWN.into(), InfoValue::Text("true".into()));
+        }
+    }
     if is_pending(token) {
         sessions::revoke_links(cx, serial, token);
     } else {
@@ -107,6 +106,7 @@ fn cancel_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
 
 /// Allows the token to be paired again after permission to pair it was withdrawn.
 pub(crate) fn allow_pairing(token: &mut TokenV1) {
+    token.info.remove(PAIRING_WITHDRAWN);
     if token_info::text(&token.info, PAIRING_STATE_KEY) == Some(PAIRING_WITHDRAWN)
         && let Some(unpaired) = token.token_type.rules().unpair(token)
     {

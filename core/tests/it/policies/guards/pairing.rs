@@ -4,9 +4,11 @@ use data_encoding::BASE64URL_NOPAD;
 use tessera_core::decide::login::phone_app::Pair;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::account::ListTokens;
+use tessera_core::decide::tokens::lifecycle::SetActive;
 use tessera_core::decide::tokens::unpair::Unpair;
 
 use super::applications::application;
+use super::trust::by_admin;
 use super::*;
 use crate::phone::{PushPhone, QrPhone};
 use crate::policies::site::{HOTP_CODES, answer};
@@ -175,5 +177,27 @@ fn activating_an_ocra_app_ends_the_grace_period() {
             token.info.insert("rollout".into(), InfoValue::Text(phase.into()));
         });
         assert_eq!(accepts_password(&mut site), !is_activated);
+    }
+}
+
+#[test]
+fn a_device_that_was_disabled_before_its_pairing_closes_the_portal() {
+    for token_type in ["qr", "push", "ocra2"] {
+        let mut site = site_with_urls();
+        site.state.delete(Key::Token("H1".into()));
+        site.allow(RECOMMENDED_POLICY);
+        let mut request = device_init_request(token_type, "D1", "r1");
+        request.seed.generate = true;
+        request.ocra.shared_secret = true;
+        by_admin(&mut site, &request);
+        let opens_with_password = |site: &mut Site| {
+            site.start_sign_in(SessionKind::Portal, "hans", "", false).unwrap().1 == SessionStage::Complete
+        };
+        assert!(opens_with_password(&mut site), "{token_type}");
+        for active in [false, true] {
+            let selection = Selection { user: UserParams::login("hans"), ..Selection::default() };
+            by_admin(&mut site, &SetActive { selection, active });
+            assert_eq!(opens_with_password(&mut site), active, "{token_type}");
+        }
     }
 }
