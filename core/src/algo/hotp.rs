@@ -127,15 +127,33 @@ impl Hotp {
     /// stop early on a match.
     #[must_use]
     pub fn find(&self, otp: &str, range: Range<u64>) -> Option<u64> {
-        if otp.len() != self.len || !otp.bytes().all(|byte| byte.is_ascii_digit()) {
-            return None;
-        }
-        let target = otp.bytes().fold(0, |number, digit| number * 10 + u64::from(digit - b'0'));
+        let target = self.parse(otp)?;
         let mut first = FirstMatch::new();
         self.for_each(range.start, search_len(&range), |counter, value| {
             first.update(counter, value.ct_eq(&target));
         });
         first.found()
+    }
+
+    /// Like [`Self::find`] for two consecutive OTPs that start in `range`. Returns the counter of the second.
+    ///
+    /// Searching for each OTP separately would miss the pair if one of them also occurs earlier. With six digits and
+    /// 1,000 earlier counters, that is true of one OTP in a thousand.
+    #[must_use]
+    pub fn find_pair(&self, first: &str, second: &str, range: Range<u64>) -> Option<u64> {
+        let (first, second) = (self.parse(first)?, self.parse(second)?);
+        let mut pair = FirstMatch::new();
+        let mut follows_first = Choice::from(0);
+        self.for_each(range.start, search_len(&range) + 1, |counter, value| {
+            pair.update(counter, follows_first & value.ct_eq(&second));
+            follows_first = value.ct_eq(&first);
+        });
+        pair.found()
+    }
+
+    fn parse(&self, otp: &str) -> Option<u64> {
+        (otp.len() == self.len && otp.bytes().all(|byte| byte.is_ascii_digit()))
+            .then(|| otp.bytes().fold(0, |number, digit| number * 10 + u64::from(digit - b'0')))
     }
 }
 
@@ -259,6 +277,9 @@ mod tests {
         let hotp = hotp(b"12345678901234567890", 6);
         let last = hotp.code(u64::MAX - 1);
         assert_eq!(hotp.find(last.as_str(), u64::MAX - 5..u64::MAX), Some(u64::MAX - 1));
+        let find_pair = |range| hotp.find_pair(last.as_str(), hotp.code(u64::MAX).as_str(), range);
+        assert_eq!(find_pair(u64::MAX - 5..u64::MAX), Some(u64::MAX));
+        assert_eq!(find_pair(u64::MAX..u64::MAX), None);
     }
 
     #[test]

@@ -86,8 +86,7 @@ impl TokenRules for Hmac {
         let hotp = hotp_for_attempt(attempt, attempt.settings.hotp_hash())?;
         let next = attempt.usage.next_counter;
         let end = next.saturating_add(attempt.token.sync_window.into());
-        let second = hotp.find(pair.first, next..end).and_then(|first| first.checked_add(1));
-        Ok(second.filter(|counter| hotp.verify(pair.second, *counter)).map(Proof::with_counter))
+        Ok(hotp.find_pair(pair.first, pair.second, next..end).map(Proof::with_counter))
     }
 
     fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {

@@ -162,7 +162,7 @@ impl TokenRules for Ocra2 {
         let device = Device::from_attempt(attempt)?;
         let question = parse_challenge_data(answered.data)?;
         let search = device.window(attempt, answered.found_by_transaction_id)?;
-        if let Some(position) = device.find(&question, attempt.otp, &search) {
+        if let Some(position) = device.matches(&question, attempt.otp, &search).next() {
             let min_counter = attempt.usage.next_counter;
             let too_old =
                 device.suite.counter && position.saturating_add(device.counter_lookback) < min_counter;
@@ -200,16 +200,18 @@ impl TokenRules for Ocra2 {
         let Some((first, second)) = pair.challenges else { return Ok(None) };
         let device = Device::from_attempt(attempt)?;
         let (first_question, second_question) = (parse_challenge_data(first)?, parse_challenge_data(second)?);
-        let search = device.sync_window(attempt);
-        let Some(first) = device.find(&first_question, pair.first, &search) else { return Ok(None) };
-        let Some(second) = device.find(&second_question, pair.second, &search) else { return Ok(None) };
-        let distance = second.checked_sub(first);
-        let in_sync = match device.suite.step_seconds {
-            _ if device.suite.counter => distance == Some(1) && first >= attempt.usage.next_counter,
-            Some(step) => distance.is_some_and(|distance| distance <= step.saturating_mul(2)),
-            None => false,
+        let distances = match device.suite.step_seconds {
+            _ if device.suite.counter => 1..=1,
+            Some(step) => 0..=step.saturating_mul(2),
+            None => return Ok(None),
         };
-        Ok(in_sync.then(|| Proof {
+        let search = device.sync_window(attempt);
+        // In a window this wide, either response can also match elsewhere by chance.
+        let firsts: Vec<u64> = device.matches(&first_question, pair.first, &search).collect();
+        let second = device.matches(&second_question, pair.second, &search).find(|second| {
+            firsts.iter().filter_map(|first| second.checked_sub(*first)).any(|gap| distances.contains(&gap))
+        });
+        Ok(second.map(|second| Proof {
             time_shift: device.clock_drift(attempt, second),
             ..Proof::with_counter(second)
         }))
@@ -372,34 +374,34 @@ impl Device {
         now.saturating_sub(max_distance)..now.saturating_add(max_distance)
     }
 
-    /// Returns the first counter value that produces `otp`, or for a time-based suite the start of the matching time
-    /// step, in seconds.
-    fn find(&self, question: &ChallengeData, otp: &str, search: &SearchWindow) -> Option<u64> {
+    /// Returns the counter values that produce `otp`, in ascending order. For a time-based suite, returns the start of
+    /// each matching time step, in seconds.
+    fn matches(
+        &self,
+        question: &ChallengeData,
+        otp: &str,
+        search: &SearchWindow,
+    ) -> impl Iterator<Item = u64> {
         let length = self.suite.step_seconds.unwrap_or(1).max(1);
         let last = search.seconds.end.saturating_sub(1);
         let first = search.seconds.start;
-        if last < first {
-            return None;
-        }
-        let steps = first / length..(last / length).saturating_add(1);
-        let counters =
-            search.counters.start..search.counters.end.min(search.counters.start.saturating_add(WINDOW_MAX));
-        for counter in counters {
-            for step in steps.clone().take(usize::try_from(WINDOW_MAX).unwrap_or(usize::MAX)) {
-                let input = Input {
-                    counter,
-                    question: &question.challenge,
-                    pin: &self.pin,
-                    session: &question.session,
-                    step,
-                };
-                if verify_code(&self.suite, &self.key, &input, otp) {
-                    let time_based = !self.suite.counter && self.suite.step_seconds.is_some();
-                    return Some(if time_based { step.saturating_mul(length).max(first) } else { counter });
-                }
-            }
-        }
-        None
+        let steps = if last < first { 0..0 } else { first / length..(last / length).saturating_add(1) };
+        let limit = usize::try_from(WINDOW_MAX).unwrap_or(usize::MAX);
+        let time_based = !self.suite.counter && self.suite.step_seconds.is_some();
+        let counters = search.counters.clone().take(limit);
+        let candidates =
+            counters.flat_map(move |counter| steps.clone().take(limit).map(move |step| (counter, step)));
+        candidates.filter_map(move |(counter, step)| {
+            let input = Input {
+                counter,
+                question: &question.challenge,
+                pin: &self.pin,
+                session: &question.session,
+                step,
+            };
+            let position = if time_based { step.saturating_mul(length).max(first) } else { counter };
+            verify_code(&self.suite, &self.key, &input, otp).then_some(position)
+        })
     }
 
     fn accept(&self, attempt: &Attempt<'_>, position: u64) -> Verification {
@@ -418,7 +420,7 @@ impl Device {
         if !self.suite.counter && !time_based {
             return Verification::Refused(ResyncUpdate::Keep);
         }
-        let Some(position) = self.find(question, attempt.otp, &self.sync_window(attempt)) else {
+        let Some(position) = self.matches(question, attempt.otp, &self.sync_window(attempt)).next() else {
             return Verification::Refused(ResyncUpdate::Keep);
         };
         let gap_limit = if time_based { self.suite.step_seconds.unwrap_or(1).saturating_mul(2) } else { 2 };

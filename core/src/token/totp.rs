@@ -107,16 +107,10 @@ impl TokenRules for Totp {
         let hotp = hotp_for_attempt(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::from_attempt(attempt)?;
         let sync = attempt.token.sync_window.into();
-        let second = hotp.find(pair.second, window_around(clock.current, sync, sync));
-        let first = clock
-            .current
-            .checked_sub(1)
-            .and_then(|before| hotp.find(pair.first, window_around(before, sync, sync)));
-        let are_consecutive = |first: &u64, second: u64| {
-            *first >= attempt.usage.next_counter && first.checked_add(1) == Some(second)
-        };
-        let found = second.filter(|second| first.is_some_and(|first| are_consecutive(&first, *second)));
-        Ok(found.and_then(|step| {
+        // The second OTP is the current one, so the pair starts one step earlier.
+        let window = window_around(clock.current.saturating_sub(1), sync, sync);
+        let unused = window.start.max(attempt.usage.next_counter)..window.end;
+        Ok(hotp.find_pair(pair.first, pair.second, unused).and_then(|step| {
             let shift = clock.shift_for_step(step)?;
             Some(Proof { time_shift: Some(shift), ..Proof::with_counter(step) })
         }))

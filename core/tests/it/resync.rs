@@ -9,7 +9,7 @@ use tessera_core::secret::SecretText;
 use crate::state::TestState;
 use crate::tokens::{
     ALICE_SUCCESS, OTPS, OTPS_FROM_COUNTER_35, RFC_SEED, SEED, alice_with_token, assert_login_result, check,
-    enroll, init,
+    enroll, init, state_with_token,
 };
 
 fn request(selection: Selection, first: &str, second: &str) -> Resync {
@@ -30,6 +30,20 @@ fn two_consecutive_otps_advance_the_counter() {
     assert!(check(&mut state, "alice", "pin957690"));
     assert_eq!(state.usage("A").next_counter, 41);
     assert!(!resync(&mut state, "719818", "204809"), "both OTPs are below the counter");
+}
+
+/// According to `oathtool`, the OTP is 101052 at both counter 1891 and counter 2576.
+#[test]
+fn resync_finds_an_otp_that_also_occurs_earlier() {
+    for (first, second, next) in
+        [("101052", "897678", 2578), ("339291", "101052", 2577), ("101052", "200195", 1893)]
+    {
+        let mut state = state_with_token(&init("A", RFC_SEED, "pin", "alice"));
+        state.change_usage("A", |usage| usage.next_counter = 1800);
+        assert!(resync(&mut state, first, second), "{first} {second}");
+        assert_eq!(state.usage("A").next_counter, next);
+        assert!(!resync(&mut state, first, second), "{first} {second} are used");
+    }
 }
 
 #[test]

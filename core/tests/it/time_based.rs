@@ -8,7 +8,9 @@ use tessera_core::time::UnixMillis;
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
-use crate::tokens::{RFC_SEED, check, enroll, init, resync_request, set_info, set_pin_policy};
+use crate::tokens::{
+    RFC_SEED, check, enroll, init, resync_request, set_info, set_pin_policy, state_with_token,
+};
 
 const STEP: u64 = 37_037_036;
 
@@ -224,6 +226,21 @@ fn manual_resync_needs_two_unused_consecutive_otps_in_the_window() {
         let mut state = state();
         state.change_token("T", |token| token.sync_window = sync_window);
         assert_eq!(resync(&mut state, otp(20), otp(21)), in_sync, "sync window {sync_window}");
+    }
+}
+
+/// With six digits, the OTP is 215397 at both step 37038830 and step 37038876.
+#[test]
+fn manual_resync_finds_an_otp_that_also_occurs_earlier() {
+    for first_unused in [0, 37_038_840] {
+        for (first, second, third) in [("561105", "215397", "837789"), ("215397", "837789", "904823")] {
+            let mut state = state_with_token(&Init { otplen: Some(6), ..init_totp() });
+            state.now = UnixMillis::from_seconds(37_038_850 * 30);
+            state.change_usage("T", |usage| usage.next_counter = first_unused);
+            assert!(resync(&mut state, first, second), "{first} {second} from step {first_unused}");
+            assert!(!resync(&mut state, first, second), "{first} {second} are used");
+            assert!(check(&mut state, "alice", third));
+        }
     }
 }
 

@@ -13,12 +13,13 @@ use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::SecretText;
+use tessera_core::time::UnixMillis;
 use tessera_core::token::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init, OcraParams, SeedSource};
 
 use super::{enroll_err, init_for};
 use crate::state::TestState;
-use crate::tokens::{check_request, enroll, run, state_with_token, transaction_request};
+use crate::tokens::{check_request, enroll, resync_request, run, state_with_token, transaction_request};
 
 const KEY: &[u8] = b"12345678901234567890";
 const SEED_HEX: &str = "3132333435363738393031323334353637383930";
@@ -290,6 +291,26 @@ fn manual_resync_needs_two_challenges() {
     trigger(&mut state, &[("data", "22222222")]);
     assert_eq!(state.run(&request(otps(501, 502), None)), Ok(false), "below the counter");
     assert_eq!(state.run(&request(otps(700, 701), None)), Ok(true), "second newest and newest");
+}
+
+/// Computed with Python's `hmac`: the response is 209673 at counters 676 and 1136, and 728731 in minutes 30011067 and
+/// 30011110.
+#[test]
+fn manual_resync_finds_a_response_that_also_occurs_earlier() {
+    for (suite, first, second, position) in [
+        ("OCRA-1:HOTP-SHA1-6:C-QN08", "926836", "209673", 1136),
+        ("OCRA-1:HOTP-SHA1-6:C-QN08", "209673", "786952", 1137),
+        ("OCRA-1:HOTP-SHA1-6:QN08-T1M", "582979", "728731", 30_011_110 * 60),
+        ("OCRA-1:HOTP-SHA1-6:QN08-T1M", "728731", "443426", 30_011_111 * 60),
+    ] {
+        let mut state = state(suite);
+        state.now = UnixMillis::from_seconds(30_011_090 * 60);
+        state.change_usage("A", |usage| usage.next_counter = 600);
+        let challenges = Some(("11111111".to_owned(), "11111111".to_owned()));
+        let request = Resync { challenges, ..resync_request("A", first, second) };
+        assert_eq!(state.run(&request), Ok(true), "{first} {second}");
+        assert_eq!(state.usage("A").next_counter, position + 1);
+    }
 }
 
 #[test]
