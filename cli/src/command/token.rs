@@ -286,7 +286,7 @@ impl Token {
                 let found = client.resync_token(&TokenSelector::serial(&serial), &otp1, &otp2).await?;
                 anyhow::ensure!(
                     found,
-                    "failed to resynchronise {serial}: the two OTPs are not within its sync window"
+                    "failed to resynchronise {serial}: the two OTPs must be consecutive, unused and within its sync window"
                 );
                 output::result(format, &format!("{serial} resynchronised"), &json!({ "serial": serial }))
             }
