@@ -44,6 +44,8 @@ struct ChallengeData {
     challenge: String,
     #[serde(default)]
     session: String,
+    /// The text that the server built the challenge from. `None` if the client supplied the challenge itself.
+    input: Option<String>,
 }
 
 impl TokenRules for Ocra2 {
@@ -161,7 +163,7 @@ impl TokenRules for Ocra2 {
         let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(ResyncUpdate::Keep)) };
         let device = Device::from_attempt(attempt)?;
         let question = parse_challenge_data(answered.data)?;
-        let search = device.window(attempt, answered.found_by_transaction_id)?;
+        let search = device.window(attempt, &question, answered.found_by_transaction_id)?;
         if let Some(position) = device.matches(&question, attempt.otp, &search).next() {
             let min_counter = attempt.usage.next_counter;
             let too_old =
@@ -202,8 +204,9 @@ impl TokenRules for Ocra2 {
         let (first_question, second_question) = (parse_challenge_data(first)?, parse_challenge_data(second)?);
         let distances = match device.suite.step_seconds {
             _ if device.suite.counter => 1..=1,
-            Some(step) => 0..=step.saturating_mul(2),
-            None => return Ok(None),
+            // Both responses can be from one step, but a response that is sent twice is not a pair.
+            Some(step) if pair.first != pair.second => 0..=step.saturating_mul(2),
+            _ => return Ok(None),
         };
         let search = device.sync_window(attempt);
         // In a window this wide, either response can also match elsewhere by chance.
@@ -293,6 +296,12 @@ fn signature(suite: &Suite, key: &[u8], url: &str) -> String {
     HEXLOWER.encode(&sign(suite, key, url))
 }
 
+/// Returns the second at which the first unused time step starts. As in LinOTP, the stored counter is a second, and can
+/// be anywhere in the last used step.
+fn first_unused_step(usage: &UsageV1, step_seconds: u64) -> u64 {
+    usage.next_counter.checked_next_multiple_of(step_seconds).unwrap_or(u64::MAX)
+}
+
 /// The counter and time ranges in which to search for a matching response.
 struct SearchWindow {
     /// The counter values to try. The range contains a single value if the suite has no counter.
@@ -323,9 +332,14 @@ impl Device {
         })
     }
 
-    /// Returns the window in which a login searches for a matching response. A response tied to a transaction cannot be
-    /// a replay, so its window extends further back.
-    fn window(&self, attempt: &Attempt<'_>, by_transaction: bool) -> Result<SearchWindow, TokenError> {
+    /// Returns the window in which a login searches for a matching response. Transactions can be answered out of order,
+    /// so their window extends further back.
+    fn window(
+        &self,
+        attempt: &Attempt<'_>,
+        question: &ChallengeData,
+        by_transaction: bool,
+    ) -> Result<SearchWindow, TokenError> {
         let next = attempt.usage.next_counter;
         if self.suite.counter {
             let window = u64::from(attempt.token.count_window);
@@ -344,21 +358,26 @@ impl Device {
             None => attempt.settings.ocra_time_window_seconds().into(),
         };
         let max_distance = (seconds / step).saturating_mul(step);
-        let mut range = self.time_window(attempt, max_distance);
-        if !by_transaction {
-            range.start = range.start.max(next);
-        }
-        Ok(SearchWindow { counters: 0..1, seconds: range })
+        let is_unpredictable = question.input.as_deref().is_some_and(|input| {
+            challenge_builder::is_unpredictable(&self.suite, input, &question.challenge)
+        });
+        let earliest = match (is_unpredictable, by_transaction) {
+            (true, true) => 0,
+            (true, false) => next,
+            // The client may be repeating a challenge, so a response from a used step may be a replay.
+            (false, _) => first_unused_step(attempt.usage, step),
+        };
+        Ok(self.time_window(attempt, max_distance, earliest))
     }
 
     fn sync_window(&self, attempt: &Attempt<'_>) -> SearchWindow {
         let sync = u64::from(attempt.token.sync_window);
         let next = attempt.usage.next_counter;
         match self.suite.step_seconds {
-            Some(step) if !self.suite.counter => SearchWindow {
-                counters: 0..1,
-                seconds: self.time_window(attempt, (sync / 10).saturating_mul(step)),
-            },
+            Some(step) if !self.suite.counter => {
+                let max_distance = (sync / 10).saturating_mul(step);
+                self.time_window(attempt, max_distance, first_unused_step(attempt.usage, step))
+            }
             _ => SearchWindow { counters: next..next.saturating_add(sync), seconds: self.now(attempt) },
         }
     }
@@ -369,9 +388,10 @@ impl Device {
         now..now.saturating_add(1)
     }
 
-    fn time_window(&self, attempt: &Attempt<'_>, max_distance: u64) -> std::ops::Range<u64> {
+    fn time_window(&self, attempt: &Attempt<'_>, max_distance: u64, earliest: u64) -> SearchWindow {
         let now = self.now(attempt).start;
-        now.saturating_sub(max_distance)..now.saturating_add(max_distance)
+        let seconds = now.saturating_sub(max_distance).max(earliest)..now.saturating_add(max_distance);
+        SearchWindow { counters: 0..1, seconds }
     }
 
     /// Returns the counter values that produce `otp`, in ascending order. For a time-based suite, returns the start of
@@ -429,7 +449,7 @@ impl Device {
             .auto_resync
             .and_then(|seen| position.checked_sub(seen.counter))
             .is_some_and(|distance| (u64::from(!time_based)..gap_limit).contains(&distance));
-        if !is_consecutive || position < attempt.usage.next_counter {
+        if !is_consecutive {
             return Verification::Refused(ResyncUpdate::Remember(AutoResync {
                 counter: position,
                 due_at: None,

@@ -6,6 +6,8 @@ use crate::secret::random::Random;
 
 /// How many zeros separate the client's part from the random part.
 const SEPARATOR_ZEROS: usize = 4;
+/// With this many random characters, a given challenge recurs at most once in 100 million requests.
+const RANDOM_LEN_MIN: usize = 8;
 
 /// Builds a challenge for `suite`. Empty input yields a random challenge.
 pub(super) fn generate(
@@ -18,10 +20,7 @@ pub(super) fn generate(
     let mut challenge: String = match kind.unwrap_or("raw") {
         "raw" | "random" | "hash" if input.is_empty() => String::new(),
         "random" => String::new(),
-        "raw" => {
-            let displayable = input.chars().filter(|c| is_displayable(suite.format, *c));
-            displayable.chain(std::iter::repeat_n('0', SEPARATOR_ZEROS)).take(length).collect()
-        }
+        "raw" => raw_prefix(suite, input),
         "hash" => return Ok(hash_input(suite, input)),
         _ => return Err(Refusal::invalid("challenge_type", "expected raw, random or hash")),
     };
@@ -32,6 +31,22 @@ pub(super) fn generate(
         challenge.push(char::from(letter));
     }
     Ok(challenge)
+}
+
+/// Returns true if so much of `challenge` is random that a client cannot get it again by repeating `input`.
+pub(super) fn is_unpredictable(suite: &Suite, input: &str, challenge: &str) -> bool {
+    let random_part = if input.is_empty() {
+        challenge
+    } else {
+        challenge.strip_prefix(&raw_prefix(suite, input)).unwrap_or(challenge)
+    };
+    random_part.len() >= RANDOM_LEN_MIN && challenge != hash_input(suite, input)
+}
+
+/// Returns the part of a `raw` challenge that the input determines.
+fn raw_prefix(suite: &Suite, input: &str) -> String {
+    let displayable = input.chars().filter(|c| is_displayable(suite.format, *c));
+    displayable.chain(std::iter::repeat_n('0', SEPARATOR_ZEROS)).take(suite.challenge_len_max).collect()
 }
 
 /// Returns true for characters that every device can display.

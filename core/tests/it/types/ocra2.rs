@@ -213,10 +213,7 @@ fn counter_advances_and_older_responses_are_rejected() {
 /// A challenge supplied by the client is accepted only if a counter or timestamp prevents replays.
 #[test]
 fn client_supplied_challenge_cannot_be_replayed() {
-    let log_in = |state: &mut TestState, otp: &str| {
-        let options = options(&[("challenge", "12345678")]);
-        run(state, &Check { options, ..check_request("alice", &format!("pin{otp}")) }).accepted()
-    };
+    let log_in = |state: &mut TestState, otp: &str| log_in_with_challenge(state, "12345678", otp);
     let mut counted = state(COUNTER_SUITE);
     let right = answer_to(COUNTER_SUITE, "12345678", 0);
     assert!(log_in(&mut counted, &right));
@@ -231,21 +228,82 @@ fn time_step_must_be_within_the_window() {
     let step = |state: &TestState, moved: i64| (state.now.seconds() / 60).saturating_add_signed(moved);
     let otp_at = |step, question: &str| otp(TIME_SUITE, Input { question, step, ..Input::default() });
     for (moved, accepted) in [(-4, false), (-3, true), (3, false), (2, true), (0, true)] {
-        let token = trigger(&mut state, &[("data", "SIG1000000")]);
+        let token = trigger(&mut state, &[]);
         let otp = otp_at(step(&state, moved), question(&token));
         assert_eq!(answer(&mut state, token.transaction_id.as_str(), &otp), accepted, "{moved}");
     }
-    // Without a transaction ID, the time step must be later than the last one used.
-    trigger(&mut state, &[("data", "SIG1000000")]);
-    let used = otp_at(step(&state, 2), "SIG1000000");
-    state.now = state.now.plus_seconds(120);
-    assert!(
-        run(&mut state, &check_request("alice", &format!("pin{used}"))).accepted(),
-        "a later second within the same step"
-    );
-    trigger(&mut state, &[("data", "SIG1000000")]);
-    let older = otp_at(step(&state, -1), "SIG1000000");
-    assert!(!run(&mut state, &check_request("alice", &format!("pin{older}"))).accepted());
+    // Without a transaction ID, the time step must not be earlier than the last one used.
+    for (moved, accepted) in [(2, true), (1, false)] {
+        let token = trigger(&mut state, &[]);
+        let pass = format!("pin{}", otp_at(step(&state, moved), question(&token)));
+        assert_eq!(run(&mut state, &check_request("alice", &pass)).accepted(), accepted, "{moved}");
+    }
+}
+
+/// Computes the response of a device whose clock is `minutes` ahead.
+fn timed_answer(state: &TestState, suite: &str, question: &str, minutes: u64) -> String {
+    otp(suite, Input { question, step: state.now.seconds() / 60 + minutes, ..Input::default() })
+}
+
+fn log_in_with_challenge(state: &mut TestState, challenge: &str, otp: &str) -> bool {
+    let options = options(&[("challenge", challenge)]);
+    run(state, &Check { options, ..check_request("alice", &format!("pin{otp}")) }).accepted()
+}
+
+#[test]
+fn time_based_response_cannot_be_replayed() {
+    // The waits put the response in the login window, at its edge, and at the edge of the sync window.
+    for wait in [0, 180, 6000] {
+        let mut state = state(TIME_SUITE);
+        state.set("AutoResync", "True");
+        state.now = UnixMillis::from_seconds(30_000_000 * 60 + 30);
+        let used = timed_answer(&state, TIME_SUITE, "SIG1000000", 0);
+        assert!(log_in_with_challenge(&mut state, "SIG1000000", &used));
+        state.now = state.now.plus_seconds(wait);
+        for _ in 0..2 {
+            assert!(!log_in_with_challenge(&mut state, "SIG1000000", &used), "{wait}");
+        }
+        let token = trigger(&mut state, &[("data", "SIG1000000")]);
+        assert!(!answer(&mut state, token.transaction_id.as_str(), &used), "{wait}");
+        assert!(!run(&mut state, &check_request("alice", &format!("pin{used}"))).accepted(), "{wait}");
+        let fresh = timed_answer(&state, TIME_SUITE, "SIG1000000", 1);
+        assert!(log_in_with_challenge(&mut state, "SIG1000000", &fresh), "{wait}");
+    }
+}
+
+#[test]
+fn used_time_step_stays_open_only_for_unpredictable_challenges() {
+    let suite = "OCRA-1:HOTP-SHA1-8:QA16-T1M";
+    for (kind, data, stays_open) in [
+        ("raw", "", true),
+        ("raw", "four", true),
+        ("raw", "five5", false),
+        ("hash", "four", false),
+        ("random", "five5", true),
+    ] {
+        let mut state = state(suite);
+        for accepted in [true, stays_open] {
+            let token = trigger(&mut state, &[("challenge_type", kind), ("data", data)]);
+            let otp = timed_answer(&state, suite, question(&token), 0);
+            assert_eq!(answer(&mut state, token.transaction_id.as_str(), &otp), accepted, "{kind} {data}");
+        }
+    }
+}
+
+#[test]
+fn time_based_resync_needs_two_unused_responses_and_consumes_them() {
+    let mut state = state(TIME_SUITE);
+    let [first, second, third] =
+        [50, 51, 52].map(|minutes| timed_answer(&state, TIME_SUITE, "SIG1000000", minutes));
+    let challenges = Some(("SIG1000000".to_owned(), "SIG1000000".to_owned()));
+    let request =
+        |first, second| Resync { challenges: challenges.clone(), ..resync_request("A", first, second) };
+    assert_eq!(state.run(&request(&first, &first)), Ok(false));
+    assert_eq!(state.run(&request(&first, &second)), Ok(true));
+    assert_eq!(state.run(&request(&first, &second)), Ok(false));
+    assert_eq!(state.run(&request(&second, &third)), Ok(false));
+    assert!(!log_in_with_challenge(&mut state, "SIG1000000", &second));
+    assert!(log_in_with_challenge(&mut state, "SIG1000000", &third));
 }
 
 #[test]
