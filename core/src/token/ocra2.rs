@@ -3,6 +3,7 @@
 mod callback;
 mod challenge_builder;
 mod rollout;
+pub(crate) mod used_steps;
 
 pub(crate) use rollout::{SHARED_SECRET, shared_secret_context};
 
@@ -14,8 +15,8 @@ use zeroize::Zeroizing;
 
 use super::hmac::parse_seed;
 use super::{
-    Attempt, LoginModes, NewChallenge, OtpPair, Profile, Proof, ResponseMode, RestoreWindow, ResyncUpdate,
-    TokenDraft, TokenError, TokenRules, Verification, device_pin, seed_text,
+    AnsweredChallenge, Attempt, LoginModes, NewChallenge, OtpPair, Profile, Proof, ResponseMode,
+    RestoreWindow, ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification, device_pin, seed_text,
 };
 use crate::algo::hotp::WINDOW_MAX;
 use crate::algo::ocra::{Input, Suite, sign, verify_code};
@@ -163,21 +164,28 @@ impl TokenRules for Ocra2 {
         let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(ResyncUpdate::Keep)) };
         let device = Device::from_attempt(attempt)?;
         let question = parse_challenge_data(answered.data)?;
-        let search = device.window(attempt, &question, answered.found_by_transaction_id)?;
-        if let Some(position) = device.matches(&question, attempt.otp, &search).next() {
-            let min_counter = attempt.usage.next_counter;
-            let too_old =
-                device.suite.counter && position.saturating_add(device.counter_lookback) < min_counter;
-            return Ok(if too_old {
+        let is_unpredictable = question.input.as_deref().is_some_and(|input| {
+            challenge_builder::is_unpredictable(&device.suite, input, &question.challenge)
+        });
+        let search = device.window(attempt, answered, is_unpredictable)?;
+        let mut result = match device.matches(&question, attempt.otp, &search).next() {
+            Some(position)
+                if device.suite.counter
+                    && position.saturating_add(device.counter_lookback) < attempt.usage.next_counter =>
+            {
                 Verification::Refused(ResyncUpdate::Keep)
-            } else {
-                device.accept(attempt, position)
-            });
+            }
+            Some(position) => device.accept(attempt, position),
+            None if attempt.settings.auto_resync_enabled() => device.auto_resync(attempt, &question),
+            None => Verification::Refused(ResyncUpdate::Keep),
+        };
+        if let Verification::Accepted(proof) = &mut result
+            && device.is_time_based()
+            && (!is_unpredictable || proof.time_shift.is_some())
+        {
+            proof.info_updates.push(used_steps::close(attempt.now));
         }
-        if !attempt.settings.auto_resync_enabled() {
-            return Ok(Verification::Refused(ResyncUpdate::Keep));
-        }
-        Ok(device.auto_resync(attempt, &question))
+        Ok(result)
     }
 
     fn invalidate_after_restore(
@@ -216,6 +224,11 @@ impl TokenRules for Ocra2 {
         });
         Ok(second.map(|second| Proof {
             time_shift: device.clock_drift(attempt, second),
+            info_updates: device
+                .is_time_based()
+                .then(|| used_steps::close(attempt.now))
+                .into_iter()
+                .collect(),
             ..Proof::with_counter(second)
         }))
     }
@@ -296,12 +309,6 @@ fn signature(suite: &Suite, key: &[u8], url: &str) -> String {
     HEXLOWER.encode(&sign(suite, key, url))
 }
 
-/// Returns the second at which the first unused time step starts. As in LinOTP, the stored counter is a second, and can
-/// be anywhere in the last used step.
-fn first_unused_step(usage: &UsageV1, step_seconds: u64) -> u64 {
-    usage.next_counter.checked_next_multiple_of(step_seconds).unwrap_or(u64::MAX)
-}
-
 /// The counter and time ranges in which to search for a matching response.
 struct SearchWindow {
     /// The counter values to try. The range contains a single value if the suite has no counter.
@@ -332,14 +339,19 @@ impl Device {
         })
     }
 
+    const fn is_time_based(&self) -> bool {
+        !self.suite.counter && self.suite.step_seconds.is_some()
+    }
+
     /// Returns the window in which a login searches for a matching response. Transactions can be answered out of order,
     /// so their window extends further back.
     fn window(
         &self,
         attempt: &Attempt<'_>,
-        question: &ChallengeData,
-        by_transaction: bool,
+        answered: AnsweredChallenge<'_>,
+        is_unpredictable: bool,
     ) -> Result<SearchWindow, TokenError> {
+        let by_transaction = answered.found_by_transaction_id;
         let next = attempt.usage.next_counter;
         if self.suite.counter {
             let window = u64::from(attempt.token.count_window);
@@ -358,14 +370,10 @@ impl Device {
             None => attempt.settings.ocra_time_window_seconds().into(),
         };
         let max_distance = (seconds / step).saturating_mul(step);
-        let is_unpredictable = question.input.as_deref().is_some_and(|input| {
-            challenge_builder::is_unpredictable(&self.suite, input, &question.challenge)
-        });
-        let earliest = match (is_unpredictable, by_transaction) {
-            (true, true) => 0,
-            (true, false) => next,
-            // The client may be repeating a challenge, so a response from a used step may be a replay.
-            (false, _) => first_unused_step(attempt.usage, step),
+        let earliest = if is_unpredictable && used_steps::are_open(attempt.usage, answered)? {
+            if by_transaction { 0 } else { next }
+        } else {
+            used_steps::end(attempt.usage, step)
         };
         Ok(self.time_window(attempt, max_distance, earliest))
     }
@@ -376,7 +384,7 @@ impl Device {
         match self.suite.step_seconds {
             Some(step) if !self.suite.counter => {
                 let max_distance = (sync / 10).saturating_mul(step);
-                self.time_window(attempt, max_distance, first_unused_step(attempt.usage, step))
+                self.time_window(attempt, max_distance, used_steps::end(attempt.usage, step))
             }
             _ => SearchWindow { counters: next..next.saturating_add(sync), seconds: self.now(attempt) },
         }
@@ -407,7 +415,7 @@ impl Device {
         let first = search.seconds.start;
         let steps = if last < first { 0..0 } else { first / length..(last / length).saturating_add(1) };
         let limit = usize::try_from(WINDOW_MAX).unwrap_or(usize::MAX);
-        let time_based = !self.suite.counter && self.suite.step_seconds.is_some();
+        let time_based = self.is_time_based();
         let counters = search.counters.clone().take(limit);
         let candidates =
             counters.flat_map(move |counter| steps.clone().take(limit).map(move |step| (counter, step)));
@@ -433,22 +441,19 @@ impl Device {
         }))
     }
 
-    /// Records a response that is outside the window, and accepts the next response if it closely follows the recorded
+    /// Records a response that is outside the window, and accepts the next response if it directly follows the recorded
     /// one.
     fn auto_resync(&self, attempt: &Attempt<'_>, question: &ChallengeData) -> Verification {
-        let time_based = !self.suite.counter && self.suite.step_seconds.is_some();
+        let time_based = self.is_time_based();
         if !self.suite.counter && !time_based {
             return Verification::Refused(ResyncUpdate::Keep);
         }
         let Some(position) = self.matches(question, attempt.otp, &self.sync_window(attempt)).next() else {
             return Verification::Refused(ResyncUpdate::Keep);
         };
-        let gap_limit = if time_based { self.suite.step_seconds.unwrap_or(1).saturating_mul(2) } else { 2 };
-        let is_consecutive = attempt
-            .usage
-            .auto_resync
-            .and_then(|seen| position.checked_sub(seen.counter))
-            .is_some_and(|distance| (u64::from(!time_based)..gap_limit).contains(&distance));
+        let step = self.suite.step_seconds.filter(|_| time_based).unwrap_or(1);
+        let is_consecutive =
+            attempt.usage.auto_resync.is_some_and(|seen| position.checked_sub(seen.counter) == Some(step));
         if !is_consecutive {
             return Verification::Refused(ResyncUpdate::Remember(AutoResync {
                 counter: position,
@@ -465,7 +470,7 @@ impl Device {
     /// Returns the clock drift implied by a match at `position` (a time in seconds), or `None` if the suite is not
     /// time-based.
     fn clock_drift(&self, attempt: &Attempt<'_>, position: u64) -> Option<i64> {
-        if self.suite.counter || self.suite.step_seconds.is_none() {
+        if !self.is_time_based() {
             return None;
         }
         i64::try_from(i128::from(position) - i128::from(attempt.now.seconds())).ok()

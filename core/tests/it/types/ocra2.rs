@@ -19,7 +19,9 @@ use tessera_core::token::init::{EnrollmentDetail, Init, OcraParams, SeedSource};
 
 use super::{enroll_err, init_for};
 use crate::state::TestState;
-use crate::tokens::{check_request, enroll, resync_request, run, state_with_token, transaction_request};
+use crate::tokens::{
+    check_request, enroll, resync_request, run, seedless_init, state_with_token, transaction_request,
+};
 
 const KEY: &[u8] = b"12345678901234567890";
 const SEED_HEX: &str = "3132333435363738393031323334353637383930";
@@ -304,6 +306,43 @@ fn time_based_resync_needs_two_unused_responses_and_consumes_them() {
     assert_eq!(state.run(&request(&second, &third)), Ok(false));
     assert!(!log_in_with_challenge(&mut state, "SIG1000000", &second));
     assert!(log_in_with_challenge(&mut state, "SIG1000000", &third));
+}
+
+#[test]
+fn response_used_in_a_resync_does_not_answer_its_open_challenge() {
+    let mut state = state(TIME_SUITE);
+    let [first, second] = [(); 2].map(|()| trigger(&mut state, &[]));
+    let [otp1, otp2] = [&first, &second].map(|token| timed_answer(&state, TIME_SUITE, question(token), 0));
+    assert_eq!(state.run(&resync_request("A", &otp1, &otp2)), Ok(true));
+    assert!(!answer(&mut state, first.transaction_id.as_str(), &otp1));
+    assert!(!answer(&mut state, second.transaction_id.as_str(), &otp2));
+    state.now = state.now.plus_seconds(1);
+    let later = trigger(&mut state, &[]);
+    let otp = timed_answer(&state, TIME_SUITE, question(&later), 0);
+    assert!(answer(&mut state, later.transaction_id.as_str(), &otp));
+}
+
+#[test]
+fn response_used_through_a_forward_token_does_not_answer_its_open_challenge() {
+    let mut state = state(TIME_SUITE);
+    let forward =
+        Init { forward_serial: Some("A".to_owned()), ..seedless_init("forward", "F", "pin", "bob") };
+    enroll(&mut state, &forward);
+    let open = trigger(&mut state, &[]);
+    let otp = timed_answer(&state, TIME_SUITE, question(&open), 0);
+    let options = options(&[("challenge", question(&open))]);
+    assert!(run(&mut state, &Check { options, ..check_request("bob", &format!("pin{otp}")) }).accepted());
+    assert!(!answer(&mut state, open.transaction_id.as_str(), &otp));
+}
+
+#[test]
+fn time_based_automatic_resync_needs_consecutive_steps() {
+    let mut state = state(TIME_SUITE);
+    state.set("AutoResync", "True");
+    for (minutes, accepted) in [(50, false), (50, false), (52, false), (53, true), (53, false)] {
+        let otp = timed_answer(&state, TIME_SUITE, "SIG1000000", minutes);
+        assert_eq!(log_in_with_challenge(&mut state, "SIG1000000", &otp), accepted, "{minutes}");
+    }
 }
 
 #[test]

@@ -19,6 +19,7 @@ use crate::state::Slot;
 use crate::text::ascii_json::quoted;
 use crate::time::UnixMillis;
 use crate::time::validity_date::parse_validity;
+use crate::token::ocra2::used_steps;
 use crate::token::skipped_otps;
 use crate::user::{Owner, RealmName, Serial};
 
@@ -108,10 +109,10 @@ impl InfoView {
     pub fn new(token: &TokenV1, usage: &UsageV1) -> Self {
         let mut info = token.info.clone();
         crate::token::mask_server(&mut info);
-        let usage_info = usage
-            .info
-            .iter()
-            .filter(|(key, _)| !lockout::is_lock_state_key(key) && &***key != skipped_otps::INFO_KEY);
+        let usage_info = usage.info.iter().filter(|(key, _)| {
+            !lockout::is_lock_state_key(key)
+                && !matches!(&***key, skipped_otps::INFO_KEY | used_steps::INFO_KEY)
+        });
         info.extend(usage_info.map(|(key, value)| (key.clone(), value.clone())));
         let mut number = |key: &str, value: Option<u64>| {
             if let Some(value) = value {
