@@ -190,6 +190,7 @@ impl Model {
             && (self.reach(token).contains(realm) && !self.unauthorized.contains(&(id, person, realm)))
             && !self.config.applies(Policy::ForwardAll, realm)
             && claim.area != Area::Admin
+            && !(claim.area == Area::Oidc && self.keys_without_method.contains(&id))
     }
 
     /// Marks an accepted code as used. Tessera must know about a forwarded one only if it can learn from the login.

@@ -207,6 +207,8 @@ pub(super) struct Model {
     pub(super) tokens: Vec<Token>,
     /// Serials of expired tokens. No reply says when they are deleted, so the walk leaves them alone.
     pub(super) expired: BTreeSet<String>,
+    /// Temporary passwords for forward tokens without a target. They replace no method, so no application allows them.
+    pub(super) keys_without_method: BTreeSet<KeyId>,
     /// The token as it was before each undoable operation, indexed by `undo_id`.
     pub(super) undo: Vec<Token>,
     /// Grants that an actor created in a realm outside their authority.

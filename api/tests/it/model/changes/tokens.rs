@@ -160,9 +160,13 @@ fn replace_lost(draw: &mut Draw<'_>) -> Option<Change> {
     Some(Change::new(format!("serial={}", lost.serial), move |model, reply| {
         let [serial, password] =
             ["serial", "password"].map(|name| reply["result"]["value"][name].as_str().unwrap().to_owned());
-        let source = Source::Key(model.add_key(Secret::Static(password), holder, &serial));
+        let key = model.add_key(Secret::Static(password), holder, &serial);
+        let has_method = |device: &Token| matches!(device.source, Source::Key(key) if !model.keys_without_method.contains(&key));
+        if !model.device(&lost).is_some_and(has_method) {
+            model.keys_without_method.insert(key);
+        }
         model.report_lost(&lost);
-        model.put(Token { serial, source, status: Status::Active, ..lost });
+        model.put(Token { serial, source: Source::Key(key), status: Status::Active, ..lost });
     }))
 }
 
