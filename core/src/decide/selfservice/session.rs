@@ -294,14 +294,18 @@ impl Session {
         self.require_recent_mfa(cx)
     }
 
-    /// Returns the tokens that are also valid elsewhere and more trusted than one that may have verified this session.
+    /// Returns the tokens that are also valid elsewhere, and that have more trust or realms than an untrusted token which
+    /// may have verified this session.
     pub(super) fn tokens_beyond_reach(&self, cx: &mut Context<'_>) -> Result<Vec<Serial>, Stop> {
         let mut tokens = self.tokens(cx)?;
         tokens.retain(|(_, token)| is_factor(token));
         let factors = Factors::new(cx, tokens.clone());
         let is_weak = |serial: &Serial| factors.level(serial) == TrustLevel::OwnRealms;
-        let has_weak = tokens.iter().any(|(serial, _)| is_weak(serial));
-        tokens.retain(|(serial, token)| has_weak && !is_weak(serial) && token.realms.len() != 1);
+        let weak: Vec<_> =
+            tokens.iter().filter(|(serial, _)| is_weak(serial)).map(|(_, token)| token.clone()).collect();
+        tokens.retain(|(serial, token)| {
+            token.realms.len() != 1 && weak.iter().any(|weak| !is_weak(serial) || !has_realms_of(weak, token))
+        });
         Ok(tokens.into_iter().map(|(serial, _)| serial).collect())
     }
 
@@ -316,6 +320,12 @@ impl Session {
     pub(super) fn require_recent_mfa(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         if self.needs_step_up(cx)? { Err(Refusal::StepUpRequired.into()) } else { Ok(()) }
     }
+}
+
+/// A token without a realm is valid in all of its owner's.
+fn has_realms_of(token: &TokenV1, other: &TokenV1) -> bool {
+    token.realms.is_empty()
+        || (!other.realms.is_empty() && other.realms.iter().all(|realm| token.realms.contains(realm)))
 }
 
 /// Selects the requested token and records it in the audit row.

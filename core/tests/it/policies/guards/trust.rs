@@ -18,7 +18,7 @@ use super::*;
 use crate::policies::site::{HOTP_CODES, answer, enrollment_policy, pin_and_otp};
 
 /// Hans is an administrator with a token in r1, and a password obtains a token in `lab`.
-fn site_with_lab() -> Site {
+pub(super) fn site_with_lab() -> Site {
     let mut site = site();
     site.state.add_realm("lab", &["res1"]);
     site.state.add_realm(ADMIN_REALM, &["res1"]);
@@ -39,22 +39,22 @@ pub(super) fn remove(site: &mut Site, serial: &str) {
 }
 
 /// Issues a token whose static password is its serial.
-fn issue(site: &mut Site, serial: &str, realm: &str) {
+pub(super) fn issue(site: &mut Site, serial: &str, realm: &str) {
     let seed = SeedSource { provided: Some(serial.into()), generate: false };
     by_admin(site, &Init { seed, ..device_init_request("pw", serial, realm) });
 }
 
-fn signs_in(site: &mut Site, pin: &str, otp: &str) -> bool {
+pub(super) fn signs_in(site: &mut Site, pin: &str, otp: &str) -> bool {
     matches!(site.admin_sign_in("res1", &[pin, otp].concat()), SecondFactorResult::Accepted(_))
 }
 
-struct StolenToken {
+pub(super) struct StolenToken {
     serial: String,
     url: String,
 }
 
 impl StolenToken {
-    fn enroll(site: &mut Site) -> Self {
+    pub(super) fn enroll(site: &mut Site) -> Self {
         site.state.now = site.state.now.plus_seconds(1);
         let started = site.verdict("hans@lab", PASSWORD);
         let challenge = &started.challenges()[0];
@@ -72,7 +72,7 @@ impl StolenToken {
         site.code(&self.url)
     }
 
-    fn signs_in(&self, site: &mut Site) -> bool {
+    pub(super) fn signs_in(&self, site: &mut Site) -> bool {
         let code = self.code(site);
         signs_in(site, PASSWORD, &code)
     }
@@ -187,6 +187,29 @@ fn stolen_token_cannot_replace_one_that_is_valid_elsewhere() {
     assert!(matches!(site.begin(&session, "totp", Some("H1")), Err(Refusal::NotAllowed(_))));
     site.run_action(&session, ChangeToken { serial: Some(stolen.serial), change: Change::Delete }).unwrap();
     assert_eq!(site.begin(&session, "totp", Some("H1")).err(), Some(Refusal::StepUpRequired));
+}
+
+#[test]
+fn stolen_token_cannot_remove_an_untrusted_one_with_more_realms() {
+    for (realms, is_allowed) in [(&["lab"][..], true), (&["lab", "r12"], false), (&[], false)] {
+        let mut site = site_with_lab();
+        let stolen = StolenToken::enroll(&mut site);
+        site.as_admin("superadmin").policy(policy_with_action("*").name("desk").scope("admin").realm("lab"));
+        issue(&mut site, "LAB123", "lab");
+        site.state.delete(Key::Policy("desk".into()));
+        site.allow(RECOMMENDED_POLICY);
+        site.state.change_token("LAB123", |token| {
+            token.realms = realms.iter().map(|&realm| realm.into()).collect()
+        });
+        let code = stolen.code(&mut site);
+        let (session, _) = site.start_sign_in(SessionKind::Portal, "hans@lab", &code, false).unwrap();
+        let result = site
+            .run_action(&session, ChangeToken { serial: Some("LAB123".to_owned()), change: Change::Delete });
+        assert!(
+            matches!((&result, is_allowed), (Ok(true), true) | (Err(Refusal::NotAllowed(_)), false)),
+            "{realms:?}: {result:?}"
+        );
+    }
 }
 
 #[test]
