@@ -12,9 +12,7 @@ use crate::decide::directory::user::{KnownUser, UserLookup, realms_of};
 use crate::decide::directory::{LoginMatch, match_login};
 use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm};
 use crate::decide::reports::enrollment::{awaits_first_use, is_withdrawn};
-use crate::decide::tokens::trust::upstream::{
-    forwarded_realms, forwarded_realms_of, forwarding_realms, look_up_elsewhere,
-};
+use crate::decide::tokens::trust::upstream::{forwarded_realms, look_up_elsewhere};
 use crate::decide::tokens::trust::{
     Factors, by_resolver, confirmed_tokens, coverage, has_completed_enrollment, linked_accounts, required,
 };
@@ -142,13 +140,7 @@ impl Enrollment {
         if !user.is_administrator() {
             found.verified_upstream =
                 records.iter().map(|record| locate(&record.upstream_in)).max().unwrap_or_default();
-            found.forwarded = locate(&forwarded_realms(cx, &user.owner, &user.entry)?);
-            for account in &linked.accounts {
-                found.forwarded = found.forwarded.max(locate(&forwarded_realms_of(cx, account)?));
-            }
-            for resolver in &linked.unchecked {
-                found.forwarded = found.forwarded.max(locate(&forwarding_realms(cx, resolver)?));
-            }
+            found.forwarded = locate(&forwarded_realms(cx, user, &linked)?);
         }
         if found.completed.max(found.upstream()) == TokenOwnership::OtherRealms {
             found.trusted_elsewhere = Factors::new(cx, found.in_other_realms.clone()).trusted();
@@ -327,7 +319,7 @@ impl Enrollment {
 
 /// Returns true if an account in another resolver has tokens and may belong to the same person. That resolver is
 /// queried only if such tokens exist, so that an unrelated outage does not block the login.
-fn alias_has_tokens(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Result<bool, Stop> {
+pub(crate) fn alias_has_tokens(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Result<bool, Stop> {
     if is_local_admin_resolver(&other.resolver)
         || is_local_admin_resolver(&user.owner.resolver)
         || confirmed_tokens(cx, other).is_empty()

@@ -8,6 +8,7 @@ pub mod backfill;
 pub(crate) mod by_resolver;
 pub(crate) mod changes;
 pub(crate) mod coverage;
+mod first_token;
 pub(crate) mod linked_accounts;
 pub(crate) mod required;
 pub(crate) mod upstream;
@@ -127,10 +128,15 @@ impl Factors {
                 && !is_local_admin_resolver(spec)
                 && !is_local_admin_resolver(&owner.resolver)
         });
-        let mut tokens = Vec::new();
+        let (mut tokens, mut removed_in) = (Vec::new(), Vec::new());
         for resolver in others.chain([&owner.resolver]) {
             let account = Owner { resolver: resolver.clone(), user_id: owner.user_id.clone() };
             let is_certain = account == *owner || owner.user_id.as_str().len() >= UNIQUE_ID_LENGTH;
+            if let Some(found) = required::stored(cx, &account)
+                && (is_certain || Some(&*found.login) == login)
+            {
+                removed_in.extend_from_slice(&found.removed_in);
+            }
             for key in state.index(&IndexKey::TokensOfOwner(account)).1 {
                 let (Some(Record::Token(token)), Key::Token(serial)) =
                     (state.record(&key).map(|slot| slot.record), key)
@@ -147,9 +153,7 @@ impl Factors {
             }
         }
         let mut factors = Self::new(cx, tokens);
-        factors
-            .former_home
-            .extend(required::stored(cx, owner).iter().flat_map(|found| found.removed_in.clone()));
+        factors.former_home.extend(removed_in);
         factors
     }
 

@@ -23,6 +23,7 @@ mod separate_otp;
 mod single_sign_on;
 mod spraying;
 mod trust;
+mod trust_across_accounts;
 mod waivers;
 
 use tessera_core::decide::auth_context::{CallingStation, LoginSource};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{Factors, coverage, is_factor, is_supported, realms_of_token, required, store, stored, upstream};
+use super::{Factors, coverage, is_factor, is_supported, realms_of_token, required, store, stored};
 use crate::context::view::TokenChange;
 use crate::context::{Context, TokenIntent};
 use crate::decide::directory::known_logins::looked_up_users;
@@ -57,13 +57,7 @@ pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
                 // This may query resolvers, which an import cannot do for each of its users.
                 if let Some(entry) = entry.filter(|_| !is_bulk && trust.issuer != TokenIssuer::Administrator)
                 {
-                    let mut upstream = upstream::forwarded_realms(cx, &owner, entry)?;
-                    upstream.extend(
-                        required::stored(cx, &owner).iter().flat_map(|found| found.upstream_in.clone()),
-                    );
-                    if !token.realms.iter().any(|realm| upstream.contains(realm)) {
-                        factors.former_home.extend(upstream);
-                    }
+                    factors.add_home_elsewhere(cx, (&owner, entry), &token)?;
                 }
             }
             let trust = factors.add(cx, serial.clone(), token, trust);

@@ -1,7 +1,7 @@
 //! Finds a person's accounts with other user IDs: in their organization, or on the other side of a resolver replacement.
 //!
-//! These accounts only rule out exemptions. Their tokens never prove the person's identity, so a wrong match cannot let
-//! anyone in.
+//! These accounts only rule out exemptions and limit the trust in new tokens. Their tokens never prove the person's
+//! identity, so a wrong match cannot let anyone in.
 
 use std::collections::{BTreeMap, BTreeSet};
 

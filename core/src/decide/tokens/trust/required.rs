@@ -104,9 +104,7 @@ pub(crate) fn move_accounts(
     let mut moving: Vec<_> =
         by_resolver::required_factors(cx, from).into_iter().filter_map(with_account).collect();
     // A lifted record only denies a grace period, so it must not displace one that requires a factor.
-    moving.sort_by_key(|(found, _)| {
-        found.removed_in.is_empty() && found.upstream_in.is_empty() && found.blocked_in.is_empty()
-    });
+    moving.sort_by_key(|(found, _)| is_lifted(found));
     moving.truncate(limit);
     // Clear all first, because one user's new ID can be another's old one.
     for (found, _) in &moving {
@@ -141,10 +139,12 @@ pub(crate) fn find_with(
     if is_local_admin_resolver(&user.owner.resolver) {
         return Ok(found);
     }
-    if has_unique_id(&user.owner) {
-        for resolver in cx.view.configuration().sources.keys() {
-            let account = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
-            found.extend(stored(cx, &account).map(Arc::unwrap_or_clone));
+    for resolver in cx.view.configuration().sources.keys() {
+        let account = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
+        if let Some(record) = stored(cx, &account)
+            && (has_unique_id(&account) || is_under_former_login(cx, user, &record)?)
+        {
+            found.push(Arc::unwrap_or_clone(record));
         }
     }
     found.extend(linked.accounts.iter().map(|account| read(cx, account)));
@@ -169,6 +169,27 @@ pub(crate) fn find_with(
         }
     }
     Ok(found)
+}
+
+/// Returns true if a requirement for the user's ID in another resolver is theirs, although it bears another login.
+fn is_under_former_login(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    record: &RequiredFactorV1,
+) -> Result<bool, Stop> {
+    if is_lifted(record)
+        || user.matches_owner(&record.owner)
+        || is_local_admin_resolver(&record.owner.resolver)
+        || *record.login == user.login.to_lowercase()
+    {
+        return Ok(false);
+    }
+    let found = upstream::look_up_elsewhere(cx, &record.owner)?;
+    Ok(matches!(found, UserLookup::Entry(entry) if upstream::is_same_person(&user.entry, &entry)))
+}
+
+const fn is_lifted(record: &RequiredFactorV1) -> bool {
+    record.removed_in.is_empty() && record.upstream_in.is_empty() && record.blocked_in.is_empty()
 }
 
 /// Returns true if an account with the user's login may be theirs, from before a move in or between directories.

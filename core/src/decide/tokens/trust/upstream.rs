@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::linked_accounts::LinkedAccounts;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
 use crate::decision::Stop;
@@ -12,6 +13,21 @@ use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH, UserEntry};
 
 /// Returns the realms in which a policy could forward one of the person's logins, from any client and at any time.
 pub(crate) fn forwarded_realms(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    linked: &LinkedAccounts,
+) -> Result<Vec<RealmName>, Stop> {
+    let mut realms = forwarded_realms_by_id(cx, &user.owner, &user.entry)?;
+    for account in &linked.accounts {
+        realms.extend(forwarded_realms_of(cx, account)?);
+    }
+    for resolver in &linked.unchecked {
+        realms.extend(forwarding_realms(cx, resolver)?);
+    }
+    Ok(realms)
+}
+
+fn forwarded_realms_by_id(
     cx: &mut Context<'_>,
     owner: &Owner,
     entry: &Arc<UserEntry>,
@@ -47,24 +63,21 @@ pub(crate) fn forwarded_realms(
     Ok(realms)
 }
 
-/// Like [`forwarded_realms`], for an account that has not been looked up.
-pub(crate) fn forwarded_realms_of(cx: &mut Context<'_>, account: &Owner) -> Result<Vec<RealmName>, Stop> {
+/// Like [`forwarded_realms_by_id`], for an account that has not been looked up.
+fn forwarded_realms_of(cx: &mut Context<'_>, account: &Owner) -> Result<Vec<RealmName>, Stop> {
     let candidates = forwarding_realms(cx, &account.resolver)?;
     if candidates.is_empty() {
         return Ok(candidates);
     }
     match look_up_elsewhere(cx, account)? {
-        UserLookup::Entry(entry) => forwarded_realms(cx, account, &entry),
+        UserLookup::Entry(entry) => forwarded_realms_by_id(cx, account, &entry),
         UserLookup::Absent => Ok(Vec::new()),
         UserLookup::Unavailable(_) => Ok(candidates),
     }
 }
 
 /// Returns the realms in which a policy could forward the logins of any of a resolver's users.
-pub(crate) fn forwarding_realms(
-    cx: &mut Context<'_>,
-    resolver: &ResolverSpec,
-) -> Result<Vec<RealmName>, Stop> {
+fn forwarding_realms(cx: &mut Context<'_>, resolver: &ResolverSpec) -> Result<Vec<RealmName>, Stop> {
     let mut realms = Vec::new();
     for (name, realm) in &cx.view.configuration().realms {
         if name.as_str() != ADMIN_REALM && realm.resolvers.contains(resolver) && has_policy(cx, None, name)? {
@@ -89,7 +102,7 @@ fn has_policy(cx: &mut Context<'_>, user: Option<Identity<'_>>, realm: &RealmNam
 }
 
 /// Compares two entries that have the same ID.
-fn is_same_person(one: &UserEntry, other: &UserEntry) -> bool {
+pub(super) fn is_same_person(one: &UserEntry, other: &UserEntry) -> bool {
     one.user_id.as_str().len() >= UNIQUE_ID_LENGTH || one.login.to_lowercase() == other.login.to_lowercase()
 }
 
