@@ -74,10 +74,11 @@ impl Model {
     /// Returns true if a policy for users without a token may apply to the claim.
     pub(super) fn is_exempt(&self, policy: Policy, claim: &Claim) -> bool {
         let (person, realm) = (claim.account.person, claim.realm);
-        let has_factor = match policy {
-            // A token on the old server does not prevent claiming one here; see `docs/reference/login-rules.md`.
-            Policy::Autoassignment => self.persons[person].needs_factor,
-            _ => self.has_factor(person),
+        // A token on the old server does not prevent claiming one here; see `docs/reference/login-rules.md`.
+        let has_factor = if policy == Policy::Autoassignment {
+            self.persons[person].needs_factor
+        } else {
+            self.has_factor(person)
         };
         claim.area != Area::Oidc
             && self.config.applies(policy, realm)
