@@ -171,7 +171,7 @@ pub(crate) fn find_with(
     Ok(found)
 }
 
-/// Returns true if a requirement for the user's ID in another resolver is theirs, although it bears another login.
+/// Returns true if a requirement for the user's ID in another resolver may be theirs, although it bears another login.
 fn is_under_former_login(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -184,8 +184,11 @@ fn is_under_former_login(
     {
         return Ok(false);
     }
-    let found = upstream::look_up_elsewhere(cx, &record.owner)?;
-    Ok(matches!(found, UserLookup::Entry(entry) if upstream::is_same_person(&user.entry, &entry)))
+    Ok(match upstream::look_up_elsewhere(cx, &record.owner)? {
+        UserLookup::Entry(entry) => upstream::is_same_person(&user.entry, &entry),
+        UserLookup::Absent => false,
+        UserLookup::Unavailable(_) => true,
+    })
 }
 
 const fn is_lifted(record: &RequiredFactorV1) -> bool {
@@ -376,9 +379,16 @@ pub(crate) fn set_blocked(cx: &mut Context<'_>, user: &KnownUser, is_blocked: bo
         return Ok(false);
     }
     let mut has_changed = false;
-    for RequiredFactorV1 { owner, .. } in if is_blocked { vec![empty(&user.owner)] } else { find(cx, user)? }
-    {
-        has_changed |= update(cx, &owner, &user.login, |required| {
+    for record in if is_blocked { vec![empty(&user.owner)] } else { find(cx, user)? } {
+        // In an outage, a record that shares only a short ID may be another person's.
+        if record.owner.user_id == user.owner.user_id
+            && !has_unique_id(&record.owner)
+            && is_under_former_login(cx, user, &record)?
+            && matches!(upstream::look_up_elsewhere(cx, &record.owner)?, UserLookup::Unavailable(_))
+        {
+            continue;
+        }
+        has_changed |= update(cx, &record.owner, &user.login, |required| {
             required.blocked_in.retain(|realm| *realm != user.realm);
             required.blocked_in.extend(is_blocked.then(|| user.realm.clone()));
         });

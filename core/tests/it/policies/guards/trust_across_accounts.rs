@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use tessera_core::decide::tokens::lifecycle::{Assign, Remove};
+use tessera_core::decide::rights::token_selection::Selection;
+use tessera_core::decide::tokens::lifecycle::{Assign, Remove, SetActive};
 use tessera_core::decision::facts::RemoteReply;
 
 use super::forwarding::FORWARD;
@@ -66,14 +67,41 @@ fn token_of_another_account_on_the_old_server_comes_first() {
 }
 
 #[test]
-fn outage_in_the_organization_earns_no_trust() {
-    let mut site = site_with_account("hannes", LINKED_ID);
-    site.enroll("HQ1", PIN, "hannes", "hq");
-    rename_to_hans(&mut site);
+fn outage_of_the_other_resolver_earns_no_exemption_or_trust() {
+    for (id, is_reassigned) in [(SAME_ID, false), (SAME_ID, true), (LINKED_ID, false), (LINKED_ID, true)] {
+        let mut site = site_with_account("hannes", id);
+        site.policy(policy_with_action("passthru").name("everywhere")).enroll("HQ1", PIN, "hannes", "hq");
+        if is_reassigned {
+            reassign(&mut site);
+        }
+        rename_to_hans(&mut site);
+        site.state.unavailable_resolvers.insert(TestState::spec("other"));
+        site.check("hans", PASSWORD, false);
+        let stolen = StolenToken::enroll(&mut site);
+        site.state.unavailable_resolvers.clear();
+        assert!(!stolen.signs_in(&mut site), "{id} {is_reassigned}");
+    }
+}
+
+#[test]
+fn unblocking_in_an_outage_leaves_another_person_with_the_same_id_blocked() {
+    let set_active = |site: &mut Site, login, active| {
+        let selection = Selection { user: UserParams::login(login), ..Selection::default() };
+        by_admin(site, &SetActive { selection, active });
+    };
+    let mut site = site_with_account("otto", SAME_ID);
+    site.state.add_realm("hq", &["res1", "other"]);
+    site.policy(policy_with_action(FORWARD).name("old").realm("hq"));
+    site.mock_old_server(("otto", "hq"), "x", RemoteReply::Accepted);
+    site.check("otto@hq", "x", true);
+    set_active(&mut site, "otto@hq", false);
+    site.state.add_realm("hq", &["res1"]);
+    set_active(&mut site, "hans@hq", false);
     site.state.unavailable_resolvers.insert(TestState::spec("other"));
-    let stolen = StolenToken::enroll(&mut site);
+    set_active(&mut site, "hans@hq", true);
     site.state.unavailable_resolvers.clear();
-    assert!(!stolen.signs_in(&mut site));
+    site.state.add_realm("hq", &["res1", "other"]);
+    site.check("otto@hq", "x", false);
 }
 
 #[test]
