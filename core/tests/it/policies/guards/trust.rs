@@ -199,7 +199,7 @@ fn stolen_token_cannot_remove_an_untrusted_one_with_more_realms() {
         site.state.delete(Key::Policy("desk".into()));
         site.allow(RECOMMENDED_POLICY);
         site.state.change_token("LAB123", |token| {
-            token.realms = realms.iter().map(|&realm| realm.into()).collect()
+            token.realms = realms.iter().map(|&realm| realm.into()).collect();
         });
         let code = stolen.code(&mut site);
         let (session, _) = site.start_sign_in(SessionKind::Portal, "hans@lab", &code, false).unwrap();
