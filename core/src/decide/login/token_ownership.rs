@@ -12,7 +12,8 @@ use crate::decide::directory::user::{KnownUser, UserLookup, realms_of};
 use crate::decide::directory::{LoginMatch, match_login};
 use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm};
 use crate::decide::reports::enrollment::{awaits_first_use, is_withdrawn};
-use crate::decide::tokens::trust::upstream::{forwarded_realms, look_up_elsewhere};
+use crate::decide::tokens::trust::aliases::alias_has_tokens;
+use crate::decide::tokens::trust::upstream::forwarded_realms;
 use crate::decide::tokens::trust::{
     Factors, by_resolver, confirmed_tokens, coverage, has_completed_enrollment, linked_accounts, required,
 };
@@ -21,7 +22,6 @@ use crate::policy::catalogue::Action;
 use crate::policy::value::ActionValue;
 use crate::record::TokenV1;
 use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::user::UNIQUE_ID_LENGTH;
 use crate::user::{Owner, RealmName, ResolverSpec, Serial};
 
 /// Where a person has tokens, relative to the current realm. Variants are ordered from least to most restrictive.
@@ -315,25 +315,6 @@ impl Enrollment {
             self.completed = self.completed.max(ownership);
         }
     }
-}
-
-/// Returns true if an account in another resolver has tokens and may belong to the same person. That resolver is
-/// queried only if such tokens exist, so that an unrelated outage does not block the login.
-pub(crate) fn alias_has_tokens(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Result<bool, Stop> {
-    if is_local_admin_resolver(&other.resolver)
-        || is_local_admin_resolver(&user.owner.resolver)
-        || confirmed_tokens(cx, other).is_empty()
-    {
-        return Ok(false);
-    }
-    if other.user_id.as_str().len() >= UNIQUE_ID_LENGTH {
-        return Ok(true);
-    }
-    Ok(match look_up_elsewhere(cx, other)? {
-        UserLookup::Entry(entry) => entry.login.to_lowercase() == user.login.to_lowercase(),
-        UserLookup::Absent => false,
-        UserLookup::Unavailable(_) => true,
-    })
 }
 
 /// Returns true if the user has, or might have, a fully enrolled token in the user's current realm.

@@ -4,6 +4,7 @@
 //! primary only if its issuer could have taken over those tokens anyway. The level is stored when the token is issued,
 //! so removing other tokens never raises it.
 
+pub(crate) mod aliases;
 pub mod backfill;
 pub(crate) mod by_resolver;
 pub(crate) mod changes;

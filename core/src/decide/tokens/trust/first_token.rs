@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::aliases::alias_has_tokens;
 use super::linked_accounts::{self, shares_organization};
 use super::{Factors, by_resolver, confirmed_tokens, realms_of_token, required, upstream};
 use crate::context::Context;
 use crate::decide::directory::resolver_history::realms_served;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::login::token_ownership::alias_has_tokens;
 use crate::decision::Stop;
 use crate::policy::NO_REALM;
 use crate::record::TokenV1;

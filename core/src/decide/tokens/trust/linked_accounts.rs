@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::aliases::look_up_elsewhere;
 use super::by_resolver::scan_realms;
-use super::upstream::look_up_elsewhere;
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::known_logins::{KnownAccount, all_accounts_named};

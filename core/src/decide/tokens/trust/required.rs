@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::aliases::{is_same_person, look_up_elsewhere};
 use super::coverage::{related_realms, was_valid_in};
 use super::linked_accounts::{LinkedAccounts, has_unique_id, is_separate};
 use super::{by_resolver, confirmed_tokens, is_factor, is_supported, linked_accounts, upstream};
@@ -184,8 +185,8 @@ fn is_under_former_login(
     {
         return Ok(false);
     }
-    Ok(match upstream::look_up_elsewhere(cx, &record.owner)? {
-        UserLookup::Entry(entry) => upstream::is_same_person(&user.entry, &entry),
+    Ok(match look_up_elsewhere(cx, &record.owner)? {
+        UserLookup::Entry(entry) => is_same_person(&user.entry, &entry),
         UserLookup::Absent => false,
         UserLookup::Unavailable(_) => true,
     })
@@ -226,7 +227,7 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
     if !may_have_moved {
         return Ok(false);
     }
-    Ok(match upstream::look_up_elsewhere(cx, owner)? {
+    Ok(match look_up_elsewhere(cx, owner)? {
         UserLookup::Entry(entry) => {
             // The factor is meant for one of the user's realms, in which its own account cannot log in.
             let (own, theirs) = (realms_of(cx, &user.owner), realms_of(cx, owner));
@@ -269,7 +270,7 @@ fn earlier_accounts(
             accounts.push(account);
             continue;
         }
-        match may_look_up.then(|| upstream::look_up_elsewhere(cx, &account)).transpose()? {
+        match may_look_up.then(|| look_up_elsewhere(cx, &account)).transpose()? {
             Some(UserLookup::Absent) => accounts.push(account),
             Some(UserLookup::Entry(entry)) if is_left_behind(cx, &account, &entry, login, realms) => {
                 accounts.push(account);
@@ -301,7 +302,7 @@ fn renamed_accounts(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Owner>
         }
         let is_theirs = user.matches_owner(&account)
             || (account.user_id == user.owner.user_id && has_unique_id(&account))
-            || match upstream::look_up_elsewhere(cx, &account)? {
+            || match look_up_elsewhere(cx, &account)? {
                 UserLookup::Entry(entry) => is_left_behind(cx, &account, &entry, &user.login, realms),
                 UserLookup::Absent | UserLookup::Unavailable(_) => false,
             };
@@ -384,7 +385,7 @@ pub(crate) fn set_blocked(cx: &mut Context<'_>, user: &KnownUser, is_blocked: bo
         if record.owner.user_id == user.owner.user_id
             && !has_unique_id(&record.owner)
             && is_under_former_login(cx, user, &record)?
-            && matches!(upstream::look_up_elsewhere(cx, &record.owner)?, UserLookup::Unavailable(_))
+            && matches!(look_up_elsewhere(cx, &record.owner)?, UserLookup::Unavailable(_))
         {
             continue;
         }

@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
+use super::aliases::{is_same_person, look_up_elsewhere};
 use super::linked_accounts::LinkedAccounts;
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
+use crate::decide::directory::user::{KnownUser, UserLookup};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::{Identity, Subject};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
-use crate::user::{Owner, RealmName, ResolverSpec, UNIQUE_ID_LENGTH, UserEntry};
+use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
 /// Returns the realms in which a policy could forward one of the person's logins, from any client and at any time.
 pub(crate) fn forwarded_realms(
@@ -99,17 +100,4 @@ fn has_policy(cx: &mut Context<'_>, user: Option<Identity<'_>>, realm: &RealmNam
         Err(Stop::Refuse(_)) => Ok(true),
         Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => Err(stop),
     }
-}
-
-/// Compares two entries that have the same ID.
-pub(super) fn is_same_person(one: &UserEntry, other: &UserEntry) -> bool {
-    one.user_id.as_str().len() >= UNIQUE_ID_LENGTH || one.login.to_lowercase() == other.login.to_lowercase()
-}
-
-/// Looks up an account in a resolver whose outage is not an outage of the request's realm.
-pub(crate) fn look_up_elsewhere(cx: &mut Context<'_>, account: &Owner) -> Result<UserLookup, Stop> {
-    let was_unavailable = cx.resolver_unavailable;
-    let found = user_by_id(cx, account)?;
-    cx.resolver_unavailable = was_unavailable;
-    Ok(found)
 }
