@@ -62,7 +62,10 @@ impl Factors {
         }
         let tokens = accounts.iter().flat_map(|account| confirmed_tokens(cx, account)).collect();
         let others = Self::new(cx, tokens);
-        self.home.extend(others.home);
+        if !others.home.is_empty() {
+            // A link can be wrong, so the issuer still needs authority over the realms found so far.
+            self.home.extend(others.home.union(&self.former_home).cloned());
+        }
         self.former_home.extend(others.former_home);
         self.weakest.extend(others.weakest);
         Ok(())

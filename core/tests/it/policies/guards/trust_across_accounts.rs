@@ -130,6 +130,18 @@ fn help_desk_needs_authority_over_the_realm_of_a_linked_token() {
 }
 
 #[test]
+fn linked_token_does_not_reduce_the_authority_that_a_help_desk_needs() {
+    for (realms, is_trusted) in [("lab, hq", false), ("lab, hq, r1", true)] {
+        let mut site = site_with_account("hans", LINKED_ID);
+        site.enroll("HQ1", PIN, "hans", "hq");
+        site.policy(policy_with_action(FORWARD).name("old").realm("r1"));
+        site.as_admin("superadmin").policy(policy_with_action("*").name("desk").scope("admin").realm(realms));
+        issue(&mut site, "LAB123", "lab");
+        assert_eq!(signs_in(&mut site, PIN, "LAB123"), is_trusted, "{realms}");
+    }
+}
+
+#[test]
 fn renamed_former_owner_is_not_exempt_in_another_resolver_until_reset() {
     let mut site = site_with_account("hannes", SAME_ID);
     site.policy(policy_with_action("passthru")).enroll("HQ1", PIN, "hannes", "hq");
