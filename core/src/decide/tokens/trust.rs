@@ -190,11 +190,7 @@ impl Factors {
     ) -> TokenTrustV1 {
         if is_factor(&token) {
             let realms = realms_of_token(cx, &token);
-            if trust.level == TrustLevel::Undecided {
-                let home = if self.home.is_empty() { &self.former_home } else { &self.home };
-                trust.level = self.level_for(&trust.issuer, &realms, home);
-                trust.home = home.iter().filter(|_| trust.level != TrustLevel::Primary).cloned().collect();
-            }
+            self.decide_level(&mut trust, &realms, TrustLevel::Primary);
             for realm in &realms {
                 let weakest = self.weakest.entry(realm.clone()).or_insert(trust.level);
                 *weakest = trust.level.min(*weakest);
@@ -209,6 +205,15 @@ impl Factors {
         }
         self.tokens.insert(serial, (token, trust.clone()));
         trust
+    }
+
+    /// Leaves a level that has already been decided.
+    fn decide_level(&self, trust: &mut TokenTrustV1, realms: &[RealmName], ceiling: TrustLevel) {
+        if trust.level == TrustLevel::Undecided {
+            let home = if self.home.is_empty() { &self.former_home } else { &self.home };
+            trust.level = self.level_for(&trust.issuer, realms, home).min(ceiling);
+            trust.home = home.iter().filter(|_| trust.level != TrustLevel::Primary).cloned().collect();
+        }
     }
 
     fn level_for(

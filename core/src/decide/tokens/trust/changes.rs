@@ -57,7 +57,7 @@ pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
                 // This may query resolvers, which an import cannot do for each of its users.
                 if let Some(entry) = entry.filter(|_| !is_bulk && trust.issuer != TokenIssuer::Administrator)
                 {
-                    factors.add_home_elsewhere(cx, (&owner, entry), &token)?;
+                    factors.decide_first_level(cx, (&owner, entry), &token, &mut trust)?;
                 }
             }
             let trust = factors.add(cx, serial.clone(), token, trust);

@@ -142,6 +142,35 @@ fn linked_token_does_not_reduce_the_authority_that_a_help_desk_needs() {
 }
 
 #[test]
+fn help_desk_replaces_a_token_on_the_old_server_only_for_the_account_that_its_realm_forwarded() {
+    for (resolver, is_trusted) in [("res1", true), ("other", false)] {
+        let mut site = site_with_account("hans", LINKED_ID);
+        site.state.add_realm("branch", &[resolver]);
+        site.policy(policy_with_action(FORWARD).name("old").realm("branch"));
+        site.mock_old_server(("hans", "branch"), "pin123456", RemoteReply::Accepted);
+        site.check("hans@branch", "pin123456", true).state.add_realm("branch", &["res1"]);
+        site.policy(policy_with_action(FORWARD).name("old").realm("r1"));
+        site.as_admin("superadmin")
+            .policy(policy_with_action("*").name("desk").scope("admin").realm("branch"));
+        issue(&mut site, "PHONE1", "branch");
+        assert_eq!(signs_in(&mut site, PIN, "PHONE1"), is_trusted, "{resolver}");
+    }
+}
+
+#[test]
+fn linked_account_does_not_promote_a_reserve_token() {
+    let mut site = site_with_account("hans", LINKED_ID);
+    site.enroll("HQ1", PIN, "hans", "hq");
+    reassign(&mut site);
+    site.state.add_realm("hq", &["res1"]);
+    site.policy(policy_with_action(FORWARD).name("old").realm("r1"));
+    site.as_admin("superadmin").policy(policy_with_action("*").name("desk").scope("admin").realm("hq, r1"));
+    issue(&mut site, "SPARE1", "hq");
+    issue(&mut site, "PHONE1", "r1");
+    assert_eq!(["SPARE1", "PHONE1"].map(|otp| signs_in(&mut site, PIN, otp)), [false, true]);
+}
+
+#[test]
 fn renamed_former_owner_is_not_exempt_in_another_resolver_until_reset() {
     let mut site = site_with_account("hannes", SAME_ID);
     site.policy(policy_with_action("passthru")).enroll("HQ1", PIN, "hannes", "hq");
