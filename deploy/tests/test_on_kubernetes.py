@@ -66,9 +66,15 @@ def run_scenario(cluster, scenario, helm):
 def started(kubernetes, selected, pytestconfig):
     """Starts scenarios ahead of their cases, because they mostly wait."""
     parallel = [each for each in selected if each != scenarios.LAST and not pytestconfig.option.alone]
-    with ThreadPoolExecutor(PARALLEL_SCENARIOS) as executor:
-        yield {each: executor.submit(run_scenario, kubernetes, *each) for each in parallel}
-        executor.shutdown(cancel_futures=True)
+    with ThreadPoolExecutor(1) as large, ThreadPoolExecutor(PARALLEL_SCENARIOS - 1) as small:
+
+        def start(scenario, helm):
+            executor = large if scenario in scenarios.LARGE else small
+            return executor.submit(run_scenario, kubernetes, scenario, helm)
+
+        yield {each: start(*each) for each in parallel}
+        for executor in (large, small):
+            executor.shutdown(wait=False, cancel_futures=True)
 
 
 @pytest.mark.parametrize(

@@ -321,5 +321,7 @@ PARALLEL = [(scenario, helm) for scenario in (scaling, gitops, upgrade, install,
 # `volumes` and `hosts` use Helm only to install the chart, so one version is enough.
 PARALLEL.insert(4, (volumes, 4))
 PARALLEL += [(recovery, 4), (configuration, 4)]
+# These grow to five nodes. Several at once overload two cores, so that the nodes hold elections and logins time out.
+LARGE = (scaling, gitops)
 # This scenario leaves a host dead.
 LAST = (hosts, 4)
