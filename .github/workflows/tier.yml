@@ -28,7 +28,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with: { init-shell: none }
       - uses: actions/setup-node@v5
-        if: inputs.tier == 'web'
+        if: inputs.tier == 'web' || inputs.tier == 'soak'
         with: { node-version: 20 }
       - run: .ci/hosted prepare
       - run: .ci/run "$TIER"

@@ -1,4 +1,4 @@
-// Rolls out tokens to 5,000 LDAP users through the admin UI alone, and kills the leader while the invitations are sent.
+// Rolls out tokens to many LDAP users through the admin UI alone, and kills the leader while the invitations are sent.
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
@@ -10,9 +10,12 @@ import { ADMINISTRATOR, Cluster, waitUntil } from "./harness/cluster.js";
 import { codeNow } from "./harness/code.js";
 import { ACCOUNT, BASE, startLdapServer } from "./harness/directory.js";
 import { startMailServer } from "./harness/mailbox.js";
+import { IS_FULL_SIZE } from "./harness/size.js";
 import { User } from "./harness/user.js";
 
-const USERS = Array.from({ length: 5000 }, (_, number) => ({ login: `u${1000 + number}`, first: "Nico", last: `Name${number}` }));
+const USER_COUNT = IS_FULL_SIZE ? 5000 : 1000;
+const TOTAL = USER_COUNT.toLocaleString("en");
+const USERS = Array.from({ length: USER_COUNT }, (_, number) => ({ login: `u${1000 + number}`, first: "Nico", last: `Name${number}` }));
 const HELP_DESK = { login: "helen", password: "helen-password" };
 const CONCURRENT_REQUESTS = 8;
 
@@ -110,16 +113,16 @@ async function setUp() {
 async function inviteEveryone() {
   const { admin, page } = await signIn(HELP_DESK);
   await admin.press("Users$");
-  await admin.press("Invite all \\(5,000\\)");
+  await admin.press(`Invite all \\(${TOTAL}\\)`);
   await admin.fill("Emails per minute", "60000");
   // The stalled mail server keeps the job from finishing before the leader is dead.
   mail.stallAfter(500);
-  await admin.press("Send 5,000 invitations");
+  await admin.press(`Send ${TOTAL} invitations`);
   await waitForEmails(500);
   await balancer.killBetweenRequests(cluster, await cluster.leader());
   mail.resume();
   await waitForEmails(USERS.length);
-  await admin.expectText("5,000 of 5,000 sent");
+  await admin.expectText(`${TOTAL} of ${TOTAL} sent`);
   await page.close();
 }
 
@@ -156,9 +159,9 @@ async function enrollThreeUsers() {
 
 async function checkCoverage() {
   const { admin } = await signIn(ADMINISTRATOR);
-  await admin.expectText("3 of 5,000");
+  await admin.expectText(`3 of ${TOTAL}`);
   await admin.press("Users$");
-  await admin.expectText("Invited 4,997");
+  await admin.expectText(`Invited ${(USER_COUNT - 3).toLocaleString("en")}`);
 }
 
 test("from an empty cluster to a rollout that survives the leader", async (t) => {

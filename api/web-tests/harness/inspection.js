@@ -4,6 +4,8 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 
+import { IS_FULL_SIZE } from "./size.js";
+
 export const DEVICES = ["en", "de"].flatMap((locale) => [
   { locale, height: 900, widths: [1440] },
   { locale, height: 844, widths: [390, 320], hasTouch: true },
@@ -65,14 +67,22 @@ async function largeTextOverflow(page) {
   });
 }
 
-/** Checks the page at each of the device's widths, in light and dark mode. */
-export async function inspect(page, name, { widths, height, locale, hasTouch }) {
+/** Returns the colour schemes to check, each with its axe rules. axe is slow, so by default a phone gets only one run. */
+function schemesFor({ widths, locale, hasTouch }, width) {
+  const [light, dark] = locale === "en" ? [RULES, COLOUR_RULES] : [[], []];
+  if (IS_FULL_SIZE || shots || !hasTouch) return { light, dark };
+  return { light: width === Math.min(...widths) ? light : [] };
+}
+
+/** Checks the page at each of the device's widths. */
+export async function inspect(page, name, device) {
+  const { widths, height, locale, hasTouch } = device;
   const found = hasTouch ? await page.evaluate(findSmallTargets) : [];
   if (!hasTouch && (await largeTextOverflow(page)) > 0) found.push("large text scrolls sideways");
   for (const width of widths) {
     await page.setViewportSize({ width, height });
     found.push(...(await page.evaluate(findOverlaps)));
-    for (const [colorScheme, rules] of [["light", locale === "en" ? RULES : []], ["dark", locale === "en" ? COLOUR_RULES : []]]) {
+    for (const [colorScheme, rules] of Object.entries(schemesFor(device, width))) {
       await page.emulateMedia({ colorScheme });
       found.push(...(await findIssues(page, rules)).map((issue) => `${width} ${colorScheme}: ${issue}`));
       if (shots) await page.screenshot({ path: join(shots, `${name}-${width}-${colorScheme}-${locale}.png`), fullPage: true });

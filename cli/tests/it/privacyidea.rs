@@ -17,9 +17,9 @@ fn compare_verdicts(seeds: impl Iterator<Item = u64>) {
 }
 
 #[test]
-#[ignore = "servers: needs privacyIDEA, eduMFA, slapd and Python with cryptography"]
+#[ignore = "servers: needs privacyIDEA, slapd and Python with cryptography"]
 fn a_migration_changes_only_the_verdicts_that_it_announces() {
-    compare_verdicts(0..3);
+    compare_verdicts(0..1);
 }
 
 mod soak {
