@@ -31,7 +31,7 @@ def import_images(cluster, selected):
     program, repository = cluster / "bin/tessera", scenarios.REPOSITORY
     run("install", "-D", "--strip", PROGRAM, program)
     images = [
-        ["tessera", program, f"{repository}:0.3.0", f"{repository}:next"],
+        ["tessera", program, f"{repository}:0.4.0", f"{repository}:next"],
         ["tool", shutil.which("ls"), "docker.io/library/busybox:1.37"],
     ]
     if scenarios.previous in dict(selected):
