@@ -93,20 +93,28 @@ where
     assert_eq!(numbers, expected, "{file}: a variant has no example, see tests/golden/encode.py");
 }
 
-/// `level-5.txt` has every example of the last release. Anything else needs a higher level, or a node of that release
+/// `level-6.txt` has every example of the last release. Anything else needs a higher level, or a node of that release
 /// would receive data that it cannot read.
 #[test]
-fn level_5_is_frozen() {
-    let mut released: BTreeMap<&str, usize> = BTreeMap::new();
-    for line in include_str!("../golden/level-5.txt").lines() {
+fn level_6_is_frozen() {
+    let released = include_str!("../golden/level-6.txt");
+    for line in released.lines() {
         let [file, example, hex] = line.split(' ').collect::<Vec<_>>()[..] else { panic!("{line}") };
         let current: Vec<String> =
             read_golden_file(file)[example].iter().map(|byte| format!("{byte:02x}")).collect();
         assert_eq!(current.concat(), hex, "{file} {example} has changed since its release");
-        *released.entry(file).or_default() += 1;
     }
-    let has_additions = released.iter().any(|(file, count)| read_golden_file(file).len() > *count);
-    assert_eq!(tessera_core::record::FORMAT_LEVEL, 5 + u32::from(has_additions));
+    let examples: usize = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden"))
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+        .filter_map(|name| name.strip_suffix(".hex").map(|file| read_golden_file(file).len()))
+        .sum();
+    let has_additions = examples > released.lines().count();
+    assert_eq!(
+        tessera_core::record::FORMAT_LEVEL,
+        6 + u32::from(has_additions),
+        "new examples need the next format level, and a new level needs examples"
+    );
 }
 
 fn sealed() -> Sealed {
