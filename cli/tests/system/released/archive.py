@@ -32,9 +32,9 @@ def checksum_line(file):
     return f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.relative_to(FROZEN.parent)}"
 
 
-def unpack(release, directory):
+def unpack(release, directory, file="data.tar.gz"):
     """Extracts a release's data, and returns its `expected.json`."""
-    run("tar", "--extract", "--no-same-owner", "--file", release / "data.tar.gz", "--directory", directory)
+    run("tar", "--extract", "--no-same-owner", "--file", release / file, "--directory", directory)
     expected = json.loads((directory / "expected.json").read_text())
     assert time.time() > expected["made"], "the clock is wrong: the data set was created in the future"
     return expected

@@ -11,7 +11,7 @@ import time
 from contextlib import closing
 from http.server import ThreadingHTTPServer
 from pathlib import Path
-from urllib.parse import parse_qsl, urlencode, urlsplit
+from urllib.parse import urlencode
 
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from nacl.signing import SigningKey
@@ -23,10 +23,11 @@ from harness.paths import REPOSITORY
 from harness.wait import TIMEOUT, wait_for
 from it.phones import Pairing, PushService, read_push_challenge, text_of
 from released import clients, tokens
-from released.clients import CALLBACK, ORIGIN, Browser, code, set_policy
+from released.clients import CALLBACK, ORIGIN, Browser, code, query_of, set_policy
 from released.configuration import GATEWAY, POST
 from released.devices import RP_ID, TOKEN_ID, Passkey, rsa_key, rsa_sign
 from released.fields import TRANSIENT, URL, Script
+from released.oidc import verified
 from released.servers import Servers, serving
 from released.services import MAIL, Services
 
@@ -73,10 +74,6 @@ VARIABLES = {
     "yubikey_otp": tokens.YUBIKEY_ID + tokens.YUBIKEY[0],
     "yubikey_seed": tokens.YUBIKEY_SEED,
 }
-
-
-def query_of(url):
-    return dict(parse_qsl(urlsplit(url).query))
 
 
 class Calls(Script):
@@ -151,7 +148,10 @@ class Calls(Script):
         browser.visit(f"/oidc/authorize?response_type=code&scope=openid+profile+email&{urlencode(client)}")
         browser.submit("password", username="dave", password="geheim").submit("otp", otp=self["otp"])
         grant = {"grant_type": "authorization_code", "code": query_of(browser.location)["code"], "client_secret": secret}
-        self.http("POST /oidc/userinfo", {"access_token": self.http("POST /oidc/token", client | grant)["access_token"]})
+        self.record("GET /oidc/authorize", query_of(browser.location))
+        issued = self.http("POST /oidc/token", client | grant)
+        self.record("ID token", verified(issued["id_token"], json.loads(browser.text("/oidc/jwks"))["keys"]))
+        self.http("POST /oidc/userinfo", {"access_token": issued["access_token"]})
 
     def offline_codes(self):
         set_policy(self.admin, "offline", "authentication", "support_offline=hmac", "dave")

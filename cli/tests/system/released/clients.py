@@ -3,7 +3,7 @@
 import html
 import json
 import re
-from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
+from urllib.parse import parse_qsl, unquote, urlsplit
 
 from gateways.packets import Request
 from harness import otp
@@ -28,6 +28,10 @@ def passwd(names):
         f"{name}:{PASSWORD_HASH}:{number}:100:{name.title()} Example,,,,{name}@example.com:/:/bin/sh\n"
         for number, name in enumerate(names.split(), 1001)
     )
+
+
+def query_of(url):
+    return dict(parse_qsl(urlsplit(url).query))
 
 
 def log_in(client, user, password, source=None, **more):
@@ -102,12 +106,7 @@ class Browser(Client):
         self.submit("otp", otp=otp.totp(seed))
         return otp.totp(seed, ahead=30)
 
-    def oidc_subject(self, user, password, secret):
-        """Signs in to the application `wiki`, and returns the user's `sub`."""
-        client = {"client_id": "wiki", "redirect_uri": CALLBACK}
-        self.visit(f"/oidc/authorize?response_type=code&scope=openid&{urlencode(client)}")
-        self.submit("password", username=user, password="geheim").submit("otp", otp=password)
-        assert self.location.startswith(CALLBACK), self.page
-        grant = {"grant_type": "authorization_code", "code": dict(parse_qsl(urlsplit(self.location).query))["code"]}
-        tokens = json.loads(self.send("POST", "/oidc/token", client | grant | {"client_secret": secret})[1])
-        return json.loads(Client(self.url.geturl(), key=tokens["access_token"]).text("/oidc/userinfo"))["sub"]
+    def opens_portal(self, user, password):
+        """Returns True if the portal accepts this OTP as the user's second factor."""
+        self.visit("/selfservice/login").submit("password", username=user, password="geheim").submit("otp", otp=password)
+        return self.send("GET", "/selfservice/history")[0] == 200

@@ -5,7 +5,7 @@ import re
 from harness.paths import REPOSITORY
 
 SOURCE = REPOSITORY / "node/src/backup/inspect.rs"
-# raft/tests/it/golden_format/ fixes the bytes of these.
+# raft/tests/it/golden_format/ fixes the bytes of these, and test_released_level_6.py uses them.
 NOT_COVERED = {
     "audit log gaps": "a gap requires every node to lose audit rows, and the data set has to show that none are lost",
     "lists of setup tokens": "they require nodes with HTTPS, which `tessera dev` does not run",

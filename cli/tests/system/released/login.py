@@ -9,6 +9,7 @@ from harness import otp
 from harness.client import Client
 from released.clients import Browser, challenge, radius
 from released.devices import LinotpApp, Passkey
+from released.oidc import RelyingParty, verified
 from released.servers import Servers
 
 RADIUS_PORT = 7680
@@ -53,7 +54,13 @@ class Login:
             case {"radius": secret}:
                 return radius(RADIUS_PORT, who["user"], password, secret=secret)[0] == ACCEPT
             case {"oidc": secret, "sub": subject}:
-                return Browser(url).oidc_subject(who["user"], password, secret) == subject
+                wiki = RelyingParty(Browser(url), "wiki", secret)
+                issued = wiki.sign_in(who["user"], password)
+                # The data of 0.3.0 does not list its signing keys.
+                claims = verified(issued["id_token"], self.via.get("keys") or wiki.keys())
+                return claims["sub"] == wiki.userinfo(issued)["sub"] == subject
+            case {"portal": True}:
+                return Browser(url).opens_portal(who["user"], password)
             case {"passkey_counter": counter}:
                 return Passkey(who["serial"]).log_in(client, password, counter)
             case {"pairing_url": pairing_url}:

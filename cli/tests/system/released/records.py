@@ -3,6 +3,7 @@
 from typing import Any
 
 from gateways.packets import ACCEPT
+from harness import otp
 from harness.client import Client
 from harness.cluster import Cluster
 from harness.wait import wait_for
@@ -12,6 +13,7 @@ from released.configuration import ADMIN_PASSWORD
 from released.devices import RP_ID, LinotpApp, Passkey
 from released.login import RADIUS_PORT, Login
 from released.logins import by_serial, hotp
+from released.oidc import RelyingParty
 from released.tokens import SEED
 
 # The mail server defers messages to `busy` and rejects those to `bounce`.
@@ -41,6 +43,7 @@ class Records:
         self.jobs()
         self.replaced_resolver()
         self.administrators()
+        self.trust()
         return self.logins
 
     def expect(self, about: str, accepted: bool, user: str, counter: int, **via: Any) -> None:
@@ -89,8 +92,9 @@ class Records:
         )
 
         secret = add("wiki", "--type=oidc", f"--redirect-uri={clients.CALLBACK}")
-        via = {"oidc": secret, "sub": Browser(self.cluster.url).oidc_subject("olga", code(0), secret)}
-        self.logins.append(Login("OpenID Connect, with the same subject", True, {"user": "olga"}, "", *hotp(1), via=via))
+        wiki = RelyingParty(Browser(self.cluster.url), "wiki", secret)
+        via = {"oidc": secret, "sub": wiki.userinfo(wiki.sign_in("olga", code(0)))["sub"], "keys": wiki.keys()}
+        self.logins.append(Login("OpenID Connect, same subject and signing key", True, {"user": "olga"}, "", *hotp(1), via=via))
 
     def devices(self) -> None:
         urls = [
@@ -178,3 +182,18 @@ class Records:
         self.admin.post("/admin/endsessions", user="helen", realm="linotp_admins")
         config = self.cluster.nodes[0].config
         self.cluster.tessera("admin", "recover", "otto", "--config", config, "--new-password", ADMIN_PASSWORD)
+
+    def trust(self) -> None:
+        """The helpdesk of one realm issues a second token, which must not open the portal of another."""
+        for realm in ("annex", "intranet"):
+            self.cluster.tessera("realm", "set", realm, "--resolver=workers")
+        set_policy(self.admin, "intranet", "selfservice", "mfa_login, mfa_passOnNoToken, history", realm="intranet")
+        self.admin.post("/admins/roles/add", username="hugo", password=ADMIN_PASSWORD, role="helpdesk", realms="annex")
+        helpdesk, seed = Client(self.cluster.url, "hugo", ADMIN_PASSWORD), "ab" * 20
+        helpdesk.post("/admin/init", type="hmac", serial="UNTRUSTED", otpkey=seed, pin="p", user="olga", realm="annex")
+        who, via = {"user": "olga@intranet"}, {"portal": True}
+        self.logins += [
+            Login("an untrusted token in its realm", True, {"user": "olga@annex"}, "p" + otp.hotp(seed, 0)),
+            Login("an untrusted token in another realm's portal", False, who, otp.hotp(seed, 1), via=via),
+            Login("a trusted token in another realm's portal", True, who, code(2), via=via),
+        ]

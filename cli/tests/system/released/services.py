@@ -29,9 +29,13 @@ SCIM_USERS = [
 class Services(contextlib.ExitStack):
     """A context manager that runs the mocks and collects what they receive."""
 
+    def __init__(self, web_port=WEB):
+        super().__init__()
+        self.web_port = web_port
+
     def __enter__(self):
         self.events, self.syslog, self.mails, self.failed_binds = [], [], [], []
-        for port, handler in ((WEB, Web), (MAIL, Mail), (SYSLOG, Syslog), (LDAP, Directory)):
+        for port, handler in ((self.web_port, Web), (MAIL, Mail), (SYSLOG, Syslog), (LDAP, Directory)):
             server = TcpServer(("127.0.0.1", port), handler)
             server.services = self
             self.enter_context(serving(server))
