@@ -1,4 +1,4 @@
-"""Upgrades three hosts from the latest release's package, as docs/operations/upgrading.md says, while users log in."""
+"""Upgrades three hosts from a release's package, as docs/operations/upgrading.md says, while users log in."""
 
 import contextlib
 import json
@@ -22,7 +22,9 @@ from harness.process import attempt
 from harness.wait import wait_for
 
 pytestmark = pytest.mark.artefacts
-OLD_LEVEL, NEW_LEVEL = 5, 6
+# The format level of each release, by its directory in `TARGET`. Keep one below `NEW_LEVEL`, so that a rise is tested.
+OLD_LEVELS, NEW_LEVEL = {"released": 6, "level-5": 5}, 6
+NO_STEPS = "no upgrade awaits review"
 # In seconds. The pause keeps the replays within a user's rate limit, and the timeout is the manual's.
 PAUSE, CLIENT_TIMEOUT = 1, 15
 USERS_PER_PROTOCOL = 9
@@ -128,28 +130,35 @@ def examine_with_new_client(host):
     return host.run("./tessera doctor --upgrade")
 
 
+@pytest.fixture(scope="module")
+def prepared(directory):
+    return prepare_hosts(directory)
+
+
 @pytest.fixture
-def hosts(directory):
-    given = prepare_hosts(directory), files.find(files.DEB, TARGET / "released/target/debian")
+def hosts(prepared, release):
+    given = prepared, files.find(files.DEB, TARGET / release / "target/debian")
     with Host(1, *given) as first, Host(2, *given) as second, Host(3, *given) as third:
         yield first, second, third
 
 
-def test_upgrade_fails_no_login(hosts):
-    first = hosts[0]
+@pytest.mark.parametrize("release", OLD_LEVELS)
+def test_upgrade_fails_no_login(hosts, release):
+    first, old_level = hosts[0], OLD_LEVELS[release]
+    has_steps = old_level < NEW_LEVEL
     for host in hosts:
         host.run(f"{PAGE['install']}; rm tessera_*.deb")
         host.upload(files.find(files.DEB))
-    # The old version has no --admin.
+    # 0.2.0 has no --admin.
     create_cluster(*hosts, create=PAGE["create"].replace(" --admin olga", ""))
     users = enroll_users(hosts)
     key = re.search(r"tsk[.][!-~]+", first.tessera("admin api-key create metrics --scope monitoring"))[0]
-    assert "BEFORE THE UPGRADE" in examine_with_new_client(first)
+    assert ("BEFORE THE UPGRADE" if has_steps else NO_STEPS) in examine_with_new_client(first)
     first.tessera("backup enable")
     with logging_in(users) as wait_for_logins:
         wait_for_logins()
         for host in hosts:
-            assert levels(hosts, key) == {OLD_LEVEL}
+            assert levels(hosts, key) == {old_level}
             old_process = host.service("MainPID")
             host.run(PAGE["install"])
             assert host.service("MainPID") != old_process
@@ -161,10 +170,12 @@ def test_upgrade_fails_no_login(hosts):
     for user in users:
         assert not user.is_accepted(0, hosts), "an OTP from before the upgrade was accepted again"
     print(f"{sum(user.logins for user in users)} logins, each replayed; {sum(user.failovers for user in users)} failovers")
+    nodes = json.loads(first.tessera("cluster status --json"))["nodes"]
+    assert {node["version"] for node in nodes} == {first.run("./tessera --version").split()[1]}
     assert [host.service("NRestarts") for host in hosts] == ["0"] * 3
     first.run("systemctl is-active tessera-backup.timer; sudo systemctl start tessera-backup")
-    assert "AFTER THE UPGRADE" in first.tessera("doctor --upgrade")
-    assert "doctor --upgrade" in first.attempt("sudo tessera doctor").stdout
+    assert ("AFTER THE UPGRADE" if has_steps else NO_STEPS) in first.tessera("doctor --upgrade")
+    assert ("doctor --upgrade" in first.attempt("sudo tessera doctor").stdout) == has_steps
     first.tessera(f"config set upgrade.reviewed_level {NEW_LEVEL}")
     report = first.attempt("sudo tessera doctor").stdout
     assert report and "doctor --upgrade" not in report

@@ -16,8 +16,9 @@ from kube import manual, scenarios
 pytestmark = [pytest.mark.kubernetes, pytest.mark.no_namespaces]
 
 HOSTS, PARALLEL_SCENARIOS = 5, 3
-TOOLS, PREVIOUS_SOURCE = TARGET / "tools", TARGET / "previous"
-PREVIOUS_PROGRAM = os.environ.get("TESSERA_PREVIOUS_BIN") or PREVIOUS_SOURCE / "target/debug/tessera"
+TOOLS = TARGET / "tools"
+# The release that a scenario starts from: its directory in `TARGET`, and the variable that can name its program.
+RELEASES = {scenarios.previous: ("previous", "TESSERA_PREVIOUS_BIN"), scenarios.level_4: ("level-4", "TESSERA_LEVEL_4_BIN")}
 
 
 @pytest.fixture(scope="module")
@@ -34,8 +35,10 @@ def import_images(cluster, selected):
         ["tessera", program, f"{repository}:0.4.0", f"{repository}:next"],
         ["tool", shutil.which("ls"), "docker.io/library/busybox:1.37"],
     ]
-    if scenarios.previous in dict(selected):
-        images.append(["tessera", PREVIOUS_PROGRAM, f"{repository}:previous"])
+    for scenario, (name, variable) in RELEASES.items():
+        if scenario in dict(selected):
+            released = os.environ.get(variable) or TARGET / name / "target/debug/tessera"
+            images.append(["tessera", released, f"{repository}:{name}"])
     for image in images:
         run(manual.HERE / "image", cluster, *image)
 
@@ -57,7 +60,7 @@ def kubernetes(directory, selected):
 
 def run_scenario(cluster, scenario, helm):
     python = ["env", f"PYTHONPATH={REPOSITORY}/cli/tests:{manual.HERE.parent}", sys.executable, "-B"]
-    paths = ["--tools", TOOLS, "--previous-source", PREVIOUS_SOURCE, "--inside", cluster, "--output", cluster.parent]
+    paths = ["--tools", TOOLS, "--sources", TARGET, "--inside", cluster, "--output", cluster.parent]
     # Keep `enter` alive on interruption: the PID namespace cannot end until it has reaped its child.
     return attempt(cluster / "enter", *python, "-m", "kube", scenario.__name__, helm, *paths, start_new_session=True)
 

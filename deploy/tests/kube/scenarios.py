@@ -124,17 +124,34 @@ def upgrade(release):
 
 
 def previous(release):
-    release.use_checkout(release.options.previous_source)
-    release.set_values(image={"repository": REPOSITORY, "tag": "previous"})
+    upgrade_from(release, "previous")
+
+
+def level_4(release):
+    """That release has a lower format level, and its chart has a mutable Secret."""
+    old_level = upgrade_from(release, "level-4")
+    assert release.status()["format_level"] > old_level
+
+
+def has_newest_level(release):
+    status = release.status()
+    return all(node["supported_level"] == status["format_level"] for node in status["nodes"])
+
+
+def upgrade_from(release, name):
+    """Returns the format level before the upgrade. `name` is the image's tag and the directory of the sources."""
+    release.use_checkout(release.options.sources / name)
+    release.set_values(image={"repository": REPOSITORY, "tag": name})
     voters, secrets, level = release.install(), release.secrets(), release.status()["format_level"]
     release.use_checkout(manual.ROOT)
     check_generated_secrets(release)
-    with release.logins("upgrade from the previous release"), release.recorded_logs():
+    with release.logins(f"upgrade from the {name} release"), release.recorded_logs():
         release.follow("upgrade", version="next")
         assert image_tags(release) == {"next"} and release.wait_for_voters(3) == voters
-        wait_for("a higher format level", lambda: release.status()["format_level"] > level)
+        wait_for("the newest format level", lambda: has_newest_level(release))
         release.shell("helm test otp -n login")
     assert release.secrets() == secrets
+    return level
 
 
 def scaling(release):
@@ -317,7 +334,7 @@ def hosts(release):
 
 
 # Scenarios with their Helm versions, longest first.
-PARALLEL = [(scenario, helm) for scenario in (scaling, gitops, upgrade, install, backup, previous) for helm in (4, 3)]
+PARALLEL = [(scenario, helm) for scenario in (scaling, gitops, upgrade, install, backup, previous, level_4) for helm in (4, 3)]
 # `volumes` and `hosts` use Helm only to install the chart, so one version is enough.
 PARALLEL.insert(4, (volumes, 4))
 PARALLEL += [(recovery, 4), (configuration, 4)]
