@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 
 use super::mixed::{self, FAULT_SEQUENCE, LOGINS_PER_ROUND};
-use crate::cluster::{Cluster, Disks, Options};
+use crate::cluster::{Cluster, Options};
 use crate::environment::{self, SeededRng};
 use crate::operator;
 use crate::scenario::{self, ScenarioReport};
@@ -19,13 +19,8 @@ const OLD_NODE: u64 = 1;
 const NEW_NODE: u64 = 2;
 
 pub async fn run(old_program: &Path, nodes: u16) -> Result<ScenarioReport> {
-    let options = Options {
-        initial_program: Some(old_program.to_owned()),
-        log_mib: Some(1),
-        // Version 0.2.0 loses audit rows on a full disk.
-        disks: Disks::Shared,
-        ..mixed::options()
-    };
+    let options =
+        Options { initial_program: Some(old_program.to_owned()), log_mib: Some(1), ..mixed::options() };
     scenario::run_with("mixed_versions", nodes, &options, async |cluster, rng, summary| {
         mixed::check_under_load(cluster, rng, summary, async |cluster, rng| {
             inject_faults(cluster, rng, old_program).await?;

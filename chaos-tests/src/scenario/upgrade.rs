@@ -1,7 +1,7 @@
 //! Performs a rolling upgrade from a released binary under load. No login may fail.
 //!
 //! The old and new versions each take a turn as leader and send a snapshot to the other. One node is rolled back on
-//! the way.
+//! the way. The checks of the format level can fail only with a release of a lower level.
 
 use std::path::Path;
 use std::time::Duration;
