@@ -4,19 +4,18 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Mutex, PoisonError};
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use data_encoding::BASE64URL_NOPAD;
 use tessera_raft::cluster::NodeStatus;
 
 /// Formats the node's name for the announcement sent to peers. The name is encoded because spaces separate the fields
 /// of an announcement.
 pub(crate) fn announcement(name: &str) -> String {
-    format!("name={}", URL_SAFE_NO_PAD.encode(name))
+    format!("name={}", BASE64URL_NOPAD.encode(name.as_bytes()))
 }
 
 fn parse_announcement(text: &str) -> Option<String> {
     let encoded = text.split_whitespace().find_map(|word| word.strip_prefix("name="))?;
-    String::from_utf8(URL_SAFE_NO_PAD.decode(encoded).ok()?).ok()
+    String::from_utf8(BASE64URL_NOPAD.decode(encoded.as_bytes()).ok()?).ok()
 }
 
 /// Returns the IP address, or the first label of the host name.

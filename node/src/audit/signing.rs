@@ -6,8 +6,7 @@
 
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use data_encoding::BASE64;
 use futures::future::BoxFuture;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
 use tessera_core::audit::AuditLogRow;
@@ -57,14 +56,14 @@ impl PublicKey {
     #[must_use]
     pub fn to_pem(&self) -> String {
         let der: Vec<u8> = SPKI_PREFIX.iter().chain(&self.0).copied().collect();
-        format!("{PEM_BEGIN}\n{}\n{PEM_END}\n", STANDARD.encode(der))
+        format!("{PEM_BEGIN}\n{}\n{PEM_END}\n", BASE64.encode(&der))
     }
 
     /// Reads the output of [`Self::to_pem`].
     #[must_use]
     pub fn from_pem(text: &str) -> Option<Self> {
         let inner = text.split_once(PEM_BEGIN)?.1.split_once(PEM_END)?.0;
-        let der = STANDARD.decode(inner.split_whitespace().collect::<String>()).ok()?;
+        let der = BASE64.decode(inner.split_whitespace().collect::<String>().as_bytes()).ok()?;
         Some(Self(der.strip_prefix(&SPKI_PREFIX)?.try_into().ok()?))
     }
 }

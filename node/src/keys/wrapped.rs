@@ -16,8 +16,7 @@ use std::collections::BTreeMap;
 
 use aes_gcm::aead::{Aead as _, Payload};
 use aes_gcm::{Aes256Gcm, KeyInit as _};
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
+use data_encoding::BASE64;
 use tessera_core::secret::KeyId;
 use zeroize::Zeroizing;
 
@@ -107,8 +106,8 @@ impl WrappedKeys {
         Some(Self {
             method: WrapMethod::ALL.into_iter().find(|known| known.name() == method)?,
             check_values,
-            wrapped_data_key: BASE64.decode(data_key.strip_prefix("data-key ")?).ok()?,
-            content: BASE64.decode(content.strip_prefix("content ")?).ok()?,
+            wrapped_data_key: BASE64.decode(data_key.strip_prefix("data-key ")?.as_bytes()).ok()?,
+            content: BASE64.decode(content.strip_prefix("content ")?.as_bytes()).ok()?,
         })
     }
 }

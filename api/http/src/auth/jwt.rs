@@ -3,8 +3,7 @@
 //! Implemented here because it is a single MAC with a fixed header. A JWT library would add RSA, elliptic curves and
 //! algorithm selection, a known attack vector. Tokens with any other header are rejected.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use data_encoding::BASE64URL_NOPAD;
 use hmac::Hmac;
 use hmac::KeyInit;
 use hmac::Mac;
@@ -79,10 +78,10 @@ pub(crate) fn sign(claims: &Claims, key: &[u8]) -> Result<String, InvalidToken> 
     let mut token = String::with_capacity(640);
     token.push_str(HEADER);
     token.push('.');
-    URL_SAFE_NO_PAD.encode_string(serde_json::to_vec(claims).map_err(|_| InvalidToken)?, &mut token);
+    BASE64URL_NOPAD.encode_append(&serde_json::to_vec(claims).map_err(|_| InvalidToken)?, &mut token);
     let tag = mac(key, &token)?.finalize().into_bytes();
     token.push('.');
-    URL_SAFE_NO_PAD.encode_string(tag, &mut token);
+    BASE64URL_NOPAD.encode_append(&tag, &mut token);
     Ok(token)
 }
 
@@ -96,9 +95,9 @@ fn verified_payload(token: &str, key: &[u8]) -> Result<Vec<u8>, InvalidToken> {
     if header != HEADER {
         return Err(InvalidToken);
     }
-    let tag = URL_SAFE_NO_PAD.decode(tag).map_err(|_| InvalidToken)?;
+    let tag = BASE64URL_NOPAD.decode(tag.as_bytes()).map_err(|_| InvalidToken)?;
     mac(key, signed)?.verify_slice(&tag).map_err(|_| InvalidToken)?;
-    URL_SAFE_NO_PAD.decode(payload).map_err(|_| InvalidToken)
+    BASE64URL_NOPAD.decode(payload.as_bytes()).map_err(|_| InvalidToken)
 }
 
 /// Returns true if a token was signed with this key, even if it has expired.

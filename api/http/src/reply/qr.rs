@@ -2,9 +2,8 @@
 
 use std::fmt::Write as _;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use data_encoding::BASE64;
 use http::header::HeaderValue;
 use qrcode::types::Color;
 use qrcode::{EcLevel, QrCode};
@@ -112,7 +111,7 @@ fn svg(text: &str) -> Result<String, TooLong> {
 pub fn svg_uri(text: &str) -> String {
     let Ok(svg) = svg(text) else { return String::new() };
     let mut uri = String::from("data:image/svg+xml;base64,");
-    STANDARD.encode_string(svg, &mut uri);
+    BASE64.encode_append(svg.as_bytes(), &mut uri);
     uri
 }
 
@@ -132,7 +131,7 @@ pub fn image_tag(text: &str, width: Option<u32>, alt: Option<&str>) -> String {
 
 /// Returns a PNG data URI, or `None` if the text is too long.
 pub fn png_uri(text: &str) -> Option<String> {
-    Some(format!("data:image/png;base64,{}", STANDARD.encode(png(text).ok()?)))
+    Some(format!("data:image/png;base64,{}", BASE64.encode(&png(text).ok()?)))
 }
 
 /// Renders `text` as a QR code. The page format also lists `details`.

@@ -5,8 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use axum::body::Body;
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use data_encoding::BASE64URL_NOPAD;
 use http::header::{CONTENT_TYPE, COOKIE, SET_COOKIE};
 use http::{Request, StatusCode};
 use serde_json::{Value, json};
@@ -187,12 +186,12 @@ fn without_credential(server: &Server, token: &str) -> String {
 /// Modifies a session token's claims and signs it again with the cluster's key.
 pub(super) fn with_modified_claims(server: &Server, token: &str, change: impl FnOnce(&mut Value)) -> String {
     let (head, rest) = token.split_once('.').unwrap();
-    let payload = URL_SAFE_NO_PAD.decode(rest.split_once('.').unwrap().0).unwrap();
+    let payload = BASE64URL_NOPAD.decode(rest.split_once('.').unwrap().0.as_bytes()).unwrap();
     let mut claims: Value = serde_json::from_slice(&payload).unwrap();
     change(&mut claims);
-    let signed = format!("{head}.{}", URL_SAFE_NO_PAD.encode(claims.to_string()));
+    let signed = format!("{head}.{}", BASE64URL_NOPAD.encode(claims.to_string().as_bytes()));
     let key = signing_key(&*server.node.store().view(), &server.node.keyring()).unwrap().unwrap();
-    format!("{signed}.{}", URL_SAFE_NO_PAD.encode(hmac_sha256(&key, &[signed.as_bytes()])))
+    format!("{signed}.{}", BASE64URL_NOPAD.encode(&hmac_sha256(&key, &[signed.as_bytes()])))
 }
 
 #[tokio::test(flavor = "multi_thread")]

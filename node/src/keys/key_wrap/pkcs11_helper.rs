@@ -5,8 +5,6 @@
 
 use std::io::{self, Read, Write};
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
 use cryptoki::context::{CInitializeArgs, CInitializeFlags, Pkcs11};
 use cryptoki::error::{Error, RvError};
 use cryptoki::mechanism::Mechanism;
@@ -14,6 +12,7 @@ use cryptoki::object::{Attribute, KeyType, ObjectClass};
 use cryptoki::session::{Session, UserType};
 use cryptoki::slot::Slot;
 use cryptoki::types::AuthPin;
+use data_encoding::BASE64;
 use zeroize::Zeroizing;
 
 /// The argument that makes the program call [`run_helper`].
@@ -77,7 +76,7 @@ pub(super) fn parse_reply(output: &[u8]) -> Option<Reply> {
     let line =
         output.split(|byte| *byte == b'\n').find_map(|line| line.strip_prefix(REPLY_PREFIX.as_bytes()))?;
     match std::str::from_utf8(line).ok()?.split_once(' ')? {
-        ("ok", data) => Some(Ok(Zeroizing::new(BASE64.decode(data).ok()?))),
+        ("ok", data) => Some(Ok(Zeroizing::new(BASE64.decode(data.as_bytes()).ok()?))),
         ("pin", _) => Some(Err(Failure::PinRejected)),
         ("error", message) => Some(Err(Failure::Other(message.to_owned()))),
         _ => None,

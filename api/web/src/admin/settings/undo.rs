@@ -3,8 +3,7 @@
 //! The data travels in the URL and is signed with the session's CSRF token, so an attacker cannot craft a link whose
 //! "Undo" button changes settings.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use data_encoding::BASE64URL_NOPAD;
 use maud::Markup;
 use percent_encoding::percent_decode_str;
 use tessera_api_http::call::Call;
@@ -40,7 +39,7 @@ pub(crate) struct UndoRecord {
 }
 
 fn signature(secret: &str, text: &str) -> String {
-    URL_SAFE_NO_PAD.encode(hmac_sha256(secret.as_bytes(), &[b"saved settings", text.as_bytes()]))
+    BASE64URL_NOPAD.encode(&hmac_sha256(secret.as_bytes(), &[b"saved settings", text.as_bytes()]))
 }
 
 impl SavedChange {
