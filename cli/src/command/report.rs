@@ -1,8 +1,8 @@
 //! `tessera report`: token counts over time.
 
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
-use tessera_client::Method;
+use serde_json::Value;
+use tessera_client::{Client, Method};
 
 use super::connection::Connection;
 use super::prompt::Confirmation;
@@ -79,77 +79,81 @@ fn parse_day(text: &str) -> Result<String, String> {
     Timestamp::parse(text).map(|timestamp| timestamp.day().to_owned()).map_err(|problem| problem.to_string())
 }
 
-/// The method, path, filters and optional parameters of an API call.
-type ReportRequest = (Method, &'static str, Filters, Vec<(&'static str, Option<String>)>);
+impl Filters {
+    /// Calls an endpoint with these filters, and returns the reply's value unchanged, as `--json` prints it.
+    async fn call(
+        &self,
+        client: &Client,
+        method: Method,
+        path: &str,
+        days: &[(&str, Option<String>)],
+    ) -> anyhow::Result<Value> {
+        let lists = [("realms", self.realms.join(",")), ("status", self.statuses.join(","))];
+        let lists =
+            lists.iter().filter(|(_, list)| !list.is_empty()).map(|(name, list)| (*name, list.as_str()));
+        let days = days.iter().filter_map(|(name, day)| Some((*name, day.as_deref()?)));
+        let reply = client.call(method, path, &Vec::from_iter(days.chain(lists))).await?;
+        Ok(reply.pointer("/result/value").cloned().unwrap_or_default())
+    }
+}
 
 impl Report {
-    fn into_request(self) -> ReportRequest {
-        match self {
-            Self::List(List { filters, since }) => (Method::Get, "show", filters, vec![("date", since)]),
-            Self::Maximum(filters) => (Method::Get, "maximum", filters, Vec::new()),
-            Self::Period(Period { filters, from, to }) => {
-                (Method::Get, "period", filters, vec![("from", from), ("to", to)])
-            }
-            Self::Delete(Delete { filters, before: None, .. }) => {
-                (Method::Post, "delete_all", filters, Vec::new())
-            }
-            Self::Delete(Delete { filters, before, .. }) => {
-                (Method::Post, "delete_before", filters, vec![("date", before)])
-            }
-        }
-    }
-
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
         if let Self::Delete(delete) = &self {
             delete.confirmation.confirm("Delete these reports?")?;
         }
-        let (method, path, filters, mut params) = self.into_request();
-        let list = |list: Vec<String>| Some(list.join(",")).filter(|text| !text.is_empty());
-        params.extend([("realms", list(filters.realms)), ("status", list(filters.statuses))]);
-        let params: Vec<(&str, &str)> =
-            params.iter().filter_map(|(name, text)| Some((*name, text.as_deref()?))).collect();
         let admin = connection.connect().await?;
-        let reply = admin.client.call(method, &format!("/reporting/{path}"), &params).await?;
-        let value = reply.pointer("/result/value").cloned().unwrap_or_default();
+        let client = &admin.client;
+        let (value, print): (Value, fn(&Value)) = match self {
+            Self::List(List { filters, since }) => {
+                (filters.call(client, Method::Get, "/reporting/show", &[("date", since)]).await?, print_list)
+            }
+            Self::Maximum(filters) => {
+                (filters.call(client, Method::Get, "/reporting/maximum", &[]).await?, print_maximum)
+            }
+            Self::Period(Period { filters, from, to }) => {
+                let days = [("from", from), ("to", to)];
+                (filters.call(client, Method::Get, "/reporting/period", &days).await?, print_period)
+            }
+            Self::Delete(Delete { filters, before, .. }) => {
+                let path =
+                    if before.is_some() { "/reporting/delete_before" } else { "/reporting/delete_all" };
+                let count = filters.call(client, Method::Post, path, &[("date", before)]).await?;
+                (count, |count| output::line(&format!("{count} reports deleted")))
+            }
+        };
         match connection.format() {
-            Format::Json => output::json(&json!(value))?,
-            Format::Text => print(path, &value),
+            Format::Json => output::json(&value)?,
+            Format::Text => print(&value),
         }
         admin.finish()
     }
 }
 
-fn print(path: &str, value: &Value) {
-    let text = |value: &Value, name: &str| {
-        let member = value.get(name).cloned().unwrap_or_default();
-        output::to_plain_text(&member)
-    };
-    let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
-    match path {
-        "show" => {
-            let names = ["timestamp", "event", "realm", "parameter", "count"];
-            let cell = |row: &Value, name| match name {
-                "timestamp" => format_for_output(&text(row, name), format_to_the_minute),
-                _ => text(row, name),
-            };
-            let rows = list(value).into_iter().map(|row| names.map(|name| cell(&row, name)).to_vec());
-            output::table(&["TIME (UTC)", "EVENT", "REALM", "STATUS", "COUNT"], rows);
-        }
-        "period" => {
-            let realms = list(value.get("realms").unwrap_or(&Value::Null));
-            let realms = realms.iter().map(|realm| (text(realm, "name"), realm.get("maxtokencount")));
-            print_maximums(realms.collect());
-        }
-        "maximum" => {
-            let realms = value.as_object().into_iter().flatten();
-            print_maximums(realms.map(|(name, value)| (name.clone(), Some(value))).collect());
-        }
-        _ => output::line(&format!("{value} reports deleted")),
-    }
+fn text(value: &Value, name: &str) -> String {
+    output::to_plain_text(value.get(name).unwrap_or(&Value::Null))
+}
+
+fn print_list(reports: &Value) {
+    let rows = reports.as_array().into_iter().flatten().map(|row| {
+        let time = format_for_output(&text(row, "timestamp"), format_to_the_minute);
+        vec![time, text(row, "event"), text(row, "realm"), text(row, "parameter"), text(row, "count")]
+    });
+    output::table(&["TIME (UTC)", "EVENT", "REALM", "STATUS", "COUNT"], rows);
+}
+
+fn print_period(period: &Value) {
+    let realms = period.get("realms").and_then(Value::as_array).into_iter().flatten();
+    print_counts(realms.map(|realm| (text(realm, "name"), realm.get("maxtokencount"))).collect());
+}
+
+fn print_maximum(realms: &Value) {
+    let realms = realms.as_object().into_iter().flatten();
+    print_counts(realms.map(|(name, counts)| (name.clone(), Some(counts))).collect());
 }
 
 /// Prints each realm's counts by status, with a dash where none was recorded.
-fn print_maximums(realms: Vec<(String, Option<&Value>)>) {
+fn print_counts(realms: Vec<(String, Option<&Value>)>) {
     let mut rows = Vec::new();
     for (realm, states) in realms {
         for (status, number) in states.and_then(Value::as_object).into_iter().flatten() {
