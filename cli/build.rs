@@ -20,6 +20,10 @@ fn main() {
 }
 
 fn checked_out_commit() -> Option<String> {
+    // Every commit would compile the program and its tests again.
+    if var("PROFILE").is_ok_and(|profile| profile == "debug") {
+        return None;
+    }
     // A source archive may have been unpacked inside an unrelated repository.
     git(&["ls-files", "--error-unmatch", "build.rs"])?;
     for name in ["HEAD", "logs/HEAD"] {
