@@ -42,7 +42,8 @@ impl DevCluster {
             options.into_iter().flat_map(|(name, value)| [name.to_owned(), value]).collect();
         options.push("--no-demo".to_owned());
         let urls = (http..http + nodes).map(|port| format!("http://127.0.0.1:{port}")).collect();
-        let mut env = Self { directory: temp.join(name), urls, home: temp.join("home"), options, dev: None };
+        let home = temp.join(format!("{name}-home"));
+        let mut env = Self { directory: temp.join(name), urls, home, options, dev: None };
         env.resume();
         env
     }
@@ -53,6 +54,8 @@ impl DevCluster {
         let mut dev = Dev::start(&self.directory, &options);
         dev.wait_until_ready();
         self.dev = Some(dev);
+        // All commands share this session, because hashing the password costs ten times as much as most of them.
+        self.run_ok(&["login", "--user", "admin", "--password", PASSWORD]);
     }
 
     pub(crate) fn stop(&mut self) {
@@ -100,8 +103,7 @@ impl DevCluster {
 
     pub(crate) fn output(&self, arguments: &[&str]) -> std::process::Output {
         let urls = self.urls.join(",");
-        let connection = ["--url", &urls, "--user", "admin", "--password", PASSWORD];
-        run(&[arguments, &connection].concat(), &self.home)
+        run(&[arguments, &["--url", &urls]].concat(), &self.home)
     }
 
     /// Returns a logged-in client for all nodes.
