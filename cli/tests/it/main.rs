@@ -18,6 +18,7 @@ mod contract;
 mod dev;
 mod dev_cluster;
 mod doctor;
+mod failover;
 #[path = "../../../connectors/tests/it/freeradius.rs"]
 mod freeradius;
 mod hardware;
