@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        tier: [docs, base, servers, web, deploy, benches, chaos]
+        tier: [docs, base, cluster, chaos, servers, web, deploy, lints, benches]
     uses: ./.github/workflows/tier.yml
     with:
       tier: ${{ matrix.tier }}
@@ -24,7 +24,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        tier: [base, chaos]
+        tier: [base, cluster, chaos]
     uses: ./.github/workflows/tier.yml
     with:
       tier: ${{ matrix.tier }}

@@ -14,7 +14,7 @@ jobs:
   test:
     name: ${{ inputs.tier }}
     runs-on: ${{ inputs.runner }}
-    timeout-minutes: ${{ inputs.tier == 'soak' && 300 || 90 }}
+    timeout-minutes: ${{ (inputs.tier == 'soak' || inputs.tier == 'long') && 300 || 90 }}
     container:
       image: rust:1.95-bookworm
       # Tests mount overlays in /tmp, which therefore must not be one, and create loop devices.
@@ -28,7 +28,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with: { init-shell: none }
       - uses: actions/setup-node@v5
-        if: inputs.tier == 'web' || inputs.tier == 'soak'
+        if: contains(fromJSON('["web", "lints", "long"]'), inputs.tier)
         with: { node-version: 20 }
       - run: .ci/hosted prepare
       - run: .ci/run "$TIER"

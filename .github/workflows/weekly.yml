@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        tier: [platforms, soak, advisories]
+        tier: [long, platforms, soak, advisories]
     uses: ./.github/workflows/tier.yml
     with:
       tier: ${{ matrix.tier }}

@@ -3,11 +3,15 @@
 use tessera_chaos_tests::scenario::corrupt_log::{self, LogPart};
 use tessera_chaos_tests::scenario::rolled_back;
 
-scenarios! {
-    #[ignore = "chaos: corrupts the files of real nodes"]
-    node_with_corrupt_log_refuses_to_start_and_is_replaced: corrupt_log::run(LogPart::Middle);
-    #[ignore = "chaos: corrupts the files of real nodes"]
-    node_with_corrupt_log_tail_refuses_to_start_and_is_replaced: corrupt_log::run(LogPart::Tail);
-    #[ignore = "chaos: corrupts the files of real nodes"]
-    invariants_detect_a_rolled_back_data_directory: rolled_back::run();
+mod long {
+    use super::*;
+
+    scenarios! {
+        #[ignore = "long: corrupts the files of real nodes"]
+        node_with_corrupt_log_refuses_to_start_and_is_replaced: corrupt_log::run(LogPart::Middle);
+        #[ignore = "long: corrupts the files of real nodes"]
+        node_with_corrupt_log_tail_refuses_to_start_and_is_replaced: corrupt_log::run(LogPart::Tail);
+        #[ignore = "long: corrupts the files of real nodes"]
+        invariants_detect_a_rolled_back_data_directory: rolled_back::run();
+    }
 }

@@ -11,24 +11,31 @@ use tessera_chaos_tests::scenario::{full_disk, group_commit};
 use tessera_chaos_tests::volatile_disk::VolatileDisk;
 
 scenarios! {
-    #[ignore = "chaos: blocks the disk of a real node"]
-    a_follower_syncs_once_for_everything_that_has_arrived: group_commit::run();
-    #[ignore = "chaos: slows down the disk of a real node"]
-    a_follower_that_its_disk_holds_back_is_not_ready: lagging_follower::run(Bottleneck::Disk);
-    #[ignore = "chaos: slows down a link between real nodes"]
-    a_follower_that_its_link_holds_back_is_not_ready: lagging_follower::run(Bottleneck::Link);
-    #[ignore = "chaos: needs root to mount disks"]
-    a_full_disk_loses_nothing_on_one_node: full_disk::run(1);
     #[ignore = "chaos: needs root to mount disks"]
     full_disks_lose_nothing_on_three_nodes: full_disk::run(3);
-    #[ignore = "chaos: kills or stops real nodes"]
-    kills_around_snapshots_lose_nothing_on_one_node: snapshot_crash::run(1, Crash::Kill);
-    #[ignore = "chaos: kills or stops real nodes"]
-    kills_around_snapshots_lose_nothing_on_three_nodes: snapshot_crash::run(3, Crash::Kill);
-    #[ignore = "chaos: needs root to mount disks"]
-    power_cuts_around_snapshots_lose_nothing_on_one_node: snapshot_crash::run(1, Crash::PowerCut);
     #[ignore = "chaos: needs root to mount disks"]
     power_cuts_around_snapshots_lose_nothing_on_three_nodes: snapshot_crash::run(3, Crash::PowerCut);
+}
+
+mod long {
+    use super::*;
+
+    scenarios! {
+        #[ignore = "long: blocks the disk of a real node"]
+        a_follower_syncs_once_for_everything_that_has_arrived: group_commit::run();
+        #[ignore = "long: slows down the disk of a real node"]
+        a_follower_that_its_disk_holds_back_is_not_ready: lagging_follower::run(Bottleneck::Disk);
+        #[ignore = "long: slows down a link between real nodes"]
+        a_follower_that_its_link_holds_back_is_not_ready: lagging_follower::run(Bottleneck::Link);
+        #[ignore = "long: needs root to mount disks"]
+        a_full_disk_loses_nothing_on_one_node: full_disk::run(1);
+        #[ignore = "long: kills or stops real nodes"]
+        kills_around_snapshots_lose_nothing_on_one_node: snapshot_crash::run(1, Crash::Kill);
+        #[ignore = "long: kills or stops real nodes"]
+        kills_around_snapshots_lose_nothing_on_three_nodes: snapshot_crash::run(3, Crash::Kill);
+        #[ignore = "long: needs root to mount disks"]
+        power_cuts_around_snapshots_lose_nothing_on_one_node: snapshot_crash::run(1, Crash::PowerCut);
+    }
 }
 
 #[test]

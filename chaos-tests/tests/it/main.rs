@@ -1,6 +1,6 @@
 //! Runs each scenario on its own cluster and prints its measurements.
 //!
-//! `./test` runs three quick scenarios: replay protection, durability when all nodes are killed, and a partition.
+//! `./test chaos` runs ten of them, and `./test long` those in the modules `long`.
 
 /// Defines a test for each `name: scenario;` row.
 macro_rules! scenarios {

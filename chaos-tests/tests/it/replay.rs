@@ -3,9 +3,17 @@
 use tessera_chaos_tests::scenario::{concurrent_replay, leader_killed, push_logins};
 
 scenarios! {
+    #[ignore = "chaos: sends thousands of logins to real nodes"]
     the_same_otp_at_all_nodes_at_once_is_accepted_once: concurrent_replay::run();
-    #[ignore = "chaos: kills real nodes"]
-    the_same_otp_is_accepted_once_while_leaders_are_killed: leader_killed::run();
-    #[ignore = "chaos: kills real nodes"]
-    concurrent_push_confirmations_allow_one_login: push_logins::run();
+}
+
+mod long {
+    use super::*;
+
+    scenarios! {
+        #[ignore = "long: kills real nodes"]
+        the_same_otp_is_accepted_once_while_leaders_are_killed: leader_killed::run();
+        #[ignore = "long: kills real nodes"]
+        concurrent_push_confirmations_allow_one_login: push_logins::run();
+    }
 }

@@ -12,7 +12,7 @@ from harness.debian import build_package
 from harness.process import LOGS
 
 # See ./test.
-TIERS = ("servers", "deploy", "benches", "kubernetes", "platforms", "artefacts", "soak")
+TIERS = ("servers", "deploy", "benches", "long", "kubernetes", "platforms", "artefacts", "soak")
 
 
 def pytest_configure(config: pytest.Config) -> None:
