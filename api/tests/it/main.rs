@@ -8,6 +8,7 @@ mod admins;
 mod api_v2;
 mod audit;
 mod branding;
+mod cases;
 mod clock;
 mod cluster;
 mod compatibility;

@@ -3,14 +3,14 @@
 use http::StatusCode;
 use serde_json::json;
 
+use crate::cases::cases;
 use crate::server::Server;
-use crate::test_cluster::TestCluster;
+use crate::test_cluster::run_cases;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn maintenance_endpoints_work_on_leader_and_follower() {
-    let cluster = TestCluster::start().await;
-    cluster.run_on_leader_and_follower(assert_store_is_available).await;
-    cluster.run_on_leader_and_follower(log_levels_are_stored).await;
+cases! {
+    maintenance_cases_pass_on_a_follower: run_cases();
+    assert_store_is_available,
+    log_levels_are_stored,
 }
 
 async fn assert_store_is_available(server: &Server) {

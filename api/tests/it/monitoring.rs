@@ -3,16 +3,16 @@
 use serde_json::{Value, json};
 
 use crate::audit::set_policy;
+use crate::cases::cases;
 use crate::server::{Admin, Server};
-use crate::test_cluster::TestCluster;
+use crate::test_cluster::run_cases;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn all_cases_on_leader_and_follower() {
-    let cluster = TestCluster::start().await;
-    cluster.run_on_leader_and_follower(tokens_are_counted_by_state_and_realm).await;
-    cluster.run_on_leader_and_follower(users_are_counted_by_resolver).await;
-    cluster.run_on_leader_and_follower(config_entries_are_counted).await;
-    cluster.run_on_leader_and_follower(permissions_limit_the_results).await;
+cases! {
+    monitoring_cases_pass_on_a_follower: run_cases();
+    tokens_are_counted_by_state_and_realm,
+    users_are_counted_by_resolver,
+    config_entries_are_counted,
+    permissions_limit_the_results,
 }
 
 /// Creates three tokens in myrealm (one disabled, one unassigned) and one without a realm.

@@ -4,16 +4,16 @@ use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use serde_json::{Value, json};
 
 use crate::audit::set_policy;
+use crate::cases::cases;
 use crate::server::{Admin, Server};
-use crate::test_cluster::TestCluster;
+use crate::test_cluster::run_cases;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn all_cases_on_leader_and_follower() {
-    let cluster = TestCluster::start().await;
-    cluster.run_on_leader_and_follower(counts_are_reported_when_they_change).await;
-    cluster.run_on_leader_and_follower(period_falls_back_to_the_previous_count).await;
-    cluster.run_on_leader_and_follower(reports_are_deleted).await;
-    cluster.run_on_leader_and_follower(rights_and_parameters_are_checked).await;
+cases! {
+    reporting_cases_pass_on_a_follower: run_cases();
+    counts_are_reported_when_they_change,
+    period_falls_back_to_the_previous_count,
+    reports_are_deleted,
+    rights_and_parameters_are_checked,
 }
 
 /// Deletes reports left by earlier cases, then enrolls two tokens and removes one.

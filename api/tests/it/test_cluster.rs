@@ -1,20 +1,10 @@
-//! Runs each test case on the leader and on a follower, using one three-node cluster per controller.
-//!
-//! A case is an `async fn(&Server)` that sees a freshly bootstrapped cluster. Its changes are undone afterwards, so it
-//! can reuse serials and names on the next node:
-//!
-//! ```ignore
-//! #[tokio::test(flavor = "multi_thread")]
-//! async fn every_call_at_leader_and_follower() {
-//!     let cluster = TestCluster::start().await;
-//!     cluster.on_both_roles(lifecycle::tokens_are_removed).await;
-//! }
-//! ```
+//! A three-node cluster in the process of the test.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
+use futures::future::LocalBoxFuture;
 use tessera_api::ApiSettings;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
@@ -22,6 +12,7 @@ use tessera_core::state::txn::Txn;
 use tessera_node::NodeConfig;
 use tessera_test_ports::free_ports;
 
+use crate::cases::{Run, failure_of};
 use crate::server::{ClusterSecrets, Server, TEST_TIMEOUT};
 
 /// An in-process three-node cluster.
@@ -81,20 +72,29 @@ impl TestCluster {
         }
     }
 
-    /// Runs a case on the leader and again on a follower.
-    #[expect(clippy::print_stderr, reason = "shows which node a failed test ran on")]
-    pub(crate) async fn run_on_leader_and_follower(&self, case: impl AsyncFn(&Server)) {
-        for (role, server) in [("leader", self.leader().await), ("follower", self.follower().await)] {
-            eprintln!("{} on the {role}", std::any::type_name_of_val(&case));
-            case(server).await;
-            self.restore().await;
-        }
-    }
-
     /// Resets all records to their initial state. The audit log is kept.
     pub(crate) async fn restore(&self) {
         restore_records(self.leader().await, &self.initial_records).await;
     }
+}
+
+type Case = for<'a> fn(&'a Server) -> LocalBoxFuture<'a, ()>;
+
+/// Runs each case on the records of a new cluster, and reports all that fail.
+pub(crate) async fn run_cases(run: Run, cases: &[(&str, Case)]) {
+    let (cluster, mut failed) = (TestCluster::start().await, Vec::new());
+    for (name, case) in cases {
+        // A follower is the harder test, because it replies before it has applied its own write.
+        let mut placements = vec![("a follower", cluster.follower().await)];
+        if run == Run::Alone {
+            placements.push(("the leader", cluster.leader().await));
+        }
+        for (placement, server) in placements {
+            failed.extend(failure_of(&format!("{name} on {placement}"), case(server)).await);
+            cluster.restore().await;
+        }
+    }
+    assert!(failed.is_empty(), "{failed:#?}");
 }
 
 pub(crate) async fn restore_records(server: &Server, earlier: &BTreeMap<Key, Record>) {

@@ -27,7 +27,7 @@ pub(crate) async fn generated_serials_have_the_type_prefix(server: &Server) {
     assert!(totp["detail"]["serial"].as_str().unwrap().starts_with("TOTP"), "{totp}");
 }
 
-pub(crate) async fn errors_have_linotp_codes(server: &Server) {
+pub(crate) async fn enrollment_errors_have_linotp_codes(server: &Server) {
     let admin = server.admin().await;
     admin.enroll("H1", "").await;
     for (form, code) in [

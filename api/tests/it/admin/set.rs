@@ -17,7 +17,7 @@ pub(crate) async fn property_names_are_case_insensitive(server: &Server) {
     assert_eq!(admin.post("/admin/set", "serial=NOPE&otplen=8").await.value(), json!({"set OtpLen": 0}));
 }
 
-pub(crate) async fn errors_have_linotp_codes(server: &Server) {
+pub(crate) async fn property_errors_have_linotp_codes(server: &Server) {
     let admin = server.admin().await;
     admin.enroll("H1", "").await;
     assert_eq!(admin.post("/admin/set", "serial=H1").await.error().0, 77);

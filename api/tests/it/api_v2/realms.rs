@@ -5,7 +5,7 @@ use serde_json::json;
 use super::{restrict, tokens};
 use crate::server::Server;
 
-pub(crate) async fn list(server: &Server) {
+pub(crate) async fn realms_are_listed(server: &Server) {
     let admin = tokens(server).await;
     let realms = admin.get("/api/v2/realms/").await.value();
     let realm = realms.as_array().unwrap().iter().find(|realm| realm["name"] == "myrealm").unwrap();
@@ -18,7 +18,7 @@ pub(crate) async fn list(server: &Server) {
     assert_eq!(admin.get("/api/v2/realms/").await.status, 403);
 }
 
-pub(crate) async fn users(server: &Server) {
+pub(crate) async fn users_of_a_realm_are_listed(server: &Server) {
     let admin = tokens(server).await;
     let found = admin.get("/api/v2/realms/myrealm/users?username=al*").await.json();
     assert_eq!(

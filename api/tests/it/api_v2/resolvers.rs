@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{restrict, tokens};
 use crate::server::Server;
 
-pub(crate) async fn list(server: &Server) {
+pub(crate) async fn resolvers_are_listed(server: &Server) {
     let admin = tokens(server).await;
     let resolvers = admin.get("/api/v2/resolvers/").await.value();
     let resolver = resolvers.as_array().unwrap().iter().find(|found| found["name"] == "pwres").unwrap();
@@ -18,7 +18,7 @@ pub(crate) async fn list(server: &Server) {
     assert_eq!(admin.get("/api/v2/resolvers/").await.status, 403);
 }
 
-pub(crate) async fn users(server: &Server) {
+pub(crate) async fn users_of_a_resolver_are_listed(server: &Server) {
     let admin = tokens(server).await;
     let names = |value: &Value| -> Vec<String> {
         let users = value["pageRecords"].as_array().unwrap().iter();
@@ -44,7 +44,7 @@ pub(crate) async fn users(server: &Server) {
     assert_eq!(admin.get("/api/v2/resolvers/nope/users").await.status, 404);
 }
 
-pub(crate) async fn user(server: &Server) {
+pub(crate) async fn one_user_is_shown(server: &Server) {
     let admin = tokens(server).await;
     let bob = admin.get("/api/v2/resolvers/pwres/users/1002").await.value();
     assert_eq!((&bob["username"], &bob["email"]), (&json!("bob"), &json!("bob@example.com")));

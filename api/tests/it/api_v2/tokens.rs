@@ -10,7 +10,7 @@ fn serials(value: &Value) -> Vec<&str> {
     value["pageRecords"].as_array().unwrap().iter().map(|token| token["serial"].as_str().unwrap()).collect()
 }
 
-pub(crate) async fn list(server: &Server) {
+pub(crate) async fn tokens_are_listed(server: &Server) {
     let admin = tokens(server).await;
     let all = admin.get("/api/v2/tokens/").await.value();
     assert_eq!(serials(&all), ["H1", "H2", "H3"]);

@@ -30,27 +30,25 @@ use http::Request;
 use super::browser::{ANSWER_FIELD, Form, ISSUER, PASSWORD_FIELD, encode, merge};
 use super::client::{CHALLENGE, Client, NONCE, STATE, Tokens, WITHOUT_PKCE, userinfo};
 use super::site::{PASSWORD, Site, run_cases};
+use crate::cases::cases;
 use crate::server::{Server, TestResponse};
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_attacks_of_rfc_9700_fail() {
-    run_cases!(
-        [Server::with_all_endpoints().await],
-        redirect_uris_match_exactly,
-        only_a_public_loopback_client_may_vary_its_port,
-        every_step_checks_the_request_again,
-        pages_leak_nothing_and_cannot_be_framed,
-        a_replay_revokes_what_the_code_obtained,
-        access_tokens_never_travel_in_urls,
-        responses_name_the_issuer_whatever_the_headers_say,
-        a_forged_address_is_ignored,
-        a_code_is_bound_to_its_request,
-        another_site_cannot_submit_the_forms,
-        pkce_cannot_be_downgraded,
-        an_access_token_opens_only_userinfo,
-        credentials_are_answered_with_status_303,
-        there_is_no_other_grant,
-    );
+cases! {
+    the_attacks_of_rfc_9700_fail: run_cases(&[Server::with_all_endpoints().await]);
+    redirect_uris_match_exactly,
+    only_a_public_loopback_client_may_vary_its_port,
+    every_step_checks_the_request_again,
+    pages_leak_nothing_and_cannot_be_framed,
+    a_replay_revokes_what_the_code_obtained,
+    access_tokens_never_travel_in_urls,
+    responses_name_the_issuer_whatever_the_headers_say,
+    a_forged_address_is_ignored,
+    a_code_is_bound_to_its_request,
+    another_site_cannot_submit_the_forms,
+    pkce_cannot_be_downgraded,
+    an_access_token_opens_only_userinfo,
+    credentials_are_answered_with_status_303,
+    there_is_no_other_grant,
 }
 
 #[track_caller]

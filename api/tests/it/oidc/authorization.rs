@@ -3,21 +3,19 @@
 use super::browser::{ISSUER, PASSWORD_FIELD, encode, parse};
 use super::client::STATE;
 use super::site::{PASSWORD, Site, run_cases};
+use crate::cases::cases;
 use crate::server::{Server, TestResponse};
 
-#[tokio::test(flavor = "multi_thread")]
-async fn authorization_requests_follow_the_specification() {
-    run_cases!(
-        [Server::start().await],
-        the_page_has_the_branding_the_application_and_the_hint,
-        errors_return_to_the_client,
-        state_and_nonce_are_optional_and_opaque,
-        a_post_with_unknown_parameters_works,
-        a_redirect_uri_keeps_its_query,
-        prompt_none_shows_no_page,
-        a_required_sign_in_cannot_be_skipped,
-        a_hint_at_another_user_yields_no_code,
-    );
+cases! {
+    authorization_requests_follow_the_specification: run_cases(&[Server::start().await]);
+    the_page_has_the_branding_the_application_and_the_hint,
+    errors_return_to_the_client,
+    state_and_nonce_are_optional_and_opaque,
+    a_post_with_unknown_parameters_works,
+    a_redirect_uri_keeps_its_query,
+    prompt_none_shows_no_page,
+    a_required_sign_in_cannot_be_skipped,
+    a_hint_at_another_user_yields_no_code,
 }
 
 #[track_caller]

@@ -4,18 +4,16 @@ use serde_json::{Value, json};
 
 use super::client::userinfo;
 use super::site::{Site, run_cases};
+use crate::cases::cases;
 use crate::server::{Server, form_request};
 
-#[tokio::test(flavor = "multi_thread")]
-async fn claims_are_truthful() {
-    run_cases!(
-        [Server::start().await],
-        scopes_select_the_claims,
-        only_the_operator_vouches_for_addresses,
-        userinfo_is_current_and_takes_a_post,
-        single_sign_on_keeps_the_time_and_methods_of_the_sign_in,
-        the_subject_follows_the_person_and_not_the_login,
-    );
+cases! {
+    claims_are_truthful: run_cases(&[Server::start().await]);
+    scopes_select_the_claims,
+    only_the_operator_vouches_for_addresses,
+    userinfo_is_current_and_takes_a_post,
+    single_sign_on_keeps_the_time_and_methods_of_the_sign_in,
+    the_subject_follows_the_person_and_not_the_login,
 }
 
 /// Leaves out the claims that need no scope, and `email_verified` unless it is true.

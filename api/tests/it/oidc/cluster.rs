@@ -5,19 +5,17 @@ use futures::future::join_all;
 use super::browser::ANSWER_FIELD;
 use super::client::{Tokens, is_signed};
 use super::site::{PASSWORD, Site, run_cases};
+use crate::cases::cases;
 use crate::server::form_request;
 use crate::test_cluster::TestCluster;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn three_nodes_act_as_one_provider() {
-    run_cases!(
-        TestCluster::start_with_long_timeouts().await.servers,
-        every_step_runs_on_another_node,
-        one_code_sent_to_three_nodes_yields_one_token,
-        one_otp_sent_to_three_nodes_yields_one_code,
-        simultaneous_requests_of_one_session_lose_nothing,
-        an_idempotency_key_yields_no_second_token,
-    );
+cases! {
+    three_nodes_act_as_one_provider: run_cases(&TestCluster::start_with_long_timeouts().await.servers);
+    every_step_runs_on_another_node,
+    one_code_sent_to_three_nodes_yields_one_token,
+    one_otp_sent_to_three_nodes_yields_one_code,
+    simultaneous_requests_of_one_session_lose_nothing,
+    an_idempotency_key_yields_no_second_token,
 }
 
 async fn every_step_runs_on_another_node(site: &Site<'_>) {

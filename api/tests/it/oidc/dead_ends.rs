@@ -4,22 +4,21 @@ use std::net::Ipv4Addr;
 
 use super::browser::{ANSWER_FIELD, Browser, encode};
 use super::site::{PASSWORD, Site, run_cases};
+use crate::cases::cases;
 use crate::floods::settings;
 use crate::server::Server;
 
 const NO_METHOD: &str = "You need a sign-in method";
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_dead_end_is_explained_and_harms_nothing_else() {
-    run_cases!(
-        [Server::start_with_settings(settings(10, 10)).await],
-        a_missing_method_is_a_rejected_login,
-        a_temporary_password_is_a_method_until_it_is_spent,
-        only_the_password_reveals_a_non_member,
-        correct_passwords_do_not_block_an_address,
-        an_abandoned_sign_in_keeps_the_session,
-        an_invalid_issuer_is_named,
-    );
+cases! {
+    a_dead_end_is_explained_and_harms_nothing_else:
+        run_cases(&[Server::start_with_settings(settings(10, 10)).await]);
+    a_missing_method_is_a_rejected_login,
+    a_temporary_password_is_a_method_until_it_is_spent,
+    only_the_password_reveals_a_non_member,
+    correct_passwords_do_not_block_an_address,
+    an_abandoned_sign_in_keeps_the_session,
+    an_invalid_issuer_is_named,
 }
 
 async fn assert_audited(site: &Site<'_>, detail: &str) {

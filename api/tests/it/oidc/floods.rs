@@ -8,23 +8,25 @@ use tessera_core::record::Record;
 use super::browser::{ANSWER_FIELD, Browser, PASSWORD_FIELD};
 use super::client::Tokens;
 use super::site::{PASSWORD, Site, run_cases};
+use crate::cases::cases;
 use crate::floods::{CommitMeter, settings};
 use crate::server::Server;
 use crate::test_cluster::records;
 
 const FAILURES_PER_MINUTE: u64 = 4;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn floods_neither_fill_the_log_nor_block_users() {
-    run_cases!(
-        [Server::start_with_settings(settings(FAILURES_PER_MINUTE, FAILURES_PER_MINUTE)).await],
-        anonymous_requests_write_within_the_limit,
-        bad_codes_do_not_block_a_client,
-        a_session_does_not_grow_without_bound,
-        a_password_writes_within_the_limit,
-        guesses_are_throttled,
-        a_burst_of_guesses_is_throttled,
-    );
+cases! {
+    floods_neither_fill_the_log_nor_block_users: run_cases(&[start_with_low_limits().await]);
+    anonymous_requests_write_within_the_limit,
+    bad_codes_do_not_block_a_client,
+    a_session_does_not_grow_without_bound,
+    a_password_writes_within_the_limit,
+    guesses_are_throttled,
+    a_burst_of_guesses_is_throttled,
+}
+
+async fn start_with_low_limits() -> Server {
+    Server::start_with_settings(settings(FAILURES_PER_MINUTE, FAILURES_PER_MINUTE)).await
 }
 
 /// Returns a browser whose address is not exempt from the limits.

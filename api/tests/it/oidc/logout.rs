@@ -4,21 +4,19 @@ use data_encoding::BASE64URL_NOPAD;
 use serde_json::json;
 
 use super::site::{PASSWORD, Site, run_cases};
+use crate::cases::cases;
 use crate::server::Server;
 
 const RETURN: &str = "post_logout_redirect_uri=https://wiki.example.com/cb/bye";
 const CONFIRMATION: &str = "action=\"/oidc/logout";
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_client_can_sign_its_user_out() {
-    run_cases!(
-        [Server::start().await],
-        logout_ends_everything_of_this_browser,
-        logout_during_a_new_sign_in_ends_the_old_session,
-        without_a_matching_hint_the_user_must_confirm,
-        an_invalid_request_neither_redirects_nor_signs_out,
-        another_user_ends_the_previous_session,
-    );
+cases! {
+    a_client_can_sign_its_user_out: run_cases(&[Server::start().await]);
+    logout_ends_everything_of_this_browser,
+    logout_during_a_new_sign_in_ends_the_old_session,
+    without_a_matching_hint_the_user_must_confirm,
+    an_invalid_request_neither_redirects_nor_signs_out,
+    another_user_ends_the_previous_session,
 }
 
 async fn logout_ends_everything_of_this_browser(site: &Site<'_>) {

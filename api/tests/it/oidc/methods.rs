@@ -6,25 +6,23 @@ use tokio::net::TcpListener;
 
 use super::browser::{ANSWER_FIELD, Browser, Form, attribute, encode, parse};
 use super::site::{PASSWORD, Site, hotp, run_cases};
+use crate::cases::cases;
 use crate::json_server::{JsonServer, OK};
 use crate::server::{SEED, Server, TEST_TIMEOUT, TestResponse};
 use crate::userservice::app::{PUBLIC_KEY, sign_text};
 use crate::userservice::authenticator::Authenticator;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn every_method_signs_in() {
-    run_cases!(
-        [Server::with_all_endpoints().await],
-        totp_steps_up_a_session,
-        a_recovery_code_works_once,
-        an_sms_code_works_only_in_its_session,
-        an_email_code_works,
-        a_push_approval_works_only_in_its_session,
-        a_passkey_alone_must_verify_its_user,
-        a_passkey_can_follow_the_password,
-        a_forwarding_token_counts_as_its_target,
-        an_upstream_server_can_check_the_code,
-    );
+cases! {
+    every_method_signs_in: run_cases(&[Server::with_all_endpoints().await]);
+    totp_steps_up_a_session,
+    a_recovery_code_works_once,
+    an_sms_code_works_only_in_its_session,
+    an_email_code_works,
+    a_push_approval_works_only_in_its_session,
+    a_passkey_alone_must_verify_its_user,
+    a_passkey_can_follow_the_password,
+    a_forwarding_token_counts_as_its_target,
+    an_upstream_server_can_check_the_code,
 }
 
 /// Returns the sorted `amr` of the sign-in to the wiki that `reply` completes.

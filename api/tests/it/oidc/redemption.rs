@@ -4,22 +4,20 @@ use http::Request;
 
 use super::client::{Client, Tokens, VERIFIER, userinfo};
 use super::site::{PASSWORD, Site, run_cases};
+use crate::cases::cases;
 use crate::server::{Server, form_request};
 use crate::test_cluster::records;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn codes_are_redeemed_only_by_their_client() {
-    run_cases!(
-        [Server::with_all_endpoints().await],
-        a_client_must_authenticate,
-        malformed_requests_are_rejected,
-        secrets_overlap_during_a_rotation,
-        a_public_client_can_call_from_a_browser,
-        credentials_are_not_interchangeable,
-        a_forged_replay_revokes_nothing,
-        a_client_secret_is_no_application_key,
-        no_secret_is_audited_or_stored,
-    );
+cases! {
+    codes_are_redeemed_only_by_their_client: run_cases(&[Server::with_all_endpoints().await]);
+    a_client_must_authenticate,
+    malformed_requests_are_rejected,
+    secrets_overlap_during_a_rotation,
+    a_public_client_can_call_from_a_browser,
+    credentials_are_not_interchangeable,
+    a_forged_replay_revokes_nothing,
+    a_client_secret_is_no_application_key,
+    no_secret_is_audited_or_stored,
 }
 
 async fn a_client_must_authenticate(site: &Site<'_>) {

@@ -3,22 +3,20 @@
 use super::browser::{ANSWER_FIELD, Browser};
 use super::client::{Client, Tokens, userinfo};
 use super::site::{PASSWORD, Site, run_cases};
+use crate::cases::cases;
 use crate::server::Server;
 use crate::test_cluster::{records, restore_records};
 
-#[tokio::test(flavor = "multi_thread")]
-async fn access_ends_with_its_grounds() {
-    run_cases!(
-        [Server::start().await],
-        revocation_ends_access,
-        policies_stop_new_codes,
-        enabling_a_token_revives_nothing,
-        directory_changes_end_access,
-        a_new_application_of_the_same_name_inherits_nothing,
-        everything_expires,
-        an_outage_uses_nothing_up,
-        guesses_by_a_stranger_end_nothing,
-    );
+cases! {
+    access_ends_with_its_grounds: run_cases(&[Server::start().await]);
+    revocation_ends_access,
+    policies_stop_new_codes,
+    enabling_a_token_revives_nothing,
+    directory_changes_end_access,
+    a_new_application_of_the_same_name_inherits_nothing,
+    everything_expires,
+    an_outage_uses_nothing_up,
+    guesses_by_a_stranger_end_nothing,
 }
 
 /// An access token, an unused code and their session.

@@ -2,20 +2,18 @@
 
 use super::browser::{ANSWER_FIELD, Browser, Form, PASSWORD_FIELD};
 use super::site::{PASSWORD, RESOLVER, Site, run_cases};
+use crate::cases::cases;
 use crate::server::Server;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn only_two_factors_yield_a_code() {
-    run_cases!(
-        [Server::start().await],
-        no_policy_lets_a_password_suffice,
-        both_factors_must_be_right_and_fresh,
-        a_planted_cookie_stays_worthless,
-        self_service_sessions_yield_no_code,
-        the_session_does_not_open_self_service,
-        each_application_checks_its_own_rules,
-        a_sign_in_cannot_be_finished_at_a_stricter_application,
-    );
+cases! {
+    only_two_factors_yield_a_code: run_cases(&[Server::start().await]);
+    no_policy_lets_a_password_suffice,
+    both_factors_must_be_right_and_fresh,
+    a_planted_cookie_stays_worthless,
+    self_service_sessions_yield_no_code,
+    the_session_does_not_open_self_service,
+    each_application_checks_its_own_rules,
+    a_sign_in_cannot_be_finished_at_a_stricter_application,
 }
 
 async fn assert_yields_no_code(site: &Site<'_>, browser: &Browser<'_>, case: &str) {

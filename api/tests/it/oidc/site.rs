@@ -1,10 +1,8 @@
 //! The installation under test: users in a SQLite table, and the application `wiki`.
 
-use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use ring::hmac;
 use serde_json::Value;
@@ -13,6 +11,7 @@ use tessera_core::record::Record;
 
 use super::browser::{Browser, encode};
 use super::client::{Client, Tokens};
+use crate::cases::{Run, failure_of};
 use crate::server::{Admin, Server, TestResponse};
 use crate::test_cluster::{records, restore_records};
 
@@ -139,30 +138,21 @@ impl<'a> Site<'a> {
         }
         restore_records(self.node(), &all).await;
     }
+}
 
-    /// Runs each case on the same records and users, and reports all that fail.
-    pub(crate) async fn run(&self, cases: Vec<(&str, LocalBoxFuture<'_, ()>)>) {
-        // Have the signing keys generated only once.
-        self.node().get("/oidc/jwks").await;
-        let (initial, mut failed) = (records(self.node()).await, Vec::new());
-        for (name, case) in cases {
-            if AssertUnwindSafe(case).catch_unwind().await.is_err() {
-                failed.push(name);
-            }
-            restore_records(self.node(), &initial).await;
-            self.sql(USERS).await;
-            self.counter.store(0, Ordering::Relaxed);
-        }
-        assert!(failed.is_empty(), "{failed:#?}");
+type Case = for<'a> fn(&'a Site<'a>) -> LocalBoxFuture<'a, ()>;
+
+/// Runs each case on the same records and users, and reports all that fail.
+pub(crate) async fn run_cases(nodes: &[Server], _: Run, cases: &[(&str, Case)]) {
+    let site = Box::pin(Site::open(nodes)).await;
+    // Have the signing keys generated only once.
+    site.node().get("/oidc/jwks").await;
+    let (initial, mut failed) = (records(site.node()).await, Vec::new());
+    for (name, case) in cases {
+        failed.extend(failure_of(name, case(&site)).await);
+        restore_records(site.node(), &initial).await;
+        site.sql(USERS).await;
+        site.counter.store(0, Ordering::Relaxed);
     }
+    assert!(failed.is_empty(), "{failed:#?}");
 }
-
-/// Runs cases of the type `async fn(&Site)` on these nodes.
-macro_rules! run_cases {
-    ($nodes:expr, $($case:ident),+ $(,)?) => {{
-        let nodes = $nodes;
-        let site = Box::pin(Site::open(&nodes)).await;
-        site.run(vec![$((stringify!($case), futures::FutureExt::boxed_local($case(&site)))),+]).await;
-    }};
-}
-pub(crate) use run_cases;

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::browser::encode;
 use super::site::{PASSWORD, RESOLVER, Site, run_cases};
+use crate::cases::cases;
 use crate::server::Server;
 use crate::test_cluster::{records, restore_records};
 
@@ -94,14 +95,11 @@ async fn is_not_issued_for_an_id_that_is_the_login(site: &Site<'_>) {
     assert!(site.admin.get("/audit/search?rp=1000").await.text().contains("map userid to a column"));
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_subject_stays_with_its_person() {
-    run_cases!(
-        [Server::start().await],
-        survives_renames_migration_and_restores,
-        does_not_pass_with_an_id_and_a_reassigned_token,
-        returns_after_a_deletion_only_with_an_earlier_token,
-        does_not_pass_with_a_resolvers_name,
-        is_not_issued_for_an_id_that_is_the_login,
-    );
+cases! {
+    a_subject_stays_with_its_person: run_cases(&[Server::start().await]);
+    survives_renames_migration_and_restores,
+    does_not_pass_with_an_id_and_a_reassigned_token,
+    returns_after_a_deletion_only_with_an_earlier_token,
+    does_not_pass_with_a_resolvers_name,
+    is_not_issued_for_an_id_that_is_the_login,
 }
