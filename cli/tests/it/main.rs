@@ -70,6 +70,8 @@ mod token_types;
 mod tokenless_users;
 #[path = "../../../api/tests/it/tools.rs"]
 mod tools;
+#[path = "../../../core/tests/it/config/typed_settings.rs"]
+mod typed_settings;
 mod undo;
 mod unknown_realms;
 mod upstream;

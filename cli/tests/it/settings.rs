@@ -1,15 +1,14 @@
 //! Tests that every way of writing a setting validates it, and what `tessera config set` prints.
 
 use serde_json::{Value, json};
-use tessera_core::settings::{REVIEWED_LEVEL_KEY, TABLE, ValueType};
+use tessera_core::settings::REVIEWED_LEVEL_KEY;
 
 use crate::dev::PASSWORD;
 use crate::dev_cluster::DevCluster;
 use crate::migrate::fixture::Sample;
 use crate::support::{TIMEOUT_ARG, stderr, stdout, tessera};
+use crate::typed_settings::NONSENSE;
 
-/// Not even a regular expression.
-const NONSENSE: &str = "banana(";
 const TOKEN_DEFAULTS: [&str; 5] = [
     "DefaultMaxFailCount",
     "DefaultSyncWindow",
@@ -17,20 +16,6 @@ const TOKEN_DEFAULTS: [&str; 5] = [
     "DefaultOtpLen",
     "DefaultResetFailCount",
 ];
-
-fn typed_keys() -> Vec<&'static str> {
-    let is_text = |value_type| matches!(value_type, ValueType::Text | ValueType::Secret | ValueType::Unused);
-    let rows = TABLE.iter().filter(|spec| !is_text(spec.value_type) && !spec.key.contains('<'));
-    let others = [
-        "HmacChallengeValidityTime",
-        "SMSChallengeValidityTime",
-        "log_level.raft",
-        "prefer_first_resolver.office",
-        "branding.accent",
-    ];
-    // Files and migrations never carry the reviewed level, whatever its value.
-    rows.map(|spec| spec.key).filter(|key| *key != REVIEWED_LEVEL_KEY).chain(others).collect()
-}
 
 /// Signs in, and returns a function that posts a form and returns the reply's body.
 async fn session(url: &str) -> impl AsyncFn(&str, &[(&str, &str)]) -> String {
@@ -59,18 +44,29 @@ async fn session(url: &str) -> impl AsyncFn(&str, &[(&str, &str)]) -> String {
     }
 }
 
+/// `core` tests the rule for every setting.
 #[tokio::test(flavor = "multi_thread")]
-async fn nonsense_is_rejected_for_every_setting_by_every_route() {
+async fn nonsense_is_rejected_by_every_route() {
+    check_every_route(&["DefaultOtpLen", "splitAtSign", "log_level.raft", "branding.accent"]).await;
+}
+
+mod long {
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "long: a thousand requests"]
+    async fn nonsense_is_rejected_for_every_setting_by_every_route() {
+        super::check_every_route(&crate::typed_settings::typed_keys()).await;
+    }
+}
+
+async fn check_every_route(keys: &[&str]) {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "site", 1);
     let api_key = env.run_for_json(&["admin", "api-key", "create", "ci", "--scope", "system"]);
     let (client, post) = (env.client().await, session(&env.urls[0]).await);
     let before = client.config().await.unwrap();
     let old_server = Sample::copy("linotp");
-    let keys = typed_keys();
-    assert!(keys.len() > 90, "{keys:?}");
 
-    for &key in &keys {
+    for &key in keys {
         let rejects = async |path: &str, form: &[(&str, &str)]| {
             let reply: Value = serde_json::from_str(&post(path, form).await).unwrap();
             let message = reply["result"]["error"]["message"].as_str().unwrap_or_default();
@@ -110,7 +106,7 @@ async fn nonsense_is_rejected_for_every_setting_by_every_route() {
     assert_eq!(client.config().await.unwrap(), before);
 
     let mut plan = old_server.read().await;
-    for key in keys {
+    for &key in keys {
         assert!(plan.report.entry(tessera_migrate::report::Kind::Setting, key).is_loss(), "{key}");
         assert!(plan.settings.get(key).is_none_or(|setting| setting.value.expose() != NONSENSE), "{key}");
     }

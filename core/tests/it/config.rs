@@ -6,6 +6,7 @@ mod guests;
 mod history;
 mod masking;
 mod settings;
+mod typed_settings;
 
 use serde_json::{Value, json};
 use tessera_core::configuration::Configuration;

@@ -11,6 +11,7 @@ use tessera_core::record::{Key, Record, SettingV1, SettingValue};
 use tessera_core::secret::Purpose;
 use tessera_core::settings::{Settings, TABLE};
 
+use super::typed_settings::{NONSENSE, typed_keys};
 use super::{apply, cluster, export, roll_back, set, setting};
 use crate::state::TestState;
 
@@ -26,6 +27,32 @@ fn form(entries: &[(&str, &str)]) -> SetConfig {
 fn unreadable(state: &mut TestState) -> Vec<String> {
     let key = |finding| if let Finding::UnreadableSetting { key, .. } = finding { Some(key) } else { None };
     state.run(&CheckConfiguration).unwrap().into_iter().filter_map(key).collect()
+}
+
+#[test]
+fn nonsense_is_rejected_for_every_setting() {
+    let mut state = cluster();
+    let before = export(&mut state);
+    for key in typed_keys() {
+        for name in [key, &format!("linotp.{key}")] {
+            let single = |kind: Option<&str>| SetConfig::Single {
+                key: name.to_owned(),
+                value: Some(NONSENSE.to_owned()),
+                kind: kind.map(str::to_owned),
+                description: None,
+            };
+            for result in [
+                state.run(&single(None)).map(drop),
+                state.run(&single(Some("password"))).map(drop),
+                state.run(&form(&[("A.valid", "1"), (name, NONSENSE)])).map(drop),
+                apply(&mut state, &json!({ "settings": { name: NONSENSE } })).map(drop),
+            ] {
+                let message = result.expect_err(name).to_string();
+                assert!(message.contains(key) && message.contains("expected"), "{name}: {message}");
+            }
+        }
+    }
+    assert_eq!(export(&mut state), before);
 }
 
 #[test]
