@@ -6,11 +6,6 @@ use std::time::Instant;
 
 use crate::dev_cluster::{DevCluster, enroll, for_each_token, serial, try_login};
 
-/// Returns the number of tokens to create: 200, unless overridden by `TESSERA_BACKUP_TOKENS` for benchmarking.
-fn tokens() -> usize {
-    std::env::var("TESSERA_BACKUP_TOKENS").ok().and_then(|text| text.parse().ok()).unwrap_or(200)
-}
-
 /// Runs `work` and prints how long it took.
 #[expect(clippy::print_stdout, reason = "the test prints its measurements")]
 fn timed<T>(description: &str, work: impl FnOnce() -> T) -> T {
@@ -38,8 +33,24 @@ pub(crate) fn empty_cluster(temp: &Path, name: &str, nodes: u16, key_source: &De
 
 #[test]
 fn a_live_backup_restores_into_a_new_cluster() {
+    back_up_and_restore(24);
+}
+
+mod long {
+    /// `TESSERA_BACKUP_TOKENS` sets another size, for measurements.
+    #[test]
+    #[ignore = "long: hundreds of logins"]
+    fn a_backup_of_many_tokens_restores_into_a_new_cluster() {
+        super::back_up_and_restore(
+            std::env::var("TESSERA_BACKUP_TOKENS").map_or(200, |text| text.parse().unwrap()),
+        );
+    }
+}
+
+#[expect(clippy::print_stdout, reason = "the test prints its measurements")]
+fn back_up_and_restore(tokens: usize) {
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let (temp, tokens) = (tempfile::tempdir().unwrap(), tokens());
+    let temp = tempfile::tempdir().unwrap();
     let mut source = DevCluster::start(temp.path(), "source", 3);
     let client = runtime.block_on(source.client());
     runtime.block_on(async {
@@ -102,7 +113,7 @@ fn a_live_backup_restores_into_a_new_cluster() {
     });
     source.stop();
     target.stop();
-    restore_with_advanced_counters(&runtime, temp.path(), &source, &restore);
+    restore_with_advanced_counters(&runtime, temp.path(), &source, tokens, &restore);
 }
 
 fn as_arguments(list: &[String]) -> Vec<&str> {
@@ -114,12 +125,13 @@ fn restore_with_advanced_counters(
     runtime: &tokio::runtime::Runtime,
     temp: &Path,
     source: &DevCluster,
+    tokens: usize,
     restore: &dyn Fn(&str, &[&str]) -> Vec<String>,
 ) {
     let mut advanced = empty_cluster(temp, "careful", 1, source);
     let arguments = restore(&advanced.path("node-1/node.toml"), &["--advance-counters", "2"]);
     let report = advanced.run_for_json(&as_arguments(&arguments));
-    assert_eq!(report["advanced"], tokens());
+    assert_eq!(report["advanced"], tokens);
     advanced.resume();
     runtime.block_on(async {
         let client = advanced.client().await;
