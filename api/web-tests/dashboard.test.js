@@ -9,9 +9,10 @@ import { Administrator } from "./harness/administrator.js";
 import { createContext, openBrowser, openPage, plugInKey } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
 import { Fixtures, PIN } from "./harness/fixtures.js";
+import { ANY_SIZE } from "./harness/size.js";
 import { User } from "./harness/user.js";
 
-const cluster = await Cluster.start();
+const cluster = await Cluster.start(ANY_SIZE);
 const fixtures = new Fixtures(cluster);
 await fixtures.createRealm();
 await fixtures.enrollSamples();

@@ -7,6 +7,7 @@ import { Administrator } from "./harness/administrator.js";
 import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
 import { Fixtures } from "./harness/fixtures.js";
+import { ANY_SIZE } from "./harness/size.js";
 
 const MAX_CLICKS = 2;
 /** The features in LinOTP's client overview, each with the labels to press or a search, and the text to expect. */
@@ -29,7 +30,7 @@ const FEATURES = {
   "programming hardware": [["Import"], ["tessera token program-yubikeys", "program-etokens"]],
 };
 
-const cluster = await Cluster.start();
+const cluster = await Cluster.start(ANY_SIZE);
 const fixtures = new Fixtures(cluster);
 await fixtures.createRealm();
 await fixtures.enrollSamples();

@@ -8,11 +8,12 @@ import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { ADMINISTRATOR, Cluster } from "./harness/cluster.js";
 import { codeAt, seedOf } from "./harness/code.js";
 import { ACCOUNT, BASE, startLdapServer } from "./harness/directory.js";
+import { ANY_SIZE } from "./harness/size.js";
 
 const TOKENS = 500;
 const USERS = [["alice", "Alice", "Adams"], ["bob", "Bob", "Brown"], ["carla", "Carla", "Cruz"]];
 
-const cluster = await Cluster.start();
+const cluster = await Cluster.start(ANY_SIZE);
 const directory = await startLdapServer(cluster.dir, USERS.map(([login, first, last]) => ({ login, first, last })));
 const browser = await openBrowser(cluster);
 after(async () => {

@@ -7,8 +7,9 @@ import { Administrator } from "./harness/administrator.js";
 import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
 import { Fixtures, PIN, REALM } from "./harness/fixtures.js";
+import { ANY_SIZE } from "./harness/size.js";
 
-const cluster = await Cluster.start();
+const cluster = await Cluster.start(ANY_SIZE);
 const site = cluster.nodes[0].http;
 const fixtures = new Fixtures(cluster);
 await fixtures.createRealm(1);

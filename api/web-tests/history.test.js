@@ -7,8 +7,9 @@ import { Administrator } from "./harness/administrator.js";
 import { createContext, openBrowser, openPage } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
+import { ANY_SIZE } from "./harness/size.js";
 
-const cluster = await Cluster.start();
+const cluster = await Cluster.start(ANY_SIZE);
 const history = `${cluster.nodes[0].http}/manage/history`;
 const browser = await openBrowser(cluster);
 const context = await createContext(browser, { cookies: cluster.cookies });

@@ -7,6 +7,7 @@ import { Administrator } from "./harness/administrator.js";
 import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { startCloudDirectory } from "./harness/cloud-directory.js";
 import { ADMINISTRATOR, Cluster } from "./harness/cluster.js";
+import { ANY_SIZE } from "./harness/size.js";
 
 const SECRET = "secret-of-the-resolver";
 const user = { id: "u1", userName: "anna@example.com", userPrincipalName: "anna@example.com", accountEnabled: true };
@@ -14,7 +15,7 @@ const user = { id: "u1", userName: "anna@example.com", userPrincipalName: "anna@
 const server = await startCloudDirectory({ users: [user], secret: SECRET });
 const address = `http://127.0.0.1:${server.address().port}`;
 
-const cluster = await Cluster.start();
+const cluster = await Cluster.start(ANY_SIZE);
 const browser = await openBrowser(cluster);
 after(async () => {
   await browser.close();

@@ -9,11 +9,12 @@ import { Cluster } from "./harness/cluster.js";
 import { codeNow } from "./harness/code.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
 import { Fixtures, PIN, REALM } from "./harness/fixtures.js";
+import { ANY_SIZE } from "./harness/size.js";
 import { RIGHTS, User } from "./harness/user.js";
 
 const USERS = ["alice", "bob", "carla", "david"];
 
-const cluster = await Cluster.start();
+const cluster = await Cluster.start(ANY_SIZE);
 const fixtures = new Fixtures(cluster);
 await fixtures.createRealm();
 // Inspecting pages is slow, and neither the second factor nor a challenge may expire in the meantime.
@@ -80,7 +81,7 @@ describe("portal pages pass accessibility and layout checks", { concurrency: DEV
       const context = await createContext(browser, { locale, hasTouch, viewport: { width: widths[0], height } });
       if (locale === "en") await context.addInitScript(axe);
       const { page, errors } = await openPage(context);
-      await walk(new User(page, cluster.nodes[number % 3].http), USERS[number], number, async (name) => {
+      await walk(new User(page, cluster.nodes[number % cluster.nodes.length].http), USERS[number], number, async (name) => {
         errors.push(...(await inspect(page, `portal-${name}`, device)).map((issue) => `${name}: ${issue}`));
       });
       assert.deepEqual(errors, []);

@@ -9,10 +9,11 @@ import { Cluster } from "./harness/cluster.js";
 import { codeAt } from "./harness/code.js";
 import { Fixtures, PASSWORD, PIN, REALM } from "./harness/fixtures.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
+import { ANY_SIZE } from "./harness/size.js";
 
 const [HOME, ATTACKER] = ["198.51.100.7", "203.0.113.66"];
 
-const cluster = await Cluster.start();
+const cluster = await Cluster.start(ANY_SIZE);
 const fixtures = new Fixtures(cluster);
 await fixtures.createRealm();
 const browser = await openBrowser(cluster);

@@ -8,11 +8,12 @@ import { Cluster } from "./harness/cluster.js";
 import { ACCOUNT, BASE, startLdapServer } from "./harness/directory.js";
 import { Fixtures, REALM } from "./harness/fixtures.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
+import { ANY_SIZE } from "./harness/size.js";
 import { User } from "./harness/user.js";
 
 const GROUP = "cn=owners,dc=corp,dc=example";
 
-const cluster = await Cluster.start();
+const cluster = await Cluster.start(ANY_SIZE);
 const site = cluster.nodes[0].http;
 const fixtures = new Fixtures(cluster);
 await fixtures.createRealm();

@@ -13,7 +13,8 @@ import { startMailServer } from "./harness/mailbox.js";
 import { IS_FULL_SIZE } from "./harness/size.js";
 import { User } from "./harness/user.js";
 
-const USER_COUNT = IS_FULL_SIZE ? 5000 : 1000;
+const USER_COUNT = IS_FULL_SIZE ? 5000 : 300;
+const SENT_BEFORE_FAILURE = IS_FULL_SIZE ? 500 : 150;
 const TOTAL = USER_COUNT.toLocaleString("en");
 const USERS = Array.from({ length: USER_COUNT }, (_, number) => ({ login: `u${1000 + number}`, first: "Nico", last: `Name${number}` }));
 const HELP_DESK = { login: "helen", password: "helen-password" };
@@ -116,9 +117,9 @@ async function inviteEveryone() {
   await admin.press(`Invite all \\(${TOTAL}\\)`);
   await admin.fill("Emails per minute", "60000");
   // The stalled mail server keeps the job from finishing before the leader is dead.
-  mail.stallAfter(500);
+  mail.stallAfter(SENT_BEFORE_FAILURE);
   await admin.press(`Send ${TOTAL} invitations`);
-  await waitForEmails(500);
+  await waitForEmails(SENT_BEFORE_FAILURE);
   await balancer.killBetweenRequests(cluster, await cluster.leader());
   mail.resume();
   await waitForEmails(USERS.length);
@@ -143,7 +144,7 @@ async function enrollThreeUsers() {
   const { page } = await openPage(await createContext(browser));
   const user = new User(page, balancer.address);
   const anyNode = { http: balancer.address };
-  for (const { login } of [USERS[0], USERS[500], USERS.at(-1)]) {
+  for (const { login } of [USERS[0], USERS[SENT_BEFORE_FAILURE], USERS.at(-1)]) {
     const [link] = links.get(login);
     await page.goto(link);
     await user.press("Get started");

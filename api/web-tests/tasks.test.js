@@ -10,6 +10,7 @@ import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
 import { codeNow, fromBase32 } from "./harness/code.js";
 import { Fixtures, PIN, REALM } from "./harness/fixtures.js";
+import { IS_FULL_SIZE } from "./harness/size.js";
 
 /**
  * Each task has a click budget. `given` sets up a fresh user, `run` performs the administrator's steps, and `then`
@@ -172,7 +173,7 @@ const TASKS = [
 ];
 const MODES = {
   "with the mouse": {},
-  "with the keyboard alone": { keyboardOnly: true },
+  ...(IS_FULL_SIZE && { "with the keyboard alone": { keyboardOnly: true } }),
   "without scripts": { javaScriptEnabled: false },
 };
 

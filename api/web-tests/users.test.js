@@ -11,6 +11,7 @@ import { createContext, openBrowser, openPage } from "./harness/browser.js";
 import { Cluster, waitUntil } from "./harness/cluster.js";
 import { ACCOUNT, BASE, startLdapServer } from "./harness/directory.js";
 import { startMailbox } from "./harness/mailbox.js";
+import { ANY_SIZE } from "./harness/size.js";
 
 const LINK = /http:\S+\/selfservice\/link\S+/;
 const USERS = [
@@ -27,7 +28,7 @@ const group = (name, members) =>
 // The two groups contain each other.
 const GROUPS = [group("Sales", ["uid=jm", "cn=VPN"]), group("VPN", ["uid=alice", "uid=not valid", "cn=Sales"])];
 
-const cluster = await Cluster.start();
+const cluster = await Cluster.start(ANY_SIZE);
 const site = cluster.nodes[0].http;
 const directory = await startLdapServer(cluster.dir, USERS, { extraEntries: GROUPS });
 const mailbox = await startMailbox(cluster);

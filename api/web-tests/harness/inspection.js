@@ -6,10 +6,11 @@ import { join } from "node:path";
 
 import { IS_FULL_SIZE } from "./size.js";
 
-export const DEVICES = ["en", "de"].flatMap((locale) => [
-  { locale, height: 900, widths: [1440] },
-  { locale, height: 844, widths: [390, 320], hasTouch: true },
-]);
+const shots = process.env.TESSERA_SHOTS;
+const desktop = (locale) => ({ locale, height: 900, widths: [1440] });
+const phone = (locale) => ({ locale, height: 844, widths: [390, 320], hasTouch: true });
+/** German has the longer words, so a German phone is the hardest layout. */
+export const DEVICES = [desktop("en"), ...(IS_FULL_SIZE || shots ? [phone("en"), desktop("de")] : []), phone("de")];
 const RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22a", "wcag22aa", "best-practice"];
 /**
  * The only rules that depend on the colour scheme. German pages differ only in their text, so they are checked for
@@ -17,7 +18,6 @@ const RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22a", "wcag22aa"
  */
 const COLOUR_RULES = ["color-contrast", "link-in-text-block"];
 export const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-const shots = process.env.TESSERA_SHOTS;
 
 /** Returns the violations of the given axe rules. */
 async function violations(page, runOnly) {
@@ -67,11 +67,10 @@ async function largeTextOverflow(page) {
   });
 }
 
-/** Returns the colour schemes to check, each with its axe rules. axe is slow, so by default a phone gets only one run. */
-function schemesFor({ widths, locale, hasTouch }, width) {
-  const [light, dark] = locale === "en" ? [RULES, COLOUR_RULES] : [[], []];
-  if (IS_FULL_SIZE || shots || !hasTouch) return { light, dark };
-  return { light: width === Math.min(...widths) ? light : [] };
+/** Returns the colour schemes to check, each with its axe rules. */
+function schemesFor(locale) {
+  if (locale === "en") return { light: RULES, dark: COLOUR_RULES };
+  return IS_FULL_SIZE || shots ? { light: [], dark: [] } : { light: [] };
 }
 
 /** Checks the page at each of the device's widths. */
@@ -82,7 +81,7 @@ export async function inspect(page, name, device) {
   for (const width of widths) {
     await page.setViewportSize({ width, height });
     found.push(...(await page.evaluate(findOverlaps)));
-    for (const [colorScheme, rules] of Object.entries(schemesFor(device, width))) {
+    for (const [colorScheme, rules] of Object.entries(schemesFor(locale))) {
       await page.emulateMedia({ colorScheme });
       found.push(...(await findIssues(page, rules)).map((issue) => `${width} ${colorScheme}: ${issue}`));
       if (shots) await page.screenshot({ path: join(shots, `${name}-${width}-${colorScheme}-${locale}.png`), fullPage: true });
