@@ -9,12 +9,11 @@ import { Administrator } from "./harness/administrator.js";
 import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { Cluster, TIMEOUT_MS } from "./harness/cluster.js";
 import { Fixtures } from "./harness/fixtures.js";
-import { ANY_SIZE } from "./harness/size.js";
 
 /** More than fit on one page. */
 const TOKENS = 40;
 
-const cluster = await Cluster.start(ANY_SIZE);
+const cluster = await Cluster.start();
 const fixtures = new Fixtures(cluster);
 await fixtures.createRealm();
 for (let number = 10; number < 10 + TOKENS; number++) await fixtures.enroll("hmac", `STOCK${number}`, "");
