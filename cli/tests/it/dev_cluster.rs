@@ -26,6 +26,8 @@ pub(crate) struct DevCluster {
     home: PathBuf,
     options: Vec<String>,
     dev: Option<Dev>,
+    /// Whether commands share one session. Hashing the password costs ten times as much as most of them.
+    has_session: bool,
 }
 
 impl DevCluster {
@@ -43,8 +45,10 @@ impl DevCluster {
         options.push("--no-demo".to_owned());
         let urls = (http..http + nodes).map(|port| format!("http://127.0.0.1:{port}")).collect();
         let home = temp.join(format!("{name}-home"));
-        let mut env = Self { directory: temp.join(name), urls, home, options, dev: None };
+        let mut env = Self { directory: temp.join(name), urls, home, options, dev: None, has_session: false };
         env.resume();
+        env.run_ok(&["login"]);
+        env.has_session = true;
         env
     }
 
@@ -54,12 +58,12 @@ impl DevCluster {
         let mut dev = Dev::start(&self.directory, &options);
         dev.wait_until_ready();
         self.dev = Some(dev);
-        // All commands share this session, because hashing the password costs ten times as much as most of them.
-        self.run_ok(&["login", "--user", "admin", "--password", PASSWORD]);
     }
 
     pub(crate) fn stop(&mut self) {
         self.dev.take().unwrap().stop();
+        // A restore or recovery of the stopped nodes ends it.
+        self.has_session = false;
     }
 
     /// The cluster's latest term, which changes with every election.
@@ -103,7 +107,9 @@ impl DevCluster {
 
     pub(crate) fn output(&self, arguments: &[&str]) -> std::process::Output {
         let urls = self.urls.join(",");
-        run(&[arguments, &["--url", &urls]].concat(), &self.home)
+        let password: &[&str] =
+            if self.has_session { &[] } else { &["--user", "admin", "--password", PASSWORD] };
+        run(&[arguments, &["--url", &urls], password].concat(), &self.home)
     }
 
     /// Returns a logged-in client for all nodes.
