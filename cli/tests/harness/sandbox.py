@@ -4,6 +4,7 @@ Tests can therefore use fixed ports, mount over system files and change the proc
 process outlives its file, and files can run side by side. Fixtures are shared within a file at most.
 """
 
+import contextlib
 import ctypes
 import itertools
 import os
@@ -111,4 +112,8 @@ def pytest_runtestloop(session: pytest.Session) -> bool | None:
                 del running[sandbox]
         if session.shouldfail:
             raise session.Failed(session.shouldfail)
+    # The CPU time of the sandboxes counts as that of this run only once they are reaped.
+    with contextlib.suppress(ChildProcessError):
+        while True:
+            os.wait()
     return True
