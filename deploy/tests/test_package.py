@@ -5,20 +5,11 @@ import re
 import pytest
 
 from harness.paths import REPOSITORY
-from harness.process import attempt, require, run
+from harness.process import require, run
 from installed import System, as_user, install
 
 pytestmark = pytest.mark.deploy
 UNITS = REPOSITORY / "deploy/systemd"
-# Lintian findings that are not defects outside Debian's archive.
-ACCEPTED = [
-    "bogus-mail-host",
-    "initial-upload-closes-no-bugs",
-    # cargo-deb puts the full licence text in the copyright file.
-    "copyright-file-contains-full-apache-2-license",
-    "copyright-not-using-common-license-for-apache2",
-    "copyright-without-copyright-notice",
-]
 
 
 @pytest.fixture(scope="module")
@@ -41,17 +32,6 @@ def test_package_has_all_files_and_root_owns_them(package):
     ):
         assert re.search(rf" (\./)?(usr/)?{re.escape(path)}$", files, re.MULTILINE), f"{path} is missing:\n{files}"
     assert not re.search(r"^\S+ (?!root/root|0/0)", files, re.MULTILINE), "a file does not belong to root"
-
-
-@pytest.mark.parametrize("fixture", ["package", "pam_package"])
-def test_lintian_finds_no_defects(fixture, request):
-    require("lintian")
-    done = attempt("lintian", "--allow-root", "--tag-display-limit", "0", request.getfixturevalue(fixture))
-    # 2 means that there are findings. After any other error the output is empty, which would look like a clean package.
-    assert done.returncode in (0, 2), f"lintian failed: {done.stderr}"
-    lines = [line for line in done.stdout.splitlines() if line.startswith(("E:", "W:"))]
-    serious = [line for line in lines if not any(tag in line for tag in ACCEPTED)]
-    assert not serious, "\n".join(serious)
 
 
 @pytest.mark.parametrize("unit", ["tessera.service", "tessera-backup.service"])

@@ -15,39 +15,55 @@ use crate::timeline::Outcome;
 /// Number of tokens tested concurrently, with three requests each.
 const CONCURRENCY: usize = 16;
 
-/// Runs with 1,000 HOTP and 50 TOTP tokens.
-pub async fn run() -> Result<ScenarioReport> {
+const TOTP_TOKENS: usize = 50;
+
+pub async fn run(hotp_tokens: usize) -> Result<ScenarioReport> {
     let options = Options { wan_timing: true, ..Options::default() };
-    scenario::run_with("concurrent_replay", 3, &options, scenario).await
+    scenario::run_with("concurrent_replay", 3, &options, async |cluster, rng, summary| {
+        scenario(cluster, rng, summary, hotp_tokens).await
+    })
+    .await
 }
 
-async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
+async fn scenario(
+    cluster: &mut Cluster,
+    rng: &mut SeededRng,
+    summary: &mut ScenarioReport,
+    hotp_tokens: usize,
+) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
-    let hotp = Token::generate_batch("HOTP", 1_000, TokenKind::Hotp, rng);
-    let totp = Token::generate_batch("TOTP", 50, TokenKind::Totp, rng);
+    let hotp = Token::generate_batch("HOTP", hotp_tokens, TokenKind::Hotp, rng);
+    let totp = Token::generate_batch("TOTP", TOTP_TOKENS, TokenKind::Totp, rng);
+    let tokens = hotp_tokens + TOTP_TOKENS;
     let started = cluster.timeline().now();
     load::enroll_all(&node_clients, &hotp).await?;
     load::enroll_all(&node_clients, &totp).await?;
-    summary
-        .add("enrollment of 1050 tokens", format!("{} ms", (cluster.timeline().now() - started).as_millis()));
+    summary.add(
+        &format!("enrollment of {tokens} tokens"),
+        format!("{} ms", (cluster.timeline().now() - started).as_millis()),
+    );
 
     let started = cluster.timeline().now();
     let counter = rng.between(0, 9);
     check_accepted_once(&node_clients, &hotp, |_| counter).await?;
-    summary.add("3000 logins", format!("{} ms", (cluster.timeline().now() - started).as_millis()));
+    summary.add(
+        &format!("{} logins", 3 * hotp_tokens),
+        format!("{} ms", (cluster.timeline().now() - started).as_millis()),
+    );
     check_accepted_once(&node_clients, &totp, |_| oracle::time_step()).await?;
 
     let record = cluster.timeline().record();
     summary.set_outcomes(&record);
     invariant::check_timeline(&record)?;
     ensure!(
-        record.count(&Outcome::Accepted) == 1_050,
-        "expected 1050 accepted logins, got {}",
+        record.count(&Outcome::Accepted) == tokens,
+        "expected {tokens} accepted logins, got {}",
         record.count(&Outcome::Accepted)
     );
     ensure!(
-        record.count(&Outcome::Rejected) == 2_100,
-        "expected 2100 rejected logins, got {}",
+        record.count(&Outcome::Rejected) == 2 * tokens,
+        "expected {} rejected logins, got {}",
+        2 * tokens,
         record.count(&Outcome::Rejected)
     );
 

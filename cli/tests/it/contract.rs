@@ -1,6 +1,6 @@
 //! Checks the API against `/openapi.json`, using `schemathesis` to generate requests and validate the responses.
 //!
-//! It fails on a 5xx, and on a status, type or shape that is not described. By default, it sends five seeded requests
+//! It fails on a 5xx, and on a status, type or shape that is not described. By default, it sends a few seeded requests
 //! for each operation. Set `TESSERA_CONTRACT_SEED` to change the seed, or `TESSERA_CONTRACT_SECONDS` to run all its
 //! phases for a given duration, as `./test soak` does.
 //!
@@ -14,8 +14,6 @@ use crate::support::stdout;
 use crate::tools::{python, require_program};
 
 const SEED: &str = "1";
-/// Number of requests to generate per operation.
-const EXAMPLE_COUNT: &str = "5";
 /// No reply may be a 5xx, or have an undocumented status, type or shape.
 const CHECKS: &str =
     "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance";
@@ -38,6 +36,18 @@ const SCOPES: [&str; 10] = [
 #[test]
 #[ignore = "servers: needs schemathesis"]
 fn replies_match_the_openapi_schema() {
+    check_replies(2);
+}
+
+mod long {
+    #[test]
+    #[ignore = "long: more generated requests"]
+    fn replies_to_more_requests_match_the_openapi_schema() {
+        super::check_replies(5);
+    }
+}
+
+fn check_replies(requests_per_operation: u32) {
     require_program("schemathesis", &["--version"]);
     let directory = tempfile::tempdir().unwrap();
     let (dev, http) = Dev::serve(&directory.path().join("dev"), &[], &[]);
@@ -57,7 +67,8 @@ fn replies_match_the_openapi_schema() {
     let seed = std::env::var("TESSERA_CONTRACT_SEED").unwrap_or_else(|_| SEED.to_owned());
     let seconds = std::env::var("TESSERA_CONTRACT_SECONDS").ok();
     // Skip the `coverage` phase, which sends an unbounded number of requests and takes minutes.
-    let default_args = vec!["--phases", "fuzzing", "--max-examples", EXAMPLE_COUNT];
+    let count = requests_per_operation.to_string();
+    let default_args = vec!["--phases", "fuzzing", "--max-examples", &count];
     let limit_args = seconds.as_deref().map_or(default_args, |seconds| vec!["--max-time", seconds]);
     let output = Command::new("schemathesis")
         .current_dir(directory.path())

@@ -82,12 +82,14 @@ fn every_plugin_flow_works_side_by_side_with_privacyidea() {
 
 #[test]
 #[ignore = "servers: needs the old server, oathtool, radclient and Python with cryptography"]
-fn every_plugin_flow_works_side_by_side_with_privacyidea_3_10() {
-    run_side_by_side("privacyidea-3.10");
-}
-
-#[test]
-#[ignore = "servers: needs the old server, oathtool, radclient and Python with cryptography"]
 fn every_plugin_flow_works_side_by_side_with_edumfa() {
     run_side_by_side("edumfa");
+}
+
+mod long {
+    #[test]
+    #[ignore = "long: an older version of the same server"]
+    fn every_plugin_flow_works_side_by_side_with_privacyidea_3_10() {
+        super::run_side_by_side("privacyidea-3.10");
+    }
 }
