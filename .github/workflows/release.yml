@@ -11,6 +11,10 @@ jobs:
   tests:
     uses: ./.github/workflows/tests.yml
 
+  long:
+    uses: ./.github/workflows/tier.yml
+    with: { tier: long }
+
   advisories:
     uses: ./.github/workflows/tier.yml
     with: { tier: advisories }
@@ -51,7 +55,7 @@ jobs:
           if-no-files-found: error
 
   draft:
-    needs: [tests, advisories, build]
+    needs: [tests, long, advisories, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
