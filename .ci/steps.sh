@@ -43,6 +43,7 @@ in_background() {
 join_background() {
     local status=0
     printf '\nwaiting for the steps that run in the background\n'
+    echo "the steps in the background" >"$SCRATCH/main.step"
     tail --lines +1 --follow --sleep-interval 0.2 --pid "$background" "$SCRATCH/background.log"
     wait "$background" || status=$?
     background=
