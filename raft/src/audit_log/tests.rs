@@ -455,18 +455,41 @@ fn only_the_pinned_row_can_be_fetched_after_a_gap() {
     assert_eq!(audit_log.reader().status().contiguous_up_to, 30);
 }
 
+/// Returns the segment of sled's file that was written last.
+fn newest_segment(file: &[u8]) -> &[u8] {
+    const SEGMENT_BYTES: usize = 512 * 1024;
+    // The header has a checksum, and then the masked position in sled's log. That of a free segment is zeroed.
+    let position = |segment: &&[u8]| i64::from_le_bytes(segment[4..12].try_into().unwrap()) ^ i64::MAX;
+    file.chunks(SEGMENT_BYTES).filter(|segment| position(segment) != i64::MAX).max_by_key(position).unwrap()
+}
+
+/// Returns a directory with a database in which `text` is corrupt, but which sled still opens.
+fn database_with_corrupt_page(all: &[ChainedRow], text: &[u8]) -> tempfile::TempDir {
+    for _ in 0..20 {
+        let (dir, audit_log) = audit_log_with_rows(0);
+        let path = dir.path().join("history");
+        all.chunks(500).for_each(|rows| audit_log.insert_verified(rows.to_vec()).unwrap());
+        drop(audit_log);
+        // sled checks what was written since it was last opened, and its newest segment.
+        drop(AuditLog::open(&path).unwrap());
+        let mut bytes = fs::read(path.join("db")).unwrap();
+        // Its cleaner sometimes moves an old page there.
+        if newest_segment(&bytes).windows(text.len()).any(|window| window == text) {
+            continue;
+        }
+        let copies: Vec<_> = (0..bytes.len()).filter(|at| bytes[*at..].starts_with(text)).collect();
+        copies.into_iter().for_each(|at| bytes[at] ^= 1);
+        fs::write(path.join("db"), bytes).unwrap();
+        return dir;
+    }
+    panic!("the text is always in the newest segment");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn corrupt_page_is_noticed_and_costs_only_its_own_rows() {
-    let (dir, audit_log) = audit_log_with_rows(0);
-    let (path, all) = (dir.path().join("history"), rows(20_000));
-    all.chunks(500).for_each(|rows| audit_log.insert_verified(rows.to_vec()).unwrap());
-    drop(audit_log);
-    // sled checks only what was written since it was last opened.
-    drop(AuditLog::open(&path).unwrap());
-    let mut bytes = fs::read(path.join("db")).unwrap();
-    let copies: Vec<_> = (0..bytes.len()).filter(|at| bytes[*at..].starts_with(b"row 5000")).collect();
-    copies.into_iter().for_each(|at| bytes[at] ^= 1);
-    fs::write(path.join("db"), bytes).unwrap();
+    let all = rows(20_000);
+    let dir = database_with_corrupt_page(&all, b"row 5000");
+    let path = dir.path().join("history");
 
     let audit_log = Arc::new(AuditLog::open(&path).unwrap());
     let reader = audit_log.reader();
