@@ -73,12 +73,13 @@ pub(super) async fn an_export_is_chained_and_signed(server: &Server) {
     let signed = check(&lines, key).unwrap();
     assert!(signed > sealed, "the export signs the row of /audit/key too");
 
+    let enrollment = lines.iter().rposition(|line| line["row"]["Audit"]["action"] == "admin/init").unwrap();
     let mut tampered = lines.clone();
-    tampered[5]["row"]["Audit"]["user"] = json!("mallory");
-    let number = tampered[5]["number"].as_u64().unwrap();
+    tampered[enrollment]["row"]["Audit"]["user"] = json!("mallory");
+    let number = tampered[enrollment]["number"].as_u64().unwrap();
     assert_eq!(check(&tampered, key), Err(ExportVerifyError::Changed(number)));
     let mut missing = lines.clone();
-    missing.remove(5);
+    missing.remove(enrollment);
     assert_eq!(check(&missing, key), Err(ExportVerifyError::Missing(number)));
     let later = admin.get(&format!("/audit/trail?from={sealed}")).await.text();
     let first: Value = serde_json::from_str(later.lines().next().unwrap()).unwrap();
