@@ -63,7 +63,7 @@ pub struct Options {
     /// Keeps the default 5 s commit timeout. If false, the maximum is used to avoid 503s on slow machines.
     pub use_default_commit_timeout: bool,
     /// Uses the `wan` timing profile, since `lan` causes spurious elections on a busy machine. Enabled in scenarios
-    /// that need a stable leader and in those run by `./test`.
+    /// that need a stable leader.
     pub wan_timing: bool,
     /// If set, the nodes initially run this binary instead of the one under test.
     pub initial_program: Option<PathBuf>,

@@ -75,7 +75,7 @@ async fn a_thousand_simultaneous_guesses_count_as_a_thousand_while_the_owner_log
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "servers: a second burst is too slow for the base tier"]
+#[ignore = "servers: a second burst is too slow for the cluster tier"]
 async fn simultaneous_spraying_is_blocked_once_after_exactly_twenty_users() {
     let cluster = Arc::new(TestCluster::start_with_long_timeouts().await);
     let admin = set_up(&cluster.servers[0]).await;
