@@ -135,7 +135,7 @@ def level_4(release):
 
 def has_newest_level(release):
     status = release.status()
-    return all(node["supported_level"] == status["format_level"] for node in status["nodes"])
+    return all(node["level"] == status["format_level"] for node in status["nodes"])
 
 
 def upgrade_from(release, name):
