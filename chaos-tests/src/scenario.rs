@@ -9,6 +9,7 @@ pub mod failover_time;
 pub mod frozen_follower;
 pub mod full_disk;
 pub mod group_commit;
+pub mod hiccups;
 pub mod idempotent_retries;
 pub mod injected_defects;
 pub mod killed_while_writing;

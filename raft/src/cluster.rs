@@ -295,6 +295,12 @@ impl Store {
         }
     }
 
+    /// Returns true if this node's log writes, or as the leader a quorum's, are slow enough to hold up requests.
+    #[must_use]
+    pub fn has_slow_disk(&self) -> bool {
+        self.inner.health.has_slow_disk()
+    }
+
     /// Queries every member for its status.
     pub fn cluster_status(&self) -> BoxFuture<'_, Vec<NodeStatus>> {
         // Boxed, so that calling crates do not compile the transport again.

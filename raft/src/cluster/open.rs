@@ -233,7 +233,13 @@ fn start_tasks(context: &Arc<NodeContext>) {
         jitter: Box::new(election::jitter),
     };
     spawn_critical(raft, driver.run());
-    let watchdog = election::pause_unfit_leader(raft.clone(), peers.clone(), health.clone(), config.timing);
+    let watchdog = election::pause_unfit_leader(
+        raft.clone(),
+        peers.clone(),
+        context.timers.clone(),
+        health.clone(),
+        config.timing,
+    );
     spawn_critical(raft, watchdog);
     background_tasks::start(context);
 }

@@ -6,13 +6,15 @@
 //!
 //! A log write in progress means that the node is following a leader or voting. The election timeout therefore starts
 //! only when that write ends, plus an allowance for the peer's disk latency.
+//!
+//! Timeouts are counted in ticks, so time in which this process did not run is not held against its peers.
 
 #[cfg(test)]
 mod simulation;
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -21,8 +23,9 @@ use openraft::ServerState;
 use openraft::errors::RaftError;
 use openraft::raft::{VoteRequest, VoteResponse};
 use tessera_core::state::StateRead;
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
+use crate::concurrency::mutex::locked;
 use crate::config::Timing;
 use crate::format::type_config::{LogId, Membership, NodeId, TypeConfig};
 use crate::replica::cluster_time::Clock;
@@ -33,6 +36,11 @@ use crate::transport::client::{Peers, PreVoteTransport};
 
 /// Random delay added to the election timeout to avoid split votes.
 const JITTER_MS: std::ops::Range<u64> = 40..200;
+/// Each election in this period, after the first, doubles the election timeout.
+const BACKOFF_PERIOD: Duration = Duration::from_secs(10);
+const DOUBLINGS_MAX: usize = 2;
+/// A quarantined node waits this many timeouts, so that it campaigns only if no other node can win.
+const QUARANTINE_TIMEOUTS: u32 = 4;
 /// How long a node expects a handover to take.
 const HANDOVER_TIME: Duration = Duration::from_secs(1);
 /// Extra time allowed for a leadership transfer, on top of the time it takes for the leader's lease to expire.
@@ -51,6 +59,8 @@ pub(crate) struct ElectionTimers {
     election_ms: AtomicU64,
     handover_ms: AtomicU64,
     last_vote_ms: AtomicU64,
+    /// The latest terms that began with a timeout, and when this node learned of them.
+    contested_terms: Mutex<VecDeque<(u64, Instant)>>,
 }
 
 impl ElectionTimers {
@@ -63,6 +73,7 @@ impl ElectionTimers {
             election_ms: never(),
             handover_ms: never(),
             last_vote_ms: never(),
+            contested_terms: Mutex::default(),
         }
     }
 
@@ -83,6 +94,23 @@ impl ElectionTimers {
     /// Records that some node started an election, which implies that a quorum has lost contact with the leader.
     pub(crate) fn record_election(&self) {
         self.record(&self.election_ms, Instant::now());
+    }
+
+    fn record_contested_term(&self, term: u64) {
+        let mut terms = locked(&self.contested_terms);
+        if terms.back().is_none_or(|(latest, _)| *latest < term) {
+            terms.push_back((term, Instant::now()));
+        }
+        if terms.len() > DOUBLINGS_MAX + 1 {
+            terms.pop_front();
+        }
+    }
+
+    /// Returns the factor for the election timeout. Repeated elections mean that it is too short for this host.
+    fn backoff(&self) -> u32 {
+        let recent =
+            locked(&self.contested_terms).iter().filter(|(_, at)| at.elapsed() < BACKOFF_PERIOD).count();
+        1 << recent.saturating_sub(1)
     }
 
     /// Records that a leader with a quorum has asked another node to take over.
@@ -141,7 +169,8 @@ pub(crate) fn is_quorum(members: &Membership, granted: &BTreeSet<NodeId>) -> boo
 /// and Practice", 4.1). Removed nodes still cannot disrupt the cluster, because this function also checks for recent
 /// leader contact and an up-to-date log.
 pub(crate) fn would_vote(raft: &Raft, timers: &ElectionTimers, health: &Health, last: Option<LogId>) -> bool {
-    server_metrics(raft).state != ServerState::Leader
+    // A leader that cannot reach its followers may still be reachable, and be needed for a quorum.
+    (server_metrics(raft).state != ServerState::Leader || health.has_lost_quorum())
         && timers.leader_timed_out(health.election_timeout())
         && health.disk().busy_until() <= Some(Instant::now())
         && last_log_id(raft) <= last
@@ -156,6 +185,9 @@ pub(crate) async fn handle_vote(
 ) -> Result<VoteResponse<TypeConfig>, RaftError<TypeConfig>> {
     // Record the election first, because a slow disk may delay the vote.
     timers.record_election();
+    if request.leadership_transfer_from.is_none() {
+        timers.record_contested_term(request.vote.leader_id.term);
+    }
     let current = server_metrics(raft).vote;
     if timers.leader_timed_out(Duration::from_millis(timing.election_max_ms)) {
         // This ends openraft's long lease (see `config.rs`). Terms and logs are compared as usual.
@@ -184,40 +216,26 @@ pub(crate) struct ElectionDriver<V> {
 
 impl<V: PreVoteTransport> ElectionDriver<V> {
     pub(crate) async fn run(self) {
-        let mut not_before = Instant::now();
         let is_sole_voter = self.is_sole_voter().await;
-        // The timeout is re-read on every iteration because it adapts to the measured round trip.
         let (mut full_timeout, mut extra) =
             if is_sole_voter { (false, Duration::ZERO) } else { (true, (self.jitter)()) };
         loop {
-            let quiet_since = self.timers.last_event().max(not_before);
-            let election_max = self.health.election_timeout();
-            let wait = if full_timeout { election_max + extra } else { extra };
-            let due =
-                self.health.disk().busy_until().map_or(quiet_since, |busy| busy.max(quiet_since)) + wait;
-            if due > Instant::now() {
-                sleep_until(due).await;
-                continue;
-            }
+            self.wait_for_silence(full_timeout, extra).await;
             let metrics = server_metrics(&self.raft);
-            // Leaders, learners, and removed or quarantined nodes just check again later.
-            not_before = Instant::now();
             (full_timeout, extra) = (true, (self.jitter)());
             let members = metrics.membership_config.membership();
-            if metrics.state == ServerState::Leader
-                || !members.voter_ids().any(|id| id == self.node)
-                || self.health.is_quarantined()
-            {
+            // Leaders, learners and removed nodes just check again later.
+            if metrics.state == ServerState::Leader || !members.voter_ids().any(|id| id == self.node) {
                 continue;
             }
             if !self.run_pre_vote(members).await {
                 // Pre-votes are cheap, so retry soon.
-                full_timeout = false;
+                full_timeout = self.health.is_quarantined();
                 continue;
             }
             tracing::info!(node = self.node, "election timeout expired; starting an election");
             self.timers.record_election();
-            not_before = Instant::now();
+            self.timers.record_contested_term(metrics.vote.leader_id.term + 1);
             // Prepare the cluster clock before the election, because the first batch may be created before the other
             // tasks notice that this node has become the leader.
             let state = StateRead::time(&*self.published_state.state());
@@ -225,6 +243,26 @@ impl<V: PreVoteTransport> ElectionDriver<V> {
             if self.raft.trigger().elect(false).await.is_err() {
                 return;
             }
+        }
+    }
+
+    /// Waits until this node has run for `extra`, and optionally the election timeout, without leader contact.
+    async fn wait_for_silence(&self, full_timeout: bool, extra: Duration) {
+        let (started, tick) = (Instant::now(), Duration::from_millis(self.timing.heartbeat_ms));
+        let mut silence = Duration::ZERO;
+        loop {
+            let busy_until = self.health.disk().busy_until().unwrap_or(started);
+            silence = silence.min(self.timers.last_event().max(busy_until).max(started).elapsed());
+            // The timeout is read again at each tick, because it adapts to the round trip and to elections.
+            let factor =
+                self.timers.backoff() * if self.health.is_quarantined() { QUARANTINE_TIMEOUTS } else { 1 };
+            let limit = if full_timeout { self.health.election_timeout() * factor + extra } else { extra };
+            if silence >= limit {
+                return;
+            }
+            let step = tick.min(limit - silence);
+            sleep(step).await;
+            silence += step;
         }
     }
 
@@ -259,16 +297,28 @@ impl<V: PreVoteTransport> ElectionDriver<V> {
 ///
 /// If requests reach the followers but responses are lost, heartbeats would stop the followers from electing a leader
 /// that can commit. The leader therefore goes quiet long enough for an election, then tries again.
-pub(crate) async fn pause_unfit_leader(raft: Raft, peers: Arc<Peers>, health: Arc<Health>, timing: Timing) {
-    let probe_window = Duration::from_millis(timing.election_min_ms);
+pub(crate) async fn pause_unfit_leader(
+    raft: Raft,
+    peers: Arc<Peers>,
+    timers: Arc<ElectionTimers>,
+    health: Arc<Health>,
+    timing: Timing,
+) {
+    let (tick, probe_window) =
+        (Duration::from_millis(timing.heartbeat_ms), Duration::from_millis(timing.election_min_ms));
     let (mut logged, mut probe_until) = (false, Instant::now());
+    let (mut writing, mut unacknowledged) = (Duration::ZERO, Duration::ZERO);
     while is_running(&raft) {
-        sleep(Duration::from_millis(timing.heartbeat_ms)).await;
-        let disk = health.disk();
-        let is_stalled =
-            health.is_leader() && disk.current_write_duration() > probe_window + disk.timeout_allowance();
+        sleep(tick).await;
+        writing = health.disk().current_write_duration().min(writing + tick);
+        unacknowledged = if health.is_leader() {
+            health.time_since_quorum_ack().min(unacknowledged + tick)
+        } else {
+            Duration::ZERO
+        };
+        let is_stalled = health.is_leader() && writing >= health.stall_limit();
         peers.set_paused(is_stalled);
-        if is_stalled || !health.has_lost_quorum() {
+        if is_stalled || unacknowledged <= health.quorum_timeout() {
             logged = false;
         } else if Instant::now() > probe_until {
             if !std::mem::replace(&mut logged, true) {
@@ -277,8 +327,12 @@ pub(crate) async fn pause_unfit_leader(raft: Raft, peers: Arc<Peers>, health: Ar
                 );
             }
             peers.set_paused(true);
-            sleep(health.followers_election_timeout() + probe_window + Duration::from_millis(JITTER_MS.end))
-                .await;
+            sleep(
+                health.followers_election_timeout() * timers.backoff()
+                    + probe_window
+                    + Duration::from_millis(JITTER_MS.end),
+            )
+            .await;
             peers.set_paused(false);
             probe_until = Instant::now() + probe_window;
         }
@@ -336,6 +390,18 @@ mod tests {
         timers.record(&timers.last_vote_ms, start + limit * 2);
         assert!(timers.leader_timed_out_at(start + limit * 2, limit), "a vote is not leader contact");
         assert_eq!(timers.last_event(), start + limit * 2, "a vote resets the election timer");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn repeated_elections_double_the_timeout_for_a_while() {
+        let timers = ElectionTimers::new();
+        let factors = [1, 1, 2, 3, 4].map(|term| {
+            timers.record_contested_term(term);
+            timers.backoff()
+        });
+        assert_eq!(factors, [1, 1, 2, 4, 4]);
+        sleep(BACKOFF_PERIOD).await;
+        assert_eq!(timers.backoff(), 1);
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Takes this node out of service when its state differs from that of a majority.
 //!
-//! A quarantined node commits nothing, serves no linearizable read, sends no snapshot and does not lead. It still
-//! stores the log and votes, because neither depends on its state.
+//! A quarantined node commits nothing, serves no linearizable read and sends no snapshot. It still stores the log and
+//! votes, because neither depends on its state. If it alone has the newest entry, it wins the election and hands over.
 //!
 //! Matching digests do not end a quarantine: a later write can hide the difference without removing its cause.
 
@@ -44,7 +44,7 @@ pub(crate) async fn run(context: Arc<NodeContext>) {
         "this node is quarantined because its state differed from the majority's; it serves no requests until it is \
          replaced; see \"Diverged nodes\" in docs/operations/troubleshooting.md"
     );
-    // Keep watching, because an election that had already started may still make this node the leader.
+    // Keep watching, because an election may still make this node the leader.
     loop {
         if !is_marked {
             let dir = context.config.data_dir.clone();

@@ -19,6 +19,9 @@ use crate::replica::round_trip::{self, RoundTrip};
 use crate::replica::state_machine::PublishedState;
 use crate::storage::wal::{DiskActivity, WalMetrics, latency_allowance};
 
+/// A log write normally takes a few milliseconds.
+const SLOW_WRITE: Duration = Duration::from_millis(250);
+
 /// Tracks whether this node can serve requests.
 #[derive(Debug)]
 pub(crate) struct Health {
@@ -268,9 +271,19 @@ impl Health {
         timeout * 2 + self.disk().timeout_allowance()
     }
 
+    pub(crate) const fn stall_limit(&self) -> Duration {
+        self.stall_limit
+    }
+
     /// Returns true if a log write has been in progress for too long.
     pub(crate) fn is_stalled(&self) -> bool {
         self.wal.activity.current_write_duration() >= self.stall_limit
+    }
+
+    pub(crate) fn has_slow_disk(&self) -> bool {
+        let quorum = self.quorum_bound(|contact| contact.sync_time).filter(|_| self.is_leader());
+        let own = self.disk().current_write_duration().max(self.disk().last_write_duration());
+        own.max(quorum.unwrap_or_default()) >= SLOW_WRITE
     }
 
     /// Returns how many entries this node has yet to apply, including committed ones that it has not received.

@@ -17,8 +17,8 @@ use tessera_raft::snapshot::{SnapshotDir, SnapshotReader};
 use tokio::time::Instant;
 
 use crate::support::{
-    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, commit_each, counter, set, short_log_policy,
-    usage_key, wait_all_reachable, wait_until,
+    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, barrier_with_retry, commit_each, commit_with_retry,
+    counter, set, short_log_policy, usage_key, use_quick_elections, wait_all_reachable, wait_until,
 };
 
 /// ID of the records section in a snapshot file.
@@ -177,6 +177,22 @@ async fn outvoted_leader_stops_serving_and_leading_also_after_a_restart() {
     let leader = nodes.get(nodes.leader().await);
     assert!(leader.transfer_leadership(victim).await.is_err());
     assert_ne!(nodes.leader().await, victim);
+}
+
+#[tokio::test]
+async fn a_quarantined_node_with_the_newest_entry_passes_it_on() {
+    let mut nodes = TestCluster::bootstrap(3, use_quick_elections).await;
+    let quarantined = nodes.kill_follower().await;
+    fs::write(nodes.data_dir(quarantined).join("quarantined"), "").unwrap();
+    nodes.start(quarantined).await;
+    let leader = nodes.leader().await;
+    let behind = (1..=3).find(|id| ![leader, quarantined].contains(id)).unwrap();
+    nodes.kill(behind).await;
+    commit_with_retry(&nodes.get(leader), &set("t", 1)).await;
+    nodes.kill(leader).await;
+    let store = nodes.start(behind).await;
+    wait_until("the healthy node leads", || store.status().leader == Some(behind)).await;
+    assert_eq!(counter(&*barrier_with_retry(&store).await, "t"), 1);
 }
 
 #[tokio::test]

@@ -285,6 +285,41 @@ async fn a_follower_votes_against_a_live_leader_only_in_a_transfer() {
     }
 }
 
+/// All timers fire at once after the clock jumps, as they do when a virtual machine resumes.
+#[tokio::test(start_paused = true)]
+async fn a_pause_of_all_nodes_causes_no_election_but_a_crash_does() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = Cluster::new(1, dir.path()).await;
+    let (leader, raft) = cluster.leader(&NODES.into()).unwrap();
+    let vote = server_metrics(&raft).vote;
+    for millis in [500, 800, 2000, 60_000].repeat(5) {
+        sleep(Duration::from_secs(1) + cluster.network.random_delay(0..100)).await;
+        tokio::time::advance(Duration::from_millis(millis)).await;
+    }
+    sleep(Duration::from_secs(1)).await;
+    assert_eq!(server_metrics(&raft).vote, vote);
+    cluster.crash(leader).await;
+    // The timeout, the jitter, and the pre-vote's round trip.
+    sleep(Duration::from_millis(Timing::default().election_max_ms + JITTER_MS.end + 30)).await;
+    let mut survivors = (1..=3).filter_map(|id| cluster.network.running_node(id));
+    assert!(survivors.any(|node| server_metrics(&node.raft).vote.leader_id.term > vote.leader_id.term));
+    assert!(cluster.can_commit(&NODES.into()).await);
+}
+
+/// The simulation reports no contacts to `Health`, so every leader counts as having lost its quorum.
+#[tokio::test(start_paused = true)]
+async fn a_leader_without_a_quorum_grants_a_pre_vote() {
+    let dir = tempfile::tempdir().unwrap();
+    let cluster = Cluster::new(1, dir.path()).await;
+    sleep(ELECTION_TIMEOUT).await;
+    let node = cluster.network.running_node(cluster.leader(&NODES.into()).unwrap().0).unwrap();
+    let grants = || would_vote(&node.raft, &node.timers, &node.health, last_log_id(&node.raft));
+    node.health.watch_metrics(node.raft.watch_server());
+    assert!(grants());
+    (1..=3).for_each(|id| node.health.record_vote_from(id));
+    assert!(!grants());
+}
+
 proptest! {
     #[test]
     fn a_connected_majority_always_elects_a_leader(
