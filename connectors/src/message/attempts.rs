@@ -28,8 +28,7 @@ pub struct DeliveryAttempts<'a> {
 impl<'a> DeliveryAttempts<'a> {
     pub(super) fn new(messenger: &'a Messenger, message: &'a OutgoingMessage) -> Self {
         let providers = &message.providers;
-        // As in LinOTP, an SMS fails at once if all its providers are blocked. Blocked providers of other types are
-        // skipped only if there is an alternative.
+        // A single provider has no alternative. Failures of SMS providers are always tracked, for the metric.
         let backoff = messenger.backoff.get(&message.channel).filter(|backoff| {
             message.channel == Channel::Sms
                 || (providers.len() > 1
@@ -39,7 +38,9 @@ impl<'a> DeliveryAttempts<'a> {
         let next = backoff
             .unwrap_or(&Backoff::default())
             .with_state(Instant::now(), |state, now| failover.begin(state, now));
-        Self { messenger, message, backoff, failover, next }
+        let mut attempts = Self { messenger, message, backoff, failover, next };
+        attempts.fall_back_to_blocked();
+        attempts
     }
 
     /// Returns the provider whose turn it is, or `None` if the delivery has ended.

@@ -196,3 +196,15 @@ async fn blocked_voice_providers_are_a_last_resort_and_do_not_affect_sms() {
     assert_eq!(send(&node, CLASSES[2], &[&down, &gateway.url]).await, Ok(()));
     assert_eq!(node.status().blocked_servers, 1);
 }
+
+#[tokio::test]
+async fn the_first_message_after_a_gateway_returns_is_sent() {
+    let _clock = Clock::stop();
+    let (node, down) = (node(), unreachable_url());
+    let gateway = Gateway::start(vec![reply("200 OK", "")]).await;
+    for providers in [1, 2] {
+        assert!(send(&node, CLASSES[0], &vec![down.as_str(); providers]).await.is_err());
+        assert_eq!(node.status().blocked_servers, providers as u64);
+        assert_eq!(send(&node, CLASSES[0], &vec![gateway.url.as_str(); providers]).await, Ok(()));
+    }
+}
