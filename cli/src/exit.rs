@@ -1,5 +1,7 @@
 //! Exit codes, which scripts can rely on.
 
+use std::sync::{Mutex, PoisonError};
+
 use tessera_client::{ClientError, ErrorKind};
 
 #[cfg(test)]
@@ -80,6 +82,13 @@ pub(crate) fn code(error: &anyhow::Error) -> u8 {
     }
 }
 
+/// The cause that a node last gave for a 503. The client's error has no room for it.
+static LAST_CAUSE: Mutex<Option<String>> = Mutex::new(None);
+
+pub(crate) fn remember_cause(cause: &str) {
+    *LAST_CAUSE.lock().unwrap_or_else(PoisonError::into_inner) = Some(cause.to_owned());
+}
+
 /// Formats an error and its causes on one line.
 pub(crate) fn explain_error(error: &anyhow::Error) -> String {
     let mut text = String::new();
@@ -100,6 +109,11 @@ pub(crate) fn explain_error(error: &anyhow::Error) -> String {
         .any(|cause| matches!(cause.downcast_ref::<ClientError>(), Some(ClientError::Connect { .. })));
     if is_own_connection && text.contains("UnknownIssuer") {
         text.push_str("; specify the servers' CA certificate with --ca FILE");
+    }
+    if matches!(error.downcast_ref(), Some(ClientError::Status { code: 503 }))
+        && let Some(cause) = &*LAST_CAUSE.lock().unwrap_or_else(PoisonError::into_inner)
+    {
+        text = format!("{text} (cause: {cause})");
     }
     if let Some(hint) = error.downcast_ref().and_then(hint) {
         text.push_str(hint);

@@ -150,6 +150,14 @@ impl ClientBuilder {
         self
     }
 
+    /// Calls `handler` with the cause, such as `no_quorum`, whenever a node could not serve a request. Another node may
+    /// still serve it.
+    #[must_use]
+    pub fn on_unserved(mut self, handler: fn(&str)) -> Self {
+        self.reporting.on_unserved = Some(handler);
+        self
+    }
+
     /// Builds the client without connecting.
     ///
     /// Proxy environment variables are ignored and redirects are not followed, so OTPs go to the given URLs and nowhere

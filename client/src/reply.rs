@@ -9,6 +9,8 @@ use crate::error::ClientError;
 use crate::error_kind::ErrorKind;
 use crate::lenient;
 
+/// The header that names the cause if a node could not serve a request, such as `no_quorum`.
+pub const CAUSE_HEADER: &str = "tessera-error-cause";
 /// How a server that is too old to send `detail.reason` asks for an OTP.
 const LEGACY_OTP_REQUEST: &str = "The OTP of your token is needed, too: parameter otp";
 
@@ -17,6 +19,7 @@ const LEGACY_OTP_REQUEST: &str = "The OTP of your token is needed, too: paramete
 pub(crate) struct Reporting {
     pub(crate) detailed_errors: bool,
     pub(crate) on_warning: Option<fn(&str)>,
+    pub(crate) on_unserved: Option<fn(&str)>,
 }
 
 impl Reporting {
@@ -173,6 +176,10 @@ impl Reply {
 pub(crate) fn check_status(raw: &RawReply) -> Result<(), ClientError> {
     if raw.status == 200 {
         return Ok(());
+    }
+    let cause = raw.headers.get(CAUSE_HEADER).and_then(|cause| cause.to_str().ok());
+    if let Some((on_unserved, cause)) = raw.reporting.on_unserved.zip(cause) {
+        on_unserved(cause);
     }
     let Envelope { result, detail } = serde_json::from_slice(&raw.body).unwrap_or_default();
     let error = result.and_then(|result| result.error);

@@ -6,6 +6,7 @@ use reqwest::header::HeaderMap;
 
 pub use crate::builder::{APPLICATION_KEY_HEADER, application_key, base_url};
 use crate::error::ClientError;
+pub use crate::reply::CAUSE_HEADER;
 use crate::reply::{RawReply, Reply, Reporting};
 pub use crate::tls::config_without_host_name_check;
 use crate::validate::{self, CheckRequest, TransactionStatus, Verdict};

@@ -1,8 +1,7 @@
-//! Temporarily skips servers that have failed. Wraps [`tessera_core::time::backoff`], using this node's clock.
+//! Temporarily passes over message providers that have failed. Wraps [`tessera_core::time::backoff`], using this node's
+//! clock.
 //!
-//! A server may be reachable from one node but not from another, so this state is not replicated.
-//!
-//! Skipping a failed server keeps other requests from waiting for its timeout.
+//! A provider may be reachable from one node but not from another, so this state is not replicated.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -10,7 +9,7 @@ use std::time::{Duration, Instant};
 use tessera_core::time::UnixMillis;
 use tessera_core::time::backoff::Backoff as Rule;
 
-/// Tracks failures of external servers by address.
+/// Tracks failures of providers by name.
 #[derive(Debug)]
 pub(crate) struct Backoff {
     /// Time is measured from this instant, so changes to the system clock have no effect.
@@ -42,18 +41,8 @@ impl Backoff {
         self.with_state(now, |state, now| state.count(now))
     }
 
-    /// Returns true if the last request to the server failed, however long ago.
-    pub(crate) fn has_failed(&self, server: &str) -> bool {
-        self.with_state(self.started, |state, _| state.has_failed(server))
-    }
-
     pub(crate) fn record_success(&self, server: &str) {
         self.with_state(self.started, |state, _| state.record_success(server));
-    }
-
-    /// Records a failure and returns how long the server is blocked.
-    pub(crate) fn record_failure(&self, server: &str, now: Instant) -> Duration {
-        self.with_state(now, |state, now| duration_between(now, state.record_failure(server, now)))
     }
 }
 
@@ -64,6 +53,12 @@ const fn duration_between(now: UnixMillis, until: UnixMillis) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    impl Backoff {
+        fn record_failure(&self, server: &str, now: Instant) -> Duration {
+            self.with_state(now, |state, now| duration_between(now, state.record_failure(server, now)))
+        }
+    }
 
     #[test]
     fn backoff_grows_with_consecutive_failures() {
@@ -85,9 +80,7 @@ mod tests {
         backoff.record_failure("a", now);
         let later = now + Duration::from_secs(20);
         assert_eq!(backoff.record_failure("a", later), Duration::from_secs(40));
-        assert!(backoff.has_failed("a"));
         backoff.record_success("a");
-        assert!(!backoff.has_failed("a"));
         assert_eq!(backoff.remaining_block_time("a", later), None);
         assert_eq!(backoff.record_failure("a", later), Duration::from_secs(60));
     }

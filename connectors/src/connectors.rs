@@ -1,36 +1,35 @@
 //! Dispatches each [`Question`] from the core to the connector that can answer it.
 
+mod passwords;
+
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-use data_encoding::HEXLOWER;
 use futures::future::BoxFuture;
-use sha2::{Digest as _, Sha256};
 use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::message::OutgoingMessage;
 use tessera_core::record::ResolverKind;
 use tessera_core::resolver::failure::ResolverFailure;
 use tessera_core::resolver::resolver_name::ResolverRef;
-use tessera_core::secret::{Keyring, SecretText};
+use tessera_core::secret::Keyring;
 use tessera_core::user::group::VisibleGroups;
 use tessera_core::user::{UserEntry, UserId};
-use tokio::sync::Semaphore;
 
-use crate::admin_password;
-use crate::backoff::Backoff;
+use crate::admission::{Bottleneck, Sender, Ticket, TurnedAway};
+use crate::directory_gates::{CallKind, DirectoryGates};
 use crate::error::error_chain;
-use crate::foreign_hash::ForeignHasher;
+use crate::hasher::{Hasher, HasherError};
 use crate::message::Messenger;
 use crate::message::attempts::DeliveryAttempts;
 use crate::message::error::DeliveryError;
 use crate::message::last_delivery::LastDeliveries;
-use crate::password::PasswordVerdict;
 use crate::password_health::PasswordHealth;
+use crate::resolver::failed_servers::FailedServers;
 use crate::resolver::{
     Definition, Entra, HttpResolver, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver,
-    ResolverError, Scim, SqlResolver, UserIdResolver,
+    ResolverError, ResolverFuture, Scim, SqlResolver, UserIdResolver,
 };
 use crate::resolver_cache::{PendingLoad, ResolverCache};
 use crate::roster_cache::RosterCache;
@@ -43,8 +42,8 @@ use crate::user_cache::{LookupKey, UserCache};
 /// The passwd resolver parameter that holds the file's content when it is stored in the cluster.
 const CONTENT_PARAMETER: &str = "content";
 
-/// Limit on concurrent admin password hashes. Each needs 19 MiB of memory.
-const MAX_CONCURRENT_HASHES: usize = 4;
+/// How long the node's own questions wait for a hash.
+const BACKGROUND_WAIT: Duration = Duration::from_secs(60);
 
 /// The node's connections to the outside world.
 pub struct Connectors {
@@ -53,9 +52,9 @@ pub struct Connectors {
     users: UserCache,
     rosters: RosterCache,
     password_health: PasswordHealth,
-    backoff: Arc<Backoff>,
-    hash_permits: Semaphore,
-    foreign_hasher: ForeignHasher,
+    failed_servers: Arc<FailedServers>,
+    directories: DirectoryGates,
+    hasher: Hasher,
     yubico: YubicoServers,
     forward: ForwardServers,
     messenger: Messenger,
@@ -64,7 +63,7 @@ pub struct Connectors {
 /// This node's view of external servers and files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConnectorStatus {
-    /// Number of servers that are temporarily blocked after failures.
+    /// Number of servers that have failed recently, and are tried last.
     pub blocked_servers: u64,
     /// Name and file fingerprint of each passwd resolver in use.
     pub passwd_file_fingerprints: Vec<(String, u64)>,
@@ -87,9 +86,9 @@ impl Connectors {
             users: UserCache::default(),
             rosters: RosterCache::default(),
             password_health: PasswordHealth::default(),
-            backoff: Arc::default(),
-            hash_permits: Semaphore::new(MAX_CONCURRENT_HASHES),
-            foreign_hasher: ForeignHasher::new(),
+            failed_servers: Arc::default(),
+            directories: DirectoryGates::default(),
+            hasher: Hasher::new(),
             yubico: YubicoServers::default(),
             forward: ForwardServers::default(),
             messenger: Messenger::new(root_dir.clone(), None),
@@ -103,44 +102,70 @@ impl Connectors {
         Self { messenger: Messenger::new(self.root_dir.clone(), dir), ..self }
     }
 
+    /// Like [`Self::answer_with`], for a question that no client is waiting for.
+    pub async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
+        let ticket = Ticket::new(Sender::Node, tokio::time::Instant::now() + BACKGROUND_WAIT).in_bulk();
+        let answer = self.answer_with(&ticket, question, keyring).await;
+        answer.unwrap_or_else(|bottleneck| Answer::Unavailable(bottleneck.to_string()))
+    }
+
     /// Answers a question. Failures become [`Answer::ResolverFailed`] or [`Answer::Unavailable`] with a message for
     /// administrators. `keyring` decrypts the secrets in resolver definitions.
     ///
     /// Must be called within a tokio runtime.
-    pub async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
+    ///
+    /// # Errors
+    /// Fails if the ticket expires in a queue, or if a crowded directory gives no answer.
+    pub async fn answer_with(
+        &self,
+        ticket: &Ticket,
+        question: &Question,
+        keyring: &Keyring,
+    ) -> Result<Answer, Bottleneck> {
         // Fast paths for the questions of an ordinary login. The future for the others is tens of KB in size, so it is
         // boxed.
         let result = if let Question::UserByLogin { resolver, login } = question {
-            self.user_by_login(resolver, login, keyring).await
+            self.by_login(ticket, resolver, login, keyring).await
         } else if let Question::CheckPassword { resolver, user_id, password } = question {
-            self.check_password(resolver, user_id, password, keyring).await
+            self.check_password(ticket, resolver, user_id, password, keyring).await
         } else {
-            self.answer_boxed(question, keyring).await
+            self.answer_boxed(ticket, question, keyring).await
         };
-        result.unwrap_or_else(|error| {
-            if let ConnectorError::Resolver(failure) = &error {
-                return Answer::ResolverFailed(ResolverFailure::new(
-                    failure.failure_cause().clone(),
-                    error_chain(&error),
-                ));
-            }
-            Answer::Unavailable(error_chain(&error))
+        result.or_else(|error| match &error {
+            ConnectorError::Busy(bottleneck) => Err(*bottleneck),
+            ConnectorError::Resolver(failure) => Ok(Answer::ResolverFailed(ResolverFailure::new(
+                failure.failure_cause().clone(),
+                error_chain(&error),
+            ))),
+            ConnectorError::Signature(_)
+            | ConnectorError::Hash(_)
+            | ConnectorError::Key(_)
+            | ConnectorError::Yubico(_)
+            | ConnectorError::Forward(_)
+            | ConnectorError::Interrupted(_) => Ok(Answer::Unavailable(error_chain(&error))),
         })
     }
 
     fn answer_boxed<'a>(
         &'a self,
+        ticket: &'a Ticket,
         question: &'a Question,
         keyring: &'a Keyring,
     ) -> BoxFuture<'a, Result<Answer, ConnectorError>> {
-        Box::pin(self.try_answer(question, keyring))
+        Box::pin(self.try_answer(ticket, question, keyring))
+    }
+
+    /// Returns true if the resolver's latest lookups have all timed out.
+    #[must_use]
+    pub fn is_down(&self, resolver: &ResolverRef) -> bool {
+        self.directories.is_down(resolver)
     }
 
     /// Returns the last known status of external servers and files, without contacting them.
     #[must_use]
     pub fn status(&self) -> ConnectorStatus {
         let now = Instant::now();
-        let blocked = self.backoff.count(now)
+        let blocked = self.failed_servers.count()
             + self.messenger.blocked_provider_count(now)
             + self.forward.down_count(now)
             + self.yubico.down_count(now);
@@ -170,23 +195,28 @@ impl Connectors {
         self.messenger.attempts(message)
     }
 
-    async fn try_answer(&self, question: &Question, keyring: &Keyring) -> Result<Answer, ConnectorError> {
+    async fn try_answer(
+        &self,
+        ticket: &Ticket,
+        question: &Question,
+        keyring: &Keyring,
+    ) -> Result<Answer, ConnectorError> {
         Ok(match question {
-            Question::UserByLogin { resolver, login } => self.user_by_login(resolver, login, keyring).await?,
+            Question::UserByLogin { resolver, login } => {
+                self.by_login(ticket, resolver, login, keyring).await?
+            }
             Question::UserById { resolver, user_id } => {
-                Answer::User(self.user_by_id(resolver, user_id, keyring).await?)
+                Answer::User(self.user_by_id(ticket, resolver, user_id, keyring).await?)
             }
             Question::CheckPassword { resolver, user_id, password } => {
-                self.check_password(resolver, user_id, password, keyring).await?
+                self.check_password(ticket, resolver, user_id, password, keyring).await?
             }
             Question::PasswordCheckHealth { resolver } => self.password_health.answer(&resolver.spec),
             Question::PasswordFingerprint { resolver, user_id } => {
-                let version = self.resolver(resolver, keyring).await?.password_version(user_id).await?;
-                // Return only a digest, so that the password hash itself never leaves this process.
-                Answer::Hash(SecretText::new(HEXLOWER.encode(&Sha256::digest(version.expose()))))
+                self.fingerprint(ticket, resolver, user_id, keyring).await?
             }
             Question::InspectPasswordHash { resolver, user_id } => {
-                Answer::HashInspected(self.resolver(resolver, keyring).await?.hash_problem(user_id).await?)
+                self.inspect_hash(ticket, resolver, user_id, keyring).await?
             }
             Question::SearchUsers { resolver, terms } => {
                 search_answer(self.resolver(resolver, keyring).await?.search_partial(terms).await?)
@@ -195,13 +225,15 @@ impl Connectors {
                 self.rosters.get(resolver, self.resolver(resolver, keyring).await?, *freshness).await
             }
             Question::UserGroups { resolver, user_id } => {
-                groups_answer(self.resolver(resolver, keyring).await?.user_groups(user_id).await?)
+                self.user_groups(ticket, resolver, user_id, keyring).await?
             }
             Question::GroupIsReadable { resolver, id } => {
-                Answer::Verdict(self.resolver(resolver, keyring).await?.can_read_group(id).await?)
+                let opened = self.resolver(resolver, keyring).await?;
+                Answer::Verdict(self.look_up(ticket, resolver, || opened.can_read_group(id)).await?)
             }
             Question::GroupIsHidden { resolver, group, gap } => {
-                Answer::Verdict(self.resolver(resolver, keyring).await?.hides_group(group, *gap).await?)
+                let opened = self.resolver(resolver, keyring).await?;
+                Answer::Verdict(self.look_up(ticket, resolver, || opened.hides_group(group, *gap)).await?)
             }
             Question::LoadResolver { resolver } => {
                 // The definition might never be stored, so the resolver is not cached.
@@ -211,21 +243,17 @@ impl Connectors {
             Question::TestResolver { resolver } => {
                 Answer::ResolverTested(self.resolver(resolver, keyring).await?.test().await?)
             }
-            Question::TestProvider { channel, provider, content } => {
-                let test = self.messenger.test(*channel, provider, content.as_deref(), keyring);
-                Answer::ProviderTested(test.await)
-            }
+            Question::TestProvider { channel, provider, content } => Answer::ProviderTested(
+                self.messenger.test(*channel, provider, content.as_deref(), keyring).await,
+            ),
             Question::VerifyPasswordHash { hash, password } => {
-                let (hash, password) = (hash.clone(), password.clone());
-                Answer::Verdict(self.run_hashing(move || admin_password::verify(&hash, &password)).await?)
+                self.verify_admin(ticket, hash, password).await?
             }
             Question::VerifyForeignHash { hash, password } => {
-                self.foreign_hasher.answer(hash, password).await
+                self.verify_foreign(ticket, hash, password).await?
             }
-            Question::HashPassword { password } => self.hash_password(password.clone()).await?,
-            Question::GenerateSigningKey => {
-                Answer::SigningKey(self.run_hashing(rsa_key::generate_base64).await??)
-            }
+            Question::HashPassword { password } => self.hash_admin(ticket, password.clone()).await?,
+            Question::GenerateSigningKey => self.generate_key(ticket).await?,
             Question::ValidateYubico { urls, client_id, secret, otp } => {
                 let reply = self.yubico.verify(urls, client_id, secret, otp).await?;
                 Answer::Yubico { nonce: reply.nonce, body: reply.body }
@@ -244,29 +272,33 @@ impl Connectors {
         })
     }
 
-    async fn hash_password(&self, password: SecretText) -> Result<Answer, ConnectorError> {
-        Ok(Answer::Hash(self.run_hashing(move || admin_password::hash(&password)).await??))
-    }
-
-    async fn check_password(
+    async fn user_groups(
         &self,
+        ticket: &Ticket,
         resolver: &ResolverRef,
         id: &UserId,
-        password: &SecretText,
         keyring: &Keyring,
     ) -> Result<Answer, ConnectorError> {
-        // Reject overlong passwords here. An LDAP server would take longer to reject them, and the delay would reveal
-        // that the user exists.
-        if password.expose().len() > crate::password::PASSWORD_BYTES_MAX {
-            return Ok(Answer::Verdict(false));
-        }
-        let verdict = self.resolver(resolver, keyring).await?.check_password(id, password).await;
-        self.password_health.record(&resolver.spec, verdict.is_ok());
-        Ok(password_answer(verdict?))
+        let opened = self.resolver(resolver, keyring).await?;
+        Ok(groups_answer(self.look_up(ticket, resolver, || opened.user_groups(id)).await?))
     }
 
-    async fn user_by_login(
+    async fn generate_key(&self, ticket: &Ticket) -> Result<Answer, ConnectorError> {
+        Ok(Answer::SigningKey(self.hash(ticket, rsa_key::generate_base64).await??))
+    }
+
+    async fn look_up<'a, T>(
         &self,
+        ticket: &Ticket,
+        resolver: &ResolverRef,
+        call: impl FnOnce() -> ResolverFuture<'a, T>,
+    ) -> Result<T, ConnectorError> {
+        Ok(self.directories.call(resolver, CallKind::Lookup, ticket, call).await??)
+    }
+
+    async fn by_login(
+        &self,
+        ticket: &Ticket,
         resolver: &ResolverRef,
         login: &str,
         keyring: &Keyring,
@@ -275,7 +307,8 @@ impl Connectors {
         if let Some(user) = self.users.get(resolver, &key, Instant::now()) {
             return Ok(Answer::User(Some(user)));
         }
-        let mut users = self.resolver(resolver, keyring).await?.find_by_login(login).await?;
+        let opened = self.resolver(resolver, keyring).await?;
+        let mut users = self.look_up(ticket, resolver, || opened.find_by_login(login)).await?;
         let unique_user = users.first().filter(|_| users.len() == 1);
         self.users.put(resolver, key, unique_user, Instant::now());
         Ok(if users.len() > 1 { Answer::Users(users) } else { Answer::User(users.pop()) })
@@ -283,6 +316,7 @@ impl Connectors {
 
     async fn user_by_id(
         &self,
+        ticket: &Ticket,
         resolver: &ResolverRef,
         id: &UserId,
         keyring: &Keyring,
@@ -291,7 +325,8 @@ impl Connectors {
         if let Some(user) = self.users.get(resolver, &key, Instant::now()) {
             return Ok(Some(user));
         }
-        let user = self.resolver(resolver, keyring).await?.find_by_uid(id).await?;
+        let opened = self.resolver(resolver, keyring).await?;
+        let user = self.look_up(ticket, resolver, || opened.find_by_uid(id)).await?;
         self.users.put(resolver, key, user.as_ref(), Instant::now());
         Ok(user)
     }
@@ -388,32 +423,23 @@ impl Connectors {
                 };
                 Arc::new(pending.finish(&requested.definition, read).await??)
             }
-            ResolverKind::Ldap => Arc::new(LdapResolver::new(&definition, Arc::clone(&self.backoff)).await?),
+            ResolverKind::Ldap => {
+                Arc::new(LdapResolver::new(&definition, Arc::clone(&self.failed_servers)).await?)
+            }
             ResolverKind::Scim => Arc::new(HttpResolver::open(&definition, Scim::new).await?),
             ResolverKind::Entra => Arc::new(HttpResolver::open(&definition, Entra::new).await?),
             ResolverKind::Sql if requested.definition.readonly => {
                 Arc::new(ManagedResolver::new(&definition)?)
             }
             ResolverKind::Sql => {
-                let resolver = SqlResolver::new(&definition, &self.root_dir, Arc::clone(&self.backoff))?;
+                let resolver =
+                    SqlResolver::new(&definition, &self.root_dir, Arc::clone(&self.failed_servers))?;
                 if must_work {
                     resolver.probe().await?;
                 }
                 Arc::new(resolver)
             }
         })
-    }
-
-    /// Computes password hashes off the async worker threads, a few at a time.
-    async fn run_hashing<T, F>(&self, work: F) -> Result<T, ConnectorError>
-    where
-        T: Send + 'static,
-        F: FnOnce() -> T + Send + 'static,
-    {
-        let permit = self.hash_permits.acquire().await?;
-        let result = tokio::task::spawn_blocking(work).await?;
-        drop(permit);
-        Ok(result)
     }
 }
 
@@ -429,17 +455,6 @@ fn groups_answer(groups: Option<VisibleGroups>) -> Answer {
     )
 }
 
-fn password_answer(verdict: PasswordVerdict) -> Answer {
-    match verdict {
-        PasswordVerdict::Match => Answer::Verdict(true),
-        PasswordVerdict::Mismatch | PasswordVerdict::Unusable(_) => Answer::Verdict(false),
-        PasswordVerdict::Refused(restriction) => Answer::PasswordRefused(restriction),
-        PasswordVerdict::Undisclosed { prefix, code } => Answer::PasswordCheckRefused(
-            code.map_or_else(|| "no error code".to_owned(), |code| format!("{prefix}{code}")),
-        ),
-    }
-}
-
 #[derive(Debug, thiserror::Error)]
 enum ConnectorError {
     #[error(transparent)]
@@ -447,7 +462,7 @@ enum ConnectorError {
     #[error(transparent)]
     Signature(#[from] subscription_signature::NoPublicKey),
     #[error("failed to hash the password")]
-    Hash(#[from] admin_password::HashError),
+    Hash(#[from] crate::admin_password::HashError),
     #[error(transparent)]
     Key(#[from] rsa_key::KeyError),
     #[error(transparent)]
@@ -456,8 +471,23 @@ enum ConnectorError {
     Forward(#[from] ForwardError),
     #[error("task cancelled because the node is shutting down")]
     Interrupted(#[from] tokio::task::JoinError),
-    #[error("task rejected because the node is shutting down")]
-    Stopping(#[from] tokio::sync::AcquireError),
+    #[error(transparent)]
+    Busy(Bottleneck),
+}
+
+impl From<TurnedAway> for ConnectorError {
+    fn from(TurnedAway: TurnedAway) -> Self {
+        Self::Busy(Bottleneck::Directory)
+    }
+}
+
+impl From<HasherError> for ConnectorError {
+    fn from(error: HasherError) -> Self {
+        match error {
+            HasherError::Busy => Self::Busy(Bottleneck::Hashing),
+            HasherError::Interrupted(error) => Self::Interrupted(error),
+        }
+    }
 }
 
 #[cfg(test)]

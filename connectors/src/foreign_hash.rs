@@ -1,47 +1,12 @@
 //! Verifies the slow PIN and password hashes that came from another server.
 
-use std::num::NonZero;
-use std::sync::Arc;
-
 use tessera_core::algo::foreign_hash::{CryptScheme, ForeignHash};
-use tessera_core::decision::facts::Answer;
 use tessera_core::secret::SecretText;
-use tokio::sync::Semaphore;
 
 use crate::admin_password;
 use crate::password::{PASSWORD_BYTES_MAX, check_database_password};
 
-/// Limit on concurrent hashes. Each may need 128 MiB of memory.
-const CONCURRENT_HASHES_MAX: usize = 4;
-
-/// Computes foreign password hashes. It has its own semaphore, so that a burst of first logins cannot block other
-/// administrators from signing in.
-pub(crate) struct ForeignHasher(Arc<Semaphore>);
-
-impl ForeignHasher {
-    pub(crate) fn new() -> Self {
-        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
-        Self(Arc::new(Semaphore::new(cores.min(CONCURRENT_HASHES_MAX))))
-    }
-
-    pub(crate) async fn answer(&self, hash: &ForeignHash, password: &SecretText) -> Answer {
-        let (hash, password) = (hash.clone(), password.clone());
-        let is_match = self.run(move || verify(&hash, &password)).await;
-        is_match.map_or_else(|| Answer::Unavailable("the node is shutting down".to_owned()), Answer::Verdict)
-    }
-
-    async fn run(&self, work: impl FnOnce() -> bool + Send + 'static) -> Option<bool> {
-        let permit = Arc::clone(&self.0).acquire_owned().await.ok()?;
-        // The blocking task owns the permit, because it keeps running even if the request is cancelled.
-        let task = tokio::task::spawn_blocking(move || {
-            let _permit = permit;
-            work()
-        });
-        task.await.ok()
-    }
-}
-
-fn verify(foreign: &ForeignHash, password: &SecretText) -> bool {
+pub(crate) fn verify(foreign: &ForeignHash, password: &SecretText) -> bool {
     let ForeignHash::Crypt { hash, pepper } = foreign else {
         return foreign.verify_if_fast(password.expose()) == Some(true);
     };
@@ -85,17 +50,5 @@ mod tests {
                 assert!(!verify(&hash, &wrong.into()), "{text} {wrong}");
             }
         }
-    }
-
-    #[tokio::test]
-    async fn cancelled_request_holds_its_permit_until_the_hash_is_done() {
-        let hasher = ForeignHasher(Arc::new(Semaphore::new(1)));
-        let (finish, finished) = std::sync::mpsc::channel();
-        let mut request = Box::pin(hasher.run(move || finished.recv().unwrap()));
-        assert!(futures::poll!(request.as_mut()).is_pending());
-        drop(request);
-        assert_eq!(hasher.0.available_permits(), 0);
-        finish.send(true).unwrap();
-        assert_eq!(hasher.run(|| true).await, Some(true));
     }
 }

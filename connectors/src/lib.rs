@@ -11,12 +11,15 @@
 extern crate self as tessera_connectors;
 
 mod admin_password;
+pub mod admission;
 mod backoff;
 mod connectors;
+mod directory_gates;
 mod error;
 mod foreign_hash;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
+mod hasher;
 mod http;
 mod message;
 mod oauth;

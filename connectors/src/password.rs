@@ -21,21 +21,12 @@ mod scheme;
 mod sha1_crypt;
 mod sha2_crypt;
 
-use std::num::NonZero;
-use std::sync::LazyLock;
-
 pub use tessera_core::resolver::hash_problem::UnusableHash;
-use tessera_core::secret::SecretText;
 use tessera_core::user::account::AccountRestriction;
-use tokio::sync::Semaphore;
 
 pub(crate) use self::inspection::{HashSurvey, find_problem};
-pub(crate) use self::scheme::HashSource;
+pub use self::scheme::HashSource;
 use self::scheme::Scheme;
-
-/// Limits concurrent Argon2 checks across all resolvers, because each may need 128 MiB and anyone can start one.
-static ARGON2_PERMITS: LazyLock<Semaphore> =
-    LazyLock::new(|| Semaphore::new(std::thread::available_parallelism().map_or(1, NonZero::get).min(4)));
 
 /// Maximum number of rounds in a stored hash.
 ///
@@ -91,20 +82,7 @@ pub fn check_database_password(stored: &str, submitted: &[u8]) -> PasswordVerdic
     check_hash(HashSource::Database, stored, submitted)
 }
 
-/// Runs [`check_database_password`] on a blocking thread.
-pub(crate) async fn check_in_background(stored: SecretText, submitted: SecretText) -> PasswordVerdict {
-    let is_argon2 =
-        Scheme::identify(HashSource::Database.strip_wrapper(stored.expose())) == Some(Scheme::Argon2);
-    let permit = if is_argon2 { ARGON2_PERMITS.acquire().await.ok() } else { None };
-    // The task owns the permit, because it keeps running even if the request is cancelled.
-    let task = tokio::task::spawn_blocking(move || {
-        let _permit = permit;
-        check_database_password(stored.expose(), submitted.expose().as_bytes())
-    });
-    task.await.unwrap_or(PasswordVerdict::Unusable(UnusableHash::Malformed))
-}
-
-fn check_hash(source: HashSource, stored: &str, submitted: &[u8]) -> PasswordVerdict {
+pub(crate) fn check_hash(source: HashSource, stored: &str, submitted: &[u8]) -> PasswordVerdict {
     let hash = source.strip_wrapper(stored);
     if hash.is_empty() || submitted.len() > PASSWORD_BYTES_MAX || submitted.contains(&0) {
         return PasswordVerdict::Mismatch;

@@ -16,6 +16,7 @@
 //!    `free_ports`.
 
 mod definition;
+pub(crate) mod failed_servers;
 mod failure_cause;
 mod hedge;
 pub(crate) mod http;
@@ -47,7 +48,7 @@ use tessera_core::user::account::AccountRestriction;
 use tessera_core::user::group::{GroupGap, GroupKey, VisibleGroups};
 use tessera_core::user::{AccountStatus, UserEntry, UserId};
 
-use crate::password::PasswordVerdict;
+use crate::password::{HashSource, PasswordVerdict};
 
 /// The [`SearchTerm`] field name that matches any searchable field.
 pub const ANY_FIELD: &str = "searchTerm";
@@ -88,6 +89,24 @@ impl ResolverError {
     pub const fn failure_cause(&self) -> &FailureCause {
         let (Self::Unavailable { cause, .. } | Self::Misconfigured { cause, .. }) = self;
         cause
+    }
+}
+
+/// What a resolver knows about a submitted password.
+#[derive(Debug)]
+pub enum PasswordCheck {
+    Decided(PasswordVerdict),
+    /// The stored hash. The caller verifies it, because all hashes share the node's CPU.
+    Hash(HashSource, SecretText),
+}
+
+impl PasswordCheck {
+    fn against(source: HashSource, hash: SecretText) -> Self {
+        if hash.expose().is_empty() {
+            Self::Decided(PasswordVerdict::Mismatch)
+        } else {
+            Self::Hash(source, hash)
+        }
     }
 }
 
@@ -142,7 +161,7 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
         &'a self,
         uid: &'a UserId,
         submitted: &'a SecretText,
-    ) -> ResolverFuture<'a, PasswordVerdict>;
+    ) -> ResolverFuture<'a, PasswordCheck>;
 
     /// Explains why the user's password hash cannot be verified, for resolvers that verify hashes themselves.
     fn hash_problem<'a>(&'a self, _uid: &'a UserId) -> ResolverFuture<'a, Option<HashProblem>> {

@@ -59,7 +59,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} is returning 503"
-          description: "Requests cannot be committed. Check the leader, the quorum and the disks."
+          description: "The node is busy or cannot commit. tessera_api_unserved_total names the cause."
       - alert: TesseraOverload
         expr: increase(tessera_raft_refused_total[5m]) > 0
         for: 1m
@@ -68,6 +68,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is overloaded and rejects requests"
           description: "More transactions are queued than the leader can accept."
+      - alert: TesseraUnservedRequests
+        expr: increase(tessera_api_unserved_total[5m]) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} could not serve requests: {{ $labels.cause }}"
+          description: "Clients got 503, or no RADIUS reply. The troubleshooting page explains each cause."
       - alert: TesseraSlowLogins
         expr: histogram_quantile(0.99, rate(tessera_api_request_duration_seconds_bucket{endpoint="/validate/check"}[5m])) > 0.25
         for: 5m
@@ -217,7 +225,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has temporarily stopped contacting {{ $value }} external servers"
+          summary: "{{ $labels.instance }} cannot use {{ $value }} external servers"
           description: "A directory, database or message gateway keeps failing. The node's log names the server."
       - alert: TesseraLeaversHalted
         expr: max by (job, cluster, namespace, service) (tessera_leavers_halted) > 0

@@ -35,6 +35,7 @@ HEALTHY = {
     'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="1"}': RISING,
     'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="+Inf"}': RISING,
     "tessera_raft_refused_total": ZERO,
+    'tessera_api_unserved_total{cause="hashing"}': ZERO,
     "tessera_leavers_halted": ZERO,
     'tessera_notices_total{result="deferred"}': ZERO,
     "tessera_cluster_unreachable_voters": ZERO,
@@ -89,6 +90,7 @@ CASES = [
         {'tessera_api_requests_total{endpoint="/validate/check",result="un': RISING},
         {"TesseraUnavailableReplies"},
     ),
+    ("a node is busy", (1,), {"tessera_api_unserved_total": RISING}, {"TesseraUnservedRequests"}),
     ("the leader is overloaded", (0,), {"tessera_raft_refused_total": RISING}, {"TesseraOverload"}),
     (
         "slow logins",

@@ -14,6 +14,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use arc_swap::ArcSwap;
 use futures::future::BoxFuture;
+use tessera_connectors::admission::Gate;
 use tessera_connectors::{ConnectorStatus, Connectors};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::Request;
@@ -47,7 +48,9 @@ use crate::keys::keyring::NodeKeys;
 use crate::keys::{self, KeyCheck, secret_file};
 use crate::request::list_permits::{ListLimiter, ListPermits};
 use crate::request::user_queue::UserQueues;
-use crate::request::{ANSWER_TIMEOUT, Replica, RunDefect, RunError, RunOutput, Runner};
+use crate::request::{
+    ANSWER_TIMEOUT, CONCURRENT_REQUESTS, Cause, Replica, RunDefect, RunError, RunOutput, Runner,
+};
 use crate::telemetry::metrics::NodeMetrics;
 
 /// Limit on concurrent audit log searches, which compete with logins for CPU.
@@ -117,6 +120,7 @@ impl Node {
             request_timeout: config.cluster.commit_timeout,
             answer_timeout: ANSWER_TIMEOUT,
             user_queues: UserQueues::default(),
+            gate: Gate::new(CONCURRENT_REQUESTS),
             list_limiter: ListLimiter::default(),
             configuration: ArcSwap::default(),
         };
@@ -163,7 +167,7 @@ impl Node {
         caller: Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
         let mut pending = PendingReply::new(&request);
-        let reply = self.run_dyn(&mut pending, &caller).await?;
+        let reply = self.run_dyn(&mut pending, &caller, Instant::now()).await?;
         Ok(pending.finish(reply)?)
     }
 
@@ -176,13 +180,14 @@ impl Node {
         self.run(request, Caller { action: action.to_owned(), ..Caller::default() }).await
     }
 
-    /// Type-erased version of [`Self::run`].
+    /// Type-erased version of [`Self::run`], for a request whose timeout began when it `arrived`.
     pub async fn run_dyn(
         &self,
         request: &mut dyn DynRequest,
         caller: &Caller,
+        arrived: Instant,
     ) -> Result<Result<(), Refusal>, RunError> {
-        Ok(self.start_request(request, caller)?.await?.reply)
+        Ok(self.start_request(request, caller, arrived)?.await?.reply)
     }
 
     /// Neither generic nor `async`, or each calling crate would compile the request loop and the resolvers again.
@@ -191,8 +196,9 @@ impl Node {
         &'a self,
         request: &'a mut dyn DynRequest,
         caller: &'a Caller,
+        arrived: Instant,
     ) -> Result<BoxFuture<'a, Result<RunOutput<State>, RunError>>, RunError> {
-        Ok(self.checked_runner()?.run_dyn(request, caller))
+        Ok(self.checked_runner()?.run_dyn(request, caller, arrived))
     }
 
     /// Like [`Self::run`], but for list requests whose remaining items are streamed after this call returns.
@@ -205,13 +211,19 @@ impl Node {
         caller: Caller,
     ) -> Result<(Result<R::Reply, Refusal>, PinnedList), RunError> {
         let mut pending = PendingReply::new(&request);
-        let RunOutput { reply, state, permits } = self.start_request(&mut pending, &caller)?.await?;
+        let RunOutput { reply, state, permits } =
+            self.start_request(&mut pending, &caller, Instant::now())?.await?;
         Ok((pending.finish(reply)?, PinnedList { node: self.clone(), caller, state, permits }))
     }
 
     pub(crate) async fn acquire_list_permit(&self, list: LongList) -> Result<ListPermits, RunError> {
         let mut permits = ListPermits::default();
-        self.inner.runner.list_limiter.acquire(list, &mut permits).await.map_err(|_| RunError::Busy)?;
+        self.inner
+            .runner
+            .list_limiter
+            .acquire(list, &mut permits)
+            .await
+            .map_err(|_| RunError::Busy(Cause::Contention))?;
         Ok(permits)
     }
 
@@ -407,6 +419,19 @@ impl Node {
         }
     }
 
+    /// Finds out why requests are not being committed in time.
+    #[must_use]
+    pub fn cause_of_delays(&self) -> Cause {
+        match self.readiness() {
+            Err(NotReady::DiskStalled) => Cause::SlowDisk,
+            Err(NotReady::NoLeader) => Cause::NoQuorum,
+            Err(NotReady::BehindLeader) | Ok(()) if self.store().has_slow_disk() => Cause::SlowDisk,
+            Err(_) => Cause::NotReady,
+            Ok(()) if !self.store().status().has_quorum => Cause::NoQuorum,
+            Ok(()) => Cause::Overload,
+        }
+    }
+
     /// Returns disk and clock warnings, which do not affect readiness.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
@@ -544,7 +569,7 @@ impl From<CommitError> for RunError {
         match error {
             CommitError::Unavailable | CommitError::Stopping => Self::Unavailable,
             CommitError::OutcomeUnknown => Self::OutcomeUnknown,
-            CommitError::Busy => Self::Busy,
+            CommitError::Busy => Self::Busy(Cause::Overload),
             CommitError::TooLarge => Self::Defect(RunDefect::TooLarge),
         }
     }

@@ -39,7 +39,7 @@ pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
     use tracing_subscriber::layer::SubscriberExt as _;
     use tracing_subscriber::util::SubscriberInitExt as _;
 
-    let filter = EnvFilter::try_new(&log.level)?;
+    let filter = filter_for(&log.level)?;
     // A failed write would be reported with `eprintln!`, which panics if the log is on a full disk.
     let builder = tracing_subscriber::fmt()
         .log_internal_errors(false)
@@ -63,6 +63,11 @@ pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
     Ok(())
 }
 
+/// The LDAP library warns about each reply that comes after its timeout, and prints the directory's entries.
+fn filter_for(levels: &str) -> Result<EnvFilter, tracing_subscriber::filter::ParseError> {
+    EnvFilter::try_new(format!("ldap3::conn=off,{levels}"))
+}
+
 fn set_reload_hook(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
     // Logging is initialized only once per process.
     let _ = RELOAD_HOOK.set(Box::new(move |filter| {
@@ -80,7 +85,7 @@ pub(crate) async fn watch_log_levels(local_levels: String, configuration: impl F
         tokio::time::sleep(INTERVAL).await;
         let requested = merge_levels(&local_levels, &configuration().settings);
         if requested != active {
-            match EnvFilter::try_new(&requested) {
+            match filter_for(&requested) {
                 Ok(filter) => reload(filter),
                 Err(error) => tracing::warn!(error = %error, "the replicated log levels are invalid"),
             }

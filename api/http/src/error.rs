@@ -7,7 +7,7 @@ use tessera_node::RunError;
 use crate::endpoint_doc::Doc;
 use crate::params::DecodeError;
 pub use crate::reply::GENERIC_ERROR_CODE;
-use crate::reply::{self, ApiError, Reply, ReplyOutcome, error_page, plain_page};
+use crate::reply::{self, ApiError, Reply, ReplyOutcome, Unserved, error_page, plain_page};
 
 /// Returns LinOTP's error code for a refusal.
 #[must_use]
@@ -128,10 +128,9 @@ impl Failure {
 
 /// Builds the reply for a request that could not be run. The body is empty so that it cannot look like a rejection.
 pub fn reply_for_run_error(error: &RunError) -> Reply {
-    match error {
-        RunError::Busy => Reply::busy(),
-        RunError::Unavailable | RunError::OutcomeUnknown => Reply::unavailable(),
-        RunError::Defect(_) => Reply::empty(StatusCode::INTERNAL_SERVER_ERROR, ReplyOutcome::Unavailable)
+    match Unserved::of(error) {
+        Some(unserved) => Reply::unavailable().unserved(unserved),
+        None => Reply::empty(StatusCode::INTERNAL_SERVER_ERROR, ReplyOutcome::Unavailable)
             .with_error(ApiError::new(ErrorKind::Internal, "internal error; see the node's log")),
     }
 }

@@ -14,6 +14,7 @@ pub mod admin_auth;
 pub mod auth;
 pub mod call;
 pub mod client_address;
+mod connection_gate;
 pub mod connection_limit;
 pub mod csrf;
 mod disabled_controllers;

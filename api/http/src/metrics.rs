@@ -3,15 +3,18 @@
 pub mod drop_reason;
 mod login_stats;
 mod radius_drops;
+mod unserved;
 
 use std::time::Duration;
 
 use prometheus::{
     Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
 };
+use tessera_node::Cause;
 
 use self::login_stats::LoginCountsSnapshots;
 use self::radius_drops::DropTracker;
+use self::unserved::UnservedRequests;
 use crate::rate_limit::LimitKey;
 use crate::reply::ReplyOutcome;
 
@@ -25,6 +28,7 @@ pub struct Metrics {
     duration: HistogramVec,
     in_flight: IntGauge,
     rate_limited: [IntCounter; 6],
+    unserved: UnservedRequests,
     snapshots: LoginCountsSnapshots,
     pub drop_tracker: DropTracker,
 }
@@ -99,6 +103,7 @@ impl Metrics {
         let rate_limited = ["client", "user", "size", "time", "writes", "audit"]
             .map(|limit| rate_limited.with_label_values(&[limit]));
         Ok(Self {
+            unserved: UnservedRequests::new(&registry)?,
             drop_tracker: DropTracker::new(&registry)?,
             registry,
             requests,
@@ -126,6 +131,10 @@ impl Metrics {
             Limit::Time => time,
         }
         .inc();
+    }
+
+    pub(crate) fn record_unserved(&self, cause: Cause) {
+        self.unserved.record(cause);
     }
 
     pub fn endpoint(&self, path: &'static str) -> EndpointMetrics {

@@ -26,6 +26,7 @@ use self::failure::FailureContext;
 use crate::admin_auth::{self, AccessError};
 use crate::call::Call;
 use crate::client_address::format_address;
+use crate::connection_gate::StartDelay;
 use crate::endpoint::{Endpoint, Methods};
 use crate::error::{Failure, HttpErrors};
 use crate::metrics::Limit;
@@ -33,7 +34,7 @@ use crate::oidc;
 use crate::page_request::PageRequest;
 use crate::params::{Params, invalid_param};
 use crate::path_prefixes::is_oidc;
-use crate::reply::{Reply, ReplyOutcome, accepts_problem, plain_page};
+use crate::reply::{Reply, ReplyOutcome, Unserved, accepts_problem, is_pam_module, plain_page};
 use crate::request_id::{self, RequestId};
 use crate::selfservice_cookie::UserCookie;
 use crate::state::SharedState;
@@ -71,7 +72,8 @@ pub(crate) async fn serve(route: Arc<Route>, peer: IpAddr, request: Request<Body
     };
     let (accepts_problem, is_oidc) = (accepts_problem(request.headers()), is_oidc(endpoint.metrics.path));
     if is_oidc && let Some(reply) = Box::pin(oidc::reply_if_unused(&shared.node)).await {
-        return finish(reply.negotiate(accepts_problem));
+        let unserved = reply.unserved;
+        return finish(explain(shared, reply, unserved, false).negotiate(accepts_problem));
     }
     let reply = if endpoint.methods.allows(request.method()) {
         let log_context = RequestLogContext { id: id.0.clone(), endpoint: endpoint.metrics.path };
@@ -90,19 +92,22 @@ async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>
     let (begin, _in_flight) = (Instant::now(), shared.metrics.track_in_flight());
     let limit = endpoint.doc.class.timeout(shared.settings.request_timeout);
     let timeout = Arc::<RequestTimeout>::default();
+    let is_pam_module = is_pam_module(request.headers());
     let incoming = (request, peer, id, page_request.clone().unwrap_or_default());
     let handler_future = pin!(handle(route, incoming, &timeout));
     let reply = timeout.wait(begin.into(), limit, handler_future).await.unwrap_or_else(|limit| {
         tracing::warn!(target: LOG_TARGET, limit_ms = limit.as_millis(), "request timed out");
         shared.metrics.record_limit_exceeded(Limit::Time);
-        Reply::unavailable()
+        Reply::unavailable().unserved(Unserved::TimedOut)
     });
+    let unserved = reply.unserved;
     let reply = match &page_request {
         Some(page_request) => {
             (shared.error_pages.render_failure)(&shared.node.configuration(), page_request, reply)
         }
         None => reply,
     };
+    let reply = explain(shared, reply, unserved, is_pam_module);
     let duration = begin.elapsed();
     endpoint.metrics.observe(reply.outcome, duration);
     tracing::debug!(
@@ -111,6 +116,17 @@ async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>
         duration_us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX),
         "request answered"
     );
+    reply
+}
+
+/// Reports the cause if the request was not served.
+fn explain(shared: &SharedState, reply: Reply, unserved: Option<Unserved>, is_pam_module: bool) -> Reply {
+    let Some(unserved) = unserved else { return reply };
+    let reply = reply.with_cause(shared.report(unserved));
+    // The module takes a 503 for a sign of an outage, in which a host may let users in without an OTP.
+    if is_pam_module && unserved != Unserved::TimedOut && shared.node.readiness().is_ok() {
+        return reply.status(StatusCode::TOO_MANY_REQUESTS);
+    }
     reply
 }
 
@@ -128,7 +144,6 @@ async fn handle(
     (request, peer, id, page_request): (Request<Body>, IpAddr, RequestId, PageRequest),
     timeout: &Arc<RequestTimeout>,
 ) -> Reply {
-    let access = endpoint.access;
     if page_request.is_cross_site {
         return plain_page(StatusCode::FORBIDDEN, "Cross-site form submissions are not allowed.");
     }
@@ -137,7 +152,7 @@ async fn handle(
         Ok(read) => read,
         Err(page) => return page,
     };
-    let configuration = shared.node.configuration();
+    let (arrived, configuration) = (arrival(&parts), shared.node.configuration());
     let caller = caller(shared, &configuration, (peer, &parts), &params, id);
     let httperror = params.control().httperror.clone();
     let Ok(idempotency_key) = idempotency_key(&parts) else {
@@ -148,6 +163,8 @@ async fn handle(
         ControlFlow::Continue((limit_state, keys)) => (Arc::new(limit_state), keys),
         ControlFlow::Break(page) => return page,
     };
+    // Administrators' calls may prepare for long before they run, as an import does.
+    limit_state.set_arrival((!endpoint.access.is_administrative()).then_some(arrived));
     let mut call = Call {
         shared: shared.clone(),
         user_cookie: UserCookie::read(&shared.settings, &parts, &params),
@@ -156,7 +173,7 @@ async fn handle(
         caller,
         headers: HeaderMap::new(),
         session: None,
-        access,
+        access: endpoint.access,
         path,
         idempotency_key,
         limit_state: Arc::clone(&limit_state),
@@ -165,7 +182,8 @@ async fn handle(
     };
     let auth_result = admin_auth::admit(&mut call, endpoint, &parts).await;
     // Reload the state after the read barrier to pick up changes made on other nodes.
-    let configuration = if access.is_administrative() { shared.node.configuration() } else { configuration };
+    let configuration =
+        if call.access.is_administrative() { shared.node.configuration() } else { configuration };
     let allowed_codes = configuration.settings.http_error_codes();
     let errors = HttpErrors { requested: httperror.as_deref(), allowed_codes, doc: Some(endpoint.doc) };
     if let Err(denied) = auth_result {
@@ -174,8 +192,9 @@ async fn handle(
         }
         return Box::pin(admin_auth::deny(&call, denied, errors)).await;
     }
-    let throttled = throttle::throttle_caller(shared, &limit_state, endpoint, &call.caller, &mut keys).await;
-    if let Some(page) = throttled {
+    if let Some(page) =
+        throttle::throttle_caller(shared, &limit_state, endpoint, &call.caller, &mut keys).await
+    {
         return page;
     }
     let _attempt = Attempt::start(&shared.failure_limiter, &limit_state, endpoint, &call.params);
@@ -195,6 +214,12 @@ async fn handle(
     let reply = throttle::record_outcome(shared, keys, &limit_state, reply.outcome).unwrap_or(reply);
     limit_state.wait_before_reply(shared, reply.outcome).await;
     admin_auth::refresh_session(shared, session.as_ref(), reply)
+}
+
+/// Returns when the request arrived, without the time that its sender took to upload it.
+fn arrival(parts: &Parts) -> tokio::time::Instant {
+    let (now, delay) = (tokio::time::Instant::now(), parts.extensions.get::<StartDelay>());
+    delay.and_then(|delay| now.checked_sub(delay.0)).unwrap_or(now)
 }
 
 /// Authorizes the call and prepares it for the handler. Returns warnings about its parameters.

@@ -12,6 +12,7 @@ mod ndjson;
 mod paged_list;
 mod problem;
 mod qr;
+mod unserved;
 mod warnings;
 mod xml;
 
@@ -24,7 +25,7 @@ use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use http::header::{
     CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue, REFERRER_POLICY,
-    RETRY_AFTER, STRICT_TRANSPORT_SECURITY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
+    STRICT_TRANSPORT_SECURITY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
 };
 use http::{HeaderMap, StatusCode};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -44,6 +45,8 @@ pub use self::paged_list::{Page, list_with_detail};
 pub use self::problem::Problem;
 pub(crate) use self::problem::accepts_problem;
 pub use self::qr::{QrFormat, image_tag, png_uri, qr_reply, svg_uri};
+pub use self::unserved::Unserved;
+pub(crate) use self::unserved::is_pam_module;
 pub use self::warnings::Warnings;
 pub use self::xml::{xml_failure, xml_success};
 
@@ -104,6 +107,7 @@ pub struct Reply {
     stream: Option<Body>,
     /// Set by [`Self::with_error`].
     error: Option<Box<ApiError>>,
+    pub(crate) unserved: Option<Unserved>,
 }
 
 impl IntoResponse for Reply {
@@ -126,6 +130,7 @@ impl Reply {
             outcome: ReplyOutcome::Ok,
             stream: None,
             error: None,
+            unserved: None,
         }
     }
 
@@ -171,20 +176,15 @@ impl Reply {
     }
 
     pub fn empty(status: StatusCode, outcome: ReplyOutcome) -> Self {
-        Self { status, headers: HeaderMap::new(), body: Bytes::new(), outcome, stream: None, error: None }
-    }
-
-    /// Returns an empty 503: the request failed or its outcome is unknown. It must never look like a rejection.
-    pub fn unavailable() -> Self {
-        let message =
-            "the cluster is unavailable or overloaded; the request may or may not have taken effect";
-        Self::empty(StatusCode::SERVICE_UNAVAILABLE, ReplyOutcome::Unavailable)
-            .with_error(ApiError::new(ErrorKind::Unavailable, message))
-    }
-
-    /// Returns a 503 with `Retry-After` for an overloaded node.
-    pub fn busy() -> Self {
-        Self::unavailable().header(RETRY_AFTER, HeaderValue::from_static("1"))
+        Self {
+            status,
+            headers: HeaderMap::new(),
+            body: Bytes::new(),
+            outcome,
+            stream: None,
+            error: None,
+            unserved: None,
+        }
     }
 
     #[must_use]

@@ -9,6 +9,7 @@
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
+use std::sync::Mutex;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, Either, select};
@@ -24,6 +25,7 @@ use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::task::JoinSet;
 
 use crate::client_address::Network;
+use crate::connection_gate::{ConnectionGate, StartDelay};
 use crate::connection_limit::{Activity, ConnectionLimit};
 use crate::dispatch::Routes;
 pub use crate::https_certificate::{Pem, Tls, TlsError};
@@ -86,20 +88,24 @@ async fn run(
     serving: watch::Receiver<ServerState>,
 ) {
     let (close, closing) = watch::channel(false);
-    let limit = ConnectionLimit::from_rlimit();
+    let (limit, gate) = (ConnectionLimit::from_rlimit(), ConnectionGate::new());
     let mut connections = JoinSet::new();
     let start = |connections: &mut JoinSet<()>, (stream, peer, permit): AcceptedSocket| {
-        let (tls, routes) = (tls.clone(), routes.clone());
+        let (tls, routes, gate) = (tls.clone(), routes.clone(), gate.clone());
         let control = ConnectionControl {
             server_state: serving.clone(),
             closing: closing.clone(),
             limit: limit.clone(),
             head_timeout: REQUEST_HEADER_TIMEOUT,
+            start_delay: StartDelay::default(),
         };
         let proxied = proxies.iter().any(|network| network.contains(peer.ip()));
         connections.spawn(async move {
-            if let Some((stream, peer)) = resolve_client(stream, peer, proxied).await {
-                serve_connection(stream, peer, tls, routes, control).await;
+            if let Some((stream, peer)) = resolve_client(stream, peer, proxied).await
+                && let Some(start_delay) = gate.pass(peer.ip()).await
+            {
+                serve_connection(stream, peer, tls, routes, ConnectionControl { start_delay, ..control })
+                    .await;
             }
             drop(permit);
         });
@@ -139,6 +145,7 @@ struct ConnectionControl {
     closing: watch::Receiver<bool>,
     limit: ConnectionLimit,
     head_timeout: Duration,
+    start_delay: StartDelay,
 }
 
 type AcceptedSocket = (TcpStream, SocketAddr, OwnedSemaphorePermit);
@@ -235,10 +242,14 @@ async fn serve_http<S>(stream: S, peer: SocketAddr, routes: Routes, control: Con
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let ConnectionControl { server_state: serving, mut closing, limit, head_timeout } = control;
+    let ConnectionControl { server_state: serving, mut closing, limit, head_timeout, start_delay } = control;
+    let start_delay = Mutex::new(Some(start_delay).filter(|delay| !delay.0.is_zero()));
     let activity = Activity::new();
     let (activity, serving) = (&activity, &serving);
-    let service = service_fn(|request: http::Request<Incoming>| {
+    let service = service_fn(|mut request: http::Request<Incoming>| {
+        if let Some(delay) = start_delay.lock().ok().and_then(|mut delay| delay.take()) {
+            request.extensions_mut().insert(delay);
+        }
         activity.request_started();
         let reply = routes.handle(peer, request.map(axum::body::Body::new));
         async move {
@@ -305,7 +316,13 @@ mod tests {
             let (_serve, server_state) = watch::channel(ServerState::Normal);
             let (_close, closing) = watch::channel(false);
             let limit = ConnectionLimit::from_rlimit();
-            let control = ConnectionControl { server_state, closing, limit, head_timeout: LIMIT };
+            let control = ConnectionControl {
+                server_state,
+                closing,
+                limit,
+                head_timeout: LIMIT,
+                start_delay: StartDelay::default(),
+            };
             serve_http(stream, ([127, 0, 0, 1], 1).into(), routes.into(), control).await;
         });
         (client, server)

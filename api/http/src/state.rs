@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use http::Extensions;
-use tessera_node::Node;
+use tessera_node::{Cause, Node};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::auth::admin_recheck::RevalidationCache;
@@ -12,6 +12,7 @@ use crate::metrics::Metrics;
 use crate::page_request::ErrorPages;
 use crate::rate_limit::FailureLimiter;
 use crate::rate_limit::writes::WriteLimiter;
+use crate::reply::Unserved;
 use crate::settings::ApiSettings;
 use crate::upload_budget::{UploadBudget, memory_limit};
 
@@ -73,6 +74,20 @@ impl SharedState {
     pub fn extension<T: Default + Send + Sync + 'static>(&self) -> Arc<T> {
         let mut extensions = self.extensions.lock().unwrap_or_else(PoisonError::into_inner);
         Arc::clone(extensions.get_or_insert_default::<Arc<T>>())
+    }
+
+    /// Counts and logs a request that was not served, and returns the cause.
+    pub fn report(&self, unserved: Unserved) -> Cause {
+        let cause = match unserved {
+            // Requests also pile up if the cluster commits nothing.
+            Unserved::Busy(Cause::Overload) | Unserved::TimedOut => self.node.cause_of_delays(),
+            Unserved::Busy(Cause::Contention) => Some(self.node.cause_of_delays())
+                .filter(|cause| *cause != Cause::Overload)
+                .unwrap_or(Cause::Contention),
+            Unserved::Busy(cause) => cause,
+        };
+        self.metrics.record_unserved(cause);
+        cause
     }
 
     /// Waits briefly for an import permit. Returns `None` on timeout.

@@ -20,6 +20,7 @@ use tessera_core::decision::LoginSubject;
 use tessera_core::decision::facts::Caller;
 use tessera_core::record::EntryPoint;
 use tessera_core::user::{Owner, UserId};
+use tokio::time::Instant;
 
 pub(crate) use self::attempt::Attempt;
 pub use self::rejection_delay::RejectionDelay;
@@ -63,6 +64,8 @@ struct GuardObservations {
     unfamiliar_user: Option<Owner>,
     throttle_reason: Option<ThrottleReason>,
     rejection_delay: Option<RejectionDelay>,
+    /// When the request arrived, until it first runs on the node. Later runs get their own timeout.
+    arrived: Option<Instant>,
 }
 
 /// The limit that blocked a request, and the time to wait.
@@ -81,6 +84,10 @@ impl LimitState {
             slots: Mutex::default(),
             observations: Mutex::default(),
         }
+    }
+
+    pub fn set_arrival(&self, arrived: Option<Instant>) {
+        self.lock_observations().arrived = arrived;
     }
 
     pub fn delay_rejection(&self, delay: RejectionDelay) {

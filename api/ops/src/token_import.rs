@@ -118,7 +118,7 @@ fn interruption_line(error: &ImportJobError) -> Value {
         ImportJobError::Run(RunError::OutcomeUnknown) => {
             ("outcome_unknown", "the outcome of the request is not known")
         }
-        ImportJobError::Run(RunError::Busy) => ("busy", "the node is busy"),
+        ImportJobError::Run(RunError::Busy(_)) => ("busy", "the node is busy"),
         ImportJobError::Run(RunError::Defect(_)) => return permanent(ErrorKind::Internal),
         ImportJobError::Refused(refusal) => return permanent(refusal.kind()),
     };
@@ -357,7 +357,7 @@ mod tests {
         for (error, code, message) in [
             (RunError::Unavailable, "unavailable", "the cluster is not available"),
             (RunError::OutcomeUnknown, "outcome_unknown", "the outcome of the request is not known"),
-            (RunError::Busy, "busy", "the node is busy"),
+            (RunError::Busy(tessera_node::Cause::Overload), "busy", "the node is busy"),
         ] {
             assert_eq!(
                 interruption_line(&error.into()),

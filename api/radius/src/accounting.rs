@@ -21,7 +21,7 @@ pub(crate) async fn acknowledge(request: &AdmittedRequest, packet: &Packet<'_>) 
         if request.service == Service::RecordedAccounting { record(request, packet).await } else { Ok(()) };
     let outcome = if result.is_ok() { ReplyOutcome::Ok } else { ReplyOutcome::Unavailable };
     request.server.accounting_metrics.observe(outcome, started.elapsed());
-    result.ok()?;
+    result.inspect_err(|error| request.report(error)).ok()?;
     Some(request.start_reply(ACCOUNTING_RESPONSE, packet)?.finish_accounting())
 }
 

@@ -1,8 +1,8 @@
 //! Decides which packets to process. Dropping a packet is cheap: it needs no audit row, and only a few a second
 //! get a task.
 
-use std::collections::BTreeSet;
-use std::net::SocketAddr;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, SocketAddr};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use tessera_api_http::metrics::EndpointMetrics;
 use tessera_api_http::metrics::drop_reason::DropReason;
+use tessera_api_http::reply::Unserved;
 use tessera_api_http::state::SharedState;
 use tessera_core::algo::radius::dictionary::PROXY_STATE;
 use tessera_core::algo::radius::{
@@ -18,14 +19,16 @@ use tessera_core::algo::radius::{
 };
 use tessera_core::configuration::radius_client::{RadiusClientEntry, clients_for_address};
 use tessera_core::user::{RadiusClientName, RealmName};
+use tessera_node::Cause;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use crate::accounting_limits::RecentEvents;
 use crate::sender::{Sender, authenticate};
 
 /// The maximum number of concurrent requests, including those waiting for a phone.
-const IN_FLIGHT_MAX: usize = 4096;
+const IN_FLIGHT_MAX: usize = 8192;
 
 /// How many packets are checked again within [`RECHECK_INTERVAL`]. This bounds the read barriers that forged packets cause.
 const RECHECKS_MAX: usize = 32;
@@ -33,6 +36,37 @@ const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The key for detecting retransmissions (RFC 5080 section 2.2.2).
 type PacketKey = (SocketAddr, u8, Authenticator);
+
+/// The requests in progress.
+#[derive(Default)]
+struct InFlight {
+    by_sender: BTreeMap<IpAddr, BTreeSet<PacketKey>>,
+    total: usize,
+}
+
+impl InFlight {
+    /// A sender may hold only as many requests as there is still room for, so it cannot crowd out another.
+    fn insert(&mut self, key: PacketKey) -> Result<(), DropReason> {
+        let held = self.by_sender.get(&key.0.ip());
+        if held.is_some_and(|held| held.contains(&key)) {
+            return Err(DropReason::Duplicate);
+        }
+        if self.total + held.map_or(0, BTreeSet::len) >= IN_FLIGHT_MAX {
+            return Err(DropReason::Busy);
+        }
+        self.by_sender.entry(key.0.ip()).or_default().insert(key);
+        self.total += 1;
+        Ok(())
+    }
+
+    fn remove(&mut self, key: &PacketKey) {
+        let Some(held) = self.by_sender.get_mut(&key.0.ip()) else { return };
+        self.total -= usize::from(held.remove(key));
+        if held.is_empty() {
+            self.by_sender.remove(&key.0.ip());
+        }
+    }
+}
 
 /// The listener that received a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,7 +114,7 @@ pub(crate) struct Server {
     pub(crate) metrics: EndpointMetrics,
     pub(crate) accounting_metrics: EndpointMetrics,
     pub(crate) recent_events: RecentEvents,
-    in_flight: Mutex<BTreeSet<PacketKey>>,
+    in_flight: Mutex<InFlight>,
     rechecks: Arc<Semaphore>,
     is_stopped: AtomicBool,
 }
@@ -138,6 +172,7 @@ const fn depends_on_configuration(reason: DropReason) -> bool {
 pub(crate) struct AdmittedRequest {
     pub(crate) server: Arc<Server>,
     pub(crate) peer: SocketAddr,
+    pub(crate) arrived: Instant,
     pub(crate) service: Service,
     pub(crate) client: RadiusClientName,
     pub(crate) realm: Option<RealmName>,
@@ -174,12 +209,12 @@ impl Server {
         }
     }
 
-    fn in_flight(&self) -> MutexGuard<'_, BTreeSet<PacketKey>> {
+    fn in_flight(&self) -> MutexGuard<'_, InFlight> {
         self.in_flight.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn has_pending_requests(&self) -> bool {
-        !self.in_flight().is_empty()
+        self.in_flight().total > 0
     }
 
     /// Stops admitting requests.
@@ -188,6 +223,9 @@ impl Server {
     }
 
     pub(crate) fn record_drop(&self, reason: DropReason, peer: SocketAddr) {
+        if reason == DropReason::Busy {
+            self.shared.report(Unserved::Busy(Cause::Overload));
+        }
         self.shared.metrics.drop_tracker.record_drop(reason, peer.ip(), self.shared.node.store().now());
     }
 
@@ -248,17 +286,15 @@ impl Server {
             _ => service,
         };
         let identity = (peer, packet.identifier, packet.authenticator);
-        let mut in_flight = self.in_flight();
-        if in_flight.len() >= IN_FLIGHT_MAX || self.is_stopped.load(Ordering::Relaxed) {
+        if self.is_stopped.load(Ordering::Relaxed) {
             return Err(DropReason::Busy);
         }
-        if !in_flight.insert(identity) {
-            return Err(DropReason::Duplicate);
-        }
+        self.in_flight().insert(identity)?;
         let (client, realm) = (client.name.clone(), client.record.realm.clone());
         Ok(AdmittedRequest {
             server: self.clone(),
             peer,
+            arrived: Instant::now(),
             service,
             client,
             realm,
@@ -266,5 +302,23 @@ impl Server {
             bytes: bytes.to_vec().into(),
             packet_key: identity,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flooding_gateway_leaves_room_for_others() {
+        let key =
+            |host: u8, port: u16| (SocketAddr::from(([192, 0, 2, host], port)), 0, Authenticator::default());
+        let mut in_flight = InFlight::default();
+        let mut flood =
+            |host| (0..u16::MAX).take_while(|port| in_flight.insert(key(host, *port)).is_ok()).count();
+        assert_eq!([flood(1), flood(2), flood(3)], [4096, 2048, 1024]);
+        assert_eq!(in_flight.insert(key(1, 0)), Err(DropReason::Duplicate));
+        (0..4096).for_each(|port| in_flight.remove(&key(1, port)));
+        assert_eq!((in_flight.total, in_flight.by_sender.len()), (3072, 2));
     }
 }

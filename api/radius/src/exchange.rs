@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 use tessera_api_http::metrics::drop_reason::DropReason;
-use tessera_api_http::reply::ReplyOutcome;
+use tessera_api_http::reply::{ReplyOutcome, Unserved};
 use tessera_api_http::request_id::RequestId;
 use tessera_api_http::throttle::{self, LimitState, RejectionDelay, guarded};
 use tessera_core::algo::chap::{self, ChapResponse};
@@ -25,7 +25,7 @@ use tessera_core::decision::facts::Caller;
 use tessera_core::record::EntryPoint;
 use tessera_core::secret::{SecretText, hmac_sha256};
 use tessera_core::text::charset::decode_utf8_or_windows_1252;
-use tessera_node::RunError;
+use tessera_node::{Cause, RunError};
 
 use crate::accounting::acknowledge;
 use crate::admission::{AdmittedRequest, Service};
@@ -36,7 +36,7 @@ const EAP_FAILURE: u8 = 4;
 const UNSUPPORTED_EXTENSION: u32 = 406;
 
 impl AdmittedRequest {
-    /// Returns the encoded reply, or `None` if the cluster is unavailable.
+    /// Returns the encoded reply, or `None` if the node is busy or the cluster is unavailable.
     pub(crate) async fn reply(&self) -> Option<Vec<u8>> {
         let (packet, shared) = (Packet::read(&self.bytes)?, &self.server.shared);
         match self.service {
@@ -63,11 +63,17 @@ impl AdmittedRequest {
         let (begin, _in_flight) = (Instant::now(), shared.metrics.track_in_flight());
         let answer = self.answer_with_limits(self.parse_login(&packet)).await;
         self.server.metrics.observe(outcome(&answer), begin.elapsed());
-        let reply = self.encode_reply(&packet, &answer.ok()?);
+        let reply = self.encode_reply(&packet, &answer.inspect_err(|error| self.report(error)).ok()?);
         if reply.is_none() {
             tracing::warn!(gateway = %self.client, "dropped a reply that exceeds the RADIUS size limit");
         }
         reply
+    }
+
+    pub(crate) fn report(&self, error: &RunError) {
+        if let Some(unserved) = Unserved::of(error) {
+            self.server.shared.report(unserved);
+        }
     }
 
     fn parse_login(&self, packet: &Packet<'_>) -> RadiusLogin {
@@ -131,10 +137,13 @@ impl AdmittedRequest {
             (LimitState::new(networks, &keys), keys)
         };
         let admission = tokio::time::timeout(shared.settings.request_timeout, throttle::admit(shared, begin));
-        let ControlFlow::Continue((limit_state, keys)) = admission.await.map_err(|_| RunError::Busy)? else {
+        let ControlFlow::Continue((limit_state, keys)) =
+            admission.await.map_err(|_| RunError::Busy(Cause::Contention))?
+        else {
             return Ok(RadiusAnswer::Reject);
         };
         let password_bytes = login.password.as_ref().map_or(0, |submitted| submitted.expose().len());
+        limit_state.set_arrival(Some(self.arrived));
         limit_state.delay_rejection(RejectionDelay::for_user(password_bytes));
         let answer = self.answer(login, &caller, &limit_state).await;
         throttle::record_outcome(shared, keys, &limit_state, outcome(&answer));

@@ -7,16 +7,20 @@ use std::io::{self, IoSlice, IoSliceMut};
 use std::net::SocketAddr;
 use std::os::fd::AsRawFd as _;
 use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
 
 use nix::libc::{in_pktinfo, in6_pktinfo};
 use nix::sys::socket::{
     ControlMessage, ControlMessageOwned, MsgFlags, SockaddrStorage, recvmsg, sendmsg, setsockopt, sockopt,
 };
+use nix::sys::time::{TimeVal, TimeValLike as _};
+use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::server::{ACCEPT_BACKOFF, canonical_address};
 use tessera_core::algo::radius::PACKET_MAX;
 use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
+use tokio::time::Instant;
 
 use crate::admission::{Admission, Port, Server};
 
@@ -30,6 +34,8 @@ struct Route {
     peer: SocketAddr,
     v4: Option<in_pktinfo>,
     v6: Option<in6_pktinfo>,
+    /// How long the packet waited in the kernel's buffer.
+    age: Duration,
 }
 
 impl Socket {
@@ -39,6 +45,7 @@ impl Socket {
             SocketAddr::V6(_) => setsockopt(&socket, sockopt::Ipv6RecvPacketInfo, &true)?,
         }
         setsockopt(&socket, sockopt::RcvBuf, &RECEIVE_BUFFER_BYTES)?;
+        setsockopt(&socket, sockopt::ReceiveTimestamp, &true)?;
         socket.set_nonblocking(true)?;
         UdpSocket::from_std(socket).map(Self)
     }
@@ -51,21 +58,26 @@ impl Socket {
             Some(v4) => Some(SocketAddr::from(*v4)),
             None => address.as_sockaddr_in6().map(|v6| SocketAddr::from(*v6)),
         });
-        let mut route = Route { peer: peer.ok_or(io::ErrorKind::InvalidData)?, v4: None, v6: None };
+        let mut route =
+            Route { peer: peer.ok_or(io::ErrorKind::InvalidData)?, v4: None, v6: None, age: Duration::ZERO };
         // Clear the interface index, because the reply may be routed through a different interface than the request.
-        match received.cmsgs()?.next() {
-            Some(ControlMessageOwned::Ipv4PacketInfo(to)) => {
-                route.v4 = Some(in_pktinfo { ipi_ifindex: 0, ..to });
+        for message in received.cmsgs()? {
+            #[expect(clippy::wildcard_enum_match_arm, reason = "no other messages were requested")]
+            match message {
+                ControlMessageOwned::Ipv4PacketInfo(to) => {
+                    route.v4 = Some(in_pktinfo { ipi_ifindex: 0, ..to });
+                }
+                ControlMessageOwned::Ipv6PacketInfo(to) => {
+                    route.v6 = Some(in6_pktinfo { ipi6_ifindex: 0, ..to });
+                }
+                ControlMessageOwned::ScmTimestamp(at) => route.age = time_since(at),
+                _ => {}
             }
-            Some(ControlMessageOwned::Ipv6PacketInfo(to)) => {
-                route.v6 = Some(in6_pktinfo { ipi6_ifindex: 0, ..to });
-            }
-            _ => {}
         }
         Ok((received.bytes, route))
     }
 
-    fn send(&self, packet: &[u8], Route { peer, v4, v6 }: &Route) -> io::Result<usize> {
+    fn send(&self, packet: &[u8], Route { peer, v4, v6, .. }: &Route) -> io::Result<usize> {
         let source = v4
             .as_ref()
             .map(ControlMessage::Ipv4PacketInfo)
@@ -81,9 +93,15 @@ impl Socket {
     }
 }
 
+fn time_since(at: TimeVal) -> Duration {
+    let at = Duration::from_micros(u64::try_from(at.num_microseconds()).unwrap_or(u64::MAX));
+    UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(at)
+}
+
 /// Receives and answers packets forever.
 pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>, port: Port) {
-    let (mut packet, mut control) = (vec![0; PACKET_MAX], nix::cmsg_space!(in6_pktinfo));
+    let (mut packet, mut control) = (vec![0; PACKET_MAX], nix::cmsg_space!(in6_pktinfo, TimeVal));
+    let age_max = server.shared.node.config().cluster.commit_timeout / 2;
     loop {
         let received =
             socket.0.async_io(Interest::READABLE, || socket.receive(&mut packet, &mut control)).await;
@@ -93,6 +111,12 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>, port: Port)
             tokio::time::sleep(ACCEPT_BACKOFF).await;
             continue;
         };
+        // A node that is short of CPU catches up by skipping the packets that would be turned away anyway.
+        if route.age > age_max {
+            server.record_drop(DropReason::Busy, canonical_address(route.peer));
+            continue;
+        }
+        let arrived = Instant::now().checked_sub(route.age);
         let bytes = packet.get(..length).unwrap_or_default();
         let is_eligible = |client: &RadiusClientEntry| client.certificate().is_none();
         let admission = server.admit(bytes, canonical_address(route.peer), port, is_eligible);
@@ -101,7 +125,8 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>, port: Port)
         }
         let socket = socket.clone();
         tokio::spawn(async move {
-            let Ok(request) = admission.resolve(is_eligible).await else { return };
+            let Ok(mut request) = admission.resolve(is_eligible).await else { return };
+            request.arrived = arrived.unwrap_or(request.arrived);
             let Some(reply) = request.reply().await else { return };
             // Stop suppressing retransmissions: from now on, a retransmission means that the reply was lost.
             drop(request);

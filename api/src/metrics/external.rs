@@ -10,7 +10,7 @@ use super::store::{MetricType, write_family_header, write_sample, write_scalar};
 pub(crate) fn write(text: &mut String, call: &Call, show_names: bool) {
     let node = &call.shared.node;
     let status = node.connector_status();
-    let help = "External servers that this node is temporarily skipping after a failure.";
+    let help = "External servers that have failed recently, and that this node tries last.";
     write_scalar(text, "connector_blocked_servers", MetricType::Gauge, help, status.blocked_servers);
     let name = "passwd_file_hash";
     write_family_header(

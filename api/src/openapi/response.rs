@@ -41,8 +41,8 @@ pub(super) fn shared(schemas: &mut Schemas) -> Value {
         "KeyReused": response("The Idempotency-Key was already used for a different request.", &page),
         "RateLimited": response("Rate limit exceeded. `Retry-After` gives the number of seconds to wait.", &page),
         "Unavailable": response(
-            "The cluster, this node or a dependency is unavailable. The body is empty unless the caller accepts \
-             `application/problem+json`.",
+            "The cluster, this node or a dependency is unavailable or busy. `Tessera-Error-Cause` may name the cause. \
+             The body is empty unless the caller accepts `application/problem+json`.",
             &only_problem,
         ),
         "OtherError": response("Any other error, for callers that accept `application/problem+json`.", &only_problem),

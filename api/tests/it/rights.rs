@@ -213,8 +213,10 @@ impl Line {
     async fn check(&self, server: &Server, caller: &Caller) -> Option<String> {
         let mut answer = server.send(self.request(caller)).await;
         let began = std::time::Instant::now();
-        // Retry while the node is busy, for example because of simultaneous imports.
-        while answer.status == StatusCode::SERVICE_UNAVAILABLE && began.elapsed() < TEST_TIMEOUT {
+        // Simultaneous imports take turns.
+        while answer.headers.get("tessera-error-cause").is_some_and(|cause| cause == "contention")
+            && began.elapsed() < TEST_TIMEOUT
+        {
             tokio::time::sleep(std::time::Duration::from_millis(10)).await;
             answer = server.send(self.request(caller)).await;
         }

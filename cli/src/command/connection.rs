@@ -121,6 +121,7 @@ impl Connection {
         let mut builder = Client::builder()
             .detailed_errors(true)
             .on_warning(output::server_warning)
+            .on_unserved(crate::exit::remember_cause)
             .urls(urls.iter().cloned())
             .timeout(Duration::from_secs(self.timeout))
             .connect_retry(Duration::from_secs(self.connect_retry));

@@ -30,9 +30,7 @@ pub(crate) enum Resolver {
     Add(Box<add::Add>),
     /// Test a resolver's connection to its directory, database or file.
     ///
-    /// Nodes skip an unreachable LDAP or SQL server for 60 seconds, and longer after each further failure, up to
-    /// two hours. This command tries the server immediately. It also reports mapped attributes and columns that are
-    /// missing.
+    /// It also reports mapped attributes and columns that are missing.
     ///
     /// If the test fails, the exit code is 1 and `--json` prints `name`, `cause` and `error`.
     Test(NameArgs),

@@ -65,24 +65,27 @@ impl<'a> Cluster<'a> {
     pub(crate) fn check(&self, pass: &Secret, transaction: Option<&str>) -> Result<Verdict, Failure> {
         let request = self.request(pass, transaction)?;
         let response = self.run(async |events| {
-            let mut last_error = "timed out waiting for a response".to_owned();
+            let mut last_error = NodeError {
+                kind: NodeErrorKind::Transient,
+                message: "timed out waiting for a response".to_owned(),
+            };
             let attempts = async {
                 loop {
                     match self.post(events, wire::CHECK_PATH, &request).await {
-                        Err(error) if error.kind == NodeErrorKind::Transient => last_error = error.message,
+                        Err(error) if error.kind.is_worth_retrying() => last_error = error,
                         result => return result,
                     }
                     events.sleep(RETRY_DELAY).await;
                 }
             };
             let result = events.timeout(self.options.timeout, attempts).await;
-            match result {
-                Some(Ok(response)) => Ok(response),
-                Some(Err(error)) if error.kind == NodeErrorKind::Local => {
-                    Err(Failure::Rejected(error.message))
+            match result.unwrap_or(Err(last_error)) {
+                Ok(response) => Ok(response),
+                // A flood must not open the host's emergency rule, even if it also delays the health checks.
+                Err(NodeError { kind: NodeErrorKind::Local | NodeErrorKind::Busy, message }) => {
+                    Err(Failure::Rejected(message))
                 }
-                Some(Err(error)) => Err(self.classify_failure(events, error.message).await),
-                None => Err(self.classify_failure(events, last_error).await),
+                Err(error) => Err(self.classify_failure(events, error.message).await),
             }
         })?;
         wire::decode_check(response.status, response.body)
@@ -116,7 +119,7 @@ impl<'a> Cluster<'a> {
                         return Err(Failure::rejected("the push request was declined or has expired"));
                     }
                 }
-                Some(Err(error)) if error.kind != NodeErrorKind::Transient => {
+                Some(Err(error)) if !error.kind.is_worth_retrying() => {
                     return Err(Failure::Rejected(error.message));
                 }
                 Some(Err(_)) | None => {}

@@ -37,6 +37,8 @@ pub(crate) struct Node {
 pub(crate) struct Response {
     pub(crate) status: u16,
     pub(crate) body: Vec<u8>,
+    /// Why the node did not serve the request.
+    cause: Option<String>,
 }
 
 pub(crate) struct NodeError {
@@ -52,8 +54,16 @@ pub(crate) enum NodeErrorKind {
     Unreachable,
     /// The request may have been processed, and a retry may succeed.
     Transient,
+    /// The node works, but has turned the request away.
+    Busy,
     /// The error originated in this process, so it does not indicate a problem with the cluster.
     Local,
+}
+
+impl NodeErrorKind {
+    pub(crate) const fn is_worth_retrying(self) -> bool {
+        matches!(self, Self::Transient | Self::Busy)
+    }
 }
 
 trait Stream: AsyncRead + AsyncWrite + Unpin {}
@@ -103,6 +113,7 @@ impl Node {
         };
         let request = head
             .header(HOST, self.url.authority().map_or("", Authority::as_str))
+            // Nodes recognize this module by its user agent and by the absence of `Accept`.
             .header(USER_AGENT, concat!("tessera-client/", env!("CARGO_PKG_VERSION")))
             .body(body)
             .map_err(|error| failed(NodeErrorKind::Local, error_message(&error)))?;
@@ -114,11 +125,14 @@ impl Node {
         let response = exchange(stream, request)
             .await
             .map_err(|error| failed(NodeErrorKind::Transient, error_message(&*error)))?;
-        match response.status {
-            // 503 means no quorum. Load balancers return 502 or 504 for a node that has just crashed.
-            status @ 502..=504 => Err(failed(NodeErrorKind::Transient, format!("HTTP status {status}"))),
-            _ => Ok(response),
-        }
+        let kind = match response.status {
+            // Load balancers return 502 or 504 for a node that has just crashed.
+            502..=504 => NodeErrorKind::Transient,
+            429 if response.cause.is_some() => NodeErrorKind::Busy,
+            _ => return Ok(response),
+        };
+        let cause = response.cause.map(|cause| format!(" ({cause})")).unwrap_or_default();
+        Err(failed(kind, format!("HTTP status {}{cause}", response.status)))
     }
 
     async fn connect(&self, events: &EventLoop) -> io::Result<Box<dyn Stream>> {
@@ -173,6 +187,11 @@ async fn exchange(
         Ok::<_, Box<dyn Error + Send + Sync>>(Response {
             status: head.status.as_u16(),
             body: body.to_bytes().into(),
+            cause: head
+                .headers
+                .get(wire::CAUSE_HEADER)
+                .and_then(|cause| cause.to_str().ok())
+                .map(str::to_owned),
         })
     });
     match select(response, Box::pin(connection)).await {

@@ -32,7 +32,7 @@ const MARKERS: [(&str, Scheme); 10] = [
 
 /// Where a hash is stored, which determines the schemes that it may use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum HashSource {
+pub enum HashSource {
     File,
     Database,
 }

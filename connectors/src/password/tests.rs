@@ -311,18 +311,6 @@ fn problems_name_the_scheme_but_never_quote_the_value() {
     }
 }
 
-#[tokio::test]
-async fn only_argon2_waits_for_a_permit() {
-    let count = u32::try_from(ARGON2_PERMITS.available_permits()).unwrap();
-    let mut permits = ARGON2_PERMITS.acquire_many(count).await.unwrap();
-    let mut waiting = Box::pin(check_in_background(ARGON2.into(), "Pass-wört1".into()));
-    assert!(futures::poll!(waiting.as_mut()).is_pending());
-    assert!(check_in_background("abJnggxhB/yWI".into(), "password".into()).await.is_match());
-    drop(permits.split(1));
-    assert_eq!(ARGON2_PERMITS.available_permits(), 0, "the waiting check gets the permit");
-    assert!(waiting.await.is_match());
-}
-
 #[test]
 fn a_bcrypt_checksum_with_its_unused_bits_set_is_reported() {
     let hash = "$2b$04$abcdefghijklmnopqrstuuxxIcEPTPK76C9M86Ix8vlVerajunuJL";

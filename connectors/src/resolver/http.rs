@@ -13,7 +13,6 @@ pub(crate) mod scim;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use tessera_core::configuration::fields::resolver::CHECK_PASSWORDS;
@@ -24,7 +23,6 @@ use tessera_core::secret::SecretText;
 use tessera_core::user::group::{Group, KnownGroups, VisibleGroups};
 use tessera_core::user::user_input::to_nfc;
 use tessera_core::user::{UserEntry, UserId};
-use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
 
 use self::client::{HttpClient, Result, invalid_reply};
@@ -33,7 +31,7 @@ pub(crate) use self::entra::Entra;
 use self::group_names::GroupNames;
 pub(crate) use self::scim::Scim;
 use super::definition::{Definition, DefinitionError};
-use super::{ResolverError, ResolverFuture, RosterBuilder, UserIdResolver, matches_term};
+use super::{PasswordCheck, ResolverError, ResolverFuture, RosterBuilder, UserIdResolver, matches_term};
 use crate::password::PasswordVerdict;
 
 /// Timeout for a whole lookup. Shorter than the node's request timeout.
@@ -42,8 +40,6 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_millis(3600);
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(50);
 /// Timeout for a roster, which is loaded in the background.
 const ROSTER_TIMEOUT: Duration = Duration::from_secs(280);
-/// After this many consecutive timeouts, only one lookup at a time waits for the server.
-const TIMEOUTS_MAX: u32 = 3;
 /// The single lookups of a list leave half of the connections to logins.
 const CONCURRENT_LOOKUPS: usize = 32;
 const USERS_MAX: usize = 200_000;
@@ -57,8 +53,6 @@ pub(crate) struct HttpResolver<D> {
     directory: D,
     group_names: GroupNames,
     checks_passwords: bool,
-    consecutive_timeouts: AtomicU32,
-    probe_permit: Semaphore,
 }
 
 impl<D: Directory> HttpResolver<D> {
@@ -74,8 +68,6 @@ impl<D: Directory> HttpResolver<D> {
             directory: directory(definition, client).map_err(misconfigured)?,
             group_names: GroupNames::read(definition, D::TRUSTS_DISPLAY_NAMES).map_err(misconfigured)?,
             checks_passwords: definition.flag(CHECK_PASSWORDS.key),
-            consecutive_timeouts: AtomicU32::new(0),
-            probe_permit: Semaphore::new(1),
         })
     }
 
@@ -88,32 +80,18 @@ impl<D: Directory> HttpResolver<D> {
         let work = Box::pin(work(deadline));
         Box::pin(async move {
             let Ok(result) = timeout_at(deadline, work).await else {
-                self.consecutive_timeouts.fetch_add(1, Ordering::Relaxed);
                 return Err(self.error(ResolverFailure::no_response("the request timed out")));
             };
-            self.consecutive_timeouts.store(0, Ordering::Relaxed);
             result.map_err(|failure| self.error(failure))
         })
     }
 
     /// Runs a lookup that a login may be waiting for.
-    ///
-    /// There is no second server to fail over to, so blocking this one for a fixed time would only prolong an outage.
     fn lookup<'a, T: 'a, F>(&'a self, work: impl FnOnce(Instant) -> F) -> ResolverFuture<'a, T>
     where
         F: Future<Output = Result<T>> + Send + 'a,
     {
-        let work = self.run(LOOKUP_TIMEOUT, work);
-        Box::pin(async move {
-            let permit = self.is_unresponsive().then(|| self.probe_permit.try_acquire()).transpose();
-            let _permit = permit
-                .map_err(|_| self.error(ResolverFailure::no_response("the server is not responding")))?;
-            work.await
-        })
-    }
-
-    fn is_unresponsive(&self) -> bool {
-        self.consecutive_timeouts.load(Ordering::Relaxed) >= TIMEOUTS_MAX
+        self.run(LOOKUP_TIMEOUT, work)
     }
 
     fn error(&self, failure: ResolverFailure) -> ResolverError {
@@ -212,7 +190,7 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
             uids.iter().map(UserId::as_str).filter(|id| is_plausible(id)).map(str::to_owned).collect();
         Box::pin(async move {
             let mut users = Vec::new();
-            if missing.len() > 1 && !self.is_unresponsive() {
+            if missing.len() > 1 {
                 users = by_id::search(&self.directory, &mut missing).await;
             }
             let missing = Vec::from_iter(missing);
@@ -245,16 +223,16 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
         &'a self,
         uid: &'a UserId,
         submitted: &'a SecretText,
-    ) -> ResolverFuture<'a, PasswordVerdict> {
+    ) -> ResolverFuture<'a, PasswordCheck> {
         if !self.checks_passwords || submitted.expose().trim().is_empty() {
-            return Box::pin(async { Ok(PasswordVerdict::Mismatch) });
+            return Box::pin(async { Ok(PasswordCheck::Decided(PasswordVerdict::Mismatch)) });
         }
         self.lookup(move |deadline| async move {
             match self.by_id(uid, deadline).await? {
                 Some(user) if !user.entry.account.is_disabled && !user.entry.account.is_excluded_guest => {
-                    self.directory.check_password(&user.entry, submitted).await
+                    self.directory.check_password(&user.entry, submitted).await.map(PasswordCheck::Decided)
                 }
-                Some(_) | None => Ok(PasswordVerdict::Mismatch),
+                Some(_) | None => Ok(PasswordCheck::Decided(PasswordVerdict::Mismatch)),
             }
         })
     }

@@ -49,8 +49,8 @@ use self::search::{FoundEntries, Query};
 use self::service_connection::Servers;
 use self::windows_names::DomainCache;
 use super::definition::{Definition, DefinitionError};
-use super::{ResolverError, ResolverFuture, RosterBuilder, UserIdResolver};
-use crate::backoff::Backoff;
+use super::failed_servers::FailedServers;
+use super::{PasswordCheck, ResolverError, ResolverFuture, RosterBuilder, UserIdResolver};
 use crate::password::PasswordVerdict;
 
 /// Timeout for a whole lookup. Shorter than the node's request timeout.
@@ -90,11 +90,11 @@ impl LdapResolver {
     /// Returns [`ResolverError::Misconfigured`] if the definition is invalid.
     pub(crate) async fn new(
         definition: &Definition<'_>,
-        backoff: Arc<Backoff>,
+        failed: Arc<FailedServers>,
     ) -> Result<Self, ResolverError> {
         let config = LdapConfig::read(definition).map_err(|error| definition.misconfigured(error))?;
         // Run on a blocking thread, because loading the system trust store reads many files.
-        let setup_task = tokio::task::spawn_blocking(move || Servers::new(config, backoff));
+        let setup_task = tokio::task::spawn_blocking(move || Servers::new(config, failed));
         let problem = match setup_task.await {
             Ok(Ok(servers)) => {
                 return Ok(Self {
@@ -406,8 +406,8 @@ impl UserIdResolver for LdapResolver {
         &'a self,
         uid: &'a UserId,
         submitted: &'a SecretText,
-    ) -> ResolverFuture<'a, PasswordVerdict> {
-        self.run(self.verify_password(uid, submitted))
+    ) -> ResolverFuture<'a, PasswordCheck> {
+        self.run(self.verify_password(uid, submitted).map_ok(PasswordCheck::Decided))
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {

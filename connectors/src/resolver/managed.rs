@@ -10,8 +10,8 @@ use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 
 use super::definition::{Definition, DefinitionError};
-use super::{ResolverError, ResolverFuture, UserIdResolver, matches_term, status_from_hash};
-use crate::password::{HashSource, HashSurvey, PasswordVerdict, check_in_background, find_problem};
+use super::{PasswordCheck, ResolverError, ResolverFuture, UserIdResolver, matches_term, status_from_hash};
+use crate::password::{HashSource, HashSurvey, find_problem};
 
 pub(crate) struct ManagedResolver {
     users: Arc<[ManagedUser]>,
@@ -61,13 +61,9 @@ impl UserIdResolver for ManagedResolver {
         Box::pin(async move { Ok(self.entry(self.by_id.get(uid.as_str()))) })
     }
 
-    fn check_password<'a>(
-        &'a self,
-        uid: &'a UserId,
-        submitted: &'a SecretText,
-    ) -> ResolverFuture<'a, PasswordVerdict> {
+    fn check_password<'a>(&'a self, uid: &'a UserId, _: &'a SecretText) -> ResolverFuture<'a, PasswordCheck> {
         Box::pin(async move {
-            Ok(check_in_background(self.password_version(uid).await?, submitted.clone()).await)
+            Ok(PasswordCheck::against(HashSource::Database, self.password_version(uid).await?))
         })
     }
 

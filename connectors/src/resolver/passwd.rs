@@ -27,8 +27,8 @@ use self::file::Snapshot;
 pub use self::file::{FILE_BYTES_MAX, LoadError};
 use self::table::{SkippedLines, Table};
 use super::definition::file_path;
-use super::{ResolverError, ResolverFuture, UserIdResolver};
-use crate::password::{HashSource, HashSurvey, PasswordVerdict, check_password, find_problem};
+use super::{PasswordCheck, ResolverError, ResolverFuture, UserIdResolver};
+use crate::password::{HashSource, HashSurvey, find_problem};
 
 /// Minimum interval between checks for file changes. Lookups in between make no system calls.
 pub const FILE_CHECK_INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
@@ -148,28 +148,10 @@ impl UserIdResolver for PasswdResolver {
         Box::pin(async move { Ok(self.table().await?.find_by_uid(uid.as_str())) })
     }
 
-    fn check_password<'a>(
-        &'a self,
-        uid: &'a UserId,
-        submitted: &'a SecretText,
-    ) -> ResolverFuture<'a, PasswordVerdict> {
-        Box::pin(async move {
-            let Some(stored) = self.table().await?.password_hash(uid.as_str()) else {
-                return Ok(PasswordVerdict::Mismatch);
-            };
-            let submitted = submitted.clone();
-            let verdict =
-                self.run_blocking(move || check_password(&stored, submitted.expose().as_bytes())).await?;
-            if let PasswordVerdict::Unusable(reason) = verdict {
-                tracing::warn!(
-                    resolver.name = %self.store.name,
-                    user.id = %uid,
-                    reason = %reason,
-                    "cannot verify the user's password hash"
-                );
-            }
-            Ok(verdict)
-        })
+    fn check_password<'a>(&'a self, uid: &'a UserId, _: &'a SecretText) -> ResolverFuture<'a, PasswordCheck> {
+        Box::pin(
+            async move { Ok(PasswordCheck::against(HashSource::File, self.password_version(uid).await?)) },
+        )
     }
 
     fn hash_problem<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<HashProblem>> {

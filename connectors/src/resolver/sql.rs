@@ -25,9 +25,9 @@ use self::error::DatabaseError;
 use self::pool::Database;
 use self::queries::{BATCH_ROWS_MAX, BATCH_SIZE, LIST_ROWS_MAX, Row, Table};
 use super::definition::Definition;
-use super::{ResolverError, ResolverFuture, UserIdResolver};
-use crate::backoff::Backoff;
-use crate::password::{HashSource, HashSurvey, PasswordVerdict, check_in_background, find_problem};
+use super::failed_servers::FailedServers;
+use super::{PasswordCheck, ResolverError, ResolverFuture, UserIdResolver};
+use crate::password::{HashSource, HashSurvey, find_problem};
 
 /// Leaves half of the connections to logins.
 const CONCURRENT_LOOKUPS: usize = 5;
@@ -43,18 +43,17 @@ impl SqlResolver {
     pub(crate) fn new(
         definition: &Definition<'_>,
         root_dir: &Path,
-        backoff: Arc<Backoff>,
+        failed: Arc<FailedServers>,
     ) -> Result<Self, ResolverError> {
         let config =
             SqlConfig::read(definition, root_dir).map_err(|error| definition.misconfigured(error))?;
-        Ok(Self { database: Arc::new(Database::new(config, backoff)) })
+        Ok(Self { database: Arc::new(Database::new(config, failed)) })
     }
 
     /// Connects to the database. A missing or invalid table is only logged, as in LinOTP: it may be created later.
     pub(crate) fn probe(&self) -> ResolverFuture<'_, ()> {
         self.run(async move {
-            let problem = match self.database.query_ignoring_backoff(|table| table.select_by_login("")).await
-            {
+            let problem = match self.database.query_now(|table| table.select_by_login("")).await {
                 Ok((table, _)) => table.missing_columns.clone(),
                 Err(DatabaseError::Unusable(failure)) => failure.message,
                 Err(error @ DatabaseError::Unreachable(_)) => return Err(error),
@@ -123,24 +122,6 @@ impl SqlResolver {
         Ok(rows.into_iter().find_map(hash))
     }
 
-    async fn verify_password(
-        &self,
-        uid: &UserId,
-        password: &SecretText,
-    ) -> Result<PasswordVerdict, DatabaseError> {
-        let Some(hash) = self.password_hash(uid).await? else { return Ok(PasswordVerdict::Mismatch) };
-        let verdict = check_in_background(SecretText::new(hash), password.clone()).await;
-        if let PasswordVerdict::Unusable(reason) = verdict {
-            tracing::warn!(
-                resolver.name = %self.database.config.name,
-                user.id = uid.as_str(),
-                %reason,
-                "cannot verify the password hash"
-            );
-        }
-        Ok(verdict)
-    }
-
     /// Searches for users. The `Limit` parameter is ignored for unfiltered listings, which must be complete.
     async fn search_users(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
         let limit = match usize::try_from(self.database.config.limit) {
@@ -161,7 +142,7 @@ impl SqlResolver {
     }
 
     async fn run_test(&self) -> Result<ResolverTest, DatabaseError> {
-        let (table, rows) = self.database.query_ignoring_backoff(Table::count).await?;
+        let (table, rows) = self.database.query_now(Table::count).await?;
         let count = rows.into_iter().flatten().flatten().next().and_then(|text| text.parse().ok());
         let rows = count
             .ok_or_else(|| DatabaseError::Unusable(ResolverFailure::other("failed to count the users")))?;
@@ -181,7 +162,7 @@ impl SqlResolver {
 
     async fn survey_hashes(&self, table: &Table, warnings: &mut Vec<String>) -> Result<HashSurvey, String> {
         let Some(statement) = table.select_all_passwords() else { return Ok(HashSurvey::default()) };
-        let result = self.database.query_ignoring_backoff(|_| statement.clone()).await;
+        let result = self.database.query_now(|_| statement.clone()).await;
         let (_, rows) = result.map_err(|error| error.to_string())?;
         if rows.len() == LIST_ROWS_MAX {
             warnings.push(format!("only {LIST_ROWS_MAX} password hashes were inspected"));
@@ -219,12 +200,10 @@ impl UserIdResolver for SqlResolver {
         self.run(self.find_users(uids))
     }
 
-    fn check_password<'a>(
-        &'a self,
-        uid: &'a UserId,
-        submitted: &'a SecretText,
-    ) -> ResolverFuture<'a, PasswordVerdict> {
-        self.run(self.verify_password(uid, submitted))
+    fn check_password<'a>(&'a self, uid: &'a UserId, _: &'a SecretText) -> ResolverFuture<'a, PasswordCheck> {
+        Box::pin(async move {
+            Ok(PasswordCheck::against(HashSource::Database, self.password_version(uid).await?))
+        })
     }
 
     fn hash_problem<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<HashProblem>> {

@@ -344,23 +344,18 @@ async fn malformed_responses_fail_cleanly() {
     assert_eq!(resolver.search(&[]).await.unwrap().len(), 100_000);
 }
 
-/// The server accepts connections but never responds. The first request times out, and later ones fail fast.
+/// The server accepts connections but never responds.
 #[tokio::test]
-async fn unresponsive_server_is_blocked_after_one_attempt() {
+async fn the_only_server_is_tried_however_often_it_has_failed() {
     let clock = Clock::stop();
     let unresponsive = UnresponsiveServer::new();
     let resolver = ldap_resolver(&uri(unresponsive.port()), &[]);
-    let problem = clock.fast_forward_through(resolver.by_login("alice")).await.unwrap_err();
-    assert!(problem.contains("timed out after"), "{problem}");
-    assert!(unresponsive.was_contacted());
-    for _ in 0..100 {
-        let problem = resolver.by_login("alice").await.unwrap_err();
-        assert!(problem.contains("will be retried in"), "{problem}");
+    for _ in 0..4 {
+        let problem = clock.fast_forward_through(resolver.by_login("alice")).await.unwrap_err();
+        assert!(problem.contains("timed out after"), "{problem}");
+        assert!(unresponsive.was_contacted());
+        assert_eq!(resolver.connectors.status().blocked_servers, 1);
     }
-    assert!(!unresponsive.was_contacted());
-    // Testing the resolver's connection bypasses the backoff.
-    assert!(matches!(clock.fast_forward_through(resolver.test()).await, Answer::ResolverFailed(_)));
-    assert!(unresponsive.was_contacted());
 }
 
 #[tokio::test]

@@ -57,15 +57,13 @@ async fn fails_over_from_server_that_answers_only_binds() {
         assert!(clock.skip_time_while(is_waiting, both.by_login(login)).await.unwrap().is_some());
     }
     assert_eq!(both.accepts("alice", "alice-password").await, Ok(true));
-    // With no other server to fail over to, this server is eventually blocked.
+    // With no other server to fail over to, this server keeps being tried.
     let single_server = ldap_resolver(&uri(unresponsive.port()), &[("TIMEOUT", "5;1")]);
-    for _ in 0..3 {
+    for _ in 0..5 {
         let problem = clock
             .skip_time_while(|| unresponsive.is_stalled(), single_server.by_login("alice"))
             .await
             .unwrap_err();
         assert!(problem.contains("request timed out"), "{problem}");
     }
-    let problem = single_server.by_login("alice").await.unwrap_err();
-    assert!(problem.contains("will be retried in"), "{problem}");
 }

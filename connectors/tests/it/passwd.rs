@@ -5,9 +5,9 @@ use std::io::Write;
 use std::time::Instant;
 
 use tempfile::TempDir;
-use tessera_connectors::password::{PasswordVerdict, UnusableHash};
+use tessera_connectors::password::{HashSource, PasswordVerdict, UnusableHash, check_password};
 use tessera_connectors::resolver::{
-    FILE_BYTES_MAX, PasswdConfig, PasswdResolver, ResolverError, UserIdResolver,
+    FILE_BYTES_MAX, PasswdConfig, PasswdResolver, PasswordCheck, ResolverError, UserIdResolver,
 };
 use tessera_core::decision::facts::{Answer, Question, ResolverTest, SearchTerm};
 use tessera_core::record::ResolverKind;
@@ -101,7 +101,13 @@ async fn passwords_are_verified_by_uid() {
         ("e-7", "password", unusable(UnusableHash::UnsupportedScheme)),
         ("9999", "password", PasswordVerdict::Mismatch),
     ] {
-        let verdict = resolver.check_password(&uid.into(), &password.into()).await.unwrap();
+        let verdict = match resolver.check_password(&uid.into(), &password.into()).await.unwrap() {
+            PasswordCheck::Decided(verdict) => verdict,
+            PasswordCheck::Hash(source, hash) => {
+                assert!(matches!(source, HashSource::File));
+                check_password(hash.expose(), password.as_bytes())
+            }
+        };
         assert_eq!(verdict, expected, "{uid} {password:?}");
     }
 }

@@ -162,10 +162,10 @@ async fn short_pages_are_followed_to_the_end() {
 }
 
 #[tokio::test]
-async fn only_one_lookup_waits_for_an_unresponsive_server() {
+async fn an_unresponsive_server_is_never_skipped() {
     let (clock, server) = (Clock::stop(), UnresponsiveServer::new());
     let users = scim(&format!("http://127.0.0.1:{}", server.port()), &[]);
-    for expected in [3, 1] {
+    for _ in 0..2 {
         let results = clock
             .fast_forward_through(futures::future::join_all(
                 ["a", "b", "c"].map(|login| users.by_login(login)),
@@ -173,7 +173,7 @@ async fn only_one_lookup_waits_for_an_unresponsive_server() {
             .await;
         assert_eq!(
             results.into_iter().map(Result::unwrap_err).filter(|error| error.contains("timed out")).count(),
-            expected
+            3
         );
     }
 }

@@ -352,8 +352,7 @@ async fn check_certificates(driver: &str, server: &SqlServer) {
     }
 }
 
-/// With the table locked, the first lookup times out within the login timeout, later ones fail fast, and a successful
-/// resolver test unblocks the server.
+/// With the table locked, a lookup times out within the login timeout. The first one afterwards succeeds.
 async fn check_locked_table(clock: &Clock, driver: &str, server: &SqlServer) {
     let resolver = sql_resolver(driver, server.port, &[]);
     let mut tool = server.sql_client().stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
@@ -366,11 +365,8 @@ async fn check_locked_table(clock: &Clock, driver: &str, server: &SqlServer) {
         clock.fast_forward_through(resolver.by_login("alice")).await.unwrap_err().contains("timed out after")
     );
     assert!(start.elapsed() < Duration::from_secs(4), "the lookup took too long on the test clock");
-    let problem = resolver.by_login("alice").await.unwrap_err();
-    assert!(problem.contains("will be retried in"), "{problem}");
     drop(input);
     tool.wait().unwrap();
-    assert_eq!(resolver.test().await, expected_test_result());
     assert!(resolver.by_login("alice").await.unwrap().is_some());
 }
 
@@ -564,7 +560,7 @@ async fn broken_connection_does_not_downgrade_to_plaintext() {
 
 /// As in LinOTP, saving a resolver fails if the server is unreachable, but succeeds if only the table is invalid.
 #[tokio::test]
-async fn unresponsive_server_is_blocked_and_resolver_fails_to_load() {
+async fn unresponsive_server_is_never_skipped_and_resolver_fails_to_load() {
     let clock = Clock::stop();
     let unresponsive = UnresponsiveServer::new();
     let test_resolver = sql_resolver("mysql", unresponsive.port(), &[("Server", "127.0.0.1")]);
@@ -572,11 +568,8 @@ async fn unresponsive_server_is_blocked_and_resolver_fails_to_load() {
     assert!(problem.contains("timed out after"), "{problem}");
     assert!(unresponsive.was_contacted());
     assert_eq!(test_resolver.connectors.status().blocked_servers, 1);
-    for _ in 0..100 {
-        let problem = test_resolver.by_login("alice").await.unwrap_err();
-        assert!(problem.contains("will be retried in"), "{problem}");
-    }
-    assert!(!unresponsive.was_contacted());
+    assert!(clock.fast_forward_through(test_resolver.by_login("alice")).await.is_err());
+    assert!(unresponsive.was_contacted());
     let load = Question::LoadResolver { resolver: test_resolver.resolver.clone() };
     assert!(matches!(clock.fast_forward_through(test_resolver.ask(&load)).await, Answer::ResolverFailed(_)));
     assert!(unresponsive.was_contacted());

@@ -40,12 +40,6 @@ impl Backoff {
         self.failures.values().filter(|failure| now < failure.blocked_until).count()
     }
 
-    /// Returns true if the last attempt failed, however long ago.
-    #[must_use]
-    pub fn has_failed(&self, resource: &str) -> bool {
-        self.failures.contains_key(resource)
-    }
-
     /// Records a failure and returns the end of the backoff period. Concurrent attempts count only once, so that a busy
     /// node does not mistake one failure for a series of failures.
     pub fn record_failure(&mut self, resource: &str, now: UnixMillis) -> UnixMillis {
@@ -93,7 +87,6 @@ mod tests {
             );
             now += seconds;
         }
-        assert!(backoff.has_failed("a") && !backoff.has_failed("b"));
         backoff.record_success("a");
         assert_eq!(backoff.record_failure("a", AT_SECOND(now)), AT_SECOND(now + 60));
     }

@@ -2,6 +2,7 @@
 
 use tessera_core::decision::Defect;
 
+use super::Cause;
 use crate::keys::entropy::NoEntropy;
 use crate::keys::jose::SigningError;
 
@@ -16,7 +17,7 @@ pub enum RunError {
     OutcomeUnknown,
     /// Too many requests are waiting, or this one conflicted too often. Nothing was changed.
     #[error("the node is busy")]
-    Busy,
+    Busy(Cause),
     /// An invariant was violated, or the request exceeded the limit on connector queries. Nothing was changed.
     #[error("internal error while processing the request")]
     Defect(#[source] RunDefect),
@@ -57,7 +58,7 @@ impl RunError {
         match self {
             Self::Unavailable => "unavailable",
             Self::OutcomeUnknown => "outcome_unknown",
-            Self::Busy => "busy",
+            Self::Busy(_) => "busy",
             Self::Defect(_) => "defect",
         }
     }

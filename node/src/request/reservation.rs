@@ -10,11 +10,9 @@ use tessera_core::state::StateRead as _;
 use tessera_core::state::txn::Outcome;
 use tokio::time::{Instant, sleep};
 
-use super::job::Job;
-use super::{
-    COMMIT_GRACE, Evaluation, ExternalServices, POLL_INTERVAL, Replica, RequestState, RunDefect, RunError,
-    Runner,
-};
+use super::job::{Evaluation, Job};
+use super::progress::RequestState;
+use super::{COMMIT_GRACE, Cause, ExternalServices, POLL_INTERVAL, Replica, RunDefect, RunError, Runner};
 
 /// After a longer wait, a slow server's answer could arrive after the HTTP timeout, so the client has to retry.
 const TAKEOVER_WAIT_MAX: Duration = Duration::from_secs(10);
@@ -52,7 +50,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         progress: &mut RequestState,
     ) -> Result<Arc<S::State>, RunError> {
         if progress.reservation_wait > TAKEOVER_WAIT_MAX {
-            return Err(RunError::Busy);
+            return Err(RunError::Busy(Cause::Contention));
         }
         let (started, now) = (Instant::now(), self.store.now().max(state.time()));
         let state = if let Some(expiry) = reservation.expiry(&*state).filter(|expiry| *expiry > now) {

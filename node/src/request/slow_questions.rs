@@ -9,8 +9,7 @@ const TIME_PER_USER: Duration = Duration::from_millis(50);
 /// The most extra time for reading many users.
 const LISTING_TIME: Duration = Duration::from_secs(20);
 
-/// Extra time for verifying a foreign hash. These slow hashes queue up when many users log in for the first time after
-/// a migration.
+/// Extra time for verifying a foreign hash, whose cost another server has chosen.
 const FOREIGN_HASH_TIME: Duration = Duration::from_secs(10);
 
 /// Returns how much time a question gets in addition to the usual timeouts.
@@ -33,6 +32,15 @@ pub(super) fn extra_time(question: &Question) -> Duration {
 /// Returns true if a question may let another server judge a password or an OTP.
 pub(super) const fn sends_credential(question: &Question) -> bool {
     question.consumes_otp() || matches!(question, Question::CheckPassword { .. })
+}
+
+pub(super) const fn checks_password(question: &Question) -> bool {
+    matches!(
+        question,
+        Question::CheckPassword { .. }
+            | Question::VerifyForeignHash { .. }
+            | Question::VerifyPasswordHash { .. }
+    )
 }
 
 /// Returns true if this node was too busy to hash an administrator's password, which says nothing about the password.

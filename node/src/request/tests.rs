@@ -3,16 +3,21 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use futures::FutureExt as _;
+use futures::future::join_all;
+use tessera_core::context::Context;
 use tessera_core::decision::Stop;
 use tessera_core::decision::facts::{Administrator, ForwardedLogin};
+use tessera_core::decision::reservation::Reservation;
 use tessera_core::record::{Key, Record, ResolverKind, ResolverV1, RevocationV1};
-use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::secret::SecretText;
 use tessera_core::state::txn::Dependency;
 use tessera_core::state::{ScanVisitor, Slot, TokenScanVisitor};
+use tessera_core::user::UserEntry;
 use tokio::sync::Barrier;
 
 use super::*;
+
+mod overload;
 
 impl<S: Replica, O: ExternalServices> Runner<S, O> {
     async fn run<R: Request>(
@@ -21,7 +26,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         caller: Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
         let mut pending = PendingReply::new(request);
-        let output = self.run_dyn(&mut pending, &caller).await?;
+        let output = self.run_dyn(&mut pending, &caller, Instant::now()).await?;
         Ok(pending.finish(output.reply)?)
     }
 }
@@ -59,6 +64,8 @@ struct MockStore {
     barriers: AtomicUsize,
     /// If set, cluster time advances from this instant.
     clock: Option<Instant>,
+    /// If set, commits take turns, each takes this long, and all succeed.
+    commit_time: Option<tokio::sync::Mutex<Duration>>,
 }
 
 impl MockStore {
@@ -82,6 +89,11 @@ impl Replica for MockStore {
     }
     async fn commit(&self, txn: Txn, deadline: Instant) -> Result<Outcome, RunError> {
         self.committed.lock().unwrap().push(txn);
+        if let Some(commit_time) = &self.commit_time {
+            let turn = commit_time.lock().await;
+            sleep(*turn).await;
+            return committed();
+        }
         let next = self.outcomes.lock().unwrap().pop_front();
         match next {
             Some(outcome) => outcome,
@@ -105,15 +117,22 @@ struct MockConnectors {
     delay: Option<Duration>,
     /// If set, answers are held back until enough pending questions have reached this barrier.
     barrier: Option<Barrier>,
+    gate: Option<Gate>,
 }
 
 /// The login name for which the server never responds.
 const OUTAGE_USER: &str = "down";
+const OUTAGE_RESOLVER: &str = "a.down";
 
 impl ExternalServices for MockConnectors {
-    async fn answer(&self, question: &Question, _: &Keyring) -> Answer {
+    async fn answer(&self, ticket: &Ticket, question: &Question, _: &Keyring) -> Result<Answer, Bottleneck> {
+        let _permit = match &self.gate {
+            Some(gate) => Some(gate.enter(ticket).await.map_err(|TurnedAway| Bottleneck::Directory)?),
+            None => None,
+        };
         self.calls.fetch_add(1, Ordering::SeqCst);
-        let is_down = matches!(question, Question::ForwardLogin { login, .. } if login.user == OUTAGE_USER);
+        let is_down = matches!(question, Question::ForwardLogin { login, .. } if login.user == OUTAGE_USER)
+            || matches!(question, Question::UserByLogin { resolver, .. } if self.is_down(resolver));
         if self.unresponsive || is_down {
             std::future::pending::<()>().await;
         }
@@ -123,7 +142,17 @@ impl ExternalServices for MockConnectors {
         if let Some(barrier) = &self.barrier {
             barrier.wait().await;
         }
-        Answer::Verdict(true)
+        Ok(if let Question::UserByLogin { login, .. } = question {
+            Answer::User(Some(Arc::new(UserEntry::new(login.as_str().into(), login.clone(), <_>::default()))))
+        } else {
+            Answer::Verdict(
+                !matches!(question, Question::CheckPassword { password, .. } if password.expose() == "wrong"),
+            )
+        })
+    }
+
+    fn is_down(&self, resolver: &ResolverRef) -> bool {
+        resolver.spec.as_str() == OUTAGE_RESOLVER
     }
 
     async fn deliver(&self, _: &OutgoingMessage, _: &Keyring) -> bool {
@@ -141,8 +170,19 @@ fn runner(store: MockStore) -> Runner<MockStore, MockConnectors> {
         request_timeout: Duration::from_secs(5),
         answer_timeout: Duration::from_secs(4),
         user_queues: UserQueues::default(),
+        gate: Gate::new(CONCURRENT_REQUESTS),
         list_limiter: ListLimiter::default(),
         configuration: ArcSwap::default(),
+    }
+}
+
+fn resolver(spec: &str) -> ResolverRef {
+    let definition = ResolverV1 { kind: ResolverKind::Passwd, parameters: <_>::default(), readonly: false };
+    ResolverRef {
+        spec: spec.into(),
+        definition: Arc::new(definition),
+        max_age: None,
+        attributes: Arc::default(),
     }
 }
 
@@ -247,7 +287,7 @@ async fn store_errors_are_propagated() {
     for (expected, message) in [
         (RunError::Unavailable, "the cluster is not available"),
         (RunError::OutcomeUnknown, "the outcome of the request is not known"),
-        (RunError::Busy, "the node is busy"),
+        (RunError::Busy(Cause::Overload), "the node is busy"),
     ] {
         let label = expected.label();
         let runner = runner(MockStore::new([Err(expected)]));
@@ -256,7 +296,7 @@ async fn store_errors_are_propagated() {
         assert_eq!(runner.metrics.requests.with_label_values(&[label]).get(), 1);
     }
     let runner = runner(MockStore::new((0..ATTEMPTS_MAX).map(|_| conflict(5))));
-    assert!(matches!(runner.run(&Probe, Caller::default()).await, Err(RunError::Busy)));
+    assert!(matches!(runner.run(&Probe, Caller::default()).await, Err(RunError::Busy(_))));
 }
 
 #[tokio::test(start_paused = true)]
@@ -339,7 +379,7 @@ impl Request for HashProbe {
 async fn hash_timeout_is_not_a_wrong_password() {
     let mut runner = runner(MockStore::new([committed()]));
     runner.connectors.unresponsive = true;
-    assert!(matches!(runner.run(&HashProbe, Caller::default()).await, Err(RunError::Busy)));
+    assert!(matches!(runner.run(&HashProbe, Caller::default()).await, Err(RunError::Busy(_))));
 }
 
 fn forward(user: &str, timeout_seconds: Option<u64>) -> Question {
@@ -374,11 +414,10 @@ impl Request for QueuedForward {
 async fn a_queued_login_gets_its_verdict_or_is_not_sent() {
     let mut runner = runner(MockStore::new((0..20).map(|_| committed())));
     runner.connectors.delay = Some(Duration::from_secs(3));
-    let results =
-        futures::future::join_all((0..20).map(|_| runner.run(&QueuedForward, Caller::default()))).await;
+    let results = join_all((0..20).map(|_| runner.run(&QueuedForward, Caller::default()))).await;
     // Within the five seconds of a request, turns come after 0 and 3 seconds.
     assert!(matches!(results[..2], [Ok(Ok(true)), Ok(Ok(true))]), "{results:?}");
-    assert!(results[2..].iter().all(|result| matches!(result, Err(RunError::Busy))), "{results:?}");
+    assert!(results[2..].iter().all(|result| matches!(result, Err(RunError::Busy(_)))), "{results:?}");
     assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), 2);
 }
 
@@ -541,10 +580,7 @@ impl Request for BulkLookup {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<usize, Stop> {
         let decisions = self.0.fetch_add(1, Ordering::SeqCst) + 1;
-        let definition =
-            Arc::new(ResolverV1 { kind: ResolverKind::Passwd, parameters: <_>::default(), readonly: false });
-        let resolver =
-            ResolverRef { spec: "a.b".into(), definition, max_age: None, attributes: Arc::default() };
+        let resolver = resolver("a.b");
         let lookup =
             |number| Question::UserByLogin { resolver: resolver.clone(), login: format!("user{number}") };
         cx.ask_all((0..50).map(lookup).collect())?;

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome};
+use tessera_api_http::reply::{Reply, ReplyOutcome, Unserved};
 use tessera_node::RunError;
 
 /// An error as in RFC 6749 section 5.2.
@@ -18,11 +18,13 @@ pub(super) struct OauthError {
     status: StatusCode,
     #[serde(skip)]
     challenge: Option<&'static str>,
+    #[serde(skip)]
+    unserved: Option<Unserved>,
 }
 
 impl OauthError {
     pub(super) const fn new(error: &'static str, error_description: &'static str) -> Self {
-        Self { error, error_description, status: StatusCode::BAD_REQUEST, challenge: None }
+        Self { error, error_description, status: StatusCode::BAD_REQUEST, challenge: None, unserved: None }
     }
 
     pub(super) const fn invalid_request(description: &'static str) -> Self {
@@ -38,6 +40,9 @@ impl OauthError {
         let outcome =
             if self.status.is_server_error() { ReplyOutcome::Unavailable } else { ReplyOutcome::Refused };
         let reply = Reply::bare_json(&self).status(self.status).outcome(outcome);
+        if let Some(unserved) = self.unserved {
+            return reply.unserved(unserved);
+        }
         let Some(challenge) = self.challenge else { return reply };
         reply.header(WWW_AUTHENTICATE, HeaderValue::from_static(challenge))
     }
@@ -45,15 +50,16 @@ impl OauthError {
 
 impl From<RunError> for OauthError {
     fn from(error: RunError) -> Self {
+        let unserved = Unserved::of(&error);
         let (status, error, description) = match error {
             RunError::Defect(_) => (StatusCode::INTERNAL_SERVER_ERROR, "server_error", "see the node's log"),
-            RunError::Busy | RunError::Unavailable | RunError::OutcomeUnknown => (
+            RunError::Busy(_) | RunError::Unavailable | RunError::OutcomeUnknown => (
                 StatusCode::SERVICE_UNAVAILABLE,
                 "temporarily_unavailable",
                 "the cluster or a directory is unavailable",
             ),
         };
-        Self { status, ..Self::new(error, description) }
+        Self { status, unserved, ..Self::new(error, description) }
     }
 }
 
@@ -63,7 +69,7 @@ impl From<Failure> for OauthError {
         match failure {
             Failure::Run(error) => error.into(),
             Failure::Unaudited(_) | Failure::Refused { .. } | Failure::Status { .. } => {
-                RunError::Unavailable.into()
+                Self { unserved: None, ..RunError::Unavailable.into() }
             }
         }
     }

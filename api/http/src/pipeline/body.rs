@@ -6,6 +6,7 @@ use http::StatusCode;
 use http::header::{CONTENT_TYPE, EXPECT, HeaderMap};
 use http::request::Parts;
 use http_body_util::BodyExt as _;
+use tessera_node::Cause;
 
 use crate::admin_auth;
 use crate::endpoint::Endpoint;
@@ -81,7 +82,7 @@ async fn collect(
     let declared_len = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
     let mut buffer = BodyBuffer::new(declared_len);
     let (mut discarded, mut is_busy) = (0_usize, false);
-    let rejection = |is_busy| if is_busy { Reply::busy() } else { too_large() };
+    let rejection = |is_busy| if is_busy { Reply::busy(Cause::Contention) } else { too_large() };
     while let Some(frame) = body.frame().await {
         let Ok(frame) = frame else {
             return Err(plain_page(StatusCode::BAD_REQUEST, "The request could not be read."));

@@ -32,7 +32,7 @@ pub struct Problem {
     /// The request parameter at fault.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parameter: Option<String>,
-    /// The cause of a resolver's failure, such as `no_response`.
+    /// The cause of a resolver's failure or of a 503, such as `no_response` or `no_quorum`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<&'static str>,
 }
@@ -97,18 +97,22 @@ impl Reply {
 
 #[cfg(test)]
 mod tests {
+    use tessera_node::Cause;
+
     use super::*;
     use crate::reply::plain_page;
 
     #[test]
     fn overload_and_rate_limits_keep_their_status_and_headers() {
         let limited = plain_page(StatusCode::TOO_MANY_REQUESTS, "wait");
-        for (reply, status, kind) in [(Reply::busy(), 503, "unavailable"), (limited, 429, "rate_limited")] {
+        for (reply, status, kind) in
+            [(Reply::busy(Cause::Hashing), 503, "unavailable"), (limited, 429, "rate_limited")]
+        {
             let reply = reply.negotiate(true);
             let body: serde_json::Value = serde_json::from_slice(&reply.body).unwrap();
             assert_eq!((reply.status.as_u16(), body["kind"].as_str()), (status, Some(kind)));
         }
-        assert_eq!(Reply::busy().negotiate(true).headers["retry-after"], "1");
-        assert!(Reply::busy().negotiate(false).body.is_empty());
+        assert_eq!(Reply::busy(Cause::Hashing).negotiate(true).headers["retry-after"], "1");
+        assert!(Reply::busy(Cause::Hashing).negotiate(false).body.is_empty());
     }
 }

@@ -14,6 +14,7 @@ use tessera_core::decision::facts::{Caller, Question};
 use tessera_core::decision::{Refusal, Stop};
 use tessera_core::user::{Owner, TransactionId};
 use tessera_node::RunError;
+use tokio::time::Instant;
 
 use super::{LimitState, ThrottleReason};
 use crate::metrics::Limit;
@@ -41,8 +42,14 @@ pub(crate) async fn run_dyn(
     caller: &Caller,
 ) -> Result<Result<(), Refusal>, RunError> {
     let mut guarded = GuardedRequest { request, shared, limit_state, last: Attempt::default() };
-    let reply = shared.node.run_dyn(&mut guarded, caller).await?;
+    let arrived = limit_state.lock_observations().arrived.take().unwrap_or_else(Instant::now);
+    let result = shared.node.run_dyn(&mut guarded, caller, arrived).await;
     let mut last = guarded.last;
+    if let (Err(RunError::Busy(_)), Some((write, true))) = (&result, last.counted_write) {
+        // Nothing was written, and a crowd must not use up the allowance of real failures.
+        shared.write_limiter.refund(&limit_state.client, write);
+    }
+    let reply = result?;
     let mut observed = limit_state.lock_observations();
     observed.subjects.append(&mut last.subjects);
     observed.verified_key = last.verified_subject.or(observed.verified_key);

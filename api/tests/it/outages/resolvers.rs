@@ -90,17 +90,8 @@ fn parameters(kind: ResolverKind, port: u16) -> Value {
 }
 
 async fn problems_with(server: &Server, admin: &Admin<'_>, kind: ResolverKind, fault: Fault) -> String {
-    let log_in = async |(path, form, status, text)| {
-        let mut reply = server.post(path, form).await;
-        // A loaded machine may fail to compute the password hash in time.
-        for _ in 0..10 {
-            if !reply.headers.contains_key("retry-after") || reply.text().contains(text) {
-                break;
-            }
-            reply = server.post(path, form).await;
-        }
-        mismatch(path, &reply, status, text)
-    };
+    let log_in =
+        async |(path, form, status, text)| mismatch(path, &server.post(path, form).await, status, text);
     let change = async |(path, form)| mismatch(path, &admin.post(path, form).await, 200, OUTAGE);
     let read = async |(path, text)| mismatch(path, &admin.get(path).await, 200, text);
     let listings = LISTINGS.into_iter().filter(|_| fault == Fault::Down || !matches!(kind, Scim | Entra));

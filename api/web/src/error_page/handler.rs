@@ -89,6 +89,7 @@ pub(crate) fn server_error_page(
 ) -> Reply {
     let kind = match reply.status {
         _ if reply.outcome != ReplyOutcome::Unavailable && !reply.body.is_empty() => return reply,
+        StatusCode::SERVICE_UNAVAILABLE if reply.headers.contains_key(RETRY_AFTER) => ErrorKind::Busy,
         StatusCode::SERVICE_UNAVAILABLE => ErrorKind::Timeout,
         StatusCode::INTERNAL_SERVER_ERROR => ErrorKind::Internal,
         _ => return reply,
@@ -113,7 +114,9 @@ fn page(
     // Anyone can reach these pages, and the detail may name internal servers.
     let (kind, detail) = if is_oidc { (ErrorKind::Interrupted, "") } else { (kind, detail) };
     // Do not link back to a rejected GET request, because following the link would fail again.
-    let back = if page_request.is_post || matches!(kind, ErrorKind::Timeout | ErrorKind::Interrupted) {
+    let back = if page_request.is_post
+        || matches!(kind, ErrorKind::Timeout | ErrorKind::Busy | ErrorKind::Interrupted)
+    {
         page_request.safe_redirect_target(&page_request.address)
     } else {
         page_request.home()
@@ -138,7 +141,7 @@ mod tests {
     fn only_the_page_of_a_busy_node_says_when_to_retry() {
         let headers =
             |reply| server_error_page(&Configuration::default(), &PageRequest::default(), reply).headers;
-        assert_eq!(headers(Reply::busy()).get(RETRY_AFTER).unwrap(), "1");
+        assert_eq!(headers(Reply::busy(tessera_node::Cause::Hashing)).get(RETRY_AFTER).unwrap(), "1");
         assert!(!headers(Reply::unavailable()).contains_key(RETRY_AFTER));
     }
 }

@@ -25,6 +25,8 @@ pub(crate) enum ErrorKind {
     NotFound,
     /// The cluster timed out. The change may or may not have been applied.
     Timeout,
+    /// The request was turned away.
+    Busy,
     Internal,
     /// Any failure of an OpenID Connect page. Each of them is safe to repeat.
     Interrupted,
@@ -34,7 +36,11 @@ impl ErrorPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let (title, text) = self.title_and_text(language);
         let note = Note {
-            tone: if self.kind == ErrorKind::Timeout { Tone::Warn } else { Tone::Error },
+            tone: if matches!(self.kind, ErrorKind::Timeout | ErrorKind::Busy) {
+                Tone::Warn
+            } else {
+                Tone::Error
+            },
             title,
             text,
             buttons: Some(button("main", self.return_url, None, self.button_label(language))),
@@ -54,7 +60,7 @@ impl ErrorPage<'_> {
     fn button_label(&self, language: Language) -> &'static str {
         if self.kind == ErrorKind::Timeout {
             language.say("Check status", "Status prüfen")
-        } else if self.kind == ErrorKind::Interrupted {
+        } else if matches!(self.kind, ErrorKind::Interrupted | ErrorKind::Busy) {
             language.say("Try again", "Erneut versuchen")
         } else {
             language.say("Back", "Zurück")
@@ -87,6 +93,10 @@ impl ErrorPage<'_> {
                     "Ihre Änderung wurde möglicherweise trotzdem ausgeführt. Prüfen Sie das, bevor Sie es erneut \
                      versuchen.",
                 ),
+            ),
+            ErrorKind::Busy => (
+                language.say("The server is busy", "Der Server ist ausgelastet"),
+                language.say("Try again in a few seconds.", "Versuchen Sie es in einigen Sekunden erneut."),
             ),
             ErrorKind::Internal => (
                 language.say("Internal error", "Interner Fehler"),

@@ -59,11 +59,7 @@ pub(super) enum UserBindError {
     /// The connection failed, so the password was never sent.
     Unreachable(ResolverFailure),
     /// The password was sent, but the server gave no usable response.
-    Unanswered {
-        problem: ResolverFailure,
-        /// Whether the server has other addresses to try, or a new connection may succeed.
-        retry_may_succeed: bool,
-    },
+    Unanswered { problem: ResolverFailure, has_other_addresses: bool },
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -180,8 +176,10 @@ impl Connector {
         if is_reused {
             self.bind_pool.suspend();
         }
-        let has_others = self.record_timeout(uri, &endpoint, sent_at) || is_reused;
-        Err(UserBindError::Unanswered { problem, retry_may_succeed: has_others })
+        Err(UserBindError::Unanswered {
+            problem,
+            has_other_addresses: self.record_timeout(&endpoint, sent_at),
+        })
     }
 
     fn take_pooled(&self, uri: &str) -> Option<(Ldap, Endpoint)> {
@@ -197,24 +195,11 @@ impl Connector {
         self.try_server(&server, limit, |stream| self.handshake(stream, &server)).await
     }
 
-    /// Sorts servers so that those with recent timeouts come last.
-    pub(super) fn sort_by_health<'u>(&self, uris: Vec<&'u str>) -> Vec<&'u str> {
-        if uris.len() == 1 {
-            return uris;
-        }
-        let named = uris.into_iter().map(|uri| (uri.to_owned(), uri)).collect();
-        self.unresponsive.sort_by_health(named, Instant::now()).into_iter().map(|(_, uri)| uri).collect()
-    }
-
     /// Records a timeout at one address. Returns true if the server has other addresses worth trying.
-    pub(super) fn record_timeout(&self, uri: &str, endpoint: &Endpoint, sent_at: Instant) -> bool {
+    pub(super) fn record_timeout(&self, endpoint: &Endpoint, sent_at: Instant) -> bool {
         let now = Instant::now();
         self.unresponsive.record_timeout(&endpoint.address, sent_at, now);
-        let has_others = endpoint.all.iter().any(|address| !self.unresponsive.is_unresponsive(address, now));
-        if !has_others {
-            self.unresponsive.record_timeout(uri, sent_at, now);
-        }
-        has_others
+        endpoint.all.iter().any(|address| !self.unresponsive.is_unresponsive(address, now))
     }
 
     /// Resolves the host name and tries its addresses until one succeeds.

@@ -22,7 +22,7 @@ impl LdapResolver {
         let query = self.query(&config.base_dn, Scope::Subtree, config.filters.list_filter(""));
         let attributes = Arc::clone(&self.attributes_with_groups);
         let query = search::Query { attributes, time_limit: search::LISTING_TIME_LIMIT, ..query };
-        let mut connection = self.servers.connect_ignoring_backoff().await?;
+        let mut connection = self.servers.connect().await?;
         let found = search::search_with_limit(&mut connection.ldap, &query, config.size_limit).await?;
         let missing = if found.entries.is_empty() {
             String::new()

@@ -6,7 +6,7 @@ use tokio::time::timeout;
 
 use super::error::DirectoryError;
 use super::search::{self, FoundEntries, Query};
-use super::service_connection::{Connection, TimeoutSource};
+use super::service_connection::Connection;
 use super::{LdapResolver, PAGE_SIZE_MAX};
 use crate::resolver::hedge::hedged;
 
@@ -61,12 +61,7 @@ impl LdapResolver {
                 if let Err(lost @ DirectoryError::ConnectionLost { timed_out: is_timeout, .. }) = answer {
                     let had_enough_time =
                         is_timeout && !all && time >= PENALTY_THRESHOLD.min(self.config().response_timeout);
-                    let source = match (had_enough_time, reconnect) {
-                        (false, _) => TimeoutSource::Neither,
-                        (true, false) => TimeoutSource::Connection,
-                        (true, true) => TimeoutSource::Server,
-                    };
-                    self.servers.discard(&connection, source, started).await;
+                    self.servers.discard(&connection, had_enough_time.then_some(started)).await;
                     // Retrying a search for all entries would time out again.
                     return if is_timeout && all { Ok(Err(lost)) } else { Err(lost) };
                 }
@@ -101,7 +96,7 @@ impl LdapResolver {
         sent_at: Instant,
         deadline: Instant,
     ) -> Result<Connection, DirectoryError> {
-        self.servers.discard(slow, TimeoutSource::Connection, sent_at).await;
+        self.servers.discard(slow, Some(sent_at)).await;
         self.servers.service_connection(deadline).await
     }
 }

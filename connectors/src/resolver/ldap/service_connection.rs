@@ -2,10 +2,11 @@
 //!
 //! Lookups share one connection, bound as the service account and replaced when it breaks. Concurrent requests wait for
 //! a single connection attempt. The attempt runs in its own task, so it completes and records its failure even if all
-//! callers have given up. A failed server is temporarily blocked ([`Backoff`]), and then retried with a shorter
-//! timeout.
+//! callers have given up.
+//!
+//! A failed server is tried last, until it responds to a call or to a probe in the background.
 
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -20,33 +21,18 @@ use super::connect::{BindCredentials, BoundConnection, Connector, Endpoint, User
 use super::error::{
     DirectoryError, ENCRYPTION_REQUIRED, bind_failure_reason, parse_restriction, service_bind_failure,
 };
-use crate::backoff::Backoff;
 use crate::password::PasswordVerdict;
+use crate::resolver::failed_servers::FailedServers;
 use crate::tls::TrustError;
 
 /// Connect timeout across all servers. Leaves time for the search within the node's request timeout.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(2400);
-/// Timeout when retrying a server that failed earlier.
-const PROBE_TIMEOUT: Duration = Duration::from_millis(300);
-/// Consecutive search timeouts after which the server is considered hung.
-const SEARCH_TIMEOUTS_MAX: u32 = 3;
 /// Connections idle for this long are not reused, because a firewall may have dropped them.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// A connection idle for this long may be stale.
 const STALE_AFTER: Duration = Duration::from_secs(2);
 /// Delay before retrying a rejected service account bind, to avoid locking the account.
 const AUTH_RETRY_DELAY: Duration = Duration::from_secs(10);
-
-/// The component that a timeout is attributed to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum TimeoutSource {
-    /// No timeout is recorded, because the connection broke or the request had too little time left.
-    Neither,
-    /// The connection or its IP address is at fault. The next connection uses another address, if there is one.
-    Connection,
-    /// The server did not respond on a new connection, even though it was given enough time.
-    Server,
-}
 
 /// The password is wrong, or there is no such account (RFC 4511, appendix A).
 const INVALID_CREDENTIALS: u32 = 49;
@@ -56,9 +42,8 @@ const INVALID_CREDENTIALS: u32 = 49;
 pub(super) struct Servers {
     pub(super) config: LdapConfig,
     connector: Connector,
-    backoff: Arc<Backoff>,
+    failed: Arc<FailedServers>,
     service: Arc<Mutex<ServiceConnection>>,
-    consecutive_timeouts: AtomicU32,
     next_connection_id: AtomicU64,
 }
 
@@ -108,19 +93,12 @@ impl std::fmt::Debug for ServiceConnection {
 
 impl Servers {
     /// Builds the TLS configuration. Does not connect yet.
-    pub(super) fn new(config: LdapConfig, backoff: Arc<Backoff>) -> Result<Self, TrustError> {
+    pub(super) fn new(config: LdapConfig, failed: Arc<FailedServers>) -> Result<Self, TrustError> {
         let connector = Connector::new(&config)?;
         if !config.uses_tls() {
             tracing::warn!(resolver.name = %config.name, "user passwords are sent to the directory unencrypted");
         }
-        Ok(Self {
-            config,
-            connector,
-            backoff,
-            service: Arc::default(),
-            consecutive_timeouts: AtomicU32::new(0),
-            next_connection_id: AtomicU64::new(0),
-        })
+        Ok(Self { config, connector, failed, service: Arc::default(), next_connection_id: AtomicU64::new(0) })
     }
 
     /// Returns the shared connection, opening it if necessary.
@@ -128,13 +106,7 @@ impl Servers {
         self: &Arc<Self>,
         deadline: Instant,
     ) -> Result<Connection, DirectoryError> {
-        let usable = self.usable_uris()?;
-        let max_wait = if usable.iter().all(|uri| self.backoff.has_failed(uri)) {
-            PROBE_TIMEOUT
-        } else {
-            CONNECT_TIMEOUT + PROBE_TIMEOUT
-        };
-        let max_wait = max_wait.min(deadline.saturating_duration_since(Instant::now()));
+        let max_wait = deadline.saturating_duration_since(Instant::now());
         match timeout(max_wait, self.open_service_connection()).await {
             Ok(opened) => opened,
             Err(_) => {
@@ -163,7 +135,7 @@ impl Servers {
     }
 
     async fn reconnect(
-        &self,
+        self: &Arc<Self>,
         mut slot: OwnedMutexGuard<ServiceConnection>,
     ) -> Result<Connection, DirectoryError> {
         let connected = self.connect().await;
@@ -177,35 +149,21 @@ impl Servers {
         connected
     }
 
-    /// Returns the servers that are not blocked, in the order to try them.
-    fn usable_uris(&self) -> Result<Vec<&str>, DirectoryError> {
-        let now = Instant::now();
-        let (mut usable, mut blocked) = (Vec::new(), Vec::new());
-        for uri in &self.config.uris {
-            match self.backoff.remaining_block_time(uri, now) {
-                None => usable.push(uri.as_str()),
-                Some(left) => {
-                    blocked.push(format!("{uri} failed and will be retried in {} s", left.as_secs() + 1));
-                }
-            }
+    /// Returns the servers in the order to try them. Probes those that have failed, so that no login has to wait for one
+    /// to find out whether it has recovered.
+    fn ordered_uris(self: &Arc<Self>) -> Vec<&str> {
+        let mut uris: Vec<&str> = self.config.uris.iter().map(String::as_str).collect();
+        self.failed.sort(&mut uris);
+        for uri in uris.iter().skip(1).filter(|uri| self.failed.claim_probe(uri)) {
+            let (servers, uri) = (Arc::clone(self), (*uri).to_owned());
+            tokio::spawn(async move { drop(servers.connect_one_of(&[&uri]).await) });
         }
-        if usable.is_empty() {
-            Err(DirectoryError::NoServer(ResolverFailure::other(blocked.join("; "))))
-        } else {
-            Ok(self.connector.sort_by_health(usable))
-        }
+        uris
     }
 
     /// Connects to the first working server and binds as the service account.
-    pub(super) async fn connect(&self) -> Result<Connection, DirectoryError> {
-        let uris = self.usable_uris()?;
-        self.connect_one_of(&uris).await
-    }
-
-    /// Like [`Self::connect`], but also tries blocked servers.
-    pub(super) async fn connect_ignoring_backoff(&self) -> Result<Connection, DirectoryError> {
-        let uris: Vec<&str> = self.config.uris.iter().map(String::as_str).collect();
-        self.connect_one_of(&uris).await
+    pub(super) async fn connect(self: &Arc<Self>) -> Result<Connection, DirectoryError> {
+        self.connect_one_of(&self.ordered_uris()).await
     }
 
     async fn connect_one_of(&self, uris: &[&str]) -> Result<Connection, DirectoryError> {
@@ -217,14 +175,14 @@ impl Servers {
         for uri in uris {
             match self.connector.bind(uri, login, limit).await {
                 Ok(BoundConnection { ldap, result, endpoint }) if result.rc == 0 => {
-                    self.backoff.record_success(uri);
+                    self.failed.record_success(uri);
                     let number = self.next_connection_id.fetch_add(1, Ordering::Relaxed);
                     let last_response = Arc::new(std::sync::Mutex::new(Instant::now()));
                     let (uri, endpoint) = ((*uri).to_owned(), Arc::new(endpoint));
                     return Ok(Connection { ldap, uri, endpoint, id: number, last_response });
                 }
                 Ok(BoundConnection { result, .. }) => {
-                    self.backoff.record_success(uri);
+                    self.failed.record_success(uri);
                     problems.push(service_bind_failure(uri, dn, &result));
                     refused = true;
                 }
@@ -235,8 +193,11 @@ impl Servers {
             }
         }
         let failure = ResolverFailure::combine(&problems);
-        tracing::warn!(resolver.name = %self.config.name, error = %failure, "all LDAP servers failed");
-        Err(if refused { DirectoryError::Refused(failure) } else { DirectoryError::NoServer(failure) })
+        if !refused {
+            return Err(DirectoryError::NoServer(failure));
+        }
+        tracing::warn!(resolver.name = %self.config.name, error = %failure, "the directory rejected the service account");
+        Err(DirectoryError::Refused(failure))
     }
 
     fn timeout_per_server(&self, servers: usize) -> Duration {
@@ -244,28 +205,20 @@ impl Servers {
         share.min(self.config.connect_timeout)
     }
 
-    /// Records a failure and temporarily blocks the server.
     fn record_failure(&self, uri: &str, problem: &str) {
-        let pause = self.backoff.record_failure(uri, Instant::now());
-        tracing::warn!(
-            resolver.name = %self.config.name,
-            server = uri,
-            error = %problem,
-            pause_s = pause.as_secs(),
-            "directory server failed, backing off"
-        );
+        self.failed.record_failure(&self.config.name, uri, problem);
     }
 
     /// Checks a password by binding to the first reachable server.
     ///
     /// Does not fail over after a timeout, because a wrong password would then count as two failed logins.
     pub(super) async fn bind_as(
-        &self,
+        self: &Arc<Self>,
         dn: &str,
         password: &SecretText,
         deadline: Instant,
     ) -> Result<PasswordVerdict, DirectoryError> {
-        let uris = self.usable_uris()?;
+        let uris = self.ordered_uris();
         let limit = self.timeout_per_server(uris.len());
         let mut problems = Vec::new();
         for uri in uris {
@@ -275,12 +228,12 @@ impl Servers {
                 .await
             {
                 Ok(result) => {
-                    self.backoff.record_success(uri);
+                    self.failed.record_success(uri);
                     return Ok(self.bind_outcome(uri, dn, &result));
                 }
                 Err(UserBindError::Unreachable(problem)) => problem,
-                Err(UserBindError::Unanswered { problem, retry_may_succeed: has_others }) => {
-                    if !has_others {
+                Err(UserBindError::Unanswered { problem, has_other_addresses }) => {
+                    if !has_other_addresses {
                         self.record_failure(uri, &problem.message);
                     }
                     return Err(DirectoryError::NoServer(problem.with_server(uri)));
@@ -316,30 +269,21 @@ impl Servers {
     /// Records that a search on the shared connection was answered.
     pub(super) fn record_response(&self, connection: &Connection) {
         *connection.last_response.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
-        self.consecutive_timeouts.store(0, Ordering::Relaxed);
     }
 
-    /// Discards the shared connection after it broke or a search timed out.
-    ///
-    /// Concurrent searches on one connection count as a single timeout. If searches keep timing out on all of a
-    /// server's addresses, the server is blocked even though it accepts connections.
-    pub(super) async fn discard(&self, connection: &Connection, source: TimeoutSource, sent_at: Instant) {
+    /// Discards the shared connection after it broke, or after a search that was sent at `unanswered_since` timed out.
+    /// The next connection then prefers another address or server.
+    pub(super) async fn discard(&self, connection: &Connection, unanswered_since: Option<Instant>) {
         let mut slot = self.service.lock().await;
         if !matches!(&*slot, ServiceConnection::Open(current) if current.id == connection.id) {
             return;
         }
         *slot = ServiceConnection::None;
         drop(slot);
-        if source == TimeoutSource::Neither
-            || self.connector.record_timeout(&connection.uri, &connection.endpoint, sent_at)
+        if unanswered_since
+            .is_some_and(|sent_at| !self.connector.record_timeout(&connection.endpoint, sent_at))
         {
-            return;
-        }
-        if source == TimeoutSource::Server
-            && self.consecutive_timeouts.fetch_add(1, Ordering::Relaxed) + 1 >= SEARCH_TIMEOUTS_MAX
-        {
-            self.consecutive_timeouts.store(0, Ordering::Relaxed);
-            self.record_failure(&connection.uri, "searches keep timing out");
+            self.record_failure(&connection.uri, "a search timed out");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Tracks directory servers and addresses that timed out recently, so that they are tried last.
+//! Tracks the addresses of directory servers that timed out recently, so that they are tried last.
 //!
 //! They are never skipped: a server may have recovered while all others are down.
 
@@ -95,7 +95,7 @@ impl UnresponsiveServers {
         }
         let times = before.map_or(0, |record| record.count).saturating_add(1);
         // Debug level only, because another server takes over.
-        tracing::debug!(server, times, "directory server or address is unresponsive and will be tried last");
+        tracing::debug!(server, times, "a directory server's address is unresponsive and will be tried last");
         records.insert(server.to_owned(), TimeoutRecord { since: now, count: times });
     }
 }

@@ -2,9 +2,8 @@
 //!
 //! sqlx's pool is not used, because it keeps retrying a server that refuses connections and then reports only a
 //! timeout. Each connection attempt runs in its own task, so it completes and records its failure even if the caller
-//! has given up. A failed server is temporarily blocked ([`Backoff`]).
+//! has given up.
 
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
@@ -18,7 +17,7 @@ use super::config::SqlConfig;
 use super::connection::{Connection, Options};
 use super::error::{DatabaseError, schema_failure, to_failure};
 use super::queries::{Row, Statement, Table, schema_queries};
-use crate::backoff::Backoff;
+use crate::resolver::failed_servers::FailedServers;
 use crate::resolver::hedge::hedged;
 
 /// Maximum number of concurrent lookups. Each uses one connection, plus a second if the first one hangs.
@@ -34,15 +33,11 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_millis(3600);
 const HEDGE_DELAY: Duration = Duration::from_millis(1200);
 /// Time reserved for the query after connecting, unless the lookup had to wait in the queue.
 const QUERY_TIME_MIN: Duration = LOOKUP_TIMEOUT.saturating_sub(CONNECT_TIMEOUT);
-/// Connect timeout when retrying a server that failed earlier.
-const PROBE_TIMEOUT: Duration = Duration::from_millis(300);
 /// Timeout for a listing or test.
 const LIST_TIMEOUT: Duration = Duration::from_secs(30);
 /// Idle connections are closed after this long, because the server limits the number of connections and a firewall may
 /// drop idle ones.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// Consecutive lookup timeouts after which the server is considered hung.
-const TIMEOUTS_MAX: u32 = 3;
 /// Delay before retrying rejected credentials, so that the server does not lock the account.
 const AUTH_RETRY_DELAY: Duration = Duration::from_secs(10);
 
@@ -53,14 +48,13 @@ type Rows = (Arc<Table>, Vec<Row>);
 pub(super) struct Database {
     pub(super) config: SqlConfig,
     options: Options,
-    /// Identifies the server in messages and in [`Backoff`].
+    /// Identifies the server in messages and in [`FailedServers`].
     address: String,
-    backoff: Arc<Backoff>,
+    failed: Arc<FailedServers>,
     lookups: Arc<Semaphore>,
     list_permits: Semaphore,
     idle: Mutex<IdlePool>,
     last_auth_failure: Mutex<Option<(Instant, DatabaseError)>>,
-    consecutive_timeouts: AtomicU32,
 }
 
 /// A connection, and the table schema that was read when it was opened.
@@ -85,17 +79,16 @@ impl std::fmt::Debug for Database {
 
 impl Database {
     /// Creates the pool without connecting.
-    pub(super) fn new(config: SqlConfig, backoff: Arc<Backoff>) -> Self {
+    pub(super) fn new(config: SqlConfig, failed: Arc<FailedServers>) -> Self {
         Self {
             options: Options::new(&config.server),
             address: config.server.address(),
             config,
-            backoff,
+            failed,
             lookups: Arc::new(Semaphore::new(LOOKUPS_MAX)),
             list_permits: Semaphore::new(CONCURRENT_LISTINGS_MAX),
             idle: Mutex::default(),
             last_auth_failure: Mutex::default(),
-            consecutive_timeouts: AtomicU32::new(0),
         }
     }
 
@@ -106,7 +99,6 @@ impl Database {
         build: impl Fn(&Table) -> Option<Statement>,
     ) -> Result<Rows, DatabaseError> {
         let deadline = Instant::now() + LOOKUP_TIMEOUT;
-        self.check_backoff()?;
         let waiting = Arc::clone(&self.lookups).acquire_owned();
         let permit =
             self.with_timeout(deadline, async { waiting.await.map_err(|_| self.aborted_error()) }).await?;
@@ -143,7 +135,7 @@ impl Database {
         let left = deadline.saturating_duration_since(Instant::now());
         match timeout(left, read(&mut session.connection, &statement)).await {
             Ok(Ok(rows)) => {
-                self.consecutive_timeouts.store(0, Ordering::Relaxed);
+                self.failed.record_success(&self.address);
                 self.release(session);
                 Ok((table, rows))
             }
@@ -155,14 +147,12 @@ impl Database {
         }
     }
 
-    /// Awaits `work`, with a short timeout if the last request to the server failed.
     async fn with_timeout<T>(
         &self,
         deadline: Instant,
         work: impl Future<Output = Result<T, DatabaseError>>,
     ) -> Result<T, DatabaseError> {
-        let max_wait = if self.backoff.has_failed(&self.address) { PROBE_TIMEOUT } else { LOOKUP_TIMEOUT };
-        let max_wait = max_wait.min(deadline.saturating_duration_since(Instant::now()));
+        let max_wait = deadline.saturating_duration_since(Instant::now());
         if max_wait.is_zero() {
             return Err(self.timeout_error());
         }
@@ -181,13 +171,12 @@ impl Database {
         self: &Arc<Self>,
         build: impl Fn(&Table) -> Statement,
     ) -> Result<Rows, DatabaseError> {
-        self.check_backoff()?;
         self.check_auth_backoff()?;
-        self.query_ignoring_backoff(build).await
+        self.query_now(build).await
     }
 
-    /// Like [`Self::list`], but runs even if the server is blocked.
-    pub(super) async fn query_ignoring_backoff(
+    /// Like [`Self::list`], but runs even if the credentials were rejected recently.
+    pub(super) async fn query_now(
         self: &Arc<Self>,
         build: impl Fn(&Table) -> Statement,
     ) -> Result<Rows, DatabaseError> {
@@ -213,8 +202,6 @@ impl Database {
     async fn session(self: &Arc<Self>, permit: &Arc<OwnedSemaphorePermit>) -> Result<Session, DatabaseError> {
         // Whatever broke the last connection probably broke all pooled ones.
         self.pool().sessions.clear();
-        // Another request may have put the server into backoff in the meantime.
-        self.check_backoff()?;
         self.check_auth_backoff()?;
         let (database, permit) = (Arc::clone(self), Arc::clone(permit));
         let connect_task = tokio::spawn(async move { (database.connect().await, permit) });
@@ -253,15 +240,6 @@ impl Database {
         }
     }
 
-    /// Fails if the server is in backoff after a recent failure.
-    fn check_backoff(&self) -> Result<(), DatabaseError> {
-        if let Some(left) = self.backoff.remaining_block_time(&self.address, Instant::now()) {
-            let text = format!("{} failed and will be retried in {} s", self.address, left.as_secs() + 1);
-            return Err(DatabaseError::Unreachable(ResolverFailure::other(text)));
-        }
-        Ok(())
-    }
-
     /// Fails if the credentials were rejected recently.
     fn check_auth_backoff(&self) -> Result<(), DatabaseError> {
         match &*self.last_auth_failure.lock().unwrap_or_else(PoisonError::into_inner) {
@@ -270,7 +248,6 @@ impl Database {
         }
     }
 
-    /// Opens a connection. If connecting fails, the server is temporarily marked as blocked.
     async fn connect(&self) -> Result<Session, DatabaseError> {
         let open_session = async {
             let mut connection = self.options.connect(&self.config.name).await?;
@@ -279,7 +256,7 @@ impl Database {
         };
         let problem = match timeout(CONNECT_TIMEOUT, open_session).await {
             Ok(Ok((connection, columns))) => {
-                self.backoff.record_success(&self.address);
+                self.failed.record_success(&self.address);
                 *self.last_auth_failure.lock().unwrap_or_else(PoisonError::into_inner) = None;
                 let columns = columns.map_err(|error| {
                     DatabaseError::Unusable(schema_failure(&error).with_server(&self.address))
@@ -290,7 +267,7 @@ impl Database {
                 return Ok(Session { connection, table: Arc::new(table), last_used: Instant::now() });
             }
             Ok(Err(ref failed @ sqlx::Error::Database(ref error))) => {
-                self.backoff.record_success(&self.address);
+                self.failed.record_success(&self.address);
                 let refusal = DatabaseError::Unreachable(to_failure(failed).with_server(&self.address));
                 // SQLSTATE class 28: invalid user name or password.
                 if error.code().is_some_and(|code| code.starts_with("28")) {
@@ -310,24 +287,13 @@ impl Database {
     }
 
     fn record_failure(&self, problem: &str) {
-        let pause = self.backoff.record_failure(&self.address, Instant::now());
-        tracing::warn!(
-            resolver.name = %self.config.name,
-            server = %self.address,
-            error = %problem,
-            pause_s = pause.as_secs(),
-            "database server failed, backing off"
-        );
+        self.failed.record_failure(&self.config.name, &self.address, problem);
     }
 
-    /// Records a timeout on a new connection. After repeated timeouts, the server is treated as down, even if it still
-    /// accepts connections.
+    /// Records a timeout on a new connection.
     fn record_timeout(&self) -> DatabaseError {
         let problem = "lookup timed out; is the table missing an index?";
-        if self.consecutive_timeouts.fetch_add(1, Ordering::Relaxed) + 1 >= TIMEOUTS_MAX {
-            self.consecutive_timeouts.store(0, Ordering::Relaxed);
-            self.record_failure(problem);
-        }
+        self.record_failure(problem);
         DatabaseError::Unreachable(ResolverFailure::no_response(problem).with_server(&self.address))
     }
 

@@ -115,7 +115,9 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
 );
 
 pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
-    let Some(permit) = call.shared.acquire_import_permit().await else { return Ok(Reply::busy()) };
+    let Some(permit) = call.shared.acquire_import_permit().await else {
+        return Ok(Reply::busy(tessera_node::Cause::Contention));
+    };
     let (content, form) = take_uploaded_file(&mut call.params)?;
     let (options, text) = match read(&mut call.params, content, &form) {
         Ok(read) => read,

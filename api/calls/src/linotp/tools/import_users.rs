@@ -74,7 +74,9 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     let resolver = ResolverName::from(resolver);
     // Parsing needs many times the file size in memory, so large files count towards the limit on concurrent imports.
     let import_permit = if content.len() > BODY_BYTES_MAX {
-        let Some(permit) = call.shared.acquire_import_permit().await else { return Ok(Reply::busy()) };
+        let Some(permit) = call.shared.acquire_import_permit().await else {
+            return Ok(Reply::busy(tessera_node::Cause::Contention));
+        };
         Some(permit)
     } else {
         None

@@ -181,10 +181,10 @@ async fn address_is_tried_last_after_search_timeout() {
         FaultyProxy::with_faults(slapd.port, ResponseFaults { count: 1, ..NO_FAULTS }).await.address,
         loopback_address(slapd.port),
     ];
-    let (connector, uri) = (connector(&[]), "ldap://corp.example");
+    let connector = connector(&[]);
     for (address, has_others) in [(addresses[0], true), (addresses[1], false)] {
         let endpoint = bind(&connector, &addresses, CONNECT_TIMEOUT).await.unwrap();
         assert_eq!(endpoint.address, address.to_string());
-        assert_eq!(connector.record_timeout(uri, &endpoint, Instant::now()), has_others);
+        assert_eq!(connector.record_timeout(&endpoint, Instant::now()), has_others);
     }
 }
