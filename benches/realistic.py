@@ -12,8 +12,8 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from compare import table_row
-from directory import User, group, openldap
 from harness.cluster import PASSWORD
+from harness.openldap import User, group, openldap
 from harness.otp import totp
 from servers import RELEASE, BenchCluster, cluster
 

@@ -67,7 +67,6 @@ def cluster(program: Path, directory: Path, port: int, size: int = 3, *extra: st
     directory.mkdir(exist_ok=True)
     with BenchCluster(directory / "nodes", size, port=port, cluster_port=port + 10, program=program) as nodes:
         nodes.options = [f"--admin-password={PASSWORD}", f"--passwd-file={directory / 'bench.passwd'}"]
-        # Unlike tests, benchmarks run with the default commit timeout.
         yield nodes.start_dev(*extra, environment=os.environ)
 
 

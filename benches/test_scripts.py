@@ -10,7 +10,6 @@ from pathlib import Path
 
 import pytest
 
-from harness.cluster import LONG_COMMIT_TIMEOUT
 from harness.paths import PROGRAM
 from harness.process import run
 
@@ -44,7 +43,7 @@ def test_script_succeeds(name: str, tmp_path: Path) -> None:
     script, *options = (word.format(program=PROGRAM) for word in COMMANDS[name].split())
     port = FIRST_PORT + list(COMMANDS).index(name) * PORTS_PER_COMMAND
     environment = os.environ | {"TESSERA_BIN": str(PROGRAM), "TESSERA_BENCH": str(PROGRAM.with_name("tessera-bench"))}
-    environment |= LONG_COMMIT_TIMEOUT | {"TESSERA_BENCH_USERS": "8"}
+    environment |= {"TESSERA_BENCH_USERS": "8"}
     if script == "tokens.sh":
         environment |= {"FILE": "20", "ALL": "60", "LOAD_SECONDS": "1", "IDLE_SECONDS": "0", "PORT": str(port)}
         run(HERE / script, cwd=tmp_path, env=environment)

@@ -10,7 +10,7 @@ import argparse
 import tempfile
 from pathlib import Path
 
-from directory import User, openldap
+from harness.openldap import User, openldap
 from realistic import add_policies, add_users, check_both_factors, radius_options, write_accounts
 from servers import cluster
 from sizes import LISTS, fill, list_seconds, snapshot

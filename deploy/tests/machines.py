@@ -27,8 +27,6 @@ case "$*" in
 *) echo "unexpected: systemctl $*" >&2; exit 1 ;;
 esac
 SYSTEMD_OFFLINE=1 /bin/systemctl --quiet enable tessera
-# Requests must not time out on a slow machine.
-export TESSERA_CLUSTER_COMMIT_TIMEOUT_MS=60000
 as_service="setpriv --reuid {User} --regid {Group} --clear-groups --no-new-privs"
 $as_service {ExecStartPre} >/dev/null
 exec start-{Type} unshare --mount --propagation unchanged sh -ec "mount --bind -o ro /etc /etc; exec $as_service {ExecStart}"

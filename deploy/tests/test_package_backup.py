@@ -31,7 +31,6 @@ data_dir = "/var/lib/tessera"
 id = "{CLUSTER_ID}"
 advertise = "127.0.0.1:7580"
 bootstrap = true
-commit_timeout_ms = 60000
 key_file = "cluster.key"
 ca_file = "ca.pem"
 certificate_file = "node.pem"

@@ -18,9 +18,6 @@ from harness.wait import TIMEOUT, run_concurrently, wait_for
 
 ADMIN, PASSWORD = "admin", "password-of-the-admin"
 CLUSTER_ID = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
-# A slow machine must not turn a request into a 503.
-COMMIT_TIMEOUT_MS = 60_000
-LONG_COMMIT_TIMEOUT = {"TESSERA_CLUSTER_COMMIT_TIMEOUT_MS": str(COMMIT_TIMEOUT_MS)}
 
 
 def clean_environment(home: Path) -> dict[str, str]:
@@ -147,7 +144,6 @@ class Cluster:
                 "cluster.listen": f"127.0.0.1:{self.cluster_port + index}",
                 "cluster.advertise": members[index]["cluster"],
                 "cluster.bootstrap": index == 0,
-                "cluster.commit_timeout_ms": COMMIT_TIMEOUT_MS,
                 "cluster.key_file": self.key,
                 "cluster.ca_file": self.ca,
                 "cluster.certificate_file": node.certificate,
@@ -176,12 +172,12 @@ class Cluster:
     def wait_until_ready(self) -> None:
         wait_for("the nodes to be ready", lambda: sum(node.is_ready() for node in self.nodes) == len(self.nodes))
 
-    def start_dev(self, *options: object, environment: Mapping[str, str] = LONG_COMMIT_TIMEOUT) -> Self:
+    def start_dev(self, *options: object, environment: Mapping[str, str] | None = None) -> Self:
         """Lets `tessera dev` run the nodes, over HTTP. It reuses any data in the directory."""
         command = ["dev", "--no-demo", f"--nodes={len(self.nodes)}", f"--admin-password={self.password}"]
         command += [f"--data-dir={self.directory}", f"--http-port={self.port}", f"--cluster-port={self.cluster_port}"]
         LOGS.update(node.log for node in self.nodes)
-        environment = {**clean_environment(self.directory), **environment}
+        environment = {**clean_environment(self.directory), **(environment or {})}
         self.dev = Process(self.program, *command, *options, log=self.directory.with_suffix(".log"), env=environment)
         # Benchmarks time the start with a large data set.
         self.dev.expect(r"is ready\.", timeout=300, interval=0.02)

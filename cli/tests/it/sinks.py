@@ -225,8 +225,7 @@ def check(name, read_events, accepted):
 def main():
     make_certificates()
     rsyslog, webhook = start_rsyslog(1), start_webhook()
-    # With the default timeout, a login that a kill interrupts soon moves on to the next node.
-    cluster.create({"cluster.commit_timeout_ms": None}).start()
+    cluster.create().start()
     for number in range(WORKERS):
         tessera(f"token init --type spass --serial T{number} --pin static-pin")
     add_sinks(webhook)

@@ -7,7 +7,8 @@ import pytest
 from gateways.freeradius import PROXY, Gateway, RestGateway
 from gateways.hosts import PASSWORD, STRICT, SshHost
 from gateways.office import PIN, Office
-from gateways.packets import ACCEPT, RADIUS, log_in, radclient
+from gateways.packets import RADIUS, log_in, radclient
+from harness.radius import ACCEPT
 from harness.wait import TIMEOUT, run_concurrently, wait_for
 
 pytestmark = pytest.mark.deploy

@@ -11,7 +11,6 @@ from contextlib import closing, contextmanager
 
 import pytest
 
-from harness.cluster import LONG_COMMIT_TIMEOUT
 from harness.manual import blocks_in_order
 from harness.otp import hotp
 from harness.paths import PROGRAM, REPOSITORY
@@ -41,8 +40,7 @@ class Terminal:
     @contextmanager
     def cluster(self, command):
         """Keeps `tessera dev` running."""
-        environment = self.environment | LONG_COMMIT_TIMEOUT
-        with Process("bash", "-c", f"exec {command}", log=self.home / "dev.log", cwd=self.home, env=environment) as dev:
+        with Process("bash", "-c", f"exec {command}", log=self.home / "dev.log", cwd=self.home, env=self.environment) as dev:
             dev.expect("Ctrl-C")
             dev.check_running()
             yield dev

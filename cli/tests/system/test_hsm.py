@@ -18,7 +18,7 @@ from unittest.mock import patch
 import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from harness.cluster import ADMIN, LONG_COMMIT_TIMEOUT, PASSWORD, Node
+from harness.cluster import ADMIN, PASSWORD, Node
 from harness.manual import block
 from harness.otp import SEED, hotps
 from harness.paths import PROGRAM
@@ -166,7 +166,7 @@ def check_leaks(token, *key_files, count=1):
 def working_directory(tmp_path):
     """Keeps all files of a case where `leaks` searches."""
     require("strace")
-    environment = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "TMPDIR": str(tmp_path)} | LONG_COMMIT_TIMEOUT
+    environment = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "TMPDIR": str(tmp_path)}
     environment.update(
         TESSERA_USER=ADMIN, TESSERA_PASSWORD=PASSWORD, TESSERA_HTTP_DRAIN_SECONDS="0", TESSERA_CONNECT_RETRY="60"
     )

@@ -157,8 +157,7 @@ def group():
 @pytest.fixture(scope="module")
 def cluster(group, directory):
     with Cluster(directory, program=PROGRAM) as cluster:
-        # A longer commit timeout would change how many requests are in memory at once.
-        cluster.create({"cluster.commit_timeout_ms": None}).nodes[0].start(*group.wrapper())
+        cluster.create().nodes[0].start(*group.wrapper())
         fill(cluster, TOKENS)
         print(f"{TOKENS} tokens: {peak(cluster)} MiB peak during import")
         yield cluster

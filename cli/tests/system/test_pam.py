@@ -190,6 +190,15 @@ def test_a_faulty_node_is_skipped(office, host):
             assert host.pam(f"url={scheme}://otp1.example.com:{port} {NODE}", "olga", office.password_of("olga")) == ACCEPTED
 
 
+def test_a_busy_node_is_skipped_and_is_no_outage(office, host):
+    busy = replying(b"HTTP/1.1 429 Too Many Requests\r\nTessera-Error-Cause: hashing\r\n\r\n")
+    with fake_node(busy) as port:
+        assert host.pam(f"url=http://otp1.example.com:{port} {NODE}", "olga", office.password_of("olga")) == ACCEPTED
+    # After its first reply, the node is too busy even for a health check.
+    with fake_node(busy) as port:
+        assert host.pam(f"url=http://otp1.example.com:{port} {LONG_TIMEOUT}", "olga", "any") == REFUSED
+
+
 def test_only_a_complete_successful_response_accepts(host):
     chunks = b"%x\r\n%s\r\n0\r\n\r\n" % (len(ACCEPTING_BODY), ACCEPTING_BODY)
     for handle, expected in [

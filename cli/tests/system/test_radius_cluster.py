@@ -9,20 +9,17 @@ import pytest
 from gateways.freeradius import EAP_PROXY, PROXY, TLS_PROXY, Gateway
 from gateways.office import PIN, Office, Phone
 from gateways.packets import (
-    ACCEPT,
     CALLING_STATION_ID,
-    CHALLENGE,
     PROXY_STATE,
     RADIUS,
-    REJECT,
     REPLY_MESSAGE,
     STATE,
     Request,
     eapol_test,
     log_in,
     radclient,
-    response_authenticator,
 )
+from harness.radius import ACCEPT, CHALLENGE, REJECT, response_authenticator
 from harness.wait import TIMEOUT, run_concurrently, wait_for
 
 pytestmark = pytest.mark.deploy

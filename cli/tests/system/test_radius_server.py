@@ -9,11 +9,12 @@ import struct
 
 import pytest
 
-from gateways.packets import ACCEPT, PROXY_STATE, REJECT, Request, replies_to, response_authenticator
+from gateways.packets import PROXY_STATE, Request, replies_to
 from gateways.site import Site
 from harness.client import Client
 from harness.cluster import Cluster
 from harness.process import Process, require
+from harness.radius import ACCEPT, REJECT, response_authenticator
 from harness.wait import TIMEOUT, wait_for
 
 pytestmark = pytest.mark.servers

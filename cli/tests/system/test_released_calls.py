@@ -7,10 +7,11 @@ import struct
 
 import pytest
 
-from gateways.packets import ACCEPT, CHALLENGE, REJECT, REPLY_MESSAGE, STATE
+from gateways.packets import REPLY_MESSAGE, STATE
 from harness.client import Client
 from harness.cluster import ADMIN, PASSWORD, clean_environment
 from harness.otp import SEED
+from harness.radius import ACCEPT, CHALLENGE, REJECT
 from released.clients import ORIGIN, code, error_of, log_in, passwd, radius, set_policy, use_token
 from released.devices import RP_ID, Passkey
 from released.view import assert_unchanged

@@ -5,7 +5,8 @@ import queue
 
 import pytest
 
-from gateways.packets import ACCEPT, REJECT, STATE
+from gateways.packets import STATE
+from harness.radius import ACCEPT, REJECT
 from harness.wait import TIMEOUT
 from released.archive import (
     FROZEN,

@@ -6,9 +6,10 @@ import shutil
 
 import pytest
 
-from gateways.packets import ACCEPT, CALLING_STATION_ID, REJECT, STATE
+from gateways.packets import CALLING_STATION_ID, STATE
 from harness.client import Client
-from harness.cluster import LONG_COMMIT_TIMEOUT, Cluster, Node
+from harness.cluster import Cluster, Node
+from harness.radius import ACCEPT, REJECT
 from harness.wait import wait_for
 from released import clients
 from released.archive import FROZEN, check_consistency, check_upgrade_steps, restored_cluster, unpack, wait_for_upgrade
@@ -142,7 +143,7 @@ def join_fourth_node(cluster):
     token = cluster.json("setup", "token")["token"]
     cluster.tessera("setup", "join", f"127.0.0.1:{HTTP}", "--dir", node.directory, "--token", token, *options)
     cluster.nodes.append(node)
-    node.start(**LONG_COMMIT_TIMEOUT)
+    node.start()
     return node.client()
 
 
@@ -150,7 +151,7 @@ def test_stored_cluster_opens_upgrades_and_grows(expected, services, tmp_path):
     with Cluster(tmp_path, 3, https=True, port=HTTP, password=ADMIN_PASSWORD) as cluster:
         shutil.copy(tmp_path / "node-1/ca.pem", cluster.ca)
         for node in cluster.nodes:
-            node.spawn(**LONG_COMMIT_TIMEOUT)
+            node.spawn()
         cluster.wait_until_ready()
         admin, node = cluster.administrator(), cluster.nodes[1]
         assert_unchanged(expected["view"], view(admin))

@@ -5,10 +5,10 @@ import json
 
 import pytest
 
-from gateways.packets import ACCEPT, REJECT
 from harness.client import Client
-from harness.cluster import LONG_COMMIT_TIMEOUT, Cluster, Node
+from harness.cluster import Cluster, Node
 from harness.otp import hotp
+from harness.radius import ACCEPT, REJECT
 from it.phones import sha, text_of
 from released.archive import FROZEN, unpack, wait_for_upgrade
 from released.clients import ORIGIN, Browser, error_of, log_in, radius
@@ -48,7 +48,7 @@ def start_node(cluster, name, *setup):
     cluster.ca = directory / "ca.pem"
     node = Node(directory, f"https://127.0.0.1:{HTTP + index}", cluster.ca)
     cluster.nodes.append(node)
-    node.start(**LONG_COMMIT_TIMEOUT)
+    node.start()
     return node
 
 

@@ -9,11 +9,12 @@ import pytest
 from gateways import ttls_client
 from gateways.freeradius import start_freeradius
 from gateways.office import PIN, Office, Phone
-from gateways.packets import ACCEPT, RADIUS, REJECT, eapol_test, radclient
+from gateways.packets import RADIUS, eapol_test, radclient
 from gateways.site import STAND_INS
 from gateways.ttls_client import avp
 from harness.manual import blocks
 from harness.process import run
+from harness.radius import ACCEPT, REJECT
 from harness.wait import run_concurrently
 
 pytestmark = pytest.mark.servers

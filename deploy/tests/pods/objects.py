@@ -3,13 +3,12 @@
 import base64
 
 from chart.helm import render
-from harness.cluster import COMMIT_TIMEOUT_MS
 
 RELEASE, NAMESPACE = "otp", "login"
 SERVICE = f"{RELEASE}.{NAMESPACE}.svc.cluster.local"
 SETTINGS = ["scaleDown.job=always", "config.log.format=text", "backup.enabled=true"]
 # The drain time is a node's own default, which the load balancer examples rely on.
-SETTINGS += ["config.http.drain_seconds=3", f"config.cluster.commit_timeout_ms={COMMIT_TIMEOUT_MS}"]
+SETTINGS += ["config.http.drain_seconds=3"]
 
 
 class Chart:

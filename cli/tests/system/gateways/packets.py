@@ -1,22 +1,15 @@
 """RADIUS clients: radclient, eapol_test, and hand-built packets, since no tool sends identical bytes to two servers."""
 
-import collections
-import hashlib
-import hmac
-import itertools
 import re
 import socket
-import struct
 
 from harness.process import attempt
+from harness.radius import AccessRequest
 from harness.wait import TIMEOUT
 
 # The three nodes of `office.Office`.
 RADIUS = [(f"127.0.1.{number}", 1820 + number) for number in (1, 2, 3)]
-ACCEPT, REJECT, CHALLENGE = 2, 3, 11
 REPLY_MESSAGE, STATE, CALLING_STATION_ID, PROXY_STATE = 18, 24, 31, 33
-# Counts each user's requests. A request with the authenticator of an earlier one would be taken for a retransmission.
-REQUESTS = collections.defaultdict(itertools.count)
 
 
 def replies_to(port, kind, packets, secret):
@@ -40,30 +33,7 @@ def log_in(server, secret, user, password, state=None, seconds=TIMEOUT):
     return radclient(server, secret, attributes, seconds=seconds)
 
 
-def signature(secret, packet, authenticator):
-    """Computes the Message-Authenticator of a packet in which it is the first attribute."""
-    return hmac.digest(secret, packet[:4] + authenticator + packet[20:22] + bytes(16) + packet[38:], "md5")
-
-
-def response_authenticator(secret, reply, request):
-    return hashlib.md5(reply[:4] + request[4:20] + reply[20:] + secret).digest()
-
-
-class Request:
-    """An Access-Request (RFC 2865)."""
-
-    def __init__(self, secret, user, password, more=(), signed=True, encoding="utf-8"):
-        self.secret, clear = secret.encode(), password.encode(encoding)
-        hidden = hashlib.md5(f"{user} {next(REQUESTS[user])}".encode()).digest()
-        for at in range(0, len(clear) or 1, 16):
-            pad = hashlib.md5(self.secret + hidden[-16:]).digest()
-            hidden += bytes(a ^ b for a, b in zip(clear[at : at + 16].ljust(16, b"\0"), pad, strict=True))
-        attributes = [(80, bytes(16))] * signed + [(1, user.encode()), (2, hidden[16:]), *more]
-        body = b"".join(bytes([kind, len(value) + 2]) + value for kind, value in attributes)
-        self.bytes = struct.pack("!BBH", 1, 7, 20 + len(body)) + hidden[:16] + body
-        if signed:
-            self.bytes = self.bytes[:22] + signature(self.secret, self.bytes, hidden[:16]) + self.bytes[38:]
-
+class Request(AccessRequest):
     def send(self, node, source="127.0.0.1", seconds=TIMEOUT, times=1):
         return self.send_to(RADIUS[node], source, seconds, times)
 
@@ -78,16 +48,6 @@ class Request:
                 return self.read(sock.recv(4096))
             except (TimeoutError, ConnectionRefusedError):
                 return None, []
-
-    def read(self, reply):
-        """Verifies both authenticators and returns the reply's code and attributes."""
-        assert reply[4:20] == response_authenticator(self.secret, reply, self.bytes)
-        assert reply[20:38] == bytes([80, 18]) + signature(self.secret, reply, self.bytes[4:20])
-        attributes, rest = [], reply[38:]
-        while rest:
-            attributes.append((rest[0], rest[2 : rest[1]]))
-            rest = rest[rest[1] :]
-        return reply[0], attributes
 
 
 def eapol_test(office, server, secret, user, password, *options, outer=None, inner="auth=PAP"):

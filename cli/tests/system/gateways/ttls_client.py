@@ -7,7 +7,8 @@ import ssl
 import struct
 from pathlib import Path
 
-from gateways.packets import CHALLENGE, STATE, signature
+from gateways.packets import STATE
+from harness.radius import CHALLENGE, signature
 from harness.wait import TIMEOUT
 
 USER_NAME, EAP_MESSAGE, MESSAGE_AUTHENTICATOR = 1, 79, 80

@@ -18,7 +18,7 @@ from nacl.signing import SigningKey
 
 from harness import otp
 from harness.client import upload
-from harness.cluster import ADMIN, CLUSTER_ID, LONG_COMMIT_TIMEOUT, PASSWORD, Cluster, Node
+from harness.cluster import ADMIN, CLUSTER_ID, PASSWORD, Cluster, Node
 from harness.paths import REPOSITORY
 from harness.wait import TIMEOUT, wait_for
 from it.phones import Pairing, PushService, read_push_challenge, text_of
@@ -232,7 +232,7 @@ class Calls(Script):
         self.cli("setup join", f"127.0.0.1:7480 {options} --token {self.admin.post('/admins/setup-token')['token']}")
         self.second = Node(self.directory / "second", "https://127.0.0.1:7481", self.node.ca)
         self.services.callback(self.second.kill)
-        self.second.start(TESSERA_HTTP_DRAIN_SECONDS="0", **LONG_COMMIT_TIMEOUT)
+        self.second.start(TESSERA_HTTP_DRAIN_SECONDS="0")
         wait_for("two voters", lambda: sum(node["voter"] for node in self.admin.get("/cluster/status")["nodes"]) == 2)
 
     def leave(self):

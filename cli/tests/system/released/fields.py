@@ -10,12 +10,12 @@ import shlex
 from pathlib import Path
 from typing import Any
 
-from gateways.packets import ACCEPT
 from harness.client import Client
-from harness.cluster import ADMIN, LONG_COMMIT_TIMEOUT, PASSWORD, Node, clean_environment
+from harness.cluster import ADMIN, PASSWORD, Node, clean_environment
 from harness.otp import SEED
 from harness.paths import PROGRAM
 from harness.process import attempt
+from harness.radius import ACCEPT
 from harness.wait import TIMEOUT, wait_for
 from released import clients
 from released.clients import BLOCKED, ORIGIN, code, log_in, passwd
@@ -89,7 +89,7 @@ class Script:
     def setup(self) -> None:
         ports = f"--http-port 7480 --cluster-port 7580 --radius-port {RADIUS}"
         self.cli("setup", f"--dir node --host 127.0.0.1 {ports} --admin-password-file -", stdin=PASSWORD)
-        self.node.start(**ALL_ROUTES, **LONG_COMMIT_TIMEOUT)
+        self.node.start(**ALL_ROUTES)
         self.admin, self.client = Client(URL, ADMIN, PASSWORD, ca=self.node.ca), self.node.client()
         self.cli("login", f"--url {URL} --ca node/ca.pem --user {ADMIN} --password -", stdin=PASSWORD)
 

@@ -4,9 +4,9 @@ import dataclasses
 import itertools
 from typing import Any
 
-from gateways.packets import ACCEPT
 from harness import otp
 from harness.client import Client
+from harness.radius import ACCEPT
 from released.clients import Browser, challenge, radius
 from released.devices import LinotpApp, Passkey
 from released.oidc import RelyingParty, verified

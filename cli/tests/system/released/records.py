@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from gateways.packets import ACCEPT
 from harness import otp
 from harness.client import Client
 from harness.cluster import Cluster
+from harness.radius import ACCEPT
 from harness.wait import wait_for
 from released import clients, services
 from released.clients import ABROAD, BLOCKED, HOME, ORIGIN, WATCHED, Browser, code, log_in, passwd, set_policy

@@ -7,7 +7,7 @@ import urllib.parse
 from dataclasses import dataclass
 
 from devices import WEB_ORIGIN
-from harness.cluster import LONG_COMMIT_TIMEOUT, Cluster
+from harness.cluster import Cluster
 
 from .logins import Login, draw_logins
 from .network import TESSERA, reserved_port
@@ -44,7 +44,7 @@ def start_tessera(directory):
         reserved_port() as cluster_port,
         Tessera(directory / "nodes", port=port, cluster_port=cluster_port, password=PASSWORD) as tessera,
     ):
-        yield tessera.start_dev(environment=LONG_COMMIT_TIMEOUT | {"TESSERA_HTTP_COMPATIBILITY": "privacyidea"})
+        yield tessera.start_dev(environment={"TESSERA_HTTP_COMPATIBILITY": "privacyidea"})
 
 
 class Tessera(Cluster):

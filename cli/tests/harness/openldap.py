@@ -5,6 +5,7 @@ import hashlib
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 from harness.cluster import PASSWORD
@@ -38,9 +39,16 @@ def group(name: str) -> str:
     return f"cn={name},ou=groups,{BASE}"
 
 
+@cache
+def slow_hash(password: str, rounds: int) -> str:
+    return run("openssl", "passwd", "-6", "-salt", f"rounds={rounds}$tessera", password).strip()
+
+
 @dataclass
 class User:
     number: int
+    # If set, all such users share a password with this many rounds of SHA-crypt. slapd checks those one at a time.
+    rounds: int = 0
 
     @property
     def login(self) -> str:
@@ -48,7 +56,7 @@ class User:
 
     @property
     def password(self) -> str:
-        return f"Password-{self.number}!"
+        return "Shared-password!" if self.rounds else f"Password-{self.number}!"
 
     @property
     def seed(self) -> str:
@@ -61,9 +69,10 @@ class User:
     def ldif(self) -> str:
         salt = self.number.to_bytes(8)
         hashed = base64.b64encode(hashlib.sha1(self.password.encode() + salt).digest() + salt).decode()
+        hashed = f"{{CRYPT}}{slow_hash(self.password, self.rounds)}" if self.rounds else f"{{SSHA}}{hashed}"
         return (
             f"dn: uid={self.login},{BASE}\nobjectClass: inetOrgPerson\nuid: {self.login}\ncn: User {self.number}\n"
-            f"givenName: User\nsn: {self.number}\nmail: {self.login}@example.com\nuserPassword: {{SSHA}}{hashed}\n"
+            f"givenName: User\nsn: {self.number}\nmail: {self.login}@example.com\nuserPassword: {hashed}\n"
         ) + "".join(f"memberOf: {group(name)}\n" for name in self.groups)
 
 
