@@ -1,4 +1,4 @@
-"""Plot throughput against latency for `compare.py --plot`."""
+"""Draw the plots of `compare.py` and `overload.py`."""
 
 from collections.abc import Mapping
 from pathlib import Path
@@ -33,4 +33,20 @@ def plot(servers: Mapping[str, Runs], file: Path) -> None:
         axes.grid(alpha=0.25)
     panels[0].set_ylabel("Latency (ms)")
     panels[1].legend(title="Numbers are clients", loc="lower right")
+    figure.savefig(file, dpi=130)
+
+
+def plot_overload(kinds: Mapping[str, Mapping[int, list[float]]], load: range, file: Path) -> None:
+    """Draw a panel per kind of login. Each curve has one load's accepted logins per second, as shares of the capacity."""
+    figure = Figure(figsize=(9, 3.2), layout="constrained")
+    (panels,) = figure.subplots(1, len(kinds), sharey=True, squeeze=False)
+    for axes, (kind, curves) in zip(panels, kinds.items(), strict=True):
+        axes.axvspan(load.start, load.stop, color="0.93")
+        for multiple, shares in curves.items():
+            axes.plot([second + 0.5 for second in range(len(shares))], shares, label=f"{multiple} times")
+        axes.set(title=kind, xlabel="Seconds")
+        axes.yaxis.set_major_formatter("{x:.0%}")
+        axes.grid(alpha=0.25)
+    panels[0].set(ylabel="Accepted in time, of the capacity", ylim=(0, None))
+    panels[-1].legend(title="Load while shaded", loc="lower center")
     figure.savefig(file, dpi=130)

@@ -21,6 +21,7 @@ ONCE = "--rounds=1 --seconds=1 --clients=4"
 COMMANDS = {
     "compare": "compare.py --program={program} --etcd=etcd --all --plot=plot.png " + ONCE,
     "train": "train.py {program} --tokens=20 --clients=4 --seconds=1",
+    "overload": "overload.py --program={program} --loads=2 --seconds=1 --users=3000 --cpu=0 --plot=plot.png",
     "three_sites": "compare.py --program={program} --round-trip=10 " + ONCE,
     "realistic": "realistic.py --program={program} --application --users=60 --rate=20 " + ONCE,
     "protection": "protection.py --program={program} --burst=30 " + ONCE,

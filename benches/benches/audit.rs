@@ -8,11 +8,12 @@
     reason = "benchmarks print their results and panic on failure"
 )]
 
+#[path = "support/audit_row.rs"]
+mod audit_row;
+
 use std::time::{Duration, Instant};
 
 use tessera_benches::{full_or_brief, size};
-use tessera_core::audit::AuditLogRow;
-use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::state::txn::Txn;
 use tessera_node::Node;
@@ -20,37 +21,13 @@ use tessera_node::config::testing;
 
 /// Audit rows written per transaction. Each batch is signed after it commits.
 const ROWS_PER_TRANSACTION: u64 = 1000;
-const USERS: u64 = 50_000;
-
-/// Generates a row: a login by one of many users or, every 50th row, an administrator's request.
-fn row(number: u64, at: tessera_core::time::UnixMillis) -> AuditLogRow {
-    let user = number.wrapping_mul(7919) % USERS;
-    let (action, administrator) = match number % 50 {
-        0 => ("admin/init", format!("admin{}@linotp_admins (LinOTP_local_admins)", number / 50 % 5)),
-        _ => ("validate/check", String::new()),
-    };
-    AuditLogRow::Audit(AuditRowV1 {
-        at,
-        action: action.into(),
-        success: !number.is_multiple_of(11),
-        serial: format!("HOTP{user:08X}").into(),
-        token_type: "HMAC".into(),
-        user: format!("user{user}").into(),
-        realm: format!("realm{}", user % 20).into(),
-        administrator: administrator.into(),
-        action_detail: format!("user 'user{user}'@'realm{}' successfully authenticated.", user % 20).into(),
-        server: "node-1".into(),
-        client: format!("192.0.2.{}", number % 200).into(),
-        request_id: format!("{number:016x}").into(),
-        ..AuditRowV1::default()
-    })
-}
 
 async fn populate(node: &Node, rows: u64) {
     let store = node.store();
     for first in (0..rows).step_by(1000) {
         let now = store.now();
-        let audit_rows = (first..first + ROWS_PER_TRANSACTION).map(|number| row(number, now)).collect();
+        let audit_rows =
+            (first..first + ROWS_PER_TRANSACTION).map(|number| audit_row::row(number, now)).collect();
         store.commit(Txn { now, audit_rows, ..Txn::default() }).await.unwrap();
         // The node may already have signed these rows in the background.
         node.sign_audit_head().await.unwrap();
