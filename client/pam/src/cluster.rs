@@ -1,6 +1,6 @@
 //! Sends requests to the cluster, and distinguishes an outage from a rejected login.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use tessera_client::{CheckRequest, Secret, Verdict, wire};
@@ -35,6 +35,8 @@ pub(crate) struct Cluster<'a> {
     nodes: Vec<Node>,
     /// The index of the node that responded last.
     preferred_node: AtomicUsize,
+    /// Whether a node has turned a request of this login away.
+    was_busy: AtomicBool,
 }
 
 impl<'a> Cluster<'a> {
@@ -57,6 +59,7 @@ impl<'a> Cluster<'a> {
             application_key,
             nodes: nodes.collect::<Result<_, _>>()?,
             preferred_node: AtomicUsize::new(0),
+            was_busy: AtomicBool::new(false),
         })
     }
 
@@ -81,10 +84,7 @@ impl<'a> Cluster<'a> {
             let result = events.timeout(self.options.timeout, attempts).await;
             match result.unwrap_or(Err(last_error)) {
                 Ok(response) => Ok(response),
-                // A flood must not open the host's emergency rule, even if it also delays the health checks.
-                Err(NodeError { kind: NodeErrorKind::Local | NodeErrorKind::Busy, message }) => {
-                    Err(Failure::Rejected(message))
-                }
+                Err(NodeError { kind: NodeErrorKind::Local, message }) => Err(Failure::Rejected(message)),
                 Err(error) => Err(self.classify_failure(events, error.message).await),
             }
         })?;
@@ -134,6 +134,10 @@ impl<'a> Cluster<'a> {
         let order = self.nodes.iter().enumerate().cycle().skip(first).take(self.nodes.len());
         let attempts = order.map(|(index, node)| async move {
             let result = node.post(events, path, &request.0, self.application_key.as_ref()).await;
+            self.was_busy.fetch_or(
+                matches!(result, Err(NodeError { kind: NodeErrorKind::Busy, .. })),
+                Ordering::Relaxed,
+            );
             result.inspect(|_| self.preferred_node.store(index, Ordering::Relaxed))
         });
         events.first_success(HEDGE_DELAY, attempts).await.map_err(|errors| NodeError {
@@ -145,6 +149,10 @@ impl<'a> Cluster<'a> {
     /// Classifies a check that produced no result. The failure counts as an outage only if no node is ready, because a
     /// user can force a timeout by ignoring a push request that the server is waiting for.
     async fn classify_failure(&self, events: &EventLoop, last_error: String) -> Failure {
+        // A flood must not open the host's emergency rule, even if it later delays connections and health checks.
+        if self.was_busy.load(Ordering::Relaxed) {
+            return Failure::Rejected(last_error);
+        }
         let probes = self.nodes.iter().map(|node| async move {
             match node.get(events, "/readyz").await {
                 // If the probe failed because of a local error in this process, the node itself may still be ready.
