@@ -30,8 +30,6 @@ KINDS = ("bare", "ldap", "bcrypt")
 BCRYPT = "$2b$10$ZlpO5Gwmmp7sjWN7iNoyge9DJPIeJPer3/St4ZeUr4NV1bFz.tsrK"
 # The share of the capacity that is offered before and after the load.
 NORMAL_LOAD = 0.2
-# A token accepts the next ten OTPs, so a user can lose nine logins in a row.
-LOGINS_PER_USER = 10
 
 
 def parse_args() -> argparse.Namespace:
@@ -93,8 +91,10 @@ def site(kind: str, args: argparse.Namespace) -> Iterator[tuple[BenchCluster, Se
         elif args.cpu:
             stack.enter_context(cpu_limit(node.pids[0], args.cpu))
         password = {"bare": "", "ldap": users[0].password, "bcrypt": "secret"}[kind]
-        pairs = itertools.product(range(LOGINS_PER_USER), users)
-        logins = ((f"{user.login}@bench", password + hotp(user.seed, counter)) for counter, user in pairs)
+        # A token accepts the next ten OTPs, so a user who loses more logins in a row is rejected. Raise --users then.
+        logins = (
+            (f"{user.login}@bench", password + hotp(user.seed, counter)) for counter in itertools.count() for user in users
+        )
         yield node, over_radius(radius_port) if kind == "ldap" else over_http(args.port), logins
 
 
