@@ -48,6 +48,19 @@ async fn write(node: &Node, rows: u64) {
     }
 }
 
+async fn trim(node: &Node) {
+    let anchor = || node.store().view().audit_anchor().number;
+    loop {
+        let before = anchor();
+        match node.trim_audit().await {
+            Ok(0) => return,
+            Ok(_) => {}
+            // The node's own job may remove the rows that this call is verifying.
+            Err(error) => assert_ne!(anchor(), before, "{error}"),
+        }
+    }
+}
+
 fn bytes_in(path: &Path) -> u64 {
     match std::fs::read_dir(path) {
         Ok(entries) => entries.flatten().map(|entry| bytes_in(&entry.path())).sum(),
@@ -89,7 +102,7 @@ async fn main() {
     for _ in 0..turnovers {
         for _ in 0..TRIMS_PER_TURNOVER {
             write(&node, rows / TRIMS_PER_TURNOVER).await;
-            while node.trim_audit().await.unwrap() > 0 {}
+            trim(&node).await;
         }
         print_size(&node);
     }
