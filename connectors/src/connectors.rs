@@ -155,10 +155,10 @@ impl Connectors {
         Box::pin(self.try_answer(ticket, question, keyring))
     }
 
-    /// Returns true if the resolver's latest lookups have all timed out.
+    /// Returns when a lookup last timed out, unless the resolver has answered since.
     #[must_use]
-    pub fn is_down(&self, resolver: &ResolverRef) -> bool {
-        self.directories.is_down(resolver)
+    pub fn last_timeout(&self, resolver: &ResolverRef) -> Option<tokio::time::Instant> {
+        self.directories.last_timeout(resolver)
     }
 
     /// Returns the last known status of external servers and files, without contacting them.
@@ -219,7 +219,8 @@ impl Connectors {
                 self.inspect_hash(ticket, resolver, user_id, keyring).await?
             }
             Question::SearchUsers { resolver, terms } => {
-                search_answer(self.resolver(resolver, keyring).await?.search_partial(terms).await?)
+                let opened = self.resolver(resolver, keyring).await?;
+                search_answer(self.directories.list(resolver, opened.search_partial(terms)).await?)
             }
             Question::Roster { resolver, freshness } => {
                 self.rosters.get(resolver, self.resolver(resolver, keyring).await?, *freshness).await
@@ -348,7 +349,8 @@ impl Connectors {
         if uncached.is_empty() {
             return Ok(users);
         }
-        let found = self.resolver(resolver, keyring).await?.find_by_uids(&uncached).await?;
+        let opened = self.resolver(resolver, keyring).await?;
+        let found = self.directories.list(resolver, opened.find_by_uids(&uncached)).await?;
         // Logins share the cache, and these entries may lack the attributes that policies use.
         if resolver.attributes.is_empty() {
             for user in &found {

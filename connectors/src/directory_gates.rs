@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use tessera_core::record::ResolverKind;
+use tessera_core::record::{ResolverKind, ResolverV1};
 use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::user::ResolverSpec;
@@ -32,8 +32,9 @@ pub(crate) enum CallKind {
 #[derive(Default)]
 pub(crate) struct DirectoryGates(Mutex<BTreeMap<ResolverSpec, Arc<Directory>>>);
 
-#[derive(Default)]
 struct Directory {
+    /// A changed definition, or a draft of one, may name another server.
+    definition: Arc<ResolverV1>,
     lookups: Entrance,
     password_checks: Entrance,
     /// When a call of either kind last had to wait.
@@ -66,17 +67,32 @@ impl Entrance {
         }
     }
 
+    /// Makes a call, and records whether the directory answered.
+    async fn observe<T>(&self, call: ResolverFuture<'_, T>) -> Result<T, ResolverError> {
+        let sent_at = Instant::now();
+        let result = call.await;
+        let mut health = lock(&self.health);
+        match result.as_ref().map_err(ResolverError::failure_cause) {
+            Ok(_) => *health = Health { last_answer: Some(Instant::now()), last_timeout: None },
+            Err(FailureCause::NoResponse) if health.last_answer <= Some(sent_at) => {
+                health.last_timeout = Some(Instant::now());
+            }
+            Err(_) => {}
+        }
+        result
+    }
+
     fn is_dead(&self) -> bool {
         let health = lock(&self.health);
-        health.is_silent && !is_recent(health.last_answer)
+        health.last_timeout.is_some() && !is_recent(health.last_answer)
     }
 }
 
 #[derive(Default)]
 struct Health {
     last_answer: Option<Instant>,
-    /// Whether a call has timed out, and no other has been answered since it was sent.
-    is_silent: bool,
+    /// When a call timed out, unless another has been answered since it was sent.
+    last_timeout: Option<Instant>,
 }
 
 impl DirectoryGates {
@@ -95,35 +111,47 @@ impl DirectoryGates {
         let directory = self.directory(resolver);
         let entrance = if kind == CallKind::Lookup { &directory.lookups } else { &directory.password_checks };
         let permit = entrance.enter(ticket).await;
-        let sent_at = Instant::now();
         if permit.is_err() || !ticket.waited().is_zero() {
-            *lock(&directory.last_crowded) = Some(sent_at);
+            *lock(&directory.last_crowded) = Some(Instant::now());
         }
         let Ok(_permit) = permit else {
             return if entrance.is_dead() { Ok(Err(outage(resolver))) } else { Err(TurnedAway) };
         };
-        let result = call().await;
-        let mut health = lock(&entrance.health);
-        let Err(error) = &result else {
-            *health = Health { last_answer: Some(Instant::now()), is_silent: false };
-            return Ok(result);
-        };
-        health.is_silent |=
-            *error.failure_cause() == FailureCause::NoResponse && health.last_answer <= Some(sent_at);
-        if is_recent(health.last_answer) && is_recent(*lock(&directory.last_crowded)) {
-            Err(TurnedAway)
-        } else {
-            Ok(result)
-        }
+        let result = entrance.observe(call()).await;
+        let is_crowded =
+            || is_recent(lock(&entrance.health).last_answer) && is_recent(*lock(&directory.last_crowded));
+        if result.is_err() && is_crowded() { Err(TurnedAway) } else { Ok(result) }
     }
 
-    /// Returns true if the resolver's lookups time out.
-    pub(crate) fn is_down(&self, resolver: &ResolverRef) -> bool {
-        has_server(resolver) && lock(&self.directory(resolver).lookups.health).is_silent
+    /// Reads many users. It passes no gate, because its duration says nothing about the directory's load.
+    pub(crate) async fn list<T>(
+        &self,
+        resolver: &ResolverRef,
+        call: ResolverFuture<'_, T>,
+    ) -> Result<T, ResolverError> {
+        self.directory(resolver).lookups.observe(call).await
+    }
+
+    /// Returns when a lookup last timed out, unless the resolver has answered since.
+    pub(crate) fn last_timeout(&self, resolver: &ResolverRef) -> Option<Instant> {
+        let all = lock(&self.0);
+        let directory = all.get(&resolver.spec).filter(|known| known.definition == resolver.definition)?;
+        lock(&directory.lookups.health).last_timeout
     }
 
     fn directory(&self, resolver: &ResolverRef) -> Arc<Directory> {
-        Arc::clone(lock(&self.0).entry(resolver.spec.clone()).or_default())
+        let mut all = lock(&self.0);
+        if let Some(known) = all.get(&resolver.spec).filter(|known| known.definition == resolver.definition) {
+            return Arc::clone(known);
+        }
+        let directory = Arc::new(Directory {
+            definition: Arc::clone(&resolver.definition),
+            lookups: Entrance::default(),
+            password_checks: Entrance::default(),
+            last_crowded: Mutex::default(),
+        });
+        all.insert(resolver.spec.clone(), Arc::clone(&directory));
+        directory
     }
 }
 
@@ -181,7 +209,7 @@ mod tests {
         let crowd = async |is_answered| {
             let results =
                 join_all((0..=*CONCURRENCY.start()).map(|_| look_up(&gates, &ldap, is_answered))).await;
-            (results[0], results[*CONCURRENCY.start()], gates.is_down(&ldap))
+            (results[0], results[*CONCURRENCY.start()], gates.last_timeout(&ldap).is_some())
         };
         assert_eq!(look_up(&gates, &ldap, true).await, "answered");
         assert_eq!(look_up(&gates, &ldap, false).await, "outage", "there is no crowd");
@@ -189,6 +217,8 @@ mod tests {
         assert_eq!(crowd(false).await, ("busy", "busy", true));
         sleep(RECENT).await;
         assert_eq!(crowd(false).await, ("outage", "outage", true));
-        assert_eq!((look_up(&gates, &ldap, true).await, gates.is_down(&ldap)), ("answered", false));
+        let draft = resolver(ResolverKind::Ldap, &[("LDAPURI".into(), "ldap://other".into())].into());
+        assert_eq!(gates.last_timeout(&draft), None);
+        assert_eq!((look_up(&gates, &ldap, true).await, gates.last_timeout(&ldap)), ("answered", None));
     }
 }

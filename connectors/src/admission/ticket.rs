@@ -116,7 +116,7 @@ impl Ticket {
         self.progress().was_admitted = true;
     }
 
-    pub(crate) fn begin_hashing(&self) {
+    pub fn begin_hashing(&self) {
         self.progress().is_hashing = true;
     }
 

@@ -273,6 +273,23 @@ impl Question {
     pub const fn consumes_otp(&self) -> bool {
         matches!(self, Self::ForwardLogin { .. } | Self::ValidateYubico { .. })
     }
+
+    /// Returns the resolver whose users or groups the question reads.
+    #[must_use]
+    #[expect(clippy::wildcard_enum_match_arm, reason = "most questions concern no resolver")]
+    pub const fn reads_from(&self) -> Option<&ResolverRef> {
+        match self {
+            Self::UserByLogin { resolver, .. }
+            | Self::UserById { resolver, .. }
+            | Self::UsersById { resolver, .. }
+            | Self::SearchUsers { resolver, .. }
+            | Self::Roster { resolver, .. }
+            | Self::UserGroups { resolver, .. }
+            | Self::GroupIsReadable { resolver, .. }
+            | Self::GroupIsHidden { resolver, .. } => Some(resolver),
+            _ => None,
+        }
+    }
 }
 
 #[must_use]

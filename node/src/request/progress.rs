@@ -7,7 +7,7 @@ use tessera_core::decision::facts::{Answer, Question};
 use tokio::time::Instant;
 
 use super::list_permits::ListPermits;
-use super::slow_questions::{checks_password, extra_time, is_failed_hash, sends_credential};
+use super::slow_questions::{checks_password, extra_time, sends_credential};
 
 /// Time reserved for the commit, capped at a tenth of the request timeout. Answers that arrive later are ignored, and
 /// the decision is made and committed without them.
@@ -38,7 +38,7 @@ impl Stage {
 
 pub(super) struct RequestState {
     sender: Sender,
-    arrived: Instant,
+    pub(super) arrived: Instant,
     timeout: Duration,
     stage: Stage,
     /// The questions that were turned away, as positions in `answers`.
@@ -160,10 +160,6 @@ impl RequestState {
         }
         self.stage = Stage::PasswordChecked;
         true
-    }
-
-    pub(super) fn lacks_administrator_hash(&self) -> bool {
-        self.answers.iter().any(is_failed_hash)
     }
 
     pub(super) fn has_found_user(&self) -> bool {

@@ -1,8 +1,8 @@
 //! Runs the decision logic, and fetches an answer for each question that it asks.
 //!
-//! A question that is turned away is answered as an outage, so that the decision shows what depends on it. If the request
-//! fails only for that reason, the decision is discarded and the request is busy. A wrong guess is never discarded,
-//! or an attacker could guess for free during a flood.
+//! A question that is turned away is answered as an outage, so that the decision shows what depends on it. A flood must
+//! change no verdict, so that decision is discarded and the request is busy. A wrong guess is never discarded, or an
+//! attacker could guess for free during a flood.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -28,7 +28,7 @@ use crate::keys::entropy;
 /// If fewer than this many questions are pending, an answer that could decide the login causes the request to be
 /// re-evaluated without waiting for the other answers. More questions at once are a batch, such as an import's.
 const EAGER_RETRY_LIMIT: usize = 32;
-/// How long a user whom one resolver has found waits for the realm's resolvers that are down, in case they are back.
+/// How long a request that can do without a resolver waits for it while it is down, in case it is back.
 pub(super) const DOWN_RESOLVER_WAIT: Duration = Duration::from_millis(250);
 
 /// What a decision has found out about the request's credentials.
@@ -67,9 +67,6 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         let max_wait = job.timeout(self.answer_timeout);
         let (mut in_flight, mut pending) = (None, Vec::new());
         loop {
-            if progress.lacks_administrator_hash() {
-                return Err(RunError::Busy(Cause::Hashing));
-            }
             let facts =
                 Facts { now, entropy: &entropy, keyring: &keyring, caller, answers: &progress.answers };
             let mut finding = Finding::Nothing;
@@ -85,14 +82,18 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             // Exclude compute time from the timeout, or a list that is slow to build would always time out.
             progress.deadline += started.map_or(Duration::ZERO, |started| started.elapsed());
             let questions = match (step, progress.bottleneck()) {
+                // An administrator's list names the resolvers that it lacks.
+                (Step::Done(decision), _)
+                    if finding == Finding::Success && caller.administrator.is_some() =>
+                {
+                    return Ok(Evaluation::Decided(decision));
+                }
+                // The input may be right for another token, or the name may also exist in the busy resolver.
+                (Step::Done(_), Some(_)) if finding != Finding::Nothing && progress.ask_again() => continue,
                 (Step::Done(_), Some(bottleneck))
-                    if finding == Finding::Nothing && !progress.has_sent_otp() =>
+                    if finding != Finding::WrongGuess && !progress.has_sent_otp() =>
                 {
                     return Err(RunError::Busy(bottleneck.into()));
-                }
-                // The input may be wrong for one token and right for another, so a rejection needs all answers.
-                (Step::Done(_), Some(_)) if finding == Finding::WrongGuess && progress.ask_again() => {
-                    continue;
                 }
                 (Step::Done(decision), _) => return Ok(Evaluation::Decided(decision)),
                 (Step::Defect(defect), _) => return Err(defect.into()),
@@ -108,7 +109,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             }
             progress.extend_for(&questions);
             let (until, is_bulk) = (progress.answer_deadline(), questions.len() > EAGER_RETRY_LIMIT);
-            let is_single = questions.len() == 1 && pending.is_empty();
+            let is_single = questions.len() == 1 && pending.is_empty() && !progress.permits.holds_any();
             for question in questions {
                 if pending.contains(&question) {
                     continue;
@@ -142,11 +143,10 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
     ) {
         let is_bulk = pending.len() > EAGER_RETRY_LIMIT;
         loop {
-            let is_down = |question: &Question| matches!(question, Question::UserByLogin { resolver, .. } if self.connectors.is_down(resolver));
-            let may_skip = !is_bulk && progress.has_found_user() && pending.iter().all(is_down);
-            let Ok(next) =
-                timeout(if may_skip { DOWN_RESOLVER_WAIT } else { Duration::MAX }, in_flight.next()).await
-            else {
+            let Ok(next) = timeout(DOWN_RESOLVER_WAIT, in_flight.next()).await else {
+                if !pending.iter().all(|question| self.may_skip(question, progress, is_bulk)) {
+                    continue;
+                }
                 in_flight.clear();
                 for question in pending.drain(..) {
                     let answer = Answer::Unavailable("the server is not responding".to_owned());
@@ -166,6 +166,19 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 return;
             }
         }
+    }
+
+    /// Returns true if the request need not wait for a resolver that is down.
+    fn may_skip(&self, question: &Question, progress: &RequestState, is_bulk: bool) -> bool {
+        let last_timeout = question.reads_from().and_then(|resolver| self.connectors.last_timeout(resolver));
+        last_timeout.is_some_and(|timed_out| {
+            if progress.permits.holds_any() {
+                // Lists take turns. If each waited for its own timeout, they would hold up those of other resolvers.
+                timed_out > progress.arrived
+            } else {
+                !is_bulk && matches!(question, Question::UserByLogin { .. }) && progress.has_found_user()
+            }
+        })
     }
 
     /// Waiting for a permit does not count towards the deadline.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_core::decision::facts::{Answer, Question};
+use tessera_core::decision::facts::Question;
 
 /// Each lookup in a batch has its own timeout, so only a resolver that keeps answering can use this time.
 const TIME_PER_USER: Duration = Duration::from_millis(50);
@@ -40,13 +40,5 @@ pub(super) const fn checks_password(question: &Question) -> bool {
         Question::CheckPassword { .. }
             | Question::VerifyForeignHash { .. }
             | Question::VerifyPasswordHash { .. }
-    )
-}
-
-/// Returns true if this node was too busy to hash an administrator's password, which says nothing about the password.
-pub(super) const fn is_failed_hash(answered: &(Question, Answer)) -> bool {
-    matches!(
-        answered,
-        (Question::VerifyPasswordHash { .. } | Question::HashPassword { .. }, Answer::Unavailable(_))
     )
 }

@@ -118,21 +118,30 @@ struct MockConnectors {
     /// If set, answers are held back until enough pending questions have reached this barrier.
     barrier: Option<Barrier>,
     gate: Option<Gate>,
+    /// When a lookup in [`OUTAGE_RESOLVER`] times out.
+    last_timeout: Option<Instant>,
 }
 
 /// The login name for which the server never responds.
 const OUTAGE_USER: &str = "down";
 const OUTAGE_RESOLVER: &str = "a.down";
+const BUSY_RESOLVER: &str = "a.busy";
 
 impl ExternalServices for MockConnectors {
     async fn answer(&self, ticket: &Ticket, question: &Question, _: &Keyring) -> Result<Answer, Bottleneck> {
+        if question.reads_from().is_some_and(|resolver| resolver.spec.as_str() == BUSY_RESOLVER) {
+            return Err(Bottleneck::Directory);
+        }
         let _permit = match &self.gate {
             Some(gate) => Some(gate.enter(ticket).await.map_err(|TurnedAway| Bottleneck::Directory)?),
             None => None,
         };
         self.calls.fetch_add(1, Ordering::SeqCst);
         let is_down = matches!(question, Question::ForwardLogin { login, .. } if login.user == OUTAGE_USER)
-            || matches!(question, Question::UserByLogin { resolver, .. } if self.is_down(resolver));
+            || matches!(question, Question::UserByLogin { resolver, .. } if resolver.spec.as_str() == OUTAGE_RESOLVER);
+        if matches!(question, Question::VerifyPasswordHash { .. }) {
+            ticket.begin_hashing();
+        }
         if self.unresponsive || is_down {
             std::future::pending::<()>().await;
         }
@@ -151,8 +160,8 @@ impl ExternalServices for MockConnectors {
         })
     }
 
-    fn is_down(&self, resolver: &ResolverRef) -> bool {
-        resolver.spec.as_str() == OUTAGE_RESOLVER
+    fn last_timeout(&self, resolver: &ResolverRef) -> Option<Instant> {
+        self.last_timeout.filter(|at| resolver.spec.as_str() == OUTAGE_RESOLVER && *at <= Instant::now())
     }
 
     async fn deliver(&self, _: &OutgoingMessage, _: &Keyring) -> bool {

@@ -49,7 +49,7 @@ const LDAP: &[Field] = &[
             "The first server that responds is used, and every address of a host name is tried. A search \
              that takes more than a second or two is repeated on a new connection, to another server if \
              possible. The slow server is then tried last until it responds again. \
-             A user's password is never sent twice, because a typo would count twice towards \
+             A user's password is not sent again to another server, because a typo would count twice towards \
              the directory's lockout. A login therefore fails if the connection breaks during the \
              password check.",
         ),

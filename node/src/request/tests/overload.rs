@@ -1,5 +1,7 @@
 //! The request loop under more load than the cluster or a directory can take.
 
+use tessera_core::decision::facts::LongList;
+
 use super::*;
 
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -125,13 +127,16 @@ impl Request for RealmLookup {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let lookup = |spec: &&str| Question::UserByLogin { resolver: resolver(spec), login: "eva".into() };
-        cx.ask_all(self.0.iter().map(lookup).collect()).map(drop)
+        cx.ask_all(self.0.iter().map(lookup).collect())?;
+        cx.audit.success = true;
+        Ok(())
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn only_users_whom_no_other_resolver_has_wait_for_one_that_is_down() {
-    let runner = runner_with_commits_of(0);
+    let mut runner = runner_with_commits_of(0);
+    runner.connectors.last_timeout = Some(Instant::now());
     for (realm, wait) in [
         (RealmLookup(&[OUTAGE_RESOLVER, "a.b"]), questions::DOWN_RESOLVER_WAIT),
         (RealmLookup(&[OUTAGE_RESOLVER]), runner.answer_timeout),
@@ -140,4 +145,38 @@ async fn only_users_whom_no_other_resolver_has_wait_for_one_that_is_down() {
         runner.run(&realm, client()).await.unwrap().unwrap();
         assert_eq!(started.elapsed(), wait);
     }
+}
+
+/// The busy resolver might have a namesake, who would make the login ambiguous.
+#[tokio::test(start_paused = true)]
+async fn a_flood_cannot_make_a_login_skip_a_resolver() {
+    let runner = runner_with_commits_of(0);
+    let result = runner.run(&RealmLookup(&[BUSY_RESOLVER, "a.b"]), client()).await;
+    assert!(matches!(result, Err(RunError::Busy(Cause::Directory))), "{result:?}");
+    assert!(runner.store.committed.lock().unwrap().is_empty());
+}
+
+struct UserList(RealmLookup);
+
+impl Request for UserList {
+    type Reply = ();
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        cx.ask(Question::ListPermit { list: LongList::Users, page: None })?;
+        self.0.decide(cx)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn lists_that_wait_for_a_dead_directory_share_one_timeout() {
+    let mut runner = runner_with_commits_of(0);
+    runner.connectors.last_timeout = Some(Instant::now() + Duration::from_millis(3600));
+    let (dead, working) = (UserList(RealmLookup(&[OUTAGE_RESOLVER])), UserList(RealmLookup(&["a.b"])));
+    let lists = [&dead; 20].into_iter().chain([&working]);
+    for result in join_all(lists.map(|list| runner.run(list, client()))).await {
+        result.unwrap().unwrap();
+    }
+    let started = Instant::now();
+    runner.run(&dead, client()).await.unwrap().unwrap();
+    assert_eq!(started.elapsed(), runner.answer_timeout, "the directory may be back for a later list");
 }
