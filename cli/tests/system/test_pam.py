@@ -191,12 +191,16 @@ def test_a_faulty_node_is_skipped(office, host):
 
 
 def test_a_busy_node_is_skipped_and_is_no_outage(office, host):
-    busy = replying(b"HTTP/1.1 429 Too Many Requests\r\nTessera-Error-Cause: hashing\r\n\r\n")
-    with fake_node(busy) as port:
-        assert host.pam(f"url=http://otp1.example.com:{port} {NODE}", "olga", office.password_of("olga")) == ACCEPTED
-    # After its first reply, the node is too busy even for a health check.
-    with fake_node(busy) as port:
-        assert host.pam(f"url=http://otp1.example.com:{port} {LONG_TIMEOUT}", "olga", "any") == REFUSED
+    for scheme, busy in [
+        ("http", replying(b"HTTP/1.1 429 Too Many Requests\r\nTessera-Error-Cause: hashing\r\n\r\n")),
+        # The alert `user_canceled` of RFC 8446, section 6.
+        ("https", replying(bytes.fromhex("15 0303 0002 02 5a"))),
+    ]:
+        with fake_node(busy) as port:
+            assert host.pam(f"url={scheme}://otp1.example.com:{port} {NODE}", "olga", office.password_of("olga")) == ACCEPTED
+        # After its first reply, the node is too busy even for a health check.
+        with fake_node(busy) as port:
+            assert host.pam(f"url={scheme}://otp1.example.com:{port} {LONG_TIMEOUT}", "olga", "any") == REFUSED
 
 
 def test_only_a_complete_successful_response_accepts(host):

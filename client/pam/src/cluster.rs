@@ -68,24 +68,24 @@ impl<'a> Cluster<'a> {
     pub(crate) fn check(&self, pass: &Secret, transaction: Option<&str>) -> Result<Verdict, Failure> {
         let request = self.request(pass, transaction)?;
         let response = self.run(async |events| {
-            let mut last_error = NodeError {
-                kind: NodeErrorKind::Transient,
-                message: "timed out waiting for a response".to_owned(),
-            };
+            let mut last_error = "timed out waiting for a response".to_owned();
             let attempts = async {
                 loop {
                     match self.post(events, wire::CHECK_PATH, &request).await {
-                        Err(error) if error.kind.is_worth_retrying() => last_error = error,
+                        Err(error) if error.kind.is_worth_retrying() => last_error = error.message,
                         result => return result,
                     }
                     events.sleep(RETRY_DELAY).await;
                 }
             };
             let result = events.timeout(self.options.timeout, attempts).await;
-            match result.unwrap_or(Err(last_error)) {
-                Ok(response) => Ok(response),
-                Err(NodeError { kind: NodeErrorKind::Local, message }) => Err(Failure::Rejected(message)),
-                Err(error) => Err(self.classify_failure(events, error.message).await),
+            match result {
+                Some(Ok(response)) => Ok(response),
+                Some(Err(NodeError { kind: NodeErrorKind::Local, message })) => {
+                    Err(Failure::Rejected(message))
+                }
+                Some(Err(error)) => Err(self.classify_failure(events, error.message).await),
+                None => Err(self.classify_failure(events, last_error).await),
             }
         })?;
         wire::decode_check(response.status, response.body)
@@ -156,9 +156,8 @@ impl<'a> Cluster<'a> {
         let probes = self.nodes.iter().map(|node| async move {
             match node.get(events, "/readyz").await {
                 // If the probe failed because of a local error in this process, the node itself may still be ready.
-                Ok(Response { status: 200, .. }) | Err(NodeError { kind: NodeErrorKind::Local, .. }) => {
-                    Ok(())
-                }
+                Ok(Response { status: 200, .. })
+                | Err(NodeError { kind: NodeErrorKind::Local | NodeErrorKind::Busy, .. }) => Ok(()),
                 _ => Err(()),
             }
         });

@@ -1,7 +1,7 @@
 //! Sends an HTTP request to one node. Each request has its own connection, so none stays open during a prompt.
 
 use std::error::Error;
-use std::io::{self, ErrorKind};
+use std::io;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::time::Duration;
 
@@ -18,6 +18,7 @@ use tessera_client::{CheckRequest, Secret, wire};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_rustls::rustls::{self, AlertDescription};
 
 use crate::event_loop::EventLoop;
 use crate::{Failure, error_message, host};
@@ -120,8 +121,14 @@ impl Node {
         let stream = events
             .timeout(CONNECT_TIMEOUT, self.connect(events))
             .await
-            .unwrap_or_else(|| Err(ErrorKind::TimedOut.into()))
-            .map_err(|error| failed(connect_error_kind(&error), format!("cannot connect: {error}")))?;
+            // A flood can fill a node's accept queue, and another attempt may get through.
+            .ok_or_else(|| failed(NodeErrorKind::Transient, "cannot connect: timed out".to_owned()))?
+            .map_err(|error| {
+                if is_busy_alert(&error) {
+                    return failed(NodeErrorKind::Busy, "the node is too busy for a handshake".to_owned());
+                }
+                failed(connect_error_kind(&error), format!("cannot connect: {error}"))
+            })?;
         let response = exchange(stream, request)
             .await
             .map_err(|error| failed(NodeErrorKind::Transient, error_message(&*error)))?;
@@ -149,6 +156,12 @@ impl Node {
         let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
         Ok(Box::new(tls.connect(name, socket).await?))
     }
+}
+
+/// The alert is not authenticated, but forging it can only keep an emergency rule closed.
+fn is_busy_alert(error: &io::Error) -> bool {
+    error.get_ref().and_then(|error| error.downcast_ref())
+        == Some(&rustls::Error::AlertReceived(AlertDescription::UserCanceled))
 }
 
 fn connect_error_kind(error: &io::Error) -> NodeErrorKind {
