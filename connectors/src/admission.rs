@@ -1,6 +1,6 @@
 //! Admission control: bounds how much work runs at once, and turns away what cannot start in time.
 //!
-//! A node has one [`Gate`] each for new connections, requests and password hashes, and two for each directory.
+//! A node has one [`Gate`] each for TLS handshakes, requests and password hashes, and two for each directory.
 //!
 //! * The concurrency limit follows the measured service time (`limit`).
 //! * Waiting clients take turns, as in RFC 8290, and administrators get every other turn (`fair_queue`).
@@ -55,7 +55,6 @@ struct State {
     ordinary: FairQueue,
     was_last_privileged: bool,
     next_id: u64,
-    waiters_per_sender_max: usize,
 }
 
 impl State {
@@ -99,15 +98,7 @@ impl Gate {
             ordinary: FairQueue::default(),
             was_last_privileged: false,
             next_id: 0,
-            waiters_per_sender_max: WAITERS_PER_SENDER_MAX,
         })))
-    }
-
-    /// Replaces the limit on one sender's waiters.
-    #[must_use]
-    pub fn with_waiters_per_sender(self, max: usize) -> Self {
-        self.state().waiters_per_sender_max = max;
-        self
     }
 
     /// Takes a free slot, or waits for one.
@@ -132,9 +123,8 @@ impl Gate {
             }
             let ((grant, granted), id) = (oneshot::channel(), state.next_id);
             state.next_id += 1;
-            let (waiter, max) =
-                (Waiter { since: now, until: ticket.expiry(), grant }, state.waiters_per_sender_max);
-            state.queue_of(sender).push(sender, id, waiter, max);
+            let waiter = Waiter { since: now, until: ticket.expiry(), grant };
+            state.queue_of(sender).push(sender, id, waiter, WAITERS_PER_SENDER_MAX);
             Place { gate: self, sender, id, granted }
         };
         // Boxed to keep the future small for work that does not wait.

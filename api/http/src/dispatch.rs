@@ -12,14 +12,19 @@ use http::Request;
 use tower::ServiceExt as _;
 
 use crate::pipeline::{Route, serve};
+use crate::state::SharedState;
 
 /// The assembled router. Cheap to clone.
-#[derive(Clone, Debug)]
-pub struct Routes(Router);
+#[derive(Clone)]
+pub struct Routes {
+    pub(crate) router: Router,
+    /// Absent for a router without a node.
+    pub(crate) shared: Option<Arc<SharedState>>,
+}
 
 impl From<Router> for Routes {
     fn from(router: Router) -> Self {
-        Self(router)
+        Self { router, shared: None }
     }
 }
 
@@ -30,7 +35,7 @@ impl Routes {
         mut request: Request<Body>,
     ) -> impl Future<Output = Response> + use<> {
         request.extensions_mut().insert(ConnectInfo(peer));
-        self.0.clone().oneshot(request).map(|Ok(reply)| reply)
+        self.router.clone().oneshot(request).map(|Ok(reply)| reply)
     }
 }
 

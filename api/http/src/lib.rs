@@ -10,11 +10,11 @@
     reason = "requests and uploads hold secrets, which must not reach `Debug` output"
 )]
 
+mod accept_queues;
 pub mod admin_auth;
 pub mod auth;
 pub mod call;
 pub mod client_address;
-mod connection_gate;
 pub mod connection_limit;
 pub mod csrf;
 mod disabled_controllers;
@@ -22,6 +22,7 @@ pub mod dispatch;
 pub mod endpoint;
 pub mod endpoint_doc;
 pub mod error;
+mod handshake_gate;
 mod https_certificate;
 pub mod language;
 pub mod metrics;
@@ -32,6 +33,7 @@ pub mod path_prefixes;
 pub mod pipeline;
 pub mod proxy_protocol;
 pub mod rate_limit;
+pub mod read_delay;
 pub mod reply;
 pub mod request_id;
 pub mod router;

@@ -19,6 +19,7 @@ use http::{Method, Request, StatusCode};
 use tessera_core::configuration::Configuration;
 use tessera_core::configuration::application::hash_key;
 use tessera_core::decision::facts::{Caller, ClientKind};
+use tessera_node::Cause;
 use tessera_node::telemetry::RequestLogContext;
 
 use self::body::read;
@@ -26,7 +27,6 @@ use self::failure::FailureContext;
 use crate::admin_auth::{self, AccessError};
 use crate::call::Call;
 use crate::client_address::format_address;
-use crate::connection_gate::StartDelay;
 use crate::endpoint::{Endpoint, Methods};
 use crate::error::{Failure, HttpErrors};
 use crate::metrics::Limit;
@@ -34,6 +34,7 @@ use crate::oidc;
 use crate::page_request::PageRequest;
 use crate::params::{Params, invalid_param};
 use crate::path_prefixes::is_oidc;
+use crate::read_delay::ReadDelay;
 use crate::reply::{Reply, ReplyOutcome, Unserved, accepts_problem, is_pam_module, plain_page};
 use crate::request_id::{self, RequestId};
 use crate::selfservice_cookie::UserCookie;
@@ -122,9 +123,11 @@ async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>
 /// Reports the cause if the request was not served.
 fn explain(shared: &SharedState, reply: Reply, unserved: Option<Unserved>, is_pam_module: bool) -> Reply {
     let Some(unserved) = unserved else { return reply };
-    let reply = reply.with_cause(shared.report(unserved));
+    let cause = shared.report(unserved);
+    let reply = reply.with_cause(cause);
     // The module takes a 503 for a sign of an outage, in which a host may let users in without an OTP.
-    if is_pam_module && unserved != Unserved::TimedOut && shared.node.readiness().is_ok() {
+    let is_busy = unserved != Unserved::TimedOut || cause == Cause::Overload;
+    if is_pam_module && is_busy && shared.node.readiness().is_ok() {
         return reply.status(StatusCode::TOO_MANY_REQUESTS);
     }
     reply
@@ -148,11 +151,18 @@ async fn handle(
         return plain_page(StatusCode::FORBIDDEN, "Cross-site form submissions are not allowed.");
     }
     let (mut parts, body) = request.into_parts();
+    let ReadDelay(delay) = parts.extensions.get().copied().unwrap_or_default();
+    // A node catches up sooner if it does not parse the logins that are too late.
+    if endpoint.is_rate_limited && delay > shared.wait_max() {
+        return Reply::busy(Cause::Overload);
+    }
     let (path, params, _reservation) = match read(shared, endpoint, &mut parts, body).await {
         Ok(read) => read,
         Err(page) => return page,
     };
-    let (arrived, configuration) = (arrival(&parts), shared.node.configuration());
+    // The time that the client took to upload the request does not count.
+    let (arrived, configuration) =
+        (tokio::time::Instant::now().checked_sub(delay), shared.node.configuration());
     let caller = caller(shared, &configuration, (peer, &parts), &params, id);
     let httperror = params.control().httperror.clone();
     let Ok(idempotency_key) = idempotency_key(&parts) else {
@@ -164,7 +174,7 @@ async fn handle(
         ControlFlow::Break(page) => return page,
     };
     // Administrators' calls may prepare for long before they run, as an import does.
-    limit_state.set_arrival((!endpoint.access.is_administrative()).then_some(arrived));
+    limit_state.set_arrival(arrived.filter(|_| !endpoint.access.is_administrative()));
     let mut call = Call {
         shared: shared.clone(),
         user_cookie: UserCookie::read(&shared.settings, &parts, &params),
@@ -214,12 +224,6 @@ async fn handle(
     let reply = throttle::record_outcome(shared, keys, &limit_state, reply.outcome).unwrap_or(reply);
     limit_state.wait_before_reply(shared, reply.outcome).await;
     admin_auth::refresh_session(shared, session.as_ref(), reply)
-}
-
-/// Returns when the request arrived, without the time that its sender took to upload it.
-fn arrival(parts: &Parts) -> tokio::time::Instant {
-    let (now, delay) = (tokio::time::Instant::now(), parts.extensions.get::<StartDelay>());
-    delay.and_then(|delay| now.checked_sub(delay.0)).unwrap_or(now)
 }
 
 /// Authorizes the call and prepares it for the handler. Returns warnings about its parameters.

@@ -150,7 +150,7 @@ impl RouteTable {
                 page.with_security_headers(https).header(request_id::HEADER, id.header()).into_response()
             }
         });
-        router.into()
+        Routes { router, shared: Some(self.shared) }
     }
 }
 

@@ -8,28 +8,32 @@
 //! while.
 
 use std::convert::Infallible;
+use std::io;
 use std::net::SocketAddr;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, Either, select};
-use futures::stream::{FuturesUnordered, StreamExt as _};
+use futures::stream::{FuturesUnordered, Stream, StreamExt as _};
 use http::header::{CONNECTION, HeaderValue};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
+use tessera_node::Cause;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, watch};
-use tokio::task::JoinSet;
+use tokio::task::{JoinSet, yield_now};
 
+use crate::accept_queues::{AcceptQueues, STARTS_PER_ROUND};
 use crate::client_address::Network;
-use crate::connection_gate::{ConnectionGate, StartDelay};
 use crate::connection_limit::{Activity, ConnectionLimit};
 use crate::dispatch::Routes;
+use crate::handshake_gate::{self, HandshakeGate};
 pub use crate::https_certificate::{Pem, Tls, TlsError};
 use crate::proxy_protocol::{self, Origin};
+use crate::read_delay::{DelayMeter, MeteredStream};
+use crate::reply::Unserved;
 
 /// The timeout for a TLS handshake, and for the PROXY header before it.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -42,6 +46,8 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 const LINGER: Duration = Duration::from_millis(300);
 /// Pause after a failed accept (too many open files), so that the loop does not spin.
 pub const ACCEPT_BACKOFF: Duration = Duration::from_millis(50);
+/// TLS connections are accepted faster than they start, so that they wait at the gate, which can decline them.
+const TLS_ACCEPTS_PER_ROUND: usize = 16 * STARTS_PER_ROUND;
 const CONNECTION_CLOSE: HeaderValue = HeaderValue::from_static("close");
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 
@@ -88,7 +94,7 @@ async fn run(
     serving: watch::Receiver<ServerState>,
 ) {
     let (close, closing) = watch::channel(false);
-    let (limit, gate) = (ConnectionLimit::from_rlimit(), ConnectionGate::new());
+    let (limit, gate) = (ConnectionLimit::from_rlimit(), HandshakeGate::new());
     let mut connections = JoinSet::new();
     let start = |connections: &mut JoinSet<()>, (stream, peer, permit): AcceptedSocket| {
         let (tls, routes, gate) = (tls.clone(), routes.clone(), gate.clone());
@@ -97,15 +103,19 @@ async fn run(
             closing: closing.clone(),
             limit: limit.clone(),
             head_timeout: REQUEST_HEADER_TIMEOUT,
-            start_delay: StartDelay::default(),
         };
+        let peer = canonical_address(peer);
         let proxied = proxies.iter().any(|network| network.contains(peer.ip()));
         connections.spawn(async move {
-            if let Some((stream, peer)) = resolve_client(stream, peer, proxied).await
-                && let Some(start_delay) = gate.pass(peer.ip()).await
-            {
-                serve_connection(stream, peer, tls, routes, ConnectionControl { start_delay, ..control })
-                    .await;
+            let Some((stream, peer)) = resolve_client(stream, peer, proxied).await else { return };
+            if tls.is_none() || gate.pass(peer.ip()).await.is_ok() {
+                // Boxed, so that a connection needs little memory while it waits.
+                Box::pin(serve_connection(stream, peer, tls, routes, control)).await;
+            } else {
+                handshake_gate::decline(&stream);
+                if let Some(shared) = routes.shared {
+                    shared.report(Unserved::Busy(Cause::Overload));
+                }
             }
             drop(permit);
         });
@@ -113,17 +123,24 @@ async fn run(
     let mut stopping = serving.clone();
     let mut stop =
         std::pin::pin!(async { drop(stopping.wait_for(|now| *now == ServerState::Stopped).await) });
-    loop {
+    let queues = AcceptQueues::new(listener);
+    let mut incoming = queues.incoming();
+    let accepts_per_round = if tls.is_some() { TLS_ACCEPTS_PER_ROUND } else { STARTS_PER_ROUND };
+    for number in (1..=accepts_per_round).cycle() {
         tokio::select! {
             () = &mut stop => break,
-            accepted = accept(&listener, &limit) => match accepted {
+            accepted = accept(&mut incoming, &limit) => match accepted {
                 Some(accepted) => start(&mut connections, accepted),
                 None => tokio::time::sleep(ACCEPT_BACKOFF).await,
             },
-            Some(_) = connections.join_next() => {}
+        }
+        while connections.try_join_next().is_some() {}
+        if number == accepts_per_round {
+            yield_now().await;
         }
     }
-    for (stream, peer) in stop_listening(listener) {
+    drop(incoming);
+    for (stream, peer) in queues.close() {
         if let Some(permit) = limit.try_acquire() {
             start(&mut connections, (stream, peer, permit));
         }
@@ -145,15 +162,17 @@ struct ConnectionControl {
     closing: watch::Receiver<bool>,
     limit: ConnectionLimit,
     head_timeout: Duration,
-    start_delay: StartDelay,
 }
 
 type AcceptedSocket = (TcpStream, SocketAddr, OwnedSemaphorePermit);
 
-async fn accept(listener: &TcpListener, limit: &ConnectionLimit) -> Option<AcceptedSocket> {
+async fn accept(
+    incoming: &mut (impl Stream<Item = io::Result<(TcpStream, SocketAddr)>> + Unpin),
+    limit: &ConnectionLimit,
+) -> Option<AcceptedSocket> {
     let permit = limit.acquire().await?;
-    match listener.accept().await {
-        Ok((stream, peer)) => Some((stream, canonical_address(peer), permit)),
+    match incoming.next().await? {
+        Ok((stream, peer)) => Some((stream, peer, permit)),
         Err(error) => {
             tracing::warn!(%error, "failed to accept a connection");
             None
@@ -161,41 +180,11 @@ async fn accept(listener: &TcpListener, limit: &ConnectionLimit) -> Option<Accep
     }
 }
 
-/// Stops listening and returns the connections still in the accept queue. Their clients have completed the
-/// handshake, so they must be served rather than dropped.
-fn stop_listening(listener: TcpListener) -> Vec<(TcpStream, SocketAddr)> {
-    let Ok(listener) = listener.into_std() else { return Vec::new() };
-    refuse_handshakes(&listener);
-    // The socket is non-blocking, so an error means that the accept queue is empty.
-    std::iter::from_fn(|| listener.accept().ok())
-        .filter_map(|(stream, peer)| {
-            stream.set_nonblocking(true).ok()?;
-            Some((TcpStream::from_std(stream).ok()?, canonical_address(peer)))
-        })
-        .collect()
-}
-
 /// Converts an IPv4-mapped address to plain IPv4. A dual-stack socket reports `::ffff:192.0.2.1`, which policies and
 /// audit log searches would not match.
 pub fn canonical_address(peer: SocketAddr) -> SocketAddr {
     SocketAddr::new(peer.ip().to_canonical(), peer.port())
 }
-
-/// Drops all packets to the listening socket, so that no handshake completes after the accept queue is drained.
-///
-/// Affected clients retransmit and then get "connection refused".
-#[cfg(target_os = "linux")]
-fn refuse_handshakes(listener: &std::net::TcpListener) {
-    /// `BPF_RET | BPF_K` from `linux/bpf_common.h`. Its operand is the number of packet bytes to keep.
-    const BPF_RETURN: u16 = 0x06;
-    let drop_all = socket2::SockFilter::new(BPF_RETURN, 0, 0, 0);
-    if let Err(error) = socket2::SockRef::from(listener).attach_filter(&[drop_all]) {
-        tracing::debug!(%error, "failed to block new handshakes before closing the listener");
-    }
-}
-
-#[cfg(not(target_os = "linux"))]
-fn refuse_handshakes(_listener: &std::net::TcpListener) {}
 
 /// Determines the client address from the socket or the PROXY header.
 async fn resolve_client(
@@ -228,33 +217,38 @@ async fn serve_connection(
     if stream.set_nodelay(true).is_err() {
         return;
     }
+    let meter = &DelayMeter::default();
+    let stream = MeteredStream { stream, meter };
     match tls {
-        None => serve_http(stream, peer, routes, control).await,
+        None => serve_http(stream, meter, peer, routes, control).await,
         Some(tls) => match tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.acceptor.accept(stream)).await {
-            Ok(Ok(stream)) => serve_http(stream, peer, routes, control).await,
+            Ok(Ok(stream)) => serve_http(stream, meter, peer, routes, control).await,
             Ok(Err(error)) => tracing::debug!(%error, "TLS handshake failed"),
             Err(_) => tracing::debug!("TLS handshake timed out"),
         },
     }
 }
 
-async fn serve_http<S>(stream: S, peer: SocketAddr, routes: Routes, control: ConnectionControl)
-where
-    S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+async fn serve_http<S>(
+    stream: S,
+    meter: &DelayMeter,
+    peer: SocketAddr,
+    routes: Routes,
+    control: ConnectionControl,
+) where
+    S: AsyncRead + AsyncWrite + Unpin + Send,
 {
-    let ConnectionControl { server_state: serving, mut closing, limit, head_timeout, start_delay } = control;
-    let start_delay = Mutex::new(Some(start_delay).filter(|delay| !delay.0.is_zero()));
+    let ConnectionControl { server_state: serving, mut closing, limit, head_timeout } = control;
     let activity = Activity::new();
     let (activity, serving) = (&activity, &serving);
     let service = service_fn(|mut request: http::Request<Incoming>| {
-        if let Some(delay) = start_delay.lock().ok().and_then(|mut delay| delay.take()) {
-            request.extensions_mut().insert(delay);
-        }
+        request.extensions_mut().insert(meter.get());
         activity.request_started();
         let reply = routes.handle(peer, request.map(axum::body::Body::new));
         async move {
             let mut reply = reply.await;
             activity.request_ended();
+            meter.reset();
             if *serving.borrow() != ServerState::Normal {
                 reply.headers_mut().insert(CONNECTION, CONNECTION_CLOSE);
             }
@@ -316,14 +310,9 @@ mod tests {
             let (_serve, server_state) = watch::channel(ServerState::Normal);
             let (_close, closing) = watch::channel(false);
             let limit = ConnectionLimit::from_rlimit();
-            let control = ConnectionControl {
-                server_state,
-                closing,
-                limit,
-                head_timeout: LIMIT,
-                start_delay: StartDelay::default(),
-            };
-            serve_http(stream, ([127, 0, 0, 1], 1).into(), routes.into(), control).await;
+            let control = ConnectionControl { server_state, closing, limit, head_timeout: LIMIT };
+            serve_http(stream, &DelayMeter::default(), ([127, 0, 0, 1], 1).into(), routes.into(), control)
+                .await;
         });
         (client, server)
     }

@@ -76,6 +76,11 @@ impl SharedState {
         Arc::clone(extensions.get_or_insert_default::<Arc<T>>())
     }
 
+    /// Returns how long after its arrival a request may still be started.
+    pub fn wait_max(&self) -> Duration {
+        self.node.config().cluster.commit_timeout / 2
+    }
+
     /// Counts and logs a request that was not served, and returns the cause.
     pub fn report(&self, unserved: Unserved) -> Cause {
         let cause = match unserved {

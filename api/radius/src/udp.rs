@@ -7,14 +7,15 @@ use std::io::{self, IoSlice, IoSliceMut};
 use std::net::SocketAddr;
 use std::os::fd::AsRawFd as _;
 use std::sync::Arc;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
 use nix::libc::{in_pktinfo, in6_pktinfo};
 use nix::sys::socket::{
     ControlMessage, ControlMessageOwned, MsgFlags, SockaddrStorage, recvmsg, sendmsg, setsockopt, sockopt,
 };
-use nix::sys::time::{TimeVal, TimeValLike as _};
+use nix::sys::time::TimeVal;
 use tessera_api_http::metrics::drop_reason::DropReason;
+use tessera_api_http::read_delay::time_since;
 use tessera_api_http::server::{ACCEPT_BACKOFF, canonical_address};
 use tessera_core::algo::radius::PACKET_MAX;
 use tessera_core::configuration::radius_client::RadiusClientEntry;
@@ -93,15 +94,10 @@ impl Socket {
     }
 }
 
-fn time_since(at: TimeVal) -> Duration {
-    let at = Duration::from_micros(u64::try_from(at.num_microseconds()).unwrap_or(u64::MAX));
-    UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(at)
-}
-
 /// Receives and answers packets forever.
 pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>, port: Port) {
     let (mut packet, mut control) = (vec![0; PACKET_MAX], nix::cmsg_space!(in6_pktinfo, TimeVal));
-    let age_max = server.shared.node.config().cluster.commit_timeout / 2;
+    let age_max = server.shared.wait_max();
     loop {
         let received =
             socket.0.async_io(Interest::READABLE, || socket.receive(&mut packet, &mut control)).await;

@@ -43,8 +43,8 @@ const SHUTDOWN_GRACE_MIN: Duration = Duration::from_secs(10);
 /// The request timeout as a multiple of the commit timeout, so that the node reports a slow cluster before
 /// the request times out.
 const REQUEST_TIMEOUT_FACTOR: u32 = 4;
-/// The listen backlog of the TCP sockets. The kernel lowers it to its own limit, `net.core.somaxconn` on Linux.
-const BACKLOG: u32 = 65_535;
+/// The listen backlog of the TCP sockets.
+const BACKLOG: u32 = 1024;
 const LISTENER_FAILED: &str = "the HTTP or RADIUS listener failed";
 
 #[derive(Args, Debug)]

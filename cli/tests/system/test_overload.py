@@ -4,8 +4,13 @@ import asyncio
 import collections
 import itertools
 import json
+import os
 import signal
+import time
+from contextlib import closing
 from functools import partial
+from pathlib import Path
+from urllib.parse import urlencode
 
 import pytest
 
@@ -14,7 +19,7 @@ from harness.openldap import User, openldap
 from harness.otp import SEED, hotp
 from harness.process import run
 from harness.radius import ACCEPT, REJECT, AccessRequest
-from harness.wait import run_concurrently
+from harness.wait import run_concurrently, wait_for
 
 pytestmark = pytest.mark.servers
 
@@ -114,3 +119,23 @@ def test_a_login_that_is_turned_away_says_why_and_keeps_its_otp(new_cluster, tmp
         (0, 0): len(busy),
         (1, 0): len(names) - len(busy),
     }
+
+
+def test_a_login_that_the_node_reads_too_late_keeps_its_otp(new_cluster):
+    cluster = new_cluster(port=7495, cluster_port=7595).start_dev()
+    cluster.administrator().post("/admin/init", type="hmac", otpkey=SEED, serial="T1")
+    client, login = cluster.nodes[0].client(), {"serial": "T1", "pass": hotp(SEED, 0)}
+    with closing(client.connect()) as connection:
+        os.kill(cluster.pids[0], signal.SIGSTOP)
+        try:
+            # The signal takes a moment to stop all threads.
+            tasks = Path(f"/proc/{cluster.pids[0]}/task")
+            wait_for("the node to stop", lambda: all("(stopped)" in task.read_text() for task in tasks.glob("*/status")))
+            connection.request("GET", f"/validate/check_s?{urlencode(login)}")
+            # More than half of the commit timeout.
+            time.sleep(3)
+        finally:
+            os.kill(cluster.pids[0], signal.SIGCONT)
+        reply = connection.getresponse()
+        assert (reply.status, reply.headers["Retry-After"]) == (503, "1")
+    assert client.post("/validate/check_s", **login) is True

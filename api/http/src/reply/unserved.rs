@@ -12,7 +12,7 @@ const CAUSE_HEADER: HeaderName = HeaderName::from_static("tessera-error-cause");
 /// Why a request was not served.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unserved {
-    /// It was turned away, and had no effect.
+    /// It was turned away. A call with several commits, such as a bulk change, keeps the earlier ones.
     Busy(Cause),
     /// It ran out of time, and may have had an effect.
     TimedOut,
@@ -56,12 +56,12 @@ impl Reply {
 
     pub(crate) fn with_cause(mut self, cause: Cause) -> Self {
         if let Some(error) = &mut self.error {
-            let effect = if self.unserved == Some(Unserved::TimedOut) {
-                "may or may not have taken"
+            let advice = if self.unserved == Some(Unserved::TimedOut) {
+                "the request may or may not have taken effect"
             } else {
-                "had no"
+                "try again"
             };
-            error.message = format!("{}; the request {effect} effect", cause.message());
+            error.message = format!("{}; {advice}", cause.message());
             error.cause = Some(cause.code());
         }
         self.header(CAUSE_HEADER, HeaderValue::from_static(cause.code()))
