@@ -14,8 +14,7 @@ const ROUNDS = 3;
 /** Index of the audit log's action column. */
 const ACTION = 4;
 
-// Without quorum, a page request waits for the commit timeout.
-const cluster = await Cluster.start({ commitTimeoutMs: 15_000 });
+const cluster = await Cluster.start();
 const fixtures = new Fixtures(cluster);
 await fixtures.createRealm(ROUNDS);
 const balancer = await Balancer.start(cluster.nodes);

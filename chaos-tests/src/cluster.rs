@@ -60,10 +60,9 @@ pub struct Options {
     pub disks: Disks,
     /// Adds a webhook sink and a syslog sink, whose events [`crate::invariant::audited`] checks.
     pub sinks: bool,
-    /// Keeps the default 5 s commit timeout. If false, the maximum is used to avoid 503s on slow machines.
-    pub use_default_commit_timeout: bool,
-    /// Uses the `wan` timing profile, since `lan` causes spurious elections on a busy machine. Enabled in scenarios
-    /// that need a stable leader.
+    /// Raises the commit timeout to its maximum, for scenarios in which a request must outlast the fault.
+    pub long_commit_timeout: bool,
+    /// Uses the `wan` timing profile, for scenarios that depend on which node leads.
     pub wan_timing: bool,
     /// If set, the nodes initially run this binary instead of the one under test.
     pub initial_program: Option<PathBuf>,

@@ -46,13 +46,10 @@ export class Cluster {
   #restarted = [];
   #session = { cookies: [], csrf: "" };
 
-  /**
-   * The long commit timeout keeps a slow machine from turning a request into a 503. WAN timing sends fewer heartbeats,
-   * which are expensive in a debug build.
-   */
-  static async start({ commitTimeoutMs = 60_000, nodes = NODES, hasRadius = false } = {}) {
+  /** WAN timing sends fewer heartbeats, which are expensive in a debug build. */
+  static async start({ nodes = NODES, hasRadius = false } = {}) {
     const cluster = new Cluster();
-    cluster.#environment = { ...process.env, TESSERA_CLUSTER_TIMING: "wan", TESSERA_CLUSTER_COMMIT_TIMEOUT_MS: String(commitTimeoutMs) };
+    cluster.#environment = { ...process.env, TESSERA_CLUSTER_TIMING: "wan" };
     // Stop the nodes when this process exits, even after a failure.
     process.on("exit", () => cluster.#cleanUp());
     for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => process.exit(1));

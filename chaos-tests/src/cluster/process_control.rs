@@ -218,7 +218,7 @@ impl Cluster {
         }
         command.env("TESSERA_TEST_FAULTS", &node_layout.faults_path);
         command.env("TESSERA_CLUSTER_CHECKPOINT_SECONDS", CHECKPOINT_SECONDS);
-        if !self.options.use_default_commit_timeout {
+        if self.options.long_commit_timeout {
             command.env("TESSERA_CLUSTER_COMMIT_TIMEOUT_MS", COMMIT_TIMEOUT_MS);
         }
         if self.options.wan_timing {

@@ -39,7 +39,6 @@ pub async fn run(nodes: u16) -> Result<ScenarioReport> {
         disks: Disks::Small { bytes: 64 << 20 },
         sinks: true,
         faults: vec!["keep-entries 5".to_owned()],
-        use_default_commit_timeout: true,
         ..Options::default()
     };
     scenario::run_with("full_disk", nodes, &options, scenario).await

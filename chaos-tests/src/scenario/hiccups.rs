@@ -22,7 +22,7 @@ pub enum Hiccup {
 }
 
 pub async fn run(hiccup: Hiccup) -> Result<ScenarioReport> {
-    scenario::run_with("hiccups", 3, &measure::options(), async |cluster, rng, summary| {
+    scenario::run("hiccups", 3, async |cluster, rng, summary| {
         let node_clients = cluster.node_clients().await?;
         let tokens = load::enroll_hotp(&node_clients, "HIC", 6, rng).await?;
         let before = term(cluster).await?;

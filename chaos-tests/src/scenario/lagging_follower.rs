@@ -26,7 +26,7 @@ pub enum Bottleneck {
 }
 
 pub async fn run(bottleneck: Bottleneck) -> Result<ScenarioReport> {
-    let options = Options { wan_timing: true, use_default_commit_timeout: true, ..Options::default() };
+    let options = Options { wan_timing: true, ..Options::default() };
     scenario::run_with("lagging_follower", 3, &options, async |cluster, rng, _| {
         scenario(cluster, rng, bottleneck).await
     })

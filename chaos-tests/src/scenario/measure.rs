@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use crate::cluster::{Cluster, Options};
+use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::invariant::{self, no_false_rejection};
 use crate::load::{self, Load};
@@ -36,7 +36,7 @@ pub async fn measure_failover(times: usize) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         stop_leaders(cluster, rng, summary, StopMode::Killed, times).await
     };
-    scenario::run_with("failover", 3, &options(), body).await
+    scenario::run("failover", 3, body).await
 }
 
 /// Measures downtime after stopping the leader gracefully.
@@ -44,7 +44,7 @@ pub async fn measure_handover(times: usize) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         stop_leaders(cluster, rng, summary, StopMode::Graceful, times).await
     };
-    scenario::run_with("handover", 3, &options(), body).await
+    scenario::run("handover", 3, body).await
 }
 
 /// Measures downtime during rolling restarts.
@@ -65,12 +65,7 @@ pub async fn rolling_restart(times: usize) -> Result<ScenarioReport> {
         report_times(summary, "longest gap in successful logins around each restart", gaps);
         finish(cluster, &node_clients, rng, summary).await
     };
-    scenario::run_with("rolling_restart", 3, &options(), body).await
-}
-
-/// Measurements use the default configuration.
-pub(super) fn options() -> Options {
-    Options { use_default_commit_timeout: true, ..Options::default() }
+    scenario::run("rolling_restart", 3, body).await
 }
 
 pub(super) async fn start_load(cluster: &Cluster, rng: &mut SeededRng) -> Result<(Load, Vec<TestClient>)> {

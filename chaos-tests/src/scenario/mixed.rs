@@ -88,7 +88,6 @@ pub(super) fn options() -> Options {
         faults: vec![KEEP_ENTRIES.to_owned()],
         disks: Disks::LastSmall,
         sinks: true,
-        use_default_commit_timeout: true,
         ..Options::default()
     }
 }

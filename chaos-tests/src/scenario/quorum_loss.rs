@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use futures::future::join_all;
 
-use crate::cluster::{Cluster, Options};
+use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::http;
 use crate::invariant;
@@ -20,8 +20,7 @@ use crate::timeline::Outcome;
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub async fn run() -> Result<ScenarioReport> {
-    let options = Options { use_default_commit_timeout: true, ..Options::default() };
-    scenario::run_with("quorum_loss", 3, &options, scenario).await
+    scenario::run("quorum_loss", 3, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {

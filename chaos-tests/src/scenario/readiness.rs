@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 
-use crate::cluster::{Cluster, Options};
+use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::invariant::{self, ready_serves};
 use crate::oracle::Token;
@@ -14,14 +14,10 @@ use crate::{load, operator, wait};
 
 const HUNG_DISK_FAULT: &str = "disk-hangs";
 
-fn options() -> Options {
-    Options { use_default_commit_timeout: true, ..Options::default() }
-}
-
 /// Makes the leader's disk hang, then a follower's disk. The affected node must report that it is not ready, while the
 /// other nodes keep serving requests.
 pub async fn hung_disk() -> Result<ScenarioReport> {
-    scenario::run_with("hung_disk", 3, &options(), async |cluster, rng, summary| {
+    scenario::run("hung_disk", 3, async |cluster, rng, summary| {
         let (node_clients, mut tokens) = enroll(cluster, rng).await?;
         let probe_token = tokens.next().context("there is no token")?;
         for (role, is_leader) in [("leader", true), ("follower", false)] {
@@ -83,7 +79,7 @@ async fn wait_for_status_warning(
 
 /// Partitions the leader and one follower from the rest of a five-node cluster.
 pub async fn minority_scenario() -> Result<ScenarioReport> {
-    scenario::run_with("minority", 5, &options(), async |cluster, rng, summary| {
+    scenario::run("minority", 5, async |cluster, rng, summary| {
         let (node_clients, mut tokens) = enroll(cluster, rng).await?;
         let leader = cluster.wait_for_leader().await?;
         let mut majority: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();

@@ -31,8 +31,8 @@ pub enum ElectionLength {
 }
 
 pub async fn run(election: ElectionLength) -> Result<ScenarioReport> {
-    let default_commit_timeout = election == ElectionLength::BeyondCommitTimeout;
-    let options = Options { use_default_commit_timeout: default_commit_timeout, ..Options::default() };
+    let long_commit_timeout = election == ElectionLength::WithinCommitTimeout;
+    let options = Options { long_commit_timeout, ..Options::default() };
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         scenario(election, cluster, rng, summary).await
     };

@@ -19,7 +19,7 @@ const LATENCY_TARGET: Duration = Duration::from_secs(1);
 
 /// Fails unless the follower accepts every login within a second.
 pub async fn measure_latency(seconds: usize) -> Result<ScenarioReport> {
-    scenario::run_with("slow_follower", 3, &measure::options(), async |cluster, rng, summary| {
+    scenario::run("slow_follower", 3, async |cluster, rng, summary| {
         let node_clients = cluster.node_clients().await?;
         let users = seconds.saturating_mul(usize::try_from(USERS_PER_SECOND)?);
         let tokens = load::enroll_hotp(&node_clients, "SLOW", users, rng).await?;

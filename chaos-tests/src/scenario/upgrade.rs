@@ -27,7 +27,6 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
         log_mib: Some(1),
         initial_program: Some(old_program.to_owned()),
         wan_timing: true,
-        use_default_commit_timeout: true,
         ..Options::default()
     };
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, report: &mut ScenarioReport| {

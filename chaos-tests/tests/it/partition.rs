@@ -13,7 +13,7 @@ mod long {
         /// Prints the measurements described in `docs/reference/performance.md`.
         #[ignore = "long: partitions with the default timing"]
         a_majority_serves_again_with_the_default_timing:
-            leader_partition::run(&Options { use_default_commit_timeout: true, ..Options::default() });
+            leader_partition::run(&Options::default());
         #[ignore = "long: partitions five nodes"]
         nodes_in_a_minority_become_unready: readiness::minority_scenario();
         #[ignore = "long: throttles and delays real nodes"]

@@ -16,29 +16,20 @@ use crate::support::{TIMEOUT_ARG, WAIT_TIMEOUT, stderr, stdout, tessera};
 use crate::tools::require_program;
 
 pub(crate) const PASSWORD: &str = "geheim geheim";
-/// Long timeouts for busy machines: these tests do not cover elections or slow commits.
-const LONG_TIMEOUTS: &str = "[cluster]\ntiming = \"wan\"\ncommit_timeout_ms = 60000\n";
 
 pub(crate) fn command(directory: &Path, args: &[&str]) -> Command {
     tessera(&[&["dev", "--data-dir", directory.to_str().unwrap()], args].concat())
 }
 
-/// Creates the files of a cluster without starting it, and adds [`LONG_TIMEOUTS`] to each node's configuration.
+/// Creates the files of a cluster without starting it.
 ///
-/// `tessera dev` has no option for these settings, but it keeps existing files. To make it write its files and then
-/// exit, this function puts a directory where the first node's log file should be.
+/// To make `tessera dev` write its files and then exit, this puts a directory where the first node's log file should be.
 pub(crate) fn generate_node_files(directory: &Path, args: &[&str]) {
     let log = directory.join("node-1/node.log");
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&log).unwrap();
     let output = command(directory, args).output().unwrap();
     assert!(directory.join("dev.json").exists(), "{}", stderr(&output));
     std::fs::remove_dir(log).unwrap();
-    let configs = (1..=9).map(|id| directory.join(format!("node-{id}/node.toml")));
-    for config in configs.filter(|config| config.exists()) {
-        let text = std::fs::read_to_string(&config).unwrap();
-        assert!(text.contains("[cluster]\n"), "{text}");
-        std::fs::write(config, text.replace("[cluster]\n", LONG_TIMEOUTS)).unwrap();
-    }
 }
 
 /// A running `tessera dev`, killed when dropped.
@@ -62,11 +53,8 @@ impl Dev {
         (dev, port)
     }
 
-    /// Starts the cluster with extra environment variables. A new cluster gets long timeouts.
+    /// Starts the cluster with extra environment variables.
     pub(crate) fn start_with(directory: &Path, args: &[&str], environment: &[(&str, &str)]) -> Self {
-        if !directory.join("dev.json").exists() {
-            generate_node_files(directory, args);
-        }
         let mut command = command(directory, args);
         command.envs(environment.iter().copied());
         Self::spawn(command)
