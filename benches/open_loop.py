@@ -31,12 +31,13 @@ def over_radius(port: int) -> Send:
     return send
 
 
-def over_http(port: int) -> Send:
+def over_http(port: int, source: str | None = None) -> Send:
     """Reuses idle connections and opens as many as it needs, as a proxy does."""
+    local = (source, 0) if source else None
     idle: list[tuple[asyncio.StreamReader, asyncio.StreamWriter]] = []
 
     async def exchange(form: str) -> bool | None:
-        reader, writer = idle.pop() if idle else await asyncio.open_connection("127.0.0.1", port)
+        reader, writer = idle.pop() if idle else await asyncio.open_connection("127.0.0.1", port, local_addr=local)
         try:
             head = "POST /validate/check HTTP/1.1\r\nHost: bench\r\nContent-Type: application/x-www-form-urlencoded"
             writer.write(f"{head}\r\nContent-Length: {len(form)}\r\n\r\n{form}".encode())

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Offer one node one, three and ten times its capacity, and count the logins that it accepts within five seconds.
 
+Meanwhile, another address logs in once a second, each time on a new connection.
 For bare logins, a cgroup limits the node's CPU so that this script can outrun it, which needs root.
 Requires an idle machine, `slapd`, `openssl` and `cargo build --release -p tessera`.
 """
@@ -9,11 +10,12 @@ import argparse
 import asyncio
 import gc
 import itertools
+import os
 import re
 import resource
 import tempfile
-from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from collections.abc import Awaitable, Iterator
+from contextlib import ExitStack, contextmanager, nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
@@ -65,13 +67,25 @@ def cpu_limit(pid: int, percent: float) -> Iterator[None]:
 
 
 @contextmanager
+def one_core() -> Iterator[None]:
+    """A node that starts within this block gets one request thread, as it would in a small container."""
+    cores = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {min(cores)})
+    try:
+        yield
+    finally:
+        os.sched_setaffinity(0, cores)
+
+
+@contextmanager
 def site(kind: str, args: argparse.Namespace) -> Iterator[tuple[BenchCluster, Send, Iterator[tuple[str, str]]]]:
     """Yields a node, the way to log in, and fresh credentials."""
     users = [User(number, rounds=60_000 if kind == "ldap" else 0) for number in range(args.users)]
     radius_port, ldap_port = args.port + 20, args.port + 25
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        node = stack.enter_context(cluster(args.program, directory, args.port, 1, f"--radius-port={radius_port}"))
+        with one_core() if kind == "bare" else nullcontext():
+            node = stack.enter_context(cluster(args.program, directory, args.port, 1, f"--radius-port={radius_port}"))
         (directory / "users").write_text("".join(f"{user.login}:{BCRYPT}:{user.number}:1::/:\n" for user in users))
         resolver = ["--type=passwd", f"--file={directory / 'users'}"]
         if kind == "ldap":
@@ -122,16 +136,25 @@ async def measure(kind: str, args: argparse.Namespace) -> dict[int, list[float]]
     """Prints a row for each load, and returns its accepted logins per second as shares of the capacity."""
     curves = {}
     calm, clients = max(args.seconds // 5, 1), 64 if kind == "bare" else 8
+
+    def send_as_bystander(user: str, credential: str) -> Awaitable[bool | None]:
+        """Opens a new connection from another address."""
+        return over_http(args.port, "127.0.0.2")(user, credential)
+
     with site(kind, args) as (node, send, logins):
         await capacity(send, logins, clients, calm)
         rate = await capacity(send, logins, clients, 2 * calm)
         for load in args.loads:
             phases = [(rate * NORMAL_LOAD, calm), (rate * load, args.seconds), (rate * NORMAL_LOAD, 3 * calm)]
-            run = Run(await offer(send, logins, phases), calm, calm + args.seconds)
+            crowd, others = await asyncio.gather(
+                offer(send, logins, phases), offer(send_as_bystander, logins, [(1, calm + args.seconds)])
+            )
+            run = Run(sorted(crowd + others, key=lambda login: login.due), calm, calm + args.seconds)
             counts = run.accepted_per_second()
             served = [login.latency for login in run.logins if login.is_accepted and run.start <= login.due < run.end]
             peak = int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{node.pids[0]}/status").read_text())[0]) >> 10
             row = [kind, f"{rate:.0f}", load, f"{sum(counts[run.start : run.end]) / args.seconds / rate:.0%}"]
+            row += [f"{sum(bool(login.is_accepted) for login in others[calm:])} of {args.seconds}"]
             row += [sum(login.is_accepted is False for login in run.logins), f"{median(served or [0]):.2f} s"]
             print("|", " | ".join(map(str, [*row, f"{run.recovery_seconds():.1f} s", f"{peak} MiB"])), "|", flush=True)
             curves[load] = [count / rate for count in counts]
@@ -143,8 +166,10 @@ def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     # A collection would pause the schedule.
     gc.disable()
-    print("| login | capacity | load | accepted in time | rejected | median latency | recovery | peak memory |")
-    print("|---" * 8 + "|")
+    print(
+        "| login | capacity | load | accepted in time | from another address | rejected | median latency | recovery | peak memory |"
+    )
+    print("|---" * 9 + "|")
     curves = {kind: asyncio.run(measure(kind, args)) for kind in args.kinds}
     if args.plot:
         calm = max(args.seconds // 5, 1)
