@@ -151,18 +151,11 @@ async fn handle(
         return plain_page(StatusCode::FORBIDDEN, "Cross-site form submissions are not allowed.");
     }
     let (mut parts, body) = request.into_parts();
-    let ReadDelay(delay) = parts.extensions.get().copied().unwrap_or_default();
-    // A node catches up sooner if it does not parse the logins that are too late.
-    if endpoint.is_rate_limited && delay > shared.wait_max() {
-        return Reply::busy(Cause::Overload);
-    }
     let (path, params, _reservation) = match read(shared, endpoint, &mut parts, body).await {
         Ok(read) => read,
         Err(page) => return page,
     };
-    // The time that the client took to upload the request does not count.
-    let (arrived, configuration) =
-        (tokio::time::Instant::now().checked_sub(delay), shared.node.configuration());
+    let (arrived, configuration) = (ReadDelay::of(&parts).arrival(), shared.node.configuration());
     let caller = caller(shared, &configuration, (peer, &parts), &params, id);
     let httperror = params.control().httperror.clone();
     let Ok(idempotency_key) = idempotency_key(&parts) else {

@@ -10,6 +10,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
+use http::request::Parts;
 use nix::sys::socket::{ControlMessageOwned, MsgFlags, recv, recvmsg, setsockopt, sockopt};
 use nix::sys::time::{TimeVal, TimeValLike as _};
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf};
@@ -26,6 +27,17 @@ const READ_BYTES_MAX: usize = 16 * 1024;
 /// How long a request, and the handshake before it, waited for the node. The client's own pauses do not count.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ReadDelay(pub(crate) Duration);
+
+impl ReadDelay {
+    pub(crate) fn of(request: &Parts) -> Self {
+        request.extensions.get().copied().unwrap_or_default()
+    }
+
+    /// Returns when the request would have arrived if its upload had taken no time.
+    pub(crate) fn arrival(self) -> Option<tokio::time::Instant> {
+        tokio::time::Instant::now().checked_sub(self.0)
+    }
+}
 
 /// Makes the kernel record arrival times on the listener's connections.
 pub(crate) fn enable(listener: &TcpListener) -> nix::Result<()> {

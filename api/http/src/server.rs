@@ -108,6 +108,11 @@ async fn run(
         let proxied = proxies.iter().any(|network| network.contains(peer.ip()));
         connections.spawn(async move {
             let Some((stream, peer)) = resolve_client(stream, peer, proxied).await else { return };
+            // A client that passed the gate before it had sent its hello could start its handshake at any time.
+            if tls.is_some() && tokio::time::timeout(HANDSHAKE_TIMEOUT, stream.peek(&mut [0])).await.is_err()
+            {
+                return;
+            }
             if tls.is_none() || gate.pass(peer.ip()).await.is_ok() {
                 // Boxed, so that a connection needs little memory while it waits.
                 Box::pin(serve_connection(stream, peer, tls, routes, control)).await;

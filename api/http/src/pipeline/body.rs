@@ -15,6 +15,7 @@ use crate::error;
 use crate::metrics::Limit;
 use crate::params::decode;
 use crate::params::{BodyKind, Params};
+use crate::read_delay::ReadDelay;
 use crate::reply::{Reply, plain_page};
 use crate::settings::BODY_BYTES_MAX;
 use crate::state::SharedState;
@@ -30,6 +31,10 @@ pub(super) async fn read(
     parts: &mut Parts,
     body: Body,
 ) -> Result<(Vec<(String, String)>, Params, Reservation), Reply> {
+    // A node catches up sooner if it does not parse the logins that are too late.
+    if endpoint.is_rate_limited && ReadDelay::of(parts).0 > shared.wait_max() {
+        return Err(Reply::busy(Cause::Overload));
+    }
     let path = path_params(endpoint, parts).await?;
     // Clients without a session get the small body limit.
     let class =
