@@ -63,9 +63,10 @@ pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
     Ok(())
 }
 
-/// The LDAP library warns about each reply that comes after its timeout, and prints the directory's entries.
+/// The LDAP library warns about each reply that comes after its timeout, and prints the directory's entries. The TLS
+/// library warns about each odd handshake, which would let any client fill the log.
 fn filter_for(levels: &str) -> Result<EnvFilter, tracing_subscriber::filter::ParseError> {
-    EnvFilter::try_new(format!("ldap3::conn=off,{levels}"))
+    EnvFilter::try_new(format!("ldap3::conn=off,rustls=error,{levels}"))
 }
 
 fn set_reload_hook(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
