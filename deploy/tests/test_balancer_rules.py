@@ -25,6 +25,12 @@ def test_no_example_gives_up_before_a_node():
         assert min(int(number) * {"s": 1, "m": 60}[unit] for number, unit in found) > longest, file
 
 
+def test_no_example_gives_up_on_a_handshake_before_a_node():
+    """A busy node declines a handshake after 2 s."""
+    for file in [FILES / "haproxy.cfg", FILES / "nginx.conf", FILES.parent / "compose/haproxy.cfg"]:
+        assert int(re.search(r"(?:timeout connect|proxy_connect_timeout) (\d+)s", file.read_text())[1]) > 2, file
+
+
 @pytest.mark.parametrize("example", ["load-balancers", "compose"])
 def test_haproxy_resends_only_logins(example, tmp_path):
     """Runs the rules, without TLS, in front of a server that drops every first request."""
