@@ -19,8 +19,6 @@ use crate::wait;
 
 const ENROLLMENT_CONCURRENCY: usize = 24;
 
-const ENROLLMENT_ATTEMPTS: usize = 5;
-
 pub(crate) const REPLAY_CONCURRENCY: usize = 32;
 
 /// Connections to a stopped node fail immediately, so retrying without a pause would spin.
@@ -29,13 +27,11 @@ const PAUSE_AFTER_FAILURE: Duration = Duration::from_millis(20);
 /// Pause between requests for low-rate clients.
 const LOW_RATE_PAUSE: Duration = Duration::from_millis(15);
 
-/// Enrolls tokens round-robin across the nodes, with retries because requests can fail on a busy machine.
+/// Enrolls tokens round-robin across the nodes.
 pub async fn enroll_all(node_clients: &[TestClient], tokens: &[Token]) -> Result<()> {
     let pairs = tokens.iter().zip(node_clients.iter().cycle());
     let failed = stream::iter(pairs)
-        .map(|(token, client)| async move {
-            (!enroll_with_retries(client, token).await).then(|| token.serial.clone())
-        })
+        .map(|(token, client)| async move { (!client.enroll(token).await).then(|| token.serial.clone()) })
         .buffer_unordered(ENROLLMENT_CONCURRENCY)
         .filter_map(|failed| async move { failed })
         .collect::<Vec<_>>()
@@ -56,16 +52,6 @@ pub async fn enroll_hotp(
     let tokens = Token::generate_batch(prefix, count, TokenKind::Hotp, rng);
     enroll_all(node_clients, &tokens).await?;
     Ok(tokens)
-}
-
-async fn enroll_with_retries(client: &TestClient, token: &Token) -> bool {
-    for _ in 0..ENROLLMENT_ATTEMPTS {
-        // An unacknowledged enrollment may still have succeeded.
-        if client.enroll(token).await || client.read_token(token).await {
-            return true;
-        }
-    }
-    false
 }
 
 /// Sends the same OTP to all nodes concurrently.

@@ -97,7 +97,7 @@ async fn radius_guessing_affects_neither_the_owners_network_nor_the_nas() {
 /// A follower confirms a change before it has applied it, and not every device resends a dropped packet.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_first_packet_with_a_new_secret_is_answered() {
-    let cluster = TestCluster::start_with_long_timeouts().await;
+    let cluster = TestCluster::start().await;
     let follower = cluster.follower().await;
     let admin = follower.admin().await;
     let (_, mut radius) =

@@ -112,7 +112,6 @@ impl ClusterSecrets {
             listen = "127.0.0.1:{listen}"
             advertise = "127.0.0.1:{advertise}"
             bootstrap = {is_first_node}
-            commit_timeout_ms = 60000
             key_file = "cluster.key"
             ca_file = "ca.crt"
             certificate_file = "node.crt"

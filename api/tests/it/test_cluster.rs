@@ -28,7 +28,7 @@ impl TestCluster {
         Self::start_with_timeout(None).await
     }
 
-    /// Like [`Self::start`], with timeouts so long that a burst of requests cannot exceed them on a busy machine.
+    /// Like [`Self::start`], for tests that count every request of a burst, so that none may be turned away as busy.
     pub(crate) async fn start_with_long_timeouts() -> Self {
         Self::start_with_timeout(Some(TEST_TIMEOUT)).await
     }
@@ -125,8 +125,5 @@ fn config(dir: &tempfile::TempDir, id: usize, ports: [u16; 3]) -> NodeConfig {
             "[[members]]\nid = {member}\ncluster = \"127.0.0.1:{port}\"\nhttp = \"http://127.0.0.1:{member}\"\n"
         );
     }
-    // Prevents spurious elections during a test case on a busy machine.
-    let slow_timing = [("TESSERA_CLUSTER_TIMING", "wan")];
-    let slow_timing = slow_timing.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    NodeConfig::parse(&text, dir.path(), slow_timing).unwrap_or_else(|problems| panic!("{problems:?}"))
+    NodeConfig::parse(&text, dir.path(), []).unwrap_or_else(|problems| panic!("{problems:?}"))
 }

@@ -30,7 +30,7 @@ async fn start_upstream() -> (String, Arc<AtomicUsize>) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn attempts_at_three_nodes_send_the_otp_once() {
-    let cluster = TestCluster::start_with_long_timeouts().await;
+    let cluster = TestCluster::start().await;
     let admin = cluster.servers[0].admin_with_realm().await;
     let ((policy_url, by_policy), (token_url, by_token)) = (start_upstream().await, start_upstream().await);
     let policy = format!(
