@@ -132,7 +132,7 @@ impl Gate {
     }
 
     fn permit(&self, grant: Grant) -> Permit {
-        Permit { gate: self.clone(), grant, is_lent: false }
+        Permit { gate: self.clone(), grant, holds_slot: true }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -175,10 +175,18 @@ impl Drop for Place<'_> {
 pub struct Permit {
     gate: Gate,
     grant: Grant,
-    is_lent: bool,
+    holds_slot: bool,
 }
 
 impl Permit {
+    /// Frees the slot of work that failed because the resource has too much of it, and halves the limit.
+    pub(crate) fn back_off(mut self) {
+        self.holds_slot = false;
+        let mut state = self.gate.state();
+        state.limit.halve();
+        state.release(Instant::now());
+    }
+
     /// Frees the slot while `work` waits for another resource. Takes it back at once, even beyond the limit, because
     /// work that has been admitted must not be wasted.
     pub async fn lend_during<F: Future>(&mut self, mut work: Pin<&mut F>) -> F::Output {
@@ -188,11 +196,11 @@ impl Permit {
         // Keep the slot for one round of the scheduler, so that the gate also notices a shortage of CPU time.
         tokio::task::yield_now().await;
         let lent_at = Instant::now();
-        self.is_lent = true;
+        self.holds_slot = false;
         self.gate.state().release(lent_at);
         let output = work.await;
         self.gate.state().running += 1;
-        self.is_lent = false;
+        self.holds_slot = true;
         self.grant.at += lent_at.elapsed();
         output
     }
@@ -200,7 +208,7 @@ impl Permit {
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        if self.is_lent {
+        if !self.holds_slot {
             return;
         }
         let (now, mut state) = (Instant::now(), self.gate.state());

@@ -155,10 +155,10 @@ impl Connectors {
         Box::pin(self.try_answer(ticket, question, keyring))
     }
 
-    /// Returns when a lookup last timed out, unless the resolver has answered since.
+    /// Returns when a lookup last timed out, if the resolver is down.
     #[must_use]
-    pub fn last_timeout(&self, resolver: &ResolverRef) -> Option<tokio::time::Instant> {
-        self.directories.last_timeout(resolver)
+    pub fn last_outage(&self, resolver: &ResolverRef) -> Option<tokio::time::Instant> {
+        self.directories.last_outage(resolver)
     }
 
     /// Returns the last known status of external servers and files, without contacting them.

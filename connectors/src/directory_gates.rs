@@ -56,7 +56,7 @@ impl Entrance {
     async fn enter(&self, ticket: &Ticket) -> Result<Permit, TurnedAway> {
         let death = async {
             sleep(DEAD_WAIT).await;
-            while !self.is_dead() {
+            while self.last_outage().is_none() {
                 sleep(DEAD_WAIT).await;
             }
         };
@@ -69,29 +69,27 @@ impl Entrance {
 
     /// Makes a call, and records whether the directory answered.
     async fn observe<T>(&self, call: ResolverFuture<'_, T>) -> Result<T, ResolverError> {
-        let sent_at = Instant::now();
         let result = call.await;
         let mut health = lock(&self.health);
         match result.as_ref().map_err(ResolverError::failure_cause) {
             Ok(_) => *health = Health { last_answer: Some(Instant::now()), last_timeout: None },
-            Err(FailureCause::NoResponse) if health.last_answer <= Some(sent_at) => {
-                health.last_timeout = Some(Instant::now());
-            }
+            Err(FailureCause::NoResponse) => health.last_timeout = Some(Instant::now()),
             Err(_) => {}
         }
         result
     }
 
-    fn is_dead(&self) -> bool {
+    /// Returns the time of the latest timeout if the directory is down.
+    fn last_outage(&self) -> Option<Instant> {
         let health = lock(&self.health);
-        health.last_timeout.is_some() && !is_recent(health.last_answer)
+        health.last_timeout.filter(|_| !is_recent(health.last_answer))
     }
 }
 
 #[derive(Default)]
 struct Health {
     last_answer: Option<Instant>,
-    /// When a call timed out, unless another has been answered since it was sent.
+    /// When a call timed out, unless another has been answered since.
     last_timeout: Option<Instant>,
 }
 
@@ -114,13 +112,21 @@ impl DirectoryGates {
         if permit.is_err() || !ticket.waited().is_zero() {
             *lock(&directory.last_crowded) = Some(Instant::now());
         }
-        let Ok(_permit) = permit else {
-            return if entrance.is_dead() { Ok(Err(outage(resolver))) } else { Err(TurnedAway) };
+        let Ok(permit) = permit else {
+            return entrance.last_outage().map(|_| Err(outage(resolver))).ok_or(TurnedAway);
         };
         let result = entrance.observe(call()).await;
         let is_crowded =
             || is_recent(lock(&entrance.health).last_answer) && is_recent(*lock(&directory.last_crowded));
-        if result.is_err() && is_crowded() { Err(TurnedAway) } else { Ok(result) }
+        match result {
+            Err(error) if is_crowded() => {
+                if *error.failure_cause() == FailureCause::NoResponse {
+                    permit.back_off();
+                }
+                Err(TurnedAway)
+            }
+            result => Ok(result),
+        }
     }
 
     /// Reads many users. It passes no gate, because its duration says nothing about the directory's load.
@@ -132,11 +138,11 @@ impl DirectoryGates {
         self.directory(resolver).lookups.observe(call).await
     }
 
-    /// Returns when a lookup last timed out, unless the resolver has answered since.
-    pub(crate) fn last_timeout(&self, resolver: &ResolverRef) -> Option<Instant> {
+    /// Returns when a lookup last timed out, if the resolver is down.
+    pub(crate) fn last_outage(&self, resolver: &ResolverRef) -> Option<Instant> {
         let all = lock(&self.0);
         let directory = all.get(&resolver.spec).filter(|known| known.definition == resolver.definition)?;
-        lock(&directory.lookups.health).last_timeout
+        directory.lookups.last_outage()
     }
 
     fn directory(&self, resolver: &ResolverRef) -> Arc<Directory> {
@@ -183,6 +189,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 #[cfg(test)]
 mod tests {
     use futures::future::join_all;
+    use tokio::time::{sleep_until, timeout};
 
     use super::*;
     use crate::admission::Sender;
@@ -209,16 +216,37 @@ mod tests {
         let crowd = async |is_answered| {
             let results =
                 join_all((0..=*CONCURRENCY.start()).map(|_| look_up(&gates, &ldap, is_answered))).await;
-            (results[0], results[*CONCURRENCY.start()], gates.last_timeout(&ldap).is_some())
+            (results[0], results[*CONCURRENCY.start()], gates.last_outage(&ldap).is_some())
         };
         assert_eq!(look_up(&gates, &ldap, true).await, "answered");
         assert_eq!(look_up(&gates, &ldap, false).await, "outage", "there is no crowd");
         assert_eq!(crowd(true).await, ("answered", "busy", false));
-        assert_eq!(crowd(false).await, ("busy", "busy", true));
+        assert_eq!(crowd(false).await, ("busy", "busy", false));
         sleep(RECENT).await;
         assert_eq!(crowd(false).await, ("outage", "outage", true));
         let draft = resolver(ResolverKind::Ldap, &[("LDAPURI".into(), "ldap://other".into())].into());
-        assert_eq!(gates.last_timeout(&draft), None);
-        assert_eq!((look_up(&gates, &ldap, true).await, gates.last_timeout(&ldap)), ("answered", None));
+        assert_eq!(gates.last_outage(&draft), None);
+        assert_eq!((look_up(&gates, &ldap, true).await, gates.last_outage(&ldap)), ("answered", None));
+    }
+
+    /// Eight calls at once would all time out, and the server also finishes those that nobody waits for.
+    #[tokio::test(start_paused = true)]
+    async fn a_flood_cannot_make_a_slow_directory_look_dead() {
+        let (gates, ldap) = (DirectoryGates::default(), resolver(ResolverKind::Ldap, &BTreeMap::new()));
+        let backlog_end = Mutex::new(Instant::now());
+        let search = async || {
+            let done = (*lock(&backlog_end)).max(Instant::now()) + Duration::from_millis(500);
+            *lock(&backlog_end) = done;
+            timeout(Duration::from_millis(3600), sleep_until(done)).await.map_err(|_| outage(&ldap))
+        };
+        let request = async |number| {
+            sleep(Duration::from_millis(50) * number).await;
+            let ticket = Ticket::new(Sender::Node, Instant::now() + Duration::from_millis(2500));
+            let result = gates.call(&ldap, CallKind::Lookup, &ticket, || Box::pin(search())).await;
+            assert!(!matches!(result, Ok(Err(_))) && gates.last_outage(&ldap).is_none(), "request {number}");
+            result.is_ok()
+        };
+        let answered = join_all((0..1200).map(request)).await.into_iter().filter(|is_ok| *is_ok).count();
+        assert!(answered >= 60, "{answered} of the 120 that the server can answer in a minute");
     }
 }

@@ -100,8 +100,8 @@ pub(crate) trait ExternalServices: Sync {
         keyring: &Keyring,
     ) -> impl Future<Output = Result<Answer, Bottleneck>> + Send;
 
-    /// Returns when a lookup last timed out, unless the resolver has answered since.
-    fn last_timeout(&self, resolver: &ResolverRef) -> Option<Instant>;
+    /// Returns when a lookup last timed out, if the resolver is down.
+    fn last_outage(&self, resolver: &ResolverRef) -> Option<Instant>;
 
     /// Delivers a message. Returns true if a provider accepted it.
     fn deliver(&self, message: &OutgoingMessage, keyring: &Keyring) -> impl Future<Output = bool> + Send;
@@ -125,8 +125,8 @@ impl ExternalServices for tessera_connectors::Connectors {
         .await
     }
 
-    fn last_timeout(&self, resolver: &ResolverRef) -> Option<Instant> {
-        Self::last_timeout(self, resolver)
+    fn last_outage(&self, resolver: &ResolverRef) -> Option<Instant> {
+        Self::last_outage(self, resolver)
     }
 
     async fn deliver(&self, message: &OutgoingMessage, keyring: &Keyring) -> bool {

@@ -3,12 +3,21 @@
 //! At a saturated resource, the service time is proportional to the concurrency (Little's law). Each finished piece of
 //! work therefore shows how much concurrency the resource supports, and moves the limit one step towards that. A single
 //! slow call has almost no effect, while a queue of fast ones doubles the limit with each round, like TCP's slow start.
+//!
+//! As in TCP Vegas, the target follows the service time at low concurrency. A queue at the resource delays all senders
+//! alike, so the backlog should stay at the gate, where they take turns.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// A login may pass three gates, and has five seconds by default.
-const TARGET: Duration = Duration::from_secs(1);
+const TARGET_MAX: Duration = Duration::from_secs(1);
+/// Shorter delays bother nobody.
+const TARGET_MIN: Duration = Duration::from_millis(250);
+/// The target as a multiple of the baseline.
+const TOLERANCE: u32 = 4;
+/// The baseline is an average of about this many samples.
+const SMOOTHING: u32 = 8;
 /// The limit stays within this multiple of the demand. Other nodes use the same resource, so spare capacity that this
 /// node saw earlier may be gone when a crowd arrives.
 const HEADROOM: u32 = 2;
@@ -17,22 +26,33 @@ const HEADROOM: u32 = 2;
 pub(super) struct Limit {
     value: usize,
     bounds: RangeInclusive<usize>,
+    /// The service time within the lowest limit. If the resource slows down, the limit falls until this is measured again.
+    baseline: Duration,
 }
 
 impl Limit {
     pub(super) const fn new(bounds: RangeInclusive<usize>) -> Self {
-        Self { value: *bounds.start(), bounds }
+        Self { value: *bounds.start(), bounds, baseline: TARGET_MIN }
     }
 
     pub(super) const fn get(&self) -> usize {
         self.value
     }
 
+    /// Goes below the bounds if necessary, because even their minimum can be too much for a very slow resource.
+    pub(super) fn halve(&mut self) {
+        self.value = self.value.div_ceil(2);
+    }
+
     pub(super) fn observe(&mut self, concurrency: usize, service_time: Duration) {
+        if concurrency <= *self.bounds.start() {
+            self.baseline = (self.baseline * (SMOOTHING - 1) + service_time.min(TARGET_MAX)) / SMOOTHING;
+        }
+        let target = (self.baseline * TOLERANCE).clamp(TARGET_MIN, TARGET_MAX);
         let times = |time: Duration, count| time.saturating_mul(u32::try_from(count).unwrap_or(u32::MAX));
         let supports_more =
-            times(service_time.max(TARGET / HEADROOM), self.value) < times(TARGET, concurrency);
-        self.value = if supports_more {
+            times(service_time.max(target / HEADROOM), self.value) < times(target, concurrency);
+        self.value = if supports_more || self.value < *self.bounds.start() {
             self.value.saturating_add(1).min(*self.bounds.end())
         } else {
             self.value.saturating_sub(1).max(*self.bounds.start())

@@ -92,6 +92,18 @@ async fn the_limit_grows_for_a_distant_server() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_backlog_stays_at_the_gate_and_the_limit_follows_a_server_that_moves_away() {
+    let (gates, near, far) = (gates(1), Server::new(1, 10), Server::new(1000, 400));
+    near.offer(&gates, 10, client).await;
+    let (_, others) =
+        tokio::join!(near.offer(&gates, 300, |_| client(0)), near.offer(&gates, 5, |_| client(1)));
+    assert!(others.iter().all(|latency| *latency < Duration::from_millis(500)), "{others:?}");
+    let served = far.offer(&gates, 100, |_| client(0)).await;
+    assert!(served.len() >= 90 * LOAD_SECONDS as usize, "{}", served.len());
+    assert_eq!(served.last(), Some(&far.service_time));
+}
+
+#[tokio::test(start_paused = true)]
 async fn one_slow_call_delays_no_other() {
     let (gates, server) = (gates(1), Server::new(8, 10));
     let slow = async {

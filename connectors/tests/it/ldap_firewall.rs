@@ -1,13 +1,14 @@
-//! LDAP lookups when a firewall drops connections, or when the server responds only to binds.
+//! LDAP lookups when a firewall drops connections, when the server responds only to binds, or when it is busy.
 
 use std::time::Duration;
 
 use futures::future::join_all;
-use tokio::time::Instant;
+use tokio::time::{Instant, advance};
 
 use super::clock::Clock;
 use super::gateway::{FaultyProxy, NO_FAULTS, ResponseFaults};
 use super::ldap::{ldap_resolver, uri};
+use super::ldap_mock::{Domain, Fault};
 use super::slapd::Slapd;
 
 #[tokio::test]
@@ -66,4 +67,21 @@ async fn fails_over_from_server_that_answers_only_binds() {
             .unwrap_err();
         assert!(problem.contains("request timed out"), "{problem}");
     }
+}
+
+#[tokio::test]
+async fn a_slow_search_is_not_repeated_while_the_server_answers_others() {
+    let _clock = Clock::stop();
+    let domain =
+        Domain { fault: Some((Fault::NoResponse, |search| search.seeks("slow"))), ..Domain::default() };
+    let (resolver, domain) = domain.start(&[("TIMEOUT", "5;5")]);
+    let others = async {
+        for number in 0..40 {
+            assert!(resolver.by_login(&number.to_string()).await.unwrap().is_none());
+            advance(Duration::from_millis(100)).await;
+        }
+    };
+    let (slow, ()) = tokio::join!(resolver.by_login("slow"), others);
+    assert!(slow.unwrap_err().contains("timed out"));
+    assert_eq!(domain.lock().unwrap().searches.iter().filter(|search| search.seeks("slow")).count(), 1);
 }

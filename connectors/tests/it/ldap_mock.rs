@@ -49,6 +49,10 @@ impl Search {
     pub(super) fn uses(&self, attribute: &str) -> bool {
         self.tests.iter().any(|(name, _)| name == attribute)
     }
+
+    pub(super) fn seeks(&self, wanted: &str) -> bool {
+        self.tests.iter().any(|(_, value)| value == wanted.as_bytes())
+    }
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -170,8 +170,8 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
 
     /// Returns true if the request need not wait for a resolver that is down.
     fn may_skip(&self, question: &Question, progress: &RequestState, is_bulk: bool) -> bool {
-        let last_timeout = question.reads_from().and_then(|resolver| self.connectors.last_timeout(resolver));
-        last_timeout.is_some_and(|timed_out| {
+        let last_outage = question.reads_from().and_then(|resolver| self.connectors.last_outage(resolver));
+        last_outage.is_some_and(|timed_out| {
             if progress.permits.holds_any() {
                 // Lists take turns. If each waited for its own timeout, they would hold up those of other resolvers.
                 timed_out > progress.arrived

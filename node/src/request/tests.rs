@@ -119,7 +119,7 @@ struct MockConnectors {
     barrier: Option<Barrier>,
     gate: Option<Gate>,
     /// When a lookup in [`OUTAGE_RESOLVER`] times out.
-    last_timeout: Option<Instant>,
+    last_outage: Option<Instant>,
 }
 
 /// The login name for which the server never responds.
@@ -160,8 +160,8 @@ impl ExternalServices for MockConnectors {
         })
     }
 
-    fn last_timeout(&self, resolver: &ResolverRef) -> Option<Instant> {
-        self.last_timeout.filter(|at| resolver.spec.as_str() == OUTAGE_RESOLVER && *at <= Instant::now())
+    fn last_outage(&self, resolver: &ResolverRef) -> Option<Instant> {
+        self.last_outage.filter(|at| resolver.spec.as_str() == OUTAGE_RESOLVER && *at <= Instant::now())
     }
 
     async fn deliver(&self, _: &OutgoingMessage, _: &Keyring) -> bool {

@@ -21,7 +21,7 @@ const PENALTY_THRESHOLD: Duration = Duration::from_millis(900);
 impl LdapResolver {
     /// Returns the first matching entry, or every match if `all` is set.
     ///
-    /// If the connection is broken, the search is retried once on a new connection. If a response is slow, a new
+    /// If the connection is broken, the search is retried once on a new connection. If it falls silent, a new
     /// connection is tried in parallel. A search with `all` follows another search and gets only the remaining time, so
     /// its timeout does not count against the server.
     pub(super) async fn lookup(
@@ -31,7 +31,7 @@ impl LdapResolver {
         all: bool,
     ) -> Result<FoundEntries, DirectoryError> {
         let shared = self.servers.service_connection(deadline).await?;
-        let sent_at = Instant::now();
+        let (sent_at, hedge_timer) = (Instant::now(), tokio::time::Instant::now());
         let max_wait = match (all, shared.may_be_stale()) {
             (true, _) => Duration::MAX,
             (false, true) => IDLE_CONNECTION_HEDGE_DELAY,
@@ -43,7 +43,9 @@ impl LdapResolver {
                 let mut connection = shared.clone();
                 if reconnect {
                     let left = deadline.saturating_duration_since(Instant::now());
-                    if left.is_zero() {
+                    // A server that still answers other searches is busy, and repeating them would double its load.
+                    let is_busy = hedge_timer.elapsed() >= max_wait && shared.idle_time() < PENALTY_THRESHOLD;
+                    if left.is_zero() || is_busy {
                         return Err(DirectoryError::timeout());
                     }
                     let replacement =

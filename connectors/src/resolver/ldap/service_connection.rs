@@ -68,11 +68,11 @@ pub(super) struct Connection {
     endpoint: Arc<Endpoint>,
     /// Distinguishes this connection from earlier ones.
     id: u64,
-    last_response: Arc<std::sync::Mutex<Instant>>,
+    last_response: Arc<std::sync::Mutex<tokio::time::Instant>>,
 }
 
 impl Connection {
-    fn idle_time(&self) -> Duration {
+    pub(super) fn idle_time(&self) -> Duration {
         self.last_response.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
     }
 
@@ -177,7 +177,7 @@ impl Servers {
                 Ok(BoundConnection { ldap, result, endpoint }) if result.rc == 0 => {
                     self.failed.record_success(uri);
                     let number = self.next_connection_id.fetch_add(1, Ordering::Relaxed);
-                    let last_response = Arc::new(std::sync::Mutex::new(Instant::now()));
+                    let last_response = Arc::new(std::sync::Mutex::new(tokio::time::Instant::now()));
                     let (uri, endpoint) = ((*uri).to_owned(), Arc::new(endpoint));
                     return Ok(Connection { ldap, uri, endpoint, id: number, last_response });
                 }
@@ -268,7 +268,8 @@ impl Servers {
 
     /// Records that a search on the shared connection was answered.
     pub(super) fn record_response(&self, connection: &Connection) {
-        *connection.last_response.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+        *connection.last_response.lock().unwrap_or_else(PoisonError::into_inner) =
+            tokio::time::Instant::now();
     }
 
     /// Discards the shared connection after it broke, or after a search that was sent at `unanswered_since` timed out.
@@ -311,7 +312,8 @@ mod tests {
         let connection =
             async || servers.service_connection(Instant::now() + Duration::from_secs(60)).await.unwrap();
         let set_idle_time = |connection: &Connection, seconds| {
-            let last_response = Instant::now().checked_sub(Duration::from_secs(seconds)).unwrap();
+            let last_response =
+                tokio::time::Instant::now().checked_sub(Duration::from_secs(seconds)).unwrap();
             *connection.last_response.lock().unwrap() = last_response;
         };
         let first = connection().await;

@@ -136,7 +136,7 @@ impl Request for RealmLookup {
 #[tokio::test(start_paused = true)]
 async fn only_users_whom_no_other_resolver_has_wait_for_one_that_is_down() {
     let mut runner = runner_with_commits_of(0);
-    runner.connectors.last_timeout = Some(Instant::now());
+    runner.connectors.last_outage = Some(Instant::now());
     for (realm, wait) in [
         (RealmLookup(&[OUTAGE_RESOLVER, "a.b"]), questions::DOWN_RESOLVER_WAIT),
         (RealmLookup(&[OUTAGE_RESOLVER]), runner.answer_timeout),
@@ -170,7 +170,7 @@ impl Request for UserList {
 #[tokio::test(start_paused = true)]
 async fn lists_that_wait_for_a_dead_directory_share_one_timeout() {
     let mut runner = runner_with_commits_of(0);
-    runner.connectors.last_timeout = Some(Instant::now() + Duration::from_millis(3600));
+    runner.connectors.last_outage = Some(Instant::now() + Duration::from_millis(3600));
     let (dead, working) = (UserList(RealmLookup(&[OUTAGE_RESOLVER])), UserList(RealmLookup(&["a.b"])));
     let lists = [&dead; 20].into_iter().chain([&working]);
     for result in join_all(lists.map(|list| runner.run(list, client()))).await {
