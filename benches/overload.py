@@ -166,9 +166,7 @@ def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     # A collection would pause the schedule.
     gc.disable()
-    print(
-        "| login | capacity | load | accepted in time | from another address | rejected | median latency | recovery | peak memory |"
-    )
+    print("| login | capacity | load | accepted in time | other address | rejected | median latency | recovery | peak memory |")
     print("|---" * 9 + "|")
     curves = {kind: asyncio.run(measure(kind, args)) for kind in args.kinds}
     if args.plot:

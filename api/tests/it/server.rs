@@ -99,6 +99,9 @@ impl ClusterSecrets {
     }
 
     /// Returns a node's configuration. Node 1 bootstraps the cluster.
+    ///
+    /// Up to nine unoptimised nodes share a process with their clients, and would rightly turn a table of simultaneous
+    /// requests away as busy. Tests with real processes keep the default timeout.
     pub(crate) fn config(id: u64, listen: u16, advertise: u16) -> String {
         let is_first_node = id == 1;
         let mut text = format!(
@@ -112,6 +115,7 @@ impl ClusterSecrets {
             listen = "127.0.0.1:{listen}"
             advertise = "127.0.0.1:{advertise}"
             bootstrap = {is_first_node}
+            commit_timeout_ms = 60000
             key_file = "cluster.key"
             ca_file = "ca.crt"
             certificate_file = "node.crt"
