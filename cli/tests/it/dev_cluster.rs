@@ -19,12 +19,15 @@ pub(crate) const PIN: &str = "1234";
 pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
 const CONCURRENCY: usize = 8;
 
+type Environment = &'static [(&'static str, &'static str)];
+
 /// A development cluster that can be stopped and restarted from its data directory.
 pub(crate) struct DevCluster {
     pub(crate) directory: PathBuf,
     pub(crate) urls: Vec<String>,
     home: PathBuf,
     options: Vec<String>,
+    environment: Environment,
     dev: Option<Dev>,
     /// Whether commands share one session. Hashing the password costs ten times as much as most of them.
     has_session: bool,
@@ -33,6 +36,10 @@ pub(crate) struct DevCluster {
 impl DevCluster {
     /// Starts a cluster of `nodes` nodes in a new directory.
     pub(crate) fn start(temp: &Path, name: &str, nodes: u16) -> Self {
+        Self::start_with(temp, name, nodes, &[])
+    }
+
+    pub(crate) fn start_with(temp: &Path, name: &str, nodes: u16, environment: Environment) -> Self {
         let (http, cluster) = (free_ports(nodes), free_ports(nodes));
         let options = [
             ("--nodes", nodes.to_string()),
@@ -45,7 +52,15 @@ impl DevCluster {
         options.push("--no-demo".to_owned());
         let urls = (http..http + nodes).map(|port| format!("http://127.0.0.1:{port}")).collect();
         let home = temp.join(format!("{name}-home"));
-        let mut env = Self { directory: temp.join(name), urls, home, options, dev: None, has_session: false };
+        let mut env = Self {
+            directory: temp.join(name),
+            urls,
+            home,
+            options,
+            environment,
+            dev: None,
+            has_session: false,
+        };
         env.resume();
         env.run_ok(&["login"]);
         env.has_session = true;
@@ -55,7 +70,7 @@ impl DevCluster {
     /// Starts the cluster with its existing data.
     pub(crate) fn resume(&mut self) {
         let options: Vec<&str> = self.options.iter().map(String::as_str).collect();
-        let mut dev = Dev::start(&self.directory, &options);
+        let mut dev = Dev::start_with(&self.directory, &options, self.environment);
         dev.wait_until_ready();
         self.dev = Some(dev);
     }

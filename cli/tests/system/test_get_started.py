@@ -145,6 +145,8 @@ def test_migration_and_rollback_accept_no_otp_twice(terminal, old_server, produc
     old = OldInstallation(product, terminal.home)
     token, first = old.tokens[SERIAL], old.counter()
     terminal.environment.update(old=str(old.config), losses="all")
+    # privacyIDEA's PIN hashes take about a second each, and a wrong OTP is checked against all of the user's tokens.
+    terminal.environment["TESSERA_CLUSTER_COMMIT_TIMEOUT_MS"] = "60000"
 
     def accepts(counter):
         otp = hotp(token["seed"], counter)

@@ -118,7 +118,9 @@ impl Migration {
              DELETE FROM tokeninfo WHERE Key = 'validity_period_start'; UPDATE policy SET time = ''"
         })
         .await;
-        let cluster = DevCluster::start(old.directory.path(), "cluster", 1);
+        // privacyIDEA's PIN hashes take about a second each, and a login checks those of all the user's tokens.
+        let environment = &[("TESSERA_CLUSTER_COMMIT_TIMEOUT_MS", "60000")];
+        let cluster = DevCluster::start_with(old.directory.path(), "cluster", 1, environment);
         Self { client: cluster.client().await, cluster, old }
     }
 
