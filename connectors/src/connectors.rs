@@ -161,6 +161,20 @@ impl Connectors {
         self.directories.last_outage(resolver)
     }
 
+    /// Returns true if the question's resolver has a crowd, so that a late answer is no outage.
+    #[must_use]
+    pub fn is_busy(&self, question: &Question) -> bool {
+        if let Question::CheckPassword { resolver, .. } = question {
+            return self.directories.is_busy(resolver, CallKind::PasswordCheck);
+        }
+        let resolver = if let Question::PasswordFingerprint { resolver, .. } = question {
+            Some(resolver)
+        } else {
+            question.reads_from()
+        };
+        resolver.is_some_and(|resolver| self.directories.is_busy(resolver, CallKind::Lookup))
+    }
+
     /// Returns the last known status of external servers and files, without contacting them.
     #[must_use]
     pub fn status(&self) -> ConnectorStatus {

@@ -41,6 +41,19 @@ struct Directory {
     last_crowded: Mutex<Option<Instant>>,
 }
 
+impl Directory {
+    const fn entrance(&self, kind: CallKind) -> &Entrance {
+        match kind {
+            CallKind::Lookup => &self.lookups,
+            CallKind::PasswordCheck => &self.password_checks,
+        }
+    }
+
+    fn is_busy(&self, kind: CallKind) -> bool {
+        is_recent(lock(&self.entrance(kind).health).last_answer) && is_recent(*lock(&self.last_crowded))
+    }
+}
+
 struct Entrance {
     gate: Gate,
     health: Mutex<Health>,
@@ -107,7 +120,7 @@ impl DirectoryGates {
             return Ok(call().await);
         }
         let directory = self.directory(resolver);
-        let entrance = if kind == CallKind::Lookup { &directory.lookups } else { &directory.password_checks };
+        let entrance = directory.entrance(kind);
         let permit = entrance.enter(ticket).await;
         if permit.is_err() || !ticket.waited().is_zero() {
             *lock(&directory.last_crowded) = Some(Instant::now());
@@ -116,10 +129,8 @@ impl DirectoryGates {
             return entrance.last_outage().map(|_| Err(outage(resolver))).ok_or(TurnedAway);
         };
         let result = entrance.observe(call()).await;
-        let is_crowded =
-            || is_recent(lock(&entrance.health).last_answer) && is_recent(*lock(&directory.last_crowded));
         match result {
-            Err(error) if is_crowded() => {
+            Err(error) if directory.is_busy(kind) => {
                 if *error.failure_cause() == FailureCause::NoResponse {
                     permit.back_off();
                 }
@@ -140,9 +151,16 @@ impl DirectoryGates {
 
     /// Returns when a lookup last timed out, if the resolver is down.
     pub(crate) fn last_outage(&self, resolver: &ResolverRef) -> Option<Instant> {
-        let all = lock(&self.0);
-        let directory = all.get(&resolver.spec).filter(|known| known.definition == resolver.definition)?;
-        directory.lookups.last_outage()
+        self.known(resolver)?.lookups.last_outage()
+    }
+
+    /// Returns true if the resolver has a crowd, and still answers calls of this kind.
+    pub(crate) fn is_busy(&self, resolver: &ResolverRef, kind: CallKind) -> bool {
+        self.known(resolver).is_some_and(|directory| directory.is_busy(kind))
+    }
+
+    fn known(&self, resolver: &ResolverRef) -> Option<Arc<Directory>> {
+        lock(&self.0).get(&resolver.spec).filter(|known| known.definition == resolver.definition).cloned()
     }
 
     fn directory(&self, resolver: &ResolverRef) -> Arc<Directory> {
@@ -222,6 +240,7 @@ mod tests {
         assert_eq!(look_up(&gates, &ldap, false).await, "outage", "there is no crowd");
         assert_eq!(crowd(true).await, ("answered", "busy", false));
         assert_eq!(crowd(false).await, ("busy", "busy", false));
+        assert!(gates.is_busy(&ldap, CallKind::Lookup) && !gates.is_busy(&ldap, CallKind::PasswordCheck));
         sleep(RECENT).await;
         assert_eq!(crowd(false).await, ("outage", "outage", true));
         let draft = resolver(ResolverKind::Ldap, &[("LDAPURI".into(), "ldap://other".into())].into());

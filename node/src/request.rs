@@ -103,6 +103,9 @@ pub(crate) trait ExternalServices: Sync {
     /// Returns when a lookup last timed out, if the resolver is down.
     fn last_outage(&self, resolver: &ResolverRef) -> Option<Instant>;
 
+    /// Returns true if the question's resolver has a crowd, so that a late answer is no outage.
+    fn is_busy(&self, question: &Question) -> bool;
+
     /// Delivers a message. Returns true if a provider accepted it.
     fn deliver(&self, message: &OutgoingMessage, keyring: &Keyring) -> impl Future<Output = bool> + Send;
 }
@@ -127,6 +130,10 @@ impl ExternalServices for tessera_connectors::Connectors {
 
     fn last_outage(&self, resolver: &ResolverRef) -> Option<Instant> {
         Self::last_outage(self, resolver)
+    }
+
+    fn is_busy(&self, question: &Question) -> bool {
+        Self::is_busy(self, question)
     }
 
     async fn deliver(&self, message: &OutgoingMessage, keyring: &Keyring) -> bool {

@@ -216,9 +216,14 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         };
         let is_out_of_time = answer.is_none() && usual_limit == until;
         let answer = answer.unwrap_or_else(|| {
+            if ticket.is_hashing() {
+                return Err(Bottleneck::Hashing);
+            }
+            if ticket.was_admitted() && self.connectors.is_busy(&question) {
+                return Err(Bottleneck::Directory);
+            }
             let elapsed = usual_limit.saturating_duration_since(queried_at).as_millis();
-            let outage = || Ok(Answer::Unavailable(format!("timed out after {elapsed} ms")));
-            if ticket.is_hashing() { Err(Bottleneck::Hashing) } else { outage() }
+            Ok(Answer::Unavailable(format!("timed out after {elapsed} ms")))
         });
         self.metrics.count_question(
             &question,

@@ -120,6 +120,7 @@ struct MockConnectors {
     gate: Option<Gate>,
     /// When a lookup in [`OUTAGE_RESOLVER`] times out.
     last_outage: Option<Instant>,
+    is_busy: bool,
 }
 
 /// The login name for which the server never responds.
@@ -162,6 +163,10 @@ impl ExternalServices for MockConnectors {
 
     fn last_outage(&self, resolver: &ResolverRef) -> Option<Instant> {
         self.last_outage.filter(|at| resolver.spec.as_str() == OUTAGE_RESOLVER && *at <= Instant::now())
+    }
+
+    fn is_busy(&self, _: &Question) -> bool {
+        self.is_busy
     }
 
     async fn deliver(&self, _: &OutgoingMessage, _: &Keyring) -> bool {

@@ -156,6 +156,17 @@ async fn a_flood_cannot_make_a_login_skip_a_resolver() {
     assert!(runner.store.committed.lock().unwrap().is_empty());
 }
 
+/// A call with several steps can outlast the node's own limit before the connector's timeouts end it.
+#[tokio::test(start_paused = true)]
+async fn a_late_answer_is_an_outage_only_without_a_crowd() {
+    for is_busy in [false, true] {
+        let mut runner = runner_with_commits_of(0);
+        (runner.connectors.gate, runner.connectors.is_busy) = (Some(Gate::new(1..=1)), is_busy);
+        let result = runner.run(&RealmLookup(&[OUTAGE_RESOLVER]), client()).await;
+        assert_eq!(matches!(result, Err(RunError::Busy(Cause::Directory))), is_busy, "{result:?}");
+    }
+}
+
 struct UserList(RealmLookup);
 
 impl Request for UserList {
