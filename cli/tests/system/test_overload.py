@@ -25,8 +25,8 @@ pytestmark = pytest.mark.servers
 
 LDAP_PORT, RADIUS_PORTS = 3890, [1820, 1821, 1822]
 CROWD = 600
-# `secret`, from the Python package `bcrypt`. A check takes about half a second.
-SLOW_BCRYPT = "$2b$13$BcsJXCbKdycDZfLfA1RyIOdvXyCPaC8J7OIZ6QKZBeAvnCRK0.ocK"
+# `secret`, from the Python package `bcrypt`. A debug build checks it in about half a second.
+SLOW_BCRYPT = "$2b$10$ZlpO5Gwmmp7sjWN7iNoyge9DJPIeJPer3/St4ZeUr4NV1bFz.tsrK"
 
 
 def log_in(user, counter, first_node=0):
@@ -115,10 +115,9 @@ def test_a_login_that_is_turned_away_says_why_and_keeps_its_otp(new_cluster, tmp
     assert unserved(cluster, "hashing") == len(busy)
     cluster.nodes[0].wait_for_log("more passwords to hash")
     listed = admin.get("/admin/show", pagesize=len(names))["data"]
-    assert collections.Counter((row["LinOtp.Count"], row["LinOtp.FailCount"]) for row in listed) == {
-        (0, 0): len(busy),
-        (1, 0): len(names) - len(busy),
-    }
+    assert collections.Counter((row["LinOtp.Count"], row["LinOtp.FailCount"]) for row in listed) == collections.Counter(
+        {(0, 0): len(busy), (1, 0): len(names) - len(busy)}
+    )
 
 
 def test_a_login_that_the_node_reads_too_late_keeps_its_otp(new_cluster):
