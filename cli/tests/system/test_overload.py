@@ -115,9 +115,10 @@ def test_a_login_that_is_turned_away_says_why_and_keeps_its_otp(new_cluster, tmp
     assert unserved(cluster, "hashing") == len(busy)
     cluster.nodes[0].wait_for_log("more passwords to hash")
     listed = admin.get("/admin/show", pagesize=len(names))["data"]
-    assert collections.Counter((row["LinOtp.Count"], row["LinOtp.FailCount"]) for row in listed) == collections.Counter(
-        {(0, 0): len(busy), (1, 0): len(names) - len(busy)}
-    )
+    assert collections.Counter((row["LinOtp.Count"], row["LinOtp.FailCount"]) for row in listed) == {
+        (0, 0): len(busy),
+        (1, 0): len(names) - len(busy),
+    }
 
 
 def test_a_login_that_the_node_reads_too_late_keeps_its_otp(new_cluster):
