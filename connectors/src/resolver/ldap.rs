@@ -79,6 +79,7 @@ pub(crate) struct LdapResolver {
     dn_cache: DnCache,
     group_cache: GroupCache,
     domain_cache: DomainCache,
+    repeats: lookup::Repeats,
     /// Set once the warning about a multi-valued `UIDTYPE` attribute has been logged.
     has_warned_about_multiple_ids: AtomicBool,
 }
@@ -104,6 +105,7 @@ impl LdapResolver {
                     dn_cache: DnCache::default(),
                     group_cache: GroupCache::default(),
                     domain_cache: DomainCache::default(),
+                    repeats: lookup::Repeats::default(),
                     has_warned_about_multiple_ids: AtomicBool::new(false),
                 });
             }

@@ -85,3 +85,21 @@ async fn a_slow_search_is_not_repeated_while_the_server_answers_others() {
     assert!(slow.unwrap_err().contains("timed out"));
     assert_eq!(domain.lock().unwrap().searches.iter().filter(|search| search.seeks("slow")).count(), 1);
 }
+
+#[tokio::test]
+async fn slow_searches_are_not_repeated_after_a_repeat_that_did_not_help() {
+    let clock = Clock::stop();
+    let domain =
+        Domain { fault: Some((Fault::NoResponse, |search| search.seeks("slow"))), ..Domain::default() };
+    let (resolver, domain) = domain.start(&[("TIMEOUT", "5;5")]);
+    let searches = || domain.lock().unwrap().searches.iter().filter(|search| search.seeks("slow")).count();
+    for (pause, first, total) in [(0, 1, 2), (0, 3, 3), (10, 4, 5)] {
+        advance(Duration::from_secs(pause)).await;
+        let started = Instant::now();
+        let is_waiting =
+            || searches() >= if started.elapsed() < Duration::from_millis(1900) { first } else { total };
+        let slow = clock.skip_time_while(is_waiting, resolver.by_login("slow")).await;
+        assert!(slow.unwrap_err().contains("timed out"));
+        assert_eq!(searches(), total);
+    }
+}

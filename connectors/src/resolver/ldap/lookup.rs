@@ -1,5 +1,6 @@
 //! Single-user lookups over a shared connection.
 
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use tokio::time::timeout;
@@ -17,6 +18,25 @@ const HEDGE_DELAY: Duration = Duration::from_millis(1800);
 const IDLE_CONNECTION_HEDGE_DELAY: Duration = Duration::from_millis(1200);
 /// A timeout counts as a server failure only after waiting this long (or the configured timeout, if that is shorter).
 const PENALTY_THRESHOLD: Duration = Duration::from_millis(900);
+/// How long slow searches are not repeated after a repeat that did not help.
+const REPEAT_PAUSE: Duration = Duration::from_secs(10);
+
+/// Tells a slow server from a silent connection. Repeating its searches would double the load on a slow server.
+#[derive(Debug, Default)]
+pub(super) struct Repeats {
+    /// When a slow search was last repeated, unless a repeat has been answered first since.
+    last_in_vain: Mutex<Option<tokio::time::Instant>>,
+}
+
+impl Repeats {
+    fn last_in_vain(&self) -> MutexGuard<'_, Option<tokio::time::Instant>> {
+        self.last_in_vain.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn are_paused(&self) -> bool {
+        self.last_in_vain().is_some_and(|at| at.elapsed() < REPEAT_PAUSE)
+    }
+}
 
 impl LdapResolver {
     /// Returns the first matching entry, or every match if `all` is set.
@@ -32,6 +52,7 @@ impl LdapResolver {
     ) -> Result<FoundEntries, DirectoryError> {
         let shared = self.servers.service_connection(deadline).await?;
         let (sent_at, hedge_timer) = (Instant::now(), tokio::time::Instant::now());
+        let is_paused = self.repeats.are_paused();
         let max_wait = match (all, shared.may_be_stale()) {
             (true, _) => Duration::MAX,
             (false, true) => IDLE_CONNECTION_HEDGE_DELAY,
@@ -43,10 +64,13 @@ impl LdapResolver {
                 let mut connection = shared.clone();
                 if reconnect {
                     let left = deadline.saturating_duration_since(Instant::now());
-                    // A server that still answers other searches is busy, and repeating them would double its load.
-                    let is_busy = hedge_timer.elapsed() >= max_wait && shared.idle_time() < PENALTY_THRESHOLD;
-                    if left.is_zero() || is_busy {
+                    let is_slow = hedge_timer.elapsed() >= max_wait;
+                    let answers_others = shared.idle_time() < PENALTY_THRESHOLD;
+                    if left.is_zero() || (is_slow && (is_paused || answers_others)) {
                         return Err(DirectoryError::timeout());
+                    }
+                    if is_slow {
+                        *self.repeats.last_in_vain() = Some(tokio::time::Instant::now());
                     }
                     let replacement =
                         timeout(left, self.replace_connection(&shared, sent_at, deadline)).await;
@@ -68,6 +92,9 @@ impl LdapResolver {
                     return if is_timeout && all { Ok(Err(lost)) } else { Err(lost) };
                 }
                 self.servers.record_response(&connection);
+                if reconnect {
+                    *self.repeats.last_in_vain() = None;
+                }
                 Ok(answer)
             };
         match hedged(vec![(max_wait, attempt(false)), (Duration::MAX, attempt(true))]).await {
