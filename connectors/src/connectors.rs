@@ -323,6 +323,10 @@ impl Connectors {
             return Ok(Answer::User(Some(user)));
         }
         let opened = self.resolver(resolver, keyring).await?;
+        self.directories.probe_if_down(resolver, || {
+            let (opened, login) = (Arc::clone(&opened), login.to_owned());
+            Box::pin(async move { opened.find_by_login(&login).await })
+        });
         let mut users = self.look_up(ticket, resolver, || opened.find_by_login(login)).await?;
         let unique_user = users.first().filter(|_| users.len() == 1);
         self.users.put(resolver, key, unique_user, Instant::now());

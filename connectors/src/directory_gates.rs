@@ -1,7 +1,11 @@
 //! Admits calls to the resolvers that have a server, and tells a busy directory from one that is down.
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -14,8 +18,14 @@ use tokio::time::{Instant, sleep};
 use crate::admission::{Gate, Permit, Ticket, TurnedAway};
 use crate::resolver::{ResolverError, ResolverFuture};
 
-/// Concurrent calls of one kind from one node.
-const CONCURRENCY: RangeInclusive<usize> = 8..=256;
+/// Concurrent lookups from one node. Logins skip a resolver whose lookups time out, so a flood must not cause that. All
+/// nodes together therefore start with no more lookups than a very slow directory can answer in time.
+const LOOKUPS: RangeInclusive<usize> = 2..=256;
+/// Some users' password checks take seconds, and must not hold up the others.
+const PASSWORD_CHECKS: RangeInclusive<usize> = 8..=256;
+/// Concurrent calls to a directory that is down. Each holds its slot until it times out, and the first login after the
+/// directory's return needs a free one.
+const WHILE_DOWN: RangeInclusive<usize> = 8..=8;
 /// A crowded directory answers some calls far later than others, and other nodes' calls may take all of it for a while.
 /// So it counts as busy until it has answered nothing for this long.
 const RECENT: Duration = Duration::from_secs(10);
@@ -39,6 +49,7 @@ struct Directory {
     password_checks: Entrance,
     /// When a call of either kind last had to wait.
     last_crowded: Mutex<Option<Instant>>,
+    is_probing: AtomicBool,
 }
 
 impl Directory {
@@ -56,17 +67,17 @@ impl Directory {
 
 struct Entrance {
     gate: Gate,
+    gate_while_down: Gate,
     health: Mutex<Health>,
 }
 
-impl Default for Entrance {
-    fn default() -> Self {
-        Self { gate: Gate::new(CONCURRENCY), health: Mutex::default() }
-    }
-}
-
 impl Entrance {
+    fn new(limits: RangeInclusive<usize>) -> Self {
+        Self { gate: Gate::new(limits), gate_while_down: Gate::new(WHILE_DOWN), health: Mutex::default() }
+    }
+
     async fn enter(&self, ticket: &Ticket) -> Result<Permit, TurnedAway> {
+        let gate = if self.last_outage().is_some() { &self.gate_while_down } else { &self.gate };
         let death = async {
             sleep(DEAD_WAIT).await;
             while self.last_outage().is_none() {
@@ -75,7 +86,7 @@ impl Entrance {
         };
         tokio::select! {
             biased;
-            permit = self.gate.enter(ticket) => permit,
+            permit = gate.enter(ticket) => permit,
             () = death => Err(TurnedAway),
         }
     }
@@ -149,6 +160,24 @@ impl DirectoryGates {
         self.directory(resolver).lookups.observe(call).await
     }
 
+    /// Makes a lookup in the background if the resolver is down, one at a time. Logins that skip the resolver cancel their
+    /// own lookups, so they would not notice the return of a slow directory.
+    pub(crate) fn probe_if_down<T: 'static>(
+        &self,
+        resolver: &ResolverRef,
+        call: impl FnOnce() -> ResolverFuture<'static, T>,
+    ) {
+        let Some(directory) = self.known(resolver) else { return };
+        if directory.lookups.last_outage().is_none() || directory.is_probing.swap(true, Ordering::Relaxed) {
+            return;
+        }
+        let call = call();
+        tokio::spawn(async move {
+            drop(directory.lookups.observe(call).await);
+            directory.is_probing.store(false, Ordering::Relaxed);
+        });
+    }
+
     /// Returns when a lookup last timed out, if the resolver is down.
     pub(crate) fn last_outage(&self, resolver: &ResolverRef) -> Option<Instant> {
         self.known(resolver)?.lookups.last_outage()
@@ -170,9 +199,10 @@ impl DirectoryGates {
         }
         let directory = Arc::new(Directory {
             definition: Arc::clone(&resolver.definition),
-            lookups: Entrance::default(),
-            password_checks: Entrance::default(),
+            lookups: Entrance::new(LOOKUPS),
+            password_checks: Entrance::new(PASSWORD_CHECKS),
             last_crowded: Mutex::default(),
+            is_probing: AtomicBool::new(false),
         });
         all.insert(resolver.spec.clone(), Arc::clone(&directory));
         directory
@@ -202,70 +232,4 @@ fn outage(resolver: &ResolverRef) -> ResolverError {
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-#[cfg(test)]
-mod tests {
-    use futures::future::join_all;
-    use tokio::time::{sleep_until, timeout};
-
-    use super::*;
-    use crate::admission::Sender;
-    use crate::test_servers::support::resolver;
-
-    /// Makes a lookup that takes three seconds, and waits one second for its turn.
-    async fn look_up(gates: &DirectoryGates, resolver: &ResolverRef, is_answered: bool) -> &'static str {
-        let ticket = Ticket::new(Sender::Node, Instant::now() + Duration::from_secs(1));
-        let call = async {
-            sleep(Duration::from_secs(3)).await;
-            if is_answered { Ok(()) } else { Err(outage(resolver)) }
-        };
-        match gates.call(resolver, CallKind::Lookup, &ticket, || Box::pin(call)).await {
-            Ok(Ok(())) => "answered",
-            Ok(Err(_)) => "outage",
-            Err(TurnedAway) => "busy",
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_crowded_directory_is_busy_until_it_has_answered_nothing_for_a_while() {
-        let (gates, ldap) = (DirectoryGates::default(), resolver(ResolverKind::Ldap, &BTreeMap::new()));
-        // Returns the results of the first call, and of the one that finds no slot.
-        let crowd = async |is_answered| {
-            let results =
-                join_all((0..=*CONCURRENCY.start()).map(|_| look_up(&gates, &ldap, is_answered))).await;
-            (results[0], results[*CONCURRENCY.start()], gates.last_outage(&ldap).is_some())
-        };
-        assert_eq!(look_up(&gates, &ldap, true).await, "answered");
-        assert_eq!(look_up(&gates, &ldap, false).await, "outage", "there is no crowd");
-        assert_eq!(crowd(true).await, ("answered", "busy", false));
-        assert_eq!(crowd(false).await, ("busy", "busy", false));
-        assert!(gates.is_busy(&ldap, CallKind::Lookup) && !gates.is_busy(&ldap, CallKind::PasswordCheck));
-        sleep(RECENT).await;
-        assert_eq!(crowd(false).await, ("outage", "outage", true));
-        let draft = resolver(ResolverKind::Ldap, &[("LDAPURI".into(), "ldap://other".into())].into());
-        assert_eq!(gates.last_outage(&draft), None);
-        assert_eq!((look_up(&gates, &ldap, true).await, gates.last_outage(&ldap)), ("answered", None));
-    }
-
-    /// Eight calls at once would all time out, and the server also finishes those that nobody waits for.
-    #[tokio::test(start_paused = true)]
-    async fn a_flood_cannot_make_a_slow_directory_look_dead() {
-        let (gates, ldap) = (DirectoryGates::default(), resolver(ResolverKind::Ldap, &BTreeMap::new()));
-        let backlog_end = Mutex::new(Instant::now());
-        let search = async || {
-            let done = (*lock(&backlog_end)).max(Instant::now()) + Duration::from_millis(500);
-            *lock(&backlog_end) = done;
-            timeout(Duration::from_millis(3600), sleep_until(done)).await.map_err(|_| outage(&ldap))
-        };
-        let request = async |number| {
-            sleep(Duration::from_millis(50) * number).await;
-            let ticket = Ticket::new(Sender::Node, Instant::now() + Duration::from_millis(2500));
-            let result = gates.call(&ldap, CallKind::Lookup, &ticket, || Box::pin(search())).await;
-            assert!(!matches!(result, Ok(Err(_))) && gates.last_outage(&ldap).is_none(), "request {number}");
-            result.is_ok()
-        };
-        let answered = join_all((0..1200).map(request)).await.into_iter().filter(|is_ok| *is_ok).count();
-        assert!(answered >= 60, "{answered} of the 120 that the server can answer in a minute");
-    }
 }
