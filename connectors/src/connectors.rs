@@ -323,11 +323,14 @@ impl Connectors {
             return Ok(Answer::User(Some(user)));
         }
         let opened = self.resolver(resolver, keyring).await?;
-        self.directories.probe_if_down(resolver, || {
+        let probe = || -> ResolverFuture<'static, _> {
             let (opened, login) = (Arc::clone(&opened), login.to_owned());
             Box::pin(async move { opened.find_by_login(&login).await })
-        });
-        let mut users = self.look_up(ticket, resolver, || opened.find_by_login(login)).await?;
+        };
+        let mut users = match self.directories.probe_while_down(resolver, probe).await {
+            Some(result) => result?,
+            None => self.look_up(ticket, resolver, || opened.find_by_login(login)).await?,
+        };
         let unique_user = users.first().filter(|_| users.len() == 1);
         self.users.put(resolver, key, unique_user, Instant::now());
         Ok(if users.len() > 1 { Answer::Users(users) } else { Answer::User(users.pop()) })

@@ -5,7 +5,6 @@ mod tests;
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -23,9 +22,6 @@ use crate::resolver::{ResolverError, ResolverFuture};
 const LOOKUPS: RangeInclusive<usize> = 2..=256;
 /// Some users' password checks take seconds, and must not hold up the others.
 const PASSWORD_CHECKS: RangeInclusive<usize> = 8..=256;
-/// Concurrent calls to a directory that is down. Each holds its slot until it times out, and the first login after the
-/// directory's return needs a free one.
-const WHILE_DOWN: RangeInclusive<usize> = 8..=8;
 /// A crowded directory answers some calls far later than others, and other nodes' calls may take all of it for a while.
 /// So it counts as busy until it has answered nothing for this long.
 const RECENT: Duration = Duration::from_secs(10);
@@ -49,7 +45,8 @@ struct Directory {
     password_checks: Entrance,
     /// When a call of either kind last had to wait.
     last_crowded: Mutex<Option<Instant>>,
-    is_probing: AtomicBool,
+    /// When the latest probe started. It is locked while that runs.
+    probe: Arc<tokio::sync::Mutex<Option<Instant>>>,
 }
 
 impl Directory {
@@ -67,17 +64,15 @@ impl Directory {
 
 struct Entrance {
     gate: Gate,
-    gate_while_down: Gate,
     health: Mutex<Health>,
 }
 
 impl Entrance {
     fn new(limits: RangeInclusive<usize>) -> Self {
-        Self { gate: Gate::new(limits), gate_while_down: Gate::new(WHILE_DOWN), health: Mutex::default() }
+        Self { gate: Gate::new(limits), health: Mutex::default() }
     }
 
     async fn enter(&self, ticket: &Ticket) -> Result<Permit, TurnedAway> {
-        let gate = if self.last_outage().is_some() { &self.gate_while_down } else { &self.gate };
         let death = async {
             sleep(DEAD_WAIT).await;
             while self.last_outage().is_none() {
@@ -86,7 +81,7 @@ impl Entrance {
         };
         tokio::select! {
             biased;
-            permit = gate.enter(ticket) => permit,
+            permit = self.gate.enter(ticket) => permit,
             () = death => Err(TurnedAway),
         }
     }
@@ -98,7 +93,7 @@ impl Entrance {
         match result.as_ref().map_err(ResolverError::failure_cause) {
             Ok(_) => *health = Health { last_answer: Some(Instant::now()), last_timeout: None },
             Err(FailureCause::NoResponse) => health.last_timeout = Some(Instant::now()),
-            Err(_) => {}
+            Err(_) => health.last_timeout = None,
         }
         result
     }
@@ -113,7 +108,7 @@ impl Entrance {
 #[derive(Default)]
 struct Health {
     last_answer: Option<Instant>,
-    /// When a call timed out, unless another has been answered since.
+    /// When a call timed out, unless another has ended differently since.
     last_timeout: Option<Instant>,
 }
 
@@ -160,22 +155,30 @@ impl DirectoryGates {
         self.directory(resolver).lookups.observe(call).await
     }
 
-    /// Makes a lookup in the background if the resolver is down, one at a time. Logins that skip the resolver cancel their
-    /// own lookups, so they would not notice the return of a slow directory.
-    pub(crate) fn probe_if_down<T: 'static>(
+    /// Stands in for a login's lookup while the resolver is down. Returns `None` if it is up, or once it is.
+    ///
+    /// Logins share one probe at a time, so that a directory which is only behind can catch up. The probe runs to its end
+    /// even if its login skips the resolver, or a slow directory's return would go unnoticed.
+    pub(crate) async fn probe_while_down<T: Send + 'static>(
         &self,
         resolver: &ResolverRef,
         call: impl FnOnce() -> ResolverFuture<'static, T>,
-    ) {
-        let Some(directory) = self.known(resolver) else { return };
-        if directory.lookups.last_outage().is_none() || directory.is_probing.swap(true, Ordering::Relaxed) {
-            return;
+    ) -> Option<Result<T, ResolverError>> {
+        let directory = self.known(resolver).filter(|known| known.lookups.last_outage().is_some())?;
+        let arrived = Instant::now();
+        let mut started = Arc::clone(&directory.probe).lock_owned().await;
+        directory.lookups.last_outage()?;
+        // An earlier probe may have been lost just before the directory's return.
+        if started.is_some_and(|at| at >= arrived) {
+            return Some(Err(outage(resolver)));
         }
+        *started = Some(Instant::now());
         let call = call();
-        tokio::spawn(async move {
-            drop(directory.lookups.observe(call).await);
-            directory.is_probing.store(false, Ordering::Relaxed);
+        let probe = tokio::spawn(async move {
+            let _running = started;
+            directory.lookups.observe(call).await
         });
+        Some(probe.await.unwrap_or_else(|_| Err(outage(resolver))))
     }
 
     /// Returns when a lookup last timed out, if the resolver is down.
@@ -202,7 +205,7 @@ impl DirectoryGates {
             lookups: Entrance::new(LOOKUPS),
             password_checks: Entrance::new(PASSWORD_CHECKS),
             last_crowded: Mutex::default(),
-            is_probing: AtomicBool::new(false),
+            probe: Arc::default(),
         });
         all.insert(resolver.spec.clone(), Arc::clone(&directory));
         directory

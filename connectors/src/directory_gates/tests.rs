@@ -1,4 +1,4 @@
-use std::sync::atomic::AtomicU32;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use futures::future::join_all;
 use tokio::time::{sleep_until, timeout};
@@ -81,33 +81,39 @@ async fn a_flood_cannot_make_a_slow_directory_look_dead() {
     }
 }
 
-#[tokio::test(start_paused = true)]
-async fn calls_that_wait_for_a_dead_directory_leave_room_for_the_first_after_its_return() {
-    let (gates, ldap) = (DirectoryGates::default(), ldap());
-    assert_eq!(look_up(&gates, &ldap, false).await, "outage");
-    let results = join_all([false, false, false, true].map(|is_back| look_up(&gates, &ldap, is_back))).await;
-    assert_eq!(results.last(), Some(&"answered"));
+/// Probes a resolver whose lookups take `millis`, or are lost. Returns whether the login found it up.
+async fn probe(gates: &DirectoryGates, sent: &AtomicU32, millis: impl FnOnce() -> Option<u64>) -> bool {
+    let ldap = ldap();
+    let call = || -> ResolverFuture<'static, ()> {
+        sent.fetch_add(1, Ordering::Relaxed);
+        let (millis, error) = (millis(), outage(&ldap));
+        Box::pin(async move {
+            sleep(millis.map_or(LOOKUP_TIMEOUT, Duration::from_millis)).await;
+            millis.map(drop).ok_or(error)
+        })
+    };
+    gates.probe_while_down(&ldap, call).await.is_none_or(|result| result.is_ok())
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_probe_at_a_time_notices_a_return() {
-    let (gates, ldap, probes) = (DirectoryGates::default(), ldap(), AtomicU32::new(0));
-    let logins = async |is_answered: bool| {
-        for _ in 0..5 {
-            gates.probe_if_down(&ldap, || {
-                probes.fetch_add(1, Ordering::Relaxed);
-                let result = if is_answered { Ok(()) } else { Err(outage(&ldap)) };
-                Box::pin(async {
-                    sleep(Duration::from_secs(1)).await;
-                    result
-                })
-            });
-        }
-        sleep(Duration::from_secs(2)).await;
-        (probes.swap(0, Ordering::Relaxed), gates.last_outage(&ldap).is_some())
+async fn a_flood_sends_one_probe_at_a_time_and_the_first_login_after_the_return_gets_through() {
+    let (gates, sent) = (DirectoryGates::default(), AtomicU32::new(0));
+    assert_eq!(look_up(&gates, &ldap(), false).await, "outage");
+    let back = Instant::now() + Duration::from_secs(20);
+    let login = async |number| {
+        sleep(Duration::from_millis(100) * number).await;
+        probe(&gates, &sent, || (Instant::now() >= back).then_some(10)).await
     };
-    assert_eq!(look_up(&gates, &ldap, false).await, "outage");
-    assert_eq!(logins(false).await, (1, true));
-    assert_eq!(logins(true).await, (1, false));
-    assert_eq!(logins(true).await, (0, false));
+    let results = join_all((0..300).map(login)).await;
+    assert!(!results[..170].contains(&true) && !results[200..].contains(&false), "{results:?}");
+    assert_eq!(sent.into_inner(), 7, "six time out in 20 seconds");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_login_that_skips_the_resolver_still_notices_a_slow_return() {
+    let (gates, sent) = (DirectoryGates::default(), AtomicU32::new(0));
+    assert_eq!(look_up(&gates, &ldap(), false).await, "outage");
+    assert!(timeout(Duration::from_millis(250), probe(&gates, &sent, || Some(1000))).await.is_err());
+    sleep(Duration::from_secs(1)).await;
+    assert_eq!(gates.last_outage(&ldap()), None);
 }
