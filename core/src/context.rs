@@ -137,6 +137,8 @@ pub struct Context<'a> {
     pub(crate) nas: Option<NasKey>,
     /// The self-service session that sent the request. It stays valid when this request changes the user's tokens.
     pub(crate) session: Option<Key>,
+    /// A session whose proof has ended. It is deleted even if the request is refused.
+    pub(crate) ended_session: Option<Key>,
     /// False for a request that moves tokens between servers or resolvers, which changes nothing for their owners.
     pub(crate) notifies_owners: bool,
     /// The permissions that admitted the request, each with its alternatives. They must cover its token writes.
@@ -171,6 +173,7 @@ impl<'a> Context<'a> {
             intent: TokenIntent::Unstated,
             nas: None,
             session: None,
+            ended_session: None,
             notifies_owners: true,
             token_permissions: BTreeSet::new(),
             may_clear_realms: false,
@@ -505,6 +508,9 @@ pub const APPLICATIONS_LEVEL: u32 = 6;
 
 /// Minimum format level for the account in an audit row.
 pub const AUDIT_ACCOUNTS_LEVEL: u32 = 6;
+
+/// Minimum format level for sessions that record their proof.
+pub const PROOFS_LEVEL: u32 = 7;
 
 /// Returns true if passwords in URLs may be encrypted.
 ///

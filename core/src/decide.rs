@@ -96,6 +96,7 @@ pub fn decide_dyn(
     let result = result.and_then(|()| system::applications::consistency::check_writes(&mut cx));
     let result = result.and_then(|()| rights::reach::check_widening(&cx));
     let result = result.map(|()| tokens::lost_device::unmark_enabled_tokens(&mut cx));
+    let result = result.map(|()| tokens::passkey_standing::follow_writes(&mut cx));
     let result = result.and_then(|()| tokens::key_counters::follow_writes(&mut cx));
     let result = result.and_then(|()| follow_administrators(&mut cx));
     let result = result.and_then(|()| config::history::record_changes(&mut cx));
@@ -128,6 +129,9 @@ pub fn decide_dyn(
             Err(refusal)
         }
     };
+    if let Some(key) = cx.ended_session.take() {
+        cx.view.delete(key);
+    }
     // For administrators, a non-UTF-8 request is rejected with an error instead.
     if facts.caller.latin1 && facts.caller.administrator.is_none() {
         cx.note("the request was not UTF-8 and was read as Latin-1");

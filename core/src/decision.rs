@@ -216,6 +216,9 @@ pub enum Refusal {
     NoSession,
     #[error("The policy settings do not allow you to do this until you verify your second factor again")]
     StepUpRequired,
+    /// The session's second factor is too weak for this change. The text describes one that would do.
+    #[error("The policy settings do not allow you to do this until you verify {0}")]
+    OtherFactorRequired(String),
     #[error("Error: {0}")]
     InvalidPin(String),
     #[error("'{0}' is not a valid policy name: only letters, digits and '_' are allowed")]
@@ -281,6 +284,7 @@ impl Refusal {
             | Self::Conflict(_) => ErrorKind::Conflict,
             Self::TokenInOtherRealm
             | Self::NotAllowed(_)
+            | Self::OtherFactorRequired(_)
             | Self::TooManyTokens(_)
             | Self::TooManyTokensOfType(_)
             | Self::RealmFull(_)
@@ -329,6 +333,7 @@ impl Refusal {
             | Self::QuotaExceeded(_)
             | Self::NoSession
             | Self::StepUpRequired
+            | Self::OtherFactorRequired(_)
             | Self::ResolverFailed(_)
             | Self::Denied(_)
             | Self::Invalid(_)

@@ -36,6 +36,7 @@ mod node;
 mod notice;
 mod oidc;
 mod policy;
+mod proof;
 mod protection;
 mod radius_client;
 mod resolver_history;
@@ -88,6 +89,7 @@ pub use oidc::{
     SigningAlgorithm, SigningKeyV1, SubjectHolder,
 };
 pub use policy::PolicyV1;
+pub use proof::{ProvenSessionV1, SessionProofV1, ShownFactorV1, UserSession};
 pub use protection::{
     FamiliarNetworksV1, LoginNetwork, SourceBlockV1, SourceFailuresV1, UnfamiliarFailuresV1, WatchedSourceV1,
 };
@@ -117,7 +119,8 @@ pub use undo::{OperationV1, UndoAction, UndoEntryV1, UndoStatus};
 /// | 4 | push and security key tokens; user sessions; RADIUS clients, cached logins |
 /// | 5 | challenge origins; prompt and message counters; administrator sign-outs; RADIUS client options |
 /// | 6 | token authorities, required factors, used OTPs by key, roles by user ID; audit gaps; OIDC; resolver history |
-pub const FORMAT_LEVEL: u32 = 6;
+/// | 7 | sessions that record their proof |
+pub const FORMAT_LEVEL: u32 = 7;
 
 /// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -311,6 +314,8 @@ pub enum Record {
     ResolverHistory(Arc<ResolverHistoryV1>),
     /// Sorted.
     MovedAccounts(Arc<[MovedAccountV1]>),
+    /// Stored under [`Key::Session`]. Requires format level 7.
+    ProvenSession(Arc<ProvenSessionV1>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -355,6 +360,19 @@ impl IndexKey {
 }
 
 impl Record {
+    /// Returns a session or link in any of its stored forms, and its proof if that was recorded.
+    #[must_use]
+    pub fn into_session(self) -> Option<(UserSession, Option<SessionProofV1>)> {
+        if let Self::ProvenSession(proven) = self {
+            let ProvenSessionV1 { session, proof } = Arc::unwrap_or_clone(proven);
+            return Some((session, Some(proof)));
+        }
+        if let Self::OidcSession(session) = self {
+            return Some((UserSession::Oidc(session), None));
+        }
+        if let Self::Session(session) = self { Some((UserSession::SelfService(session), None)) } else { None }
+    }
+
     /// Returns the indexes the record belongs to while it is stored under `key`.
     #[must_use]
     #[expect(clippy::too_many_lines, reason = "lists every record type")]
@@ -410,6 +428,9 @@ impl Record {
             (Self::ApiKey(_), _) => vec![IndexKey::ApiKeys],
             (Self::Session(session), _) => vec![IndexKey::SessionsOfOwner(session.owner.clone())],
             (Self::OidcSession(session), _) => vec![IndexKey::SessionsOfOwner(session.base.owner.clone())],
+            (Self::ProvenSession(proven), _) => {
+                vec![IndexKey::SessionsOfOwner(proven.session.base().owner.clone())]
+            }
             (
                 Self::Usage(_)
                 | Self::Challenge(_)
@@ -482,6 +503,7 @@ impl Record {
             Self::SignedOut(signed_out) => Some(signed_out.expires_at),
             Self::Session(session) => Some(session.expires_at),
             Self::OidcSession(session) => Some(session.base.expires_at),
+            Self::ProvenSession(proven) => Some(proven.session.base().expires_at),
             Self::InvitationJob(job) => job.expires_at,
             Self::InvitationRecipients(chunk) => chunk.expires_at,
             Self::TokenTrust(trust) => trust.expires_at,

@@ -39,7 +39,10 @@ pub const fn code(refusal: &Refusal) -> i32 {
         Refusal::TokenTypeMismatch { .. } => 10,
         Refusal::Usage(_) => 77,
         Refusal::SeedAndGenkey => 344,
-        Refusal::NotAllowed(_) | Refusal::StepUpRequired | Refusal::QuotaExceeded(_) => 410,
+        Refusal::NotAllowed(_)
+        | Refusal::StepUpRequired
+        | Refusal::OtherFactorRequired(_)
+        | Refusal::QuotaExceeded(_) => 410,
         Refusal::TooManyTokens(_) => 411,
         Refusal::TooManyTokensOfType(_) => 412,
         Refusal::RealmFull(_) => 413,

@@ -85,6 +85,10 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         Finding::UnsignedRadius(client) => access::describe_unsigned_radius(language, client),
         Finding::UnlimitedPairing(tokens) => access::describe_unlimited_pairing(language, tokens),
         Finding::StaticTokens(tokens) => access::describe_static_tokens(language, tokens),
+        Finding::UnprovenPasskeys(tokens) => access::describe_unproven_passkeys(language, tokens),
+        Finding::PasskeysSelfEnrolled(name) => {
+            access::describe_self_enrolled_passkeys(language, name.as_str())
+        }
         Finding::LeaversHalted { planned, assigned } => leavers::describe_halt(language, *planned, *assigned),
         Finding::LeaversSkippedResolver(name) => leavers::describe_skipped_resolver(language, name.as_str()),
         Finding::UnreadableSetting { key, effective } => {

@@ -132,6 +132,8 @@ reasons! {
     FirstFactorRequired = "first_factor_required", "this login would skip the first factor of the application";
     /// OpenID Connect needs an ID that does not pass to the next holder of the login.
     UnstableUserId = "unstable_user_id", "the user has no permanent ID";
+    /// The passkey came from a link or an administrator, and does not replace the password yet.
+    PasskeyNeedsPassword = "passkey_needs_password", "the passkey has not been used with the password yet";
 }
 
 impl FailureReason {

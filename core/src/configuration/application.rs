@@ -57,6 +57,13 @@ impl Application {
             && matches!(self.record.methods.as_deref(), Some([TokenType::Push]))
     }
 
+    /// Returns true if only methods that resist phishing are allowed.
+    pub(crate) fn demands_passkeys(&self) -> bool {
+        let is_key = |method: &TokenType| matches!(method, TokenType::Fido2 | TokenType::U2f);
+        self.allows_method(TokenType::Fido2)
+            && self.record.methods.as_ref().is_some_and(|all| all.iter().all(is_key))
+    }
+
     #[must_use]
     pub fn allows_method(&self, method: TokenType) -> bool {
         self.record.kind.can_carry(method)

@@ -4,6 +4,7 @@
 //! as its session check, so that signing out on one node takes effect on all of them.
 
 pub mod account;
+mod authority;
 pub mod change_token;
 pub mod claim_token;
 pub mod enroll;
@@ -11,6 +12,7 @@ pub mod instructions;
 pub mod login_page;
 mod offer;
 pub mod pin_rule;
+pub(crate) mod proof;
 mod rights;
 pub mod session;
 pub mod sign_in;

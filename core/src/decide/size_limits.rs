@@ -136,6 +136,7 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::SinkCursor(_)
         | Record::SinkFraming(_)
         | Record::OidcSession(_)
+        | Record::ProvenSession(_)
         | Record::OidcSubject(_)
         | Record::ResolverHistory(_)
         | Record::MovedAccounts(_)

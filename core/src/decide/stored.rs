@@ -2,6 +2,7 @@
 
 pub(crate) mod message_quota;
 pub(crate) mod secrets;
+pub(crate) mod session_check;
 pub mod sessions;
 pub(crate) mod settings;
 pub(crate) mod tokens;

@@ -16,6 +16,7 @@ pub mod list_challenges;
 pub mod lost_device;
 pub mod losttoken;
 pub(crate) mod owner_notices;
+pub(crate) mod passkey_standing;
 pub(crate) mod pending;
 pub mod replace_by_link;
 pub mod resync;

@@ -32,6 +32,13 @@ pub enum TokenIssuer {
     Administrator,
 }
 
+impl TokenIssuer {
+    /// Returns true if the owner enrolled the token.
+    pub(crate) const fn is_owner(&self) -> bool {
+        matches!(self, Self::Password | Self::SecondFactor)
+    }
+}
+
 /// Whether a token proves its owner's identity outside its own realms. Variants are stored by position.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum TrustLevel {

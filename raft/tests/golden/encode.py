@@ -255,6 +255,16 @@ COMMANDS = {
 }
 LOG_ID = u(2) + u(1) + u(300)
 
+OIDC_SESSION = b"".join(
+    [
+        USER_SESSION,
+        option(u(200) + flag(True) + variant(1, option(None)) + bytes([5] * 16)),
+        many([AUTHORIZATION]),
+        many([text("ab12")]),
+        u(100),
+    ]
+)
+
 FILES = {
     "key": {
         "token": variant(0, text("HOTP1")),
@@ -405,13 +415,12 @@ FILES = {
         ),
         "sink_cursor": variant(42, u(900), option(u(300) + text("x"))),
         "sink_framing": variant(56, variant(1)),
-        "oidc_session": variant(
-            57,
-            USER_SESSION,
-            option(u(200) + flag(True) + variant(1, option(None)) + bytes([5] * 16)),
-            many([AUTHORIZATION]),
-            many([text("ab12")]),
-            u(100),
+        "oidc_session": variant(57, OIDC_SESSION),
+        "proven_session": variant(
+            62,
+            variant(0, USER_SESSION),
+            flag(True) + option(PIN_HASH),
+            option(option(text("T1")) + many([variant(1)]) + many([text("corp")]) + variant(2) + flag(True) + flag(False)),
         ),
         "oidc_subject": variant(58, bytes([5] * 16), bytes([6] * 8), u(300), variant(1), option(bytes([7] * 8)), u(1)),
         "signing_keys": variant(59, many([text("k") + variant(1) + octets(bytes([4, 5])) + SEALED + u(300)])),
@@ -526,6 +535,7 @@ FILES = {
     "signing_algorithm": {"RS256": variant(0), "ES256": variant(1)},
     "subject_holder": {"present": variant(0), "departed": variant(1), "moved": variant(2)},
     "proven_factor": {"token": variant(0, text("T1"), variant(1)), "upstream": variant(1, option(text("T1")))},
+    "user_session": {"self_service": variant(0, USER_SESSION), "oidc": variant(1, OIDC_SESSION)},
     "first_factor": {"password": variant(0), "pin": variant(1), "application": variant(2)},
     "bound_account": {"removed": variant(0), "directory_user": variant(1, text("1001"))},
     "challenge_attribute": CHALLENGE_ATTRIBUTES,

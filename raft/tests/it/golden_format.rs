@@ -13,6 +13,7 @@ mod invitations;
 mod leavers;
 mod level_5;
 mod oidc;
+mod proof;
 mod protection;
 mod sinks;
 mod trust;
@@ -462,7 +463,8 @@ fn records_match_golden_bytes() {
             ("sink", sinks::sink()),
             ("sink_cursor", sinks::cursor()),
             ("sink_framing", sinks::FRAMING),
-            ("oidc_session", oidc::session()),
+            ("oidc_session", Record::OidcSession(oidc::session())),
+            ("proven_session", proof::session()),
             ("oidc_subject", oidc::subject()),
             ("signing_keys", oidc::signing_keys()),
             ("resolver_history", trust::resolver_history()),

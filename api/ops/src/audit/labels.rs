@@ -83,6 +83,7 @@ pub const fn reason_label(language: Language, reason: FailureReason) -> &'static
         R::PushWrongButton => ("Wrong choice on the phone", "Falsche Auswahl am Handy"),
         R::PasskeyMalformed => ("Invalid passkey response", "Ungültige Passkey-Antwort"),
         R::PasskeyUnknown => ("Unknown passkey", "Passkey ist unbekannt"),
+        R::PasskeyNeedsPassword => ("Passkey needs the password once", "Passkey braucht einmal das Passwort"),
         R::PasskeyOwnerUnknown => ("Passkey owner not found", "Besitzer des Passkeys nicht gefunden"),
         R::RefillTokenUnknown => ("Unknown offline refill token", "Unbekanntes Offline-Refill-Token"),
         R::OfflineNotAllowed => ("Offline use is not allowed", "Offline-Nutzung ist nicht erlaubt"),

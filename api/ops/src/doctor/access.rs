@@ -239,6 +239,36 @@ pub(crate) fn describe_static_tokens(language: Language, tokens: &AffectedTokens
     token_finding(language, tokens, problem, fix)
 }
 
+pub(super) fn describe_unproven_passkeys(language: Language, tokens: &AffectedTokens) -> Description {
+    let problem = language.say(
+        "Passkeys from links or administrators sign in without a password, although nobody has shown it with them",
+        "Passkeys aus Links oder von Administratoren ersetzen das Passwort, obwohl es nie mit ihnen eingegeben wurde",
+    );
+    let fix = language.say(
+        "Have each owner sign in once with password and passkey. Remove the passkeys that they do not recognize.",
+        "Lassen Sie jeden Besitzer sich einmal mit Passwort und Passkey anmelden. Entfernen Sie Passkeys, die er nicht kennt.",
+    );
+    token_finding(language, tokens, problem, fix)
+}
+
+pub(super) fn describe_self_enrolled_passkeys(language: Language, application: &str) -> Description {
+    Description {
+        object: AffectedObject::Application,
+        names: names(&[application]),
+        message: say!(
+            language,
+            "Application {application} accepts only passkeys, but users can add their first one with a method that can be phished.",
+            "Die Anwendung {application} akzeptiert nur Passkeys, aber Benutzer können ihren ersten mit einer Methode hinzufügen, die nicht vor Phishing schützt."
+        ),
+        fix: say!(
+            language,
+            "After the rollout, remove enrollFIDO2 from the selfservice policies, and invite new users.",
+            "Entfernen Sie nach dem Rollout enrollFIDO2 aus den selfservice-Richtlinien und laden Sie neue Benutzer ein."
+        ),
+        command: None,
+    }
+}
+
 fn token_finding(language: Language, tokens: &AffectedTokens, problem: &str, fix: &str) -> Description {
     let (serials, count) = (names(&tokens.serials), tokens.count);
     let (named, more) = (serials.join(", "), count.saturating_sub(serials.len()));

@@ -70,7 +70,10 @@ impl DoctorCache {
         last.finished = Some((Instant::now(), revision));
         // Remove the serials, because the cache is shared with administrators who may not list tokens.
         for finding in &mut last.findings {
-            if let Finding::UnlimitedPairing(tokens) | Finding::StaticTokens(tokens) = finding {
+            if let Finding::UnlimitedPairing(tokens)
+            | Finding::StaticTokens(tokens)
+            | Finding::UnprovenPasskeys(tokens) = finding
+            {
                 tokens.serials.clear();
             }
         }

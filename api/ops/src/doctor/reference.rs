@@ -187,6 +187,11 @@ fn tokens() -> Vec<Example> {
     vec![
         (Finding::UnlimitedPairing(affected()), serials),
         (Finding::StaticTokens(affected()), serials),
+        (Finding::UnprovenPasskeys(affected()), serials),
+        (
+            Finding::PasskeysSelfEnrolled("wiki".into()),
+            "Once a user has a passkey, adding or removing one takes a passkey.",
+        ),
         (Finding::LeaversHalted { planned: 400, assigned: 1000 }, ""),
         (Finding::LeaversSkippedResolver("staff".into()), ""),
         (Finding::InitResetsCounter, ""),

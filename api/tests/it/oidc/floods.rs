@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::time::Instant;
 
-use tessera_core::record::Record;
+use tessera_core::record::{Record, UserSession};
 
 use super::browser::{ANSWER_FIELD, Browser, PASSWORD_FIELD};
 use super::client::Tokens;
@@ -87,8 +87,10 @@ async fn a_session_does_not_grow_without_bound(site: &Site<'_>) {
     for _ in 0..60 {
         browser.open(&shop.url("prompt=none")).await.code();
     }
-    let count =
-        |record| if let Record::OidcSession(session) = record { session.authorizations.len() } else { 0 };
+    let count = |record: Record| match record.into_session() {
+        Some((UserSession::Oidc(session), _)) => session.authorizations.len(),
+        _ => 0,
+    };
     assert!(records(site.node()).await.into_values().map(count).sum::<usize>() <= 32);
     assert!(tokens.are_valid(site.node()).await, "one application displaces another's access token");
 }

@@ -7,7 +7,7 @@ use futures::future::LocalBoxFuture;
 use ring::hmac;
 use serde_json::Value;
 use sqlx::{Connection as _, SqliteConnection};
-use tessera_core::record::Record;
+use tessera_core::record::{Record, UserSession};
 
 use super::browser::{Browser, encode};
 use super::client::{Client, Tokens};
@@ -127,7 +127,8 @@ impl<'a> Site<'a> {
     pub(crate) async fn age_sessions(&self, seconds: u64) {
         let mut all = records(self.node()).await;
         for record in all.values_mut() {
-            let Record::OidcSession(session) = record else { continue };
+            let Record::ProvenSession(proven) = record else { continue };
+            let UserSession::Oidc(session) = &mut Arc::make_mut(proven).session else { continue };
             let session = Arc::make_mut(session);
             let mut times = vec![&mut session.created_at, &mut Arc::make_mut(&mut session.base).expires_at];
             times.extend(session.proof.as_mut().map(|proof| &mut proof.at));

@@ -30,6 +30,7 @@ pub(crate) fn refusal_page(
         Refusal::StepUpRequired => {
             return page_request.redirect_via("confirm").outcome(ReplyOutcome::Refused);
         }
+        Refusal::OtherFactorRequired(_) => (ErrorKind::OtherFactor, StatusCode::FORBIDDEN),
         Refusal::NotAllowed(_) if page_request.area == Area::Portal => {
             (ErrorKind::NotOffered, StatusCode::FORBIDDEN)
         }
@@ -114,7 +115,9 @@ fn page(
     // Anyone can reach these pages, and the detail may name internal servers.
     let (kind, detail) = if is_oidc { (ErrorKind::Interrupted, "") } else { (kind, detail) };
     // Do not link back to a rejected GET request, because following the link would fail again.
-    let back = if page_request.is_post
+    let back = if kind == ErrorKind::OtherFactor {
+        "/selfservice/confirm"
+    } else if page_request.is_post
         || matches!(kind, ErrorKind::Timeout | ErrorKind::Busy | ErrorKind::Interrupted)
     {
         page_request.safe_redirect_target(&page_request.address)

@@ -22,6 +22,8 @@ pub(crate) enum ErrorKind {
     Forbidden,
     /// No policy allows this self-service action.
     NotOffered,
+    /// The session's second factor is too weak for this change.
+    OtherFactor,
     NotFound,
     /// The cluster timed out. The change may or may not have been applied.
     Timeout,
@@ -62,6 +64,8 @@ impl ErrorPage<'_> {
             language.say("Check status", "Status prüfen")
         } else if matches!(self.kind, ErrorKind::Interrupted | ErrorKind::Busy) {
             language.say("Try again", "Erneut versuchen")
+        } else if self.kind == ErrorKind::OtherFactor {
+            language.say("Use another method", "Andere Methode verwenden")
         } else {
             language.say("Back", "Zurück")
         }
@@ -78,6 +82,13 @@ impl ErrorPage<'_> {
                 ),
             ),
             ErrorKind::NotOffered => (language.say("This is not available in self-service", "Das können Sie nicht selbst tun"), language.say("Contact your help desk.", "Ihr Helpdesk hilft weiter.")),
+            ErrorKind::OtherFactor => (
+                language.say("This change needs another sign-in method", "Diese Änderung erfordert eine andere Anmeldemethode"),
+                language.say(
+                    "The one that you used does not give access to everything that it affects. If you have no other, contact your help desk.",
+                    "Die verwendete Methode gilt nicht überall, wo sich die Änderung auswirkt. Haben Sie keine andere, hilft Ihr Helpdesk weiter.",
+                ),
+            ),
             ErrorKind::Interrupted => (
                 language.say("This step could not be completed", "Dieser Schritt ist fehlgeschlagen"),
                 language.say(

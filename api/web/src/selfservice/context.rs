@@ -135,7 +135,13 @@ pub(super) fn require_allowed(is_allowed: bool) -> Result<(), Failure> {
 /// Converts a failure into a form error, or passes it on to the error page.
 pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
     let Failure::Refused { refusal, .. } = &failure else { return Err(failure) };
-    if matches!(refusal, Refusal::NoSession | Refusal::StepUpRequired | Refusal::NotAllowed(_)) {
+    if matches!(
+        refusal,
+        Refusal::NoSession
+            | Refusal::StepUpRequired
+            | Refusal::OtherFactorRequired(_)
+            | Refusal::NotAllowed(_)
+    ) {
         Err(failure)
     } else if matches!(refusal, Refusal::InvalidPin(_)) {
         Ok(FormError::InvalidPin)

@@ -185,6 +185,7 @@ pub(crate) enum FormError {
     WrongCode,
     ResyncFailed,
     Passkey,
+    PasswordNeeded,
     Pending,
     /// The request was declined or has expired.
     ChallengeClosed,
@@ -254,6 +255,10 @@ pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Marku
         FormError::Passkey => (
             "That passkey was not accepted. Try again or use another method.",
             "Der Passkey wurde nicht akzeptiert. Versuchen Sie es erneut oder mit einer anderen Methode.",
+        ),
+        FormError::PasswordNeeded => (
+            "The first time, enter your username and password, then use your passkey. After that, the passkey is enough.",
+            "Geben Sie beim ersten Mal Benutzername und Passwort ein und verwenden Sie dann Ihren Passkey. Danach genügt der Passkey.",
         ),
         FormError::Pending => ("Your phone has not responded yet.", "Ihr Handy hat noch nicht geantwortet."),
         FormError::ChallengeClosed => (

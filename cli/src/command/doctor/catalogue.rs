@@ -15,6 +15,8 @@ pub(super) enum Release {
     Level4,
     #[value(name = "0.2.0-level5")]
     Level5,
+    #[value(name = "0.3.0")]
+    Level6,
 }
 
 impl Release {
@@ -24,6 +26,7 @@ impl Release {
             0..=3 => Some(Self::Level1),
             4 => Some(Self::Level4),
             5 => Some(Self::Level5),
+            6 => Some(Self::Level6),
             _ => None,
         }
     }
@@ -42,6 +45,7 @@ impl Release {
             Self::Level1 => include_str!("steps/0.1.0.toml"),
             Self::Level4 => include_str!("steps/0.2.0-level4.toml"),
             Self::Level5 => include_str!("steps/0.2.0-level5.toml"),
+            Self::Level6 => include_str!("steps/0.3.0.toml"),
         };
         Ok(toml::from_str::<File>(text).context("failed to parse the built-in upgrade steps")?.step)
     }

@@ -8,7 +8,7 @@ use crate::decision::Stop;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::policy::condition::Specificity;
 use crate::policy::query::{Lookup, Match};
-use crate::record::{Key, Record, TokenIssuer};
+use crate::record::{Key, Record};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::settings::Settings;
 use crate::settings::security::ADMIN_TOKEN_REQUIRED;
@@ -38,8 +38,7 @@ pub(crate) fn is_exemption(found: &Match<'_>) -> bool {
 /// Returns true for a token that does not count in this mode. A stolen password may have enrolled it, or the token that
 /// confirmed its enrollment.
 pub(crate) fn is_self_enrolled(cx: &Context<'_>, serial: &Serial) -> bool {
-    let Some(trust) = cx.view.stored_trust(serial) else { return false };
-    matches!(trust.issuer, TokenIssuer::Password | TokenIssuer::SecondFactor)
+    cx.view.stored_trust(serial).is_some_and(|trust| trust.issuer.is_owner())
 }
 
 /// Returns the value that the current request gives the setting, or `None` if it does not write it.

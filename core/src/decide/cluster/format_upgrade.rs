@@ -119,7 +119,7 @@ mod tests {
     fn a_review_counts_only_after_the_rise_and_is_not_exported() {
         let review =
             |level: u32| SetConfig::Bulk([(REVIEWED_LEVEL_KEY.to_owned(), level.to_string())].into());
-        for level in [1, 4, 5] {
+        for level in [1, 4, 5, 6] {
             let mut state = TestState::new();
             state.run(&Bootstrap { level: Some(level), ..Bootstrap::default() }).unwrap();
             assert!(state.run(&review(FORMAT_LEVEL)).is_err());
@@ -142,9 +142,15 @@ mod tests {
         state.run(&RaiseFormatLevel { level: FORMAT_LEVEL }).unwrap();
         state.run(&RaiseFormatLevel { level: FORMAT_LEVEL + 1 }).unwrap();
         state.run(&Restore { origin: String::new(), otps_to_skip: None }).unwrap();
-        for (reviewed, expected) in
-            [("0", Some(4)), ("4", Some(4)), ("done", Some(4)), ("5", Some(5)), ("60", Some(4)), ("6", None)]
-        {
+        for (reviewed, expected) in [
+            ("0", Some(4)),
+            ("4", Some(4)),
+            ("done", Some(4)),
+            ("5", Some(5)),
+            ("60", Some(4)),
+            ("6", Some(6)),
+            ("7", None),
+        ] {
             state.set(REVIEWED_LEVEL_KEY, reviewed);
             assert_eq!(unreviewed(&state), expected, "{reviewed}");
         }

@@ -18,6 +18,7 @@ use crate::context::assumption::TokenlessRule;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::password::{self, PasswordResult, has_encoding_errors};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
+use crate::decide::tokens::passkey_standing;
 use crate::decide::tokens::trust::required::record_upstream_factor;
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
@@ -29,7 +30,6 @@ use crate::policy::catalogue::authentication::{
 use crate::record::EntryPoint;
 use crate::record::token_info::LOST;
 use crate::secret::SecretText;
-use crate::token::fido2;
 
 /// Returns true if the policy forwards this user's logins regardless of local tokens.
 pub(crate) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
@@ -131,8 +131,7 @@ pub(super) fn query_servers(
 /// Stands in for OpenID Connect's first step in a dry run. That step is local, even if the code is forwarded.
 fn fails_assumed_first_step(cx: &mut Context<'_>, user: &KnownUser, pass: &SecretText) -> Result<bool, Stop> {
     let Some(held) = cx.assumption().map(|assumption| assumption.token.clone()) else { return Ok(false) };
-    let token = held.and_then(|serial| cx.view.token(&serial));
-    let has_passkey = token.is_some_and(|token| token.active && fido2::works_alone(&token));
+    let has_passkey = held.map_or(Ok(false), |serial| passkey_standing::works_alone(cx, user, &serial))?;
     Ok(!has_passkey && !password::verify(cx, user, pass.expose())?.is_correct())
 }
 

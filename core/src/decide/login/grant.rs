@@ -209,9 +209,7 @@ pub(crate) fn upstream_objection(
 ///
 /// The request may come from the application's server, so rules that depend on the address do not apply.
 pub(crate) fn still_holds(cx: &mut Context<'_>, user: &KnownUser, evidence: &Evidence) -> Result<bool, Stop> {
-    if !application::admits_client(cx)
-        || !account_status::account_status_allows(cx, user)?
-        || !application::admits_user(cx, &UserResolution::Known(user.clone()))?
+    if !application::admits_client(cx) || !application::admits_user(cx, &UserResolution::Known(user.clone()))?
     {
         return Ok(false);
     }

@@ -16,10 +16,11 @@ use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
+use crate::decide::tokens::passkey_standing;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::{FIDO2_ORIGINS, FIDO2_RP_ID};
-use crate::policy::value::{ActionValue, words};
+use crate::policy::value::{ActionValue, OtpPinMode, words};
 use crate::record::{ChallengeV1, EntryPoint, IndexKey, Key, Record, RevocationV1, TokenType};
 use crate::secret::{SealError, SecretText, constant_time_eq};
 use crate::text::base64url;
@@ -213,12 +214,12 @@ impl CheckPasskey {
         Ok((PasskeyVerdict { user: verdict.accepted().then_some(passkey_user), verdict }, Some(user)))
     }
 
-    /// Verifies the assertion and returns the passkey's owner.
+    /// Verifies the assertion and returns the passkey's owner and serial.
     pub(crate) fn owner(
         &self,
         cx: &mut Context<'_>,
         entry: EntryPoint,
-    ) -> Result<Option<(KnownUser, Grant)>, Stop> {
+    ) -> Result<Option<(KnownUser, Serial, Grant)>, Stop> {
         let Some(ticket) = self.validate_ticket(cx, self.transaction_id.as_deref().unwrap_or_default())?
         else {
             return Ok(None);
@@ -226,7 +227,7 @@ impl CheckPasskey {
         let Some((user, serial)) = self.find_owner(cx, entry)? else { return Ok(None) };
         user.record_in(&mut cx.audit);
         cx.record_login_token(&serial);
-        Ok(self.log_in_owner(cx, entry, &ticket, &user, &serial)?.grant().map(|grant| (user, grant)))
+        Ok(self.log_in_owner(cx, entry, &ticket, &user, &serial)?.grant().map(|grant| (user, serial, grant)))
     }
 
     fn log_in_owner(
@@ -250,9 +251,9 @@ impl CheckPasskey {
         serial: &Serial,
     ) -> Result<Verdict, Stop> {
         // On our own pages, the passkey's user verification stands in for the application's password.
-        let replaces_password = entry == EntryPoint::Oidc;
+        let is_own_page = entry == EntryPoint::Oidc;
         let Some(token) =
-            cx.view.token(serial).filter(|_| replaces_password || application::may_skip_first_factor(cx))
+            cx.view.token(serial).filter(|_| is_own_page || application::may_skip_first_factor(cx))
         else {
             return Ok(Verdict::default());
         };
@@ -278,14 +279,29 @@ impl CheckPasskey {
                 found_by_transaction_id: true,
                 issued_at: ticket.issued_at,
             }),
-            is_second_step: replaces_password,
+            is_second_step: is_own_page,
             ..LoginInput::new(AuthContext::direct(cx, entry, Some(user)), &self.answer)
         };
-        let verdict = check_tokens(cx, login, std::slice::from_ref(serial))?;
-        if verdict.is_verified() {
-            mark_used(cx, ticket, serial);
+        let serials = std::slice::from_ref(serial);
+        // Where a token's PIN is all that a login needs, its issuer can log in anyway.
+        let stands_for_password = !entry.rules().is_relayed
+            || cx.login.application().is_some()
+            || login.pin_mode(cx, serials)? == OtpPinMode::Password;
+        let lacks_password = stands_for_password && !passkey_standing::replaces_password(cx, user, serial)?;
+        let verdict = check_tokens(cx, login, serials)?;
+        if !verdict.is_verified() {
+            return Ok(verdict);
         }
-        Ok(verdict)
+        mark_used(cx, ticket, serial);
+        if !lacks_password {
+            return Ok(verdict);
+        }
+        // This use must not count as the earlier sign-in that gives an older passkey its standing.
+        passkey_standing::record(cx, serial, false);
+        (cx.audit.success, cx.audit.action_detail, cx.verified_subject) = (false, "".into(), None);
+        cx.record_failure_reason(FailureReason::PasskeyNeedsPassword);
+        cx.login.is_turned_away = true;
+        Ok(Verdict::default())
     }
 
     /// Returns the ticket if it is authentic, unexpired and unused.

@@ -41,7 +41,7 @@ pub(crate) fn purge(cx: &mut Context<'_>, user: Option<&KnownUser>, used: &Token
 }
 
 /// Returns true if the token's scope is valid and marks it as a rollout token.
-fn is_rollout_token(token: &TokenV1) -> bool {
+pub(crate) fn is_rollout_token(token: &TokenV1) -> bool {
     let paths = match token.info.get("scope") {
         Some(InfoValue::Json(json) | InfoValue::Text(json)) if !json.is_empty() => scope_paths(json),
         _ => return false,

@@ -5,6 +5,7 @@ use zeroize::Zeroizing;
 
 use super::source::{SourcePin, SourceToken};
 use crate::algo::foreign_hash::ForeignHash;
+use crate::decide::tokens::passkey_standing::PASSWORD_SHOWN_KEY;
 use crate::record::{CREDENTIAL_ID, Fingerprint, InfoValue, MigratedTokenV1, Pin, TokenV1};
 use crate::secret::{KeyId, Keyring, Purpose, SealError, Sealed, constant_time_eq, hmac_sha256};
 use crate::token::{SHARED_SECRET, pw};
@@ -161,7 +162,10 @@ impl FieldReader<'_> {
             Field::Digits => encode(&token.digits),
             Field::Limits => encode(&[token.count_window, token.sync_window, token.fail_count_max]),
             Field::Info => {
-                let entries = token.info.iter().filter(|(key, _)| ***key != *SHARED_SECRET);
+                let entries = token
+                    .info
+                    .iter()
+                    .filter(|(key, _)| ![SHARED_SECRET, PASSWORD_SHOWN_KEY].contains(&&***key));
                 encode(&entries.map(|(key, value)| (key, info_text(value))).collect::<Vec<_>>())
             }
         })

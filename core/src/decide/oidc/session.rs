@@ -12,9 +12,9 @@ use crate::context::Context;
 use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::grant::{self, Evidence};
-use crate::decide::stored::sessions::find_user;
+use crate::decide::stored::{session_check, sessions};
 use crate::decision::{Refusal, Stop};
-use crate::record::{AuthorizationV1, Key, OidcSessionV1, ProofV1, ProvenFactor, Record};
+use crate::record::{AuthorizationV1, Key, OidcSessionV1, ProofV1, ProvenFactor, UserSession};
 use crate::secret::SecretText;
 use crate::text::base64url;
 
@@ -30,8 +30,8 @@ pub(super) fn hash(text: &str) -> [u8; 32] {
 
 /// Returns an unexpired session, whose sign-in may be incomplete.
 pub(super) fn load(cx: &mut Context<'_>, id: &Arc<str>) -> Option<Arc<OidcSessionV1>> {
-    let Some(Record::OidcSession(record)) = cx.view.get(&Key::Session(id.clone())) else { return None };
-    (cx.facts.now < record.base.expires_at).then_some(record)
+    let (UserSession::Oidc(record), _) = sessions::get(cx, &Key::Session(id.clone()))? else { return None };
+    Some(record)
 }
 
 /// Ends a session and the earlier ones of its browser.
@@ -91,7 +91,8 @@ impl OidcSession {
         application: &Arc<Application>,
     ) -> Result<Option<KnownUser>, Stop> {
         cx.login.client = Some(LoginClient::Application(application.clone()));
-        let Some(user) = find_user(cx, &self.record.base)? else { return Ok(None) };
+        let key = Key::Session(self.id.clone());
+        let Some(user) = session_check::check(cx, &key, &self.record.base)? else { return Ok(None) };
         if subject::current(cx, &user) != Some(self.proof.subject) {
             return Ok(None);
         }
@@ -118,6 +119,8 @@ impl OidcSession {
         {
             all.remove(index);
         }
-        cx.view.put(Key::Session(self.id), Record::OidcSession(Arc::new(self.record)));
+        let key = Key::Session(self.id);
+        let proof = sessions::proof(cx, &key);
+        sessions::put(cx, key, UserSession::Oidc(Arc::new(self.record)), proof);
     }
 }

@@ -15,11 +15,15 @@ use crate::decide::directory::user::KnownUser;
 use crate::decide::login::grant::{Evidence, Grant};
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::selfservice::account::{Account, ShowAccount};
+use crate::decide::selfservice::proof::{of_passkey, of_password};
 use crate::decide::selfservice::session::{SelfServiceAction, Session, SessionCredential};
 use crate::decide::selfservice::sign_in::{Credentials, SignInFailure};
 use crate::decide::stored::sessions::{self, IssuedSession, SessionKind};
 use crate::decision::{Refusal, Stop};
-use crate::record::{EntryPoint, Key, OidcSessionV1, ProofV1, ProvenFactor, Record, SessionStage, SessionV1};
+use crate::record::{
+    EntryPoint, Key, OidcSessionV1, ProofV1, ProvenFactor, SessionProofV1, SessionStage, SessionV1,
+    UserSession,
+};
 use crate::user::TransactionId;
 
 /// How long the second factor may follow the password.
@@ -51,15 +55,18 @@ impl Request for OidcSignIn {
         match &self.1 {
             Credentials::Password(fields) | Credentials::SingleStep(fields) => {
                 if let Some(user) = fields.check_at_application(cx)? {
-                    return Ok(Ok(Progress { session: Some(start(cx, &self.0, &user, None)), exit: None }));
+                    let shown = of_password(cx, &user, None)?;
+                    let session = Some(start(cx, &self.0, &user, None, shown));
+                    return Ok(Ok(Progress { session, exit: None }));
                 }
             }
             Credentials::Passkey(passkey) => {
                 let (result, user) = passkey.log_in(cx, EntryPoint::Oidc)?;
                 if let (Some(grant), Some(used), Some(user)) = (result.verdict.grant(), result.user, user) {
+                    let shown = of_passkey(cx, &user, &used.serial)?;
                     let proof =
                         ProofV1 { has_password: false, ..proof(cx, &user, Evidence::Token(used.serial))? };
-                    return complete(cx, &request, &user, proof, grant).map(Ok);
+                    return complete(cx, &request, &user, (proof, shown), grant).map(Ok);
                 }
                 // A passkey that the application excludes is no guess at a name or password.
                 cx.login.failure.take_if(|reason| {
@@ -119,7 +126,7 @@ impl<E: SelfServiceAction> Request for InSignIn<E> {
             return Ok((reply, Progress::default()));
         };
         let proof = proof(cx, &session.user, evidence)?;
-        Ok((reply, complete(cx, &request, &session.user, proof, grant)?))
+        Ok((reply, complete(cx, &request, &session.user, (proof, session.proof), grant)?))
     }
 }
 
@@ -152,10 +159,10 @@ fn complete(
     cx: &mut Context<'_>,
     request: &ValidRequest<'_>,
     user: &KnownUser,
-    proof: ProofV1,
+    (proof, shown): (ProofV1, SessionProofV1),
     grant: Grant,
 ) -> Result<Progress, Stop> {
-    let issued = start(cx, request.browser, user, Some(proof));
+    let issued = start(cx, request.browser, user, Some(proof), shown);
     let session = OidcSession::open(cx, SessionKind::Oidc.id(&issued.secret)).ok_or(Refusal::NoSession)?;
     let exit = if request.browser.hint_matches(&session.proof) == Some(false) {
         let description = "id_token_hint names another user";
@@ -174,6 +181,7 @@ fn start(
     browser: &BrowserRequest,
     user: &KnownUser,
     proof: Option<ProofV1>,
+    shown: SessionProofV1,
 ) -> IssuedSession {
     let earlier = take_over(cx, browser, user).unwrap_or_default();
     let (stage, seconds) = match proof {
@@ -198,7 +206,7 @@ fn start(
         earlier,
         created_at: cx.facts.now,
     };
-    cx.view.put(key, Record::OidcSession(Arc::new(record)));
+    sessions::put(cx, key, UserSession::Oidc(Arc::new(record)), Some(shown));
     issued
 }
 

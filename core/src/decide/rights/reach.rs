@@ -24,10 +24,17 @@ impl Reach {
 
     /// Returns where a token works while it is enabled.
     pub(crate) fn of(token: &TokenV1) -> Self {
-        if token.realms.is_empty() {
-            Self::AllRealms
-        } else {
-            Self::Realms(token.realms.iter().cloned().collect())
+        Self::of_realms(&token.realms)
+    }
+
+    pub(crate) fn of_realms(realms: &[RealmName]) -> Self {
+        if realms.is_empty() { Self::AllRealms } else { Self::Realms(realms.iter().cloned().collect()) }
+    }
+
+    pub(crate) fn includes(&self, other: &Self) -> bool {
+        match other {
+            Self::AllRealms => *self == Self::AllRealms,
+            Self::Realms(realms) => realms.iter().all(|realm| self.contains(realm)),
         }
     }
 

@@ -115,7 +115,7 @@ fn is_same_device(before: &TokenV1, after: &TokenV1) -> bool {
         && *before == TokenV1 { description, pin, realms, active, info, ..after.clone() }
 }
 
-fn forwarded_reach(cx: &mut Context<'_>, forwards: &ForwardTokens, target: &Serial) -> Reach {
+pub(crate) fn forwarded_reach(cx: &mut Context<'_>, forwards: &ForwardTokens, target: &Serial) -> Reach {
     forwards.to(cx, target).iter().map(|(_, token)| Reach::of(token)).fold(Reach::NOWHERE, Reach::union)
 }
 

@@ -95,14 +95,9 @@ impl SelfServiceAction for ChangeToken {
         };
         if needs_factor {
             session.require_recent_mfa(cx)?;
-            tokens.iter().try_for_each(|(serial, _)| session.require_within_reach(cx, serial))?;
         }
         if matches!(self.change, Change::Delete | Change::Unassign(_)) {
             cx.intent = TokenIntent::Removal;
-            // Removing the token that verified this session must not bring the others within its reach.
-            if !session.tokens_beyond_reach(cx)?.is_empty() {
-                session.record.confirmed_at = None;
-            }
         }
         let mut changed = Vec::new();
         for (serial, token) in tokens {

@@ -6,6 +6,7 @@ use super::rights;
 use crate::context::{Context, TokenIntent};
 use crate::decide::directory::user::{KnownUser, non_empty};
 use crate::decide::login::autoenroll::may_complete_enrollment;
+use crate::decide::login::grant::Evidence;
 use crate::decide::login::validate::UsedToken;
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::rights::device_routes::ForwardTokens;
@@ -87,7 +88,7 @@ impl SelfServiceAction for EnrollmentStep {
                     &serial,
                     required(attestation.as_deref(), "attestationResponse")?,
                 )?;
-                session.confirm(cx);
+                session.confirm(cx, &Evidence::Token(serial.clone()));
                 EnrolledToken { serial, seed_text: None, otpauth_url: None, detail: Vec::new() }
             }
             Self::ActivateOcra { serial, code } => {
@@ -205,7 +206,6 @@ fn begin(
     };
     // Check the limits as if the old token had already been deleted.
     if let Some((serial, _)) = &old {
-        session.require_within_reach(cx, serial)?;
         cx.intent = TokenIntent::Replacement(serial.clone());
         cx.view.delete(Key::Token(serial.clone()));
     }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use crate::audit::account::account_of;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::forward_server::is_forwarded;
@@ -13,16 +12,17 @@ use crate::decide::login::grant::{Evidence, Grant, sign_in_objection};
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership, has_factor_in_realm};
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::rights::allows;
-use crate::decide::stored::sessions;
+use crate::decide::selfservice::{authority, proof};
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
+use crate::decide::stored::{session_check, sessions};
 use crate::decide::tokens::pending::{EnrollmentOrigin, is_first_factor_only, is_pending};
-use crate::decide::tokens::trust::{Factors, is_factor};
 use crate::decision::{LoginSubject, Refusal, Stop, required};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
-use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
+use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_LOGIN, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::value::IntOrDuration;
-use crate::record::{Key, SessionStage, SessionV1, TokenType, TokenV1, TrustLevel};
+use crate::record::{Key, SessionProofV1, SessionStage, SessionV1, ShownFactorV1, TokenType, TokenV1};
 use crate::secret::SecretText;
+use crate::time::UnixMillis;
 use crate::user::{Serial, TransactionId};
 
 /// Default grace period: a user who verified a second factor this recently is not asked for it again.
@@ -85,7 +85,14 @@ impl<E: SelfServiceAction> Request for InSession<E> {
         if !is_allowed || session.kind == SessionKind::Oidc {
             return Err(Refusal::NoSession.into());
         }
+        let proof = session.proof.clone();
+        let is_unused_link =
+            session.record.stage == SessionStage::Invited && !session.is_finished_invitation();
         let reply = action.run(cx, &mut session)?;
+        // A link can only set up the token that an administrator has prepared.
+        if !is_unused_link && !session.is_login {
+            session.check_writes(cx, proof)?;
+        }
         session.save(cx);
         Ok(reply)
     }
@@ -97,6 +104,9 @@ pub struct Session {
     pub(super) kind: SessionKind,
     /// The session record. It is saved after the self-service action if it has changed.
     pub(super) record: SessionV1,
+    pub(crate) proof: SessionProofV1,
+    /// Whether this request only checks an enrolled token. What that writes is no change by the user.
+    pub(super) is_login: bool,
     /// Set once this request has verified a second factor.
     pub(crate) granted: Option<(Grant, Evidence)>,
     key: Key,
@@ -108,17 +118,15 @@ impl Session {
         SessionCredential { kind, secret }: &SessionCredential,
     ) -> Result<Self, Stop> {
         let key = kind.key(secret);
-        let record = Arc::unwrap_or_clone(sessions::get_unexpired(cx, &key).ok_or(Refusal::NoSession)?);
+        let (stored, proof) = sessions::get(cx, &key).ok_or(Refusal::NoSession)?;
+        let record = SessionV1::clone(stored.base());
         // LinOTP's cookie is readable by scripts and appears in URLs, so it is bound to the client address. The
         // portal's cookie is not bound to an address, because it has neither weakness and a phone's IP address changes
         // often.
         if *kind == SessionKind::Userservice && *record.client != cx.facts.caller.client {
             return Err(Refusal::NoSession.into());
         }
-        let user = sessions::find_user(cx, &record)?.ok_or(Refusal::NoSession)?;
-        if !account_status::account_status_allows(cx, &user)? {
-            return Err(Refusal::NoSession.into());
-        }
+        let user = session_check::check(cx, &key, &record)?.ok_or(Refusal::NoSession)?;
         if record.stage == SessionStage::Invited
             && let Some(token) = record.enrolling_token.as_ref().and_then(|serial| cx.view.token(serial))
             && is_first_factor_only(&token)
@@ -128,13 +136,25 @@ impl Session {
         }
         cx.session = Some(key.clone());
         cx.subjects.insert(LoginSubject::User(user.owner.clone()));
-        Ok(Self { user, kind: *kind, record, granted: None, key })
+        // Without a recorded proof, a link or a passkey may have opened a session of the portal.
+        let has_password = record.stage != SessionStage::Invited
+            && (record.confirmed_at.is_none() || *kind == SessionKind::Userservice);
+        let proof = proof.unwrap_or_else(|| SessionProofV1 { has_password, ..SessionProofV1::default() });
+        Ok(Self { user, kind: *kind, record, proof, is_login: false, granted: None, key })
     }
 
     pub(crate) fn save(self, cx: &mut Context<'_>) {
-        if sessions::get_unexpired(cx, &self.key).is_some_and(|stored| *stored != self.record) {
-            sessions::update(cx, self.key, self.record);
-        }
+        let proof = self.proof_to_store();
+        sessions::update(cx, self.key, |record, stored| {
+            // Reading a session of an earlier version must not rewrite it.
+            if *record != self.record || stored.is_some() || self.proof.factor.is_some() {
+                (*record, *stored) = (self.record, proof);
+            }
+        });
+    }
+
+    fn proof_to_store(&self) -> Option<SessionProofV1> {
+        (self.proof != SessionProofV1::default()).then(|| self.proof.clone())
     }
 
     pub(super) fn end(&self, cx: &mut Context<'_>) {
@@ -163,7 +183,7 @@ impl Session {
     ) -> Result<IssuedSession, Refusal> {
         let seconds = cx.view.configuration().settings.selfservice_session_seconds();
         let record = SessionV1 { expires_at: cx.facts.now.plus_seconds(seconds), ..self.record.clone() };
-        sessions::issue(cx, kind, record)
+        sessions::issue(cx, kind, record, self.proof_to_store())
     }
 
     pub(super) fn policy_subject(&self) -> PolicyTarget<'_> {
@@ -240,7 +260,11 @@ impl Session {
     }
 
     /// Records that a second factor was verified. A session from an enrollment link then lasts only for its last page.
-    pub(super) fn confirm(&mut self, cx: &Context<'_>) {
+    pub(super) fn confirm(&mut self, cx: &mut Context<'_>, evidence: &Evidence) {
+        // A token that the session has just enrolled is no stronger than the one that it had shown before.
+        if self.is_login || self.proof.factor.is_none() {
+            self.proof.factor = proof::factor(cx, &self.user, evidence);
+        }
         (self.record.confirmed_at, self.record.pending_challenge) = (Some(cx.facts.now), None);
         if self.record.stage == SessionStage::Invited {
             self.record.expires_at = cx.facts.now.plus_seconds(STEP_UP_GRACE_SECONDS);
@@ -259,29 +283,61 @@ impl Session {
                 .any(|serial| cx.view.token(serial).is_some_and(|token| token.token_type == TokenType::Tan))
     }
 
-    /// Returns true if the user must verify a second factor before changing login methods.
-    pub(super) fn needs_step_up(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let seconds = match value(cx, &FRESH_FACTOR, self.policy_subject())? {
+    /// Returns when a second factor was last verified. A session that does not say which one has to ask again.
+    pub(super) fn confirmed_at(&self, cx: &Context<'_>) -> Option<UnixMillis> {
+        let is_known = self.proof.factor.is_some()
+            || self.record.stage == SessionStage::Invited
+            || !sessions::records_proofs(cx);
+        self.record.confirmed_at.filter(|_| is_known)
+    }
+
+    /// Returns for how long a second factor allows changes, or `None` if they need none.
+    fn fresh_seconds(&self, cx: &mut Context<'_>) -> Result<Option<u64>, Stop> {
+        Ok(match value(cx, &FRESH_FACTOR, self.policy_subject())? {
             None if self.kind == SessionKind::Userservice
                 && !cx.view.configuration().settings.userservice_needs_factor() =>
             {
-                return Ok(false);
+                None
             }
-            Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0)) => return Ok(false),
+            Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0)) => None,
             // An action without a value is parsed as 1.
-            None | Some(IntOrDuration::Int(1)) => STEP_UP_GRACE_SECONDS,
-            Some(IntOrDuration::Int(seconds)) => u64::try_from(seconds).unwrap_or(STEP_UP_GRACE_SECONDS),
-            Some(IntOrDuration::Seconds(seconds)) => seconds,
-        };
-        if self.record.confirmed_at.is_some_and(|at| cx.facts.now <= at.plus_seconds(seconds)) {
+            None | Some(IntOrDuration::Int(1)) => Some(STEP_UP_GRACE_SECONDS),
+            Some(IntOrDuration::Int(seconds)) => {
+                Some(u64::try_from(seconds).unwrap_or(STEP_UP_GRACE_SECONDS))
+            }
+            Some(IntOrDuration::Seconds(seconds)) => Some(seconds),
+        })
+    }
+
+    /// Returns true if the user must verify a second factor before changing login methods.
+    pub(super) fn needs_step_up(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
+        let Some(seconds) = self.fresh_seconds(cx)? else { return Ok(false) };
+        if self.confirmed_at(cx).is_some_and(|at| cx.facts.now <= at.plus_seconds(seconds)) {
             return Ok(false);
         }
         has_factor(cx, &self.user)
     }
 
+    /// Checks the request's token writes against the proof that the session had before.
+    fn check_writes(&self, cx: &mut Context<'_>, proof: SessionProofV1) -> Result<(), Stop> {
+        if !cx.view.written_keys().any(|key| matches!(key, Key::Token(_))) {
+            return Ok(());
+        }
+        let needs_factor =
+            self.fresh_seconds(cx)?.is_some() || allows(cx, PolicyTarget::default(), MFA_LOGIN.name)?;
+        // Whether a password alone may make this change was the action's question, with `require_recent_mfa`.
+        let is_unconfirmed =
+            sessions::get_unexpired(cx, &self.key).is_some_and(|stored| stored.confirmed_at.is_none());
+        if proof.has_password && (is_unconfirmed || !needs_factor) {
+            return Ok(());
+        }
+        let unknown = || ShownFactorV1 { realms: vec![self.user.realm.clone()], ..ShownFactorV1::default() };
+        authority::check_writes(cx, &self.user, &proof.factor.unwrap_or_else(unknown))
+    }
+
     /// Fails if the enrollment was started with only a password and the user has since gained a second factor.
     pub(super) fn authorize_completion(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<(), Stop> {
-        if self.record.confirmed_at.is_some() || EnrollmentOrigin::Administrator.is_origin_of(token) {
+        if self.confirmed_at(cx).is_some() || EnrollmentOrigin::Administrator.is_origin_of(token) {
             return Ok(());
         }
         if EnrollmentOrigin::Login.is_origin_of(token) {
@@ -294,38 +350,9 @@ impl Session {
         self.require_recent_mfa(cx)
     }
 
-    /// Returns the tokens that are also valid elsewhere, and that have more trust or realms than an untrusted token which
-    /// may have verified this session.
-    pub(super) fn tokens_beyond_reach(&self, cx: &mut Context<'_>) -> Result<Vec<Serial>, Stop> {
-        let mut tokens = self.tokens(cx)?;
-        tokens.retain(|(_, token)| is_factor(token));
-        let factors = Factors::new(cx, tokens.clone());
-        let is_weak = |serial: &Serial| factors.level(serial) == TrustLevel::OwnRealms;
-        let weak: Vec<_> =
-            tokens.iter().filter(|(serial, _)| is_weak(serial)).map(|(_, token)| token.clone()).collect();
-        tokens.retain(|(serial, token)| {
-            token.realms.len() != 1 && weak.iter().any(|weak| !is_weak(serial) || !has_realms_of(weak, token))
-        });
-        Ok(tokens.into_iter().map(|(serial, _)| serial).collect())
-    }
-
-    pub(super) fn require_within_reach(&self, cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
-        if self.tokens_beyond_reach(cx)?.contains(serial) {
-            let text = format!("The policy settings do not allow you to change token {serial} in this realm");
-            return Err(Refusal::NotAllowed(text).into());
-        }
-        Ok(())
-    }
-
     pub(super) fn require_recent_mfa(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         if self.needs_step_up(cx)? { Err(Refusal::StepUpRequired.into()) } else { Ok(()) }
     }
-}
-
-/// A token without a realm is valid in all of its owner's.
-fn has_realms_of(token: &TokenV1, other: &TokenV1) -> bool {
-    token.realms.is_empty()
-        || (!other.realms.is_empty() && other.realms.iter().all(|realm| token.realms.contains(realm)))
 }
 
 /// Selects the requested token and records it in the audit row.

@@ -8,6 +8,7 @@ use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, iden
 use crate::decide::directory::{account_status, outage};
 use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::authorize::{LoginUser, may_log_in};
+use crate::decide::login::forward_server::require_second_factor;
 use crate::decide::login::grant::{Evidence, Grant, admit};
 use crate::decide::login::passkey::CheckPasskey;
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
@@ -16,9 +17,9 @@ use crate::decide::login::without_pin;
 use crate::decide::password;
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
-use crate::decide::selfservice::offer;
 use crate::decide::selfservice::rights::allows;
 use crate::decide::selfservice::session::{is_verified_upstream, second_factors};
+use crate::decide::selfservice::{offer, proof};
 use crate::decide::stored::sessions;
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decision::Stop;
@@ -65,18 +66,21 @@ impl Request for SignIn {
             Credentials::SingleStep(fields) => fields.authenticate(cx, entry, true)?,
             Credentials::Passkey(passkey) => passkey
                 .owner(cx, entry)?
-                .filter(|(user, _)| is_regular_user(user))
-                .map(|(user, grant)| (user, AuthLevel::SecondFactor(grant))),
+                .filter(|(user, ..)| is_regular_user(user))
+                .map(|(user, serial, grant)| (user, AuthLevel::Passkey(grant, serial))),
         };
-        cx.audit.success =
-            matches!(outcome, Some((_, AuthLevel::PasswordOnly(_) | AuthLevel::SecondFactor(_))));
+        cx.audit.success = outcome.as_ref().is_some_and(|(_, level)| *level != AuthLevel::AwaitingFactor);
         let Some((user, level)) = outcome else { return Ok(None) };
-        let stage =
-            if level == AuthLevel::AwaitingFactor { SessionStage::Password } else { SessionStage::Complete };
+        let stage = if cx.audit.success { SessionStage::Complete } else { SessionStage::Password };
+        let proof = match &level {
+            AuthLevel::AwaitingFactor | AuthLevel::PasswordOnly(_) => proof::of_password(cx, &user, None)?,
+            AuthLevel::SecondFactor(_, evidence) => proof::of_password(cx, &user, Some(evidence))?,
+            AuthLevel::Passkey(_, serial) => proof::of_passkey(cx, &user, serial)?,
+        };
         let seconds = cx.view.configuration().settings.selfservice_session_seconds();
-        let confirmed_at = matches!(level, AuthLevel::SecondFactor(_)).then_some(cx.facts.now);
+        let confirmed_at = proof.factor.is_some().then_some(cx.facts.now);
         let session = SessionV1 { confirmed_at, ..sessions::new(cx, &user, stage, seconds) };
-        Ok(Some((sessions::issue(cx, self.kind, session)?, stage)))
+        Ok(Some((sessions::issue(cx, self.kind, session, Some(proof))?, stage)))
     }
 }
 
@@ -91,6 +95,8 @@ pub enum SignInFailure {
     Restricted(AccountRestriction),
     /// The password is correct, but the application excludes the user.
     NoAccess,
+    /// The passkey is correct, but does not replace the password yet.
+    PasswordNeeded,
     /// The resolver or the server that checks the OTP gave no answer.
     Unavailable,
 }
@@ -112,6 +118,7 @@ impl SignInFailure {
             if cx.verified_subject.is_some() { cx.login.is_outage() } else { outage::affects_sign_in(cx)? };
         Ok(match account_status::reported_restriction(cx) {
             Some(restriction) if restriction.implies_correct_password() => Self::Restricted(restriction),
+            _ if cx.login.failure == Some(FailureReason::PasskeyNeedsPassword) => Self::PasswordNeeded,
             _ if cx.login.is_turned_away => Self::NoAccess,
             _ if is_outage => Self::Unavailable,
             _ => Self::Undisclosed,
@@ -119,12 +126,13 @@ impl SignInFailure {
     }
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 enum AuthLevel {
     AwaitingFactor,
     /// The password is correct and no second factor is required.
     PasswordOnly(Grant),
-    SecondFactor(Grant),
+    SecondFactor(Grant, Evidence),
+    Passkey(Grant, Serial),
 }
 
 /// Returns false for administrators, who are excluded from self-service. Otherwise a policy for all realms could let
@@ -224,9 +232,12 @@ impl SignInFields {
             let has_own_pin = if is_upstream { single_step } else { ownership == TokenOwnership::ThisRealm };
             let password = if has_own_pin { "" } else { self.password.expose() };
             let pass = Some(SecretText::new(format!("{password}{}", self.otp.expose())));
-            Check { pass, source: entry.into(), ..Check::default() }.check(cx, &user)?
+            let verdict = Check { pass, source: entry.into(), ..Check::default() }.check(cx, &user)?;
+            require_second_factor(cx, &user, &self.otp, verdict)?
         };
-        Ok(verdict.conclude(cx, &admission)?.grant().map(|grant| (user, AuthLevel::SecondFactor(grant))))
+        let evidence = verdict.evidence().cloned();
+        let granted = verdict.conclude(cx, &admission)?.grant().zip(evidence);
+        Ok(granted.map(|(grant, evidence)| (user, AuthLevel::SecondFactor(grant, evidence))))
     }
 
     fn has_correct_password(&self, cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {

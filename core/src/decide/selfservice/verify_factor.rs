@@ -15,7 +15,7 @@ use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::forward_learn;
 use crate::decide::login::forward_server::{is_forwarded, require_second_factor, try_forward_without_token};
-use crate::decide::login::grant::admit;
+use crate::decide::login::grant::{Evidence, admit};
 use crate::decide::login::transaction::{ChallengeStatus, status};
 use crate::decide::login::validate::{Check, UsedToken, Verdict};
 use crate::decide::login::without_pin;
@@ -23,8 +23,9 @@ use crate::decide::selfservice::account::unusable_reason;
 use crate::decide::selfservice::pin_rule::set_first_pin;
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream, select_token};
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
-use crate::decide::tokens::pending;
+use crate::decide::tokens::revocation::is_enrolled;
 use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decide::tokens::{passkey_standing, pending};
 use crate::decide::usage::lockout::effective_fail_count;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::selfservice::VERIFY;
@@ -140,6 +141,7 @@ impl SelfServiceAction for VerifyFactor {
         };
         let transaction = transaction.as_deref();
         let tokens = self.tokens(cx, session, transaction)?;
+        session.is_login = tokens.iter().all(|(_, token)| is_enrolled(token));
         let types: Vec<TokenType> =
             tokens.iter().map(|(_, token)| without_pin::effective_token(cx, token).token_type).collect();
         let needs_challenge = is_userservice_login
@@ -168,8 +170,13 @@ impl SelfServiceAction for VerifyFactor {
             outcome.fail_count =
                 effective_fail_count(token.fail_count_max, &cx.view.usage(serial), cx.facts.now);
         }
-        if verdict.accepted() {
-            session.confirm(cx);
+        if let Some((_, evidence)) = session.granted.clone() {
+            session.confirm(cx, &evidence);
+            if let Evidence::Token(serial) = &evidence
+                && session.proof.has_password
+            {
+                passkey_standing::record(cx, serial, true);
+            }
             if session.record.stage == SessionStage::Password && session.kind != SessionKind::Oidc {
                 session.record.stage = SessionStage::Complete;
                 outcome.new_session = Some(session.reissue(cx)?);
@@ -334,10 +341,7 @@ impl VerifyFactor {
             if is_forwarded(cx, &session.user)? {
                 forward_learn::learn(cx, &session.user, &check, &verdict)?;
             }
-            if session.kind == SessionKind::Oidc {
-                return require_second_factor(cx, &session.user, submitted, verdict);
-            }
-            return Ok(verdict);
+            return require_second_factor(cx, &session.user, submitted, verdict);
         }
         let is_other_transaction = transaction.is_some()
             && transaction != session.record.pending_challenge.as_ref().map(TransactionId::as_str);

@@ -5,10 +5,12 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
-use crate::context::{Context, SESSIONS_FORMAT_LEVEL, format_level};
-use crate::decide::directory::user::{KnownUser, UserParams, identify_user};
-use crate::decision::{Refusal, Stop};
-use crate::record::{EntryPoint, IndexKey, Key, Record, SessionStage, SessionV1};
+use crate::context::{Context, PROOFS_LEVEL, SESSIONS_FORMAT_LEVEL, format_level};
+use crate::decide::directory::user::KnownUser;
+use crate::decision::Refusal;
+use crate::record::{
+    EntryPoint, IndexKey, Key, ProvenSessionV1, Record, SessionProofV1, SessionStage, SessionV1, UserSession,
+};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
@@ -88,15 +90,23 @@ pub(crate) fn require_session_support(cx: &mut Context<'_>) -> Result<(), Refusa
     Ok(())
 }
 
-/// Stores a session under a new secret.
+/// Returns false while older nodes, which cannot read proofs, are members.
+pub(crate) fn records_proofs(cx: &Context<'_>) -> bool {
+    // The level never falls, so it need not be a precondition.
+    let level = cx.view.untracked_state().record(&Key::FormatLevel).map(|slot| slot.record);
+    matches!(level, Some(Record::FormatLevel(PROOFS_LEVEL..)))
+}
+
+/// Stores a session under a new secret. A link has no proof until its token is set up.
 pub(crate) fn issue(
     cx: &mut Context<'_>,
     kind: SessionKind,
     session: SessionV1,
+    proof: Option<SessionProofV1>,
 ) -> Result<IssuedSession, Refusal> {
     require_session_support(cx)?;
     let issued = allocate(cx, kind, &session);
-    cx.view.put(kind.key(&issued.secret), Record::Session(Arc::new(session)));
+    put(cx, kind.key(&issued.secret), UserSession::SelfService(Arc::new(session)), proof);
     Ok(issued)
 }
 
@@ -105,11 +115,8 @@ pub(crate) fn allocate(cx: &mut Context<'_>, kind: SessionKind, session: &Sessio
     let mut others = Vec::new();
     for key in cx.view.index(&IndexKey::SessionsOfOwner(session.owner.clone())) {
         // The index guards the count. A precondition for each session would make up most of the transaction.
-        let (other, is_oidc) = match cx.view.peek(&key) {
-            Some(Record::Session(other)) => (other, false),
-            Some(Record::OidcSession(other)) => (other.base.clone(), true),
-            _ => continue,
-        };
+        let Some((other, _)) = cx.view.peek(&key).and_then(Record::into_session) else { continue };
+        let (is_oidc, other) = (matches!(other, UserSession::Oidc(_)), other.base());
         if other.stage == session.stage
             && is_oidc == (kind == SessionKind::Oidc)
             && cx.facts.now < other.expires_at
@@ -125,15 +132,31 @@ pub(crate) fn allocate(cx: &mut Context<'_>, kind: SessionKind, session: &Sessio
     IssuedSession { secret, expires_at: session.expires_at }
 }
 
-/// Replaces the part that all kinds of session have in common.
-pub(crate) fn update(cx: &mut Context<'_>, key: Key, session: SessionV1) {
-    let record = if let Some(Record::OidcSession(mut stored)) = cx.view.get(&key) {
-        Arc::make_mut(&mut stored).base = Arc::new(session);
-        Record::OidcSession(stored)
-    } else {
-        Record::Session(Arc::new(session))
+pub(crate) fn put(cx: &mut Context<'_>, key: Key, session: UserSession, proof: Option<SessionProofV1>) {
+    let record = match (session, proof.filter(|_| records_proofs(cx))) {
+        (session, Some(proof)) => Record::ProvenSession(Arc::new(ProvenSessionV1 { session, proof })),
+        (UserSession::SelfService(session), None) => Record::Session(session),
+        (UserSession::Oidc(session), None) => Record::OidcSession(session),
     };
     cx.view.put(key, record);
+}
+
+/// Changes the part that all kinds of session have in common, and the proof. Writes nothing if both stay the same.
+pub(crate) fn update(
+    cx: &mut Context<'_>,
+    key: Key,
+    change: impl FnOnce(&mut SessionV1, &mut Option<SessionProofV1>),
+) {
+    let Some(stored) = get(cx, &key) else { return };
+    let (mut session, mut proof) = stored.clone();
+    let base = match &mut session {
+        UserSession::SelfService(base) => base,
+        UserSession::Oidc(oidc) => &mut Arc::make_mut(oidc).base,
+    };
+    change(Arc::make_mut(base), &mut proof);
+    if (&session, &proof) != (&stored.0, &stored.1) {
+        put(cx, key, session, proof);
+    }
 }
 
 /// Ends the link to a token and the sessions opened from it, except the one that sent the request.
@@ -148,38 +171,26 @@ pub(crate) fn end_other_links(cx: &mut Context<'_>, owner: &Owner, serial: &Seri
     }
 }
 
+/// Returns an unexpired session, and its proof if that was recorded.
+pub(crate) fn get(cx: &mut Context<'_>, key: &Key) -> Option<(UserSession, Option<SessionProofV1>)> {
+    cx.view.get(key)?.into_session().filter(|(session, _)| cx.facts.now < session.base().expires_at)
+}
+
 pub(crate) fn get_unexpired(cx: &mut Context<'_>, key: &Key) -> Option<Arc<SessionV1>> {
-    let session = match cx.view.get(key) {
-        Some(Record::Session(session)) => session,
-        Some(Record::OidcSession(session)) => session.base.clone(),
-        _ => return None,
-    };
-    (cx.facts.now < session.expires_at).then_some(session)
+    get(cx, key).map(|(session, _)| session.base().clone())
+}
+
+pub(crate) fn proof(cx: &mut Context<'_>, key: &Key) -> Option<SessionProofV1> {
+    get(cx, key)?.1
+}
+
+/// Returns true if the session is known to have been opened with the password.
+pub(crate) fn has_password(cx: &mut Context<'_>, key: &Key) -> bool {
+    proof(cx, key).is_some_and(|proof| proof.has_password)
 }
 
 /// Returns a user's unexpired sessions and enrollment links.
 pub(crate) fn list_by_owner(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Key, Arc<SessionV1>)> {
     let keys = cx.view.index(&IndexKey::SessionsOfOwner(owner.clone()));
     keys.into_iter().filter_map(|key| get_unexpired(cx, &key).map(|session| (key, session))).collect()
-}
-
-/// Looks up a session's user again. Returns `None` if the login is gone or belongs to someone else.
-pub(crate) fn find_user(cx: &mut Context<'_>, record: &SessionV1) -> Result<Option<KnownUser>, Stop> {
-    let params =
-        UserParams { user: record.login.to_string(), realm: Some(record.realm.to_string()), res_conf: None };
-    let owns_session = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
-    let found = match identify_user(cx, &params)?.into_known_user() {
-        Ok(found) if found.as_ref().is_none_or(owns_session) => found,
-        // The login name alone can be ambiguous if the realm contains two Windows domains. The user specified the
-        // domain when signing in, so repeat the lookup in the session's resolver.
-        Ok(_) | Err(_) => {
-            let res_conf = Some(record.owner.resolver.resolver().to_string());
-            identify_user(cx, &UserParams { res_conf, ..params })?.into_known_user().ok().flatten()
-        }
-    };
-    let user = found.filter(owns_session);
-    if user.is_none() && cx.resolver_unavailable {
-        return Err(Refusal::Unavailable("the resolver is unavailable".to_owned()).into());
-    }
-    Ok(user)
 }

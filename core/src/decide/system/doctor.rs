@@ -31,6 +31,7 @@ pub use self::tokens::check_tokens;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
+use crate::policy::Scope;
 use crate::policy::catalogue::access::SystemRight;
 use crate::settings::masking::{Syntax, mask};
 use crate::settings::{find, has_path, needs_plaintext, stored_key};
@@ -73,6 +74,7 @@ impl Request for CheckConfiguration {
         findings.extend(administrators::check_role_holders(cx)?);
         findings.extend(policies::missing_defaults(&configuration));
         findings.extend(unsigned_radius_clients(&configuration));
+        findings.extend(self_enrolled_passkeys(&configuration));
         findings.extend(resolvers::unavailable(cx)?);
         findings.extend(resolvers::unstable_user_ids(&configuration));
         let unknown = configuration.unknown_resolvers().into_iter();
@@ -102,6 +104,15 @@ fn unreadable_settings(Configuration { settings, .. }: &Configuration) -> impl I
             effective: spec.effective(stored).map(|value| mask(&value, Syntax::Text)),
         })
     })
+}
+
+fn self_enrolled_passkeys(configuration: &Configuration) -> impl Iterator<Item = Finding> {
+    let is_allowed = policies::active_policies(&configuration.policies)
+        .any(|policy| policy.scope == Some(Scope::Selfservice) && policy.grants("enrollFIDO2"));
+    let applications = configuration.applications.values();
+    applications
+        .filter(move |application| is_allowed && application.record.enabled && application.demands_passkeys())
+        .map(|application| Finding::PasskeysSelfEnrolled(application.name.clone()))
 }
 
 /// Reports RADIUS clients that may send unsigned requests. TLS clients are exempt, since TLS authenticates packets.

@@ -49,6 +49,9 @@ pub(crate) fn revoke_changed_tokens(cx: &mut Context<'_>) -> Result<(), Stop> {
         }
         if before.active {
             revoked.add(serial, &before);
+        } else {
+            // The session that disabled the token has stayed open.
+            sessions::end_sessions_of_token(cx, &serial, &before);
         }
     }
     revoked.apply(cx)

@@ -162,10 +162,6 @@ impl Factors {
         self.tokens.get(serial).map(|(_, trust)| trust)
     }
 
-    pub(crate) fn level(&self, serial: &Serial) -> TrustLevel {
-        self.trust(serial).map_or(TrustLevel::Undecided, |trust| trust.level)
-    }
-
     /// Returns the tokens that count in realms where the person has none.
     pub(crate) fn trusted(&self) -> Vec<Serial> {
         let level = if self.home.is_empty() { TrustLevel::Reserve } else { TrustLevel::Primary };

@@ -136,6 +136,13 @@ actions! { DEFINITIONS in Authentication;
     /// Whether FIDO2 authenticators verify their user at login: required, preferred or discouraged.
     FIDO2_USER_VERIFICATION: WordList = "fido2_user_verification_requirement",
         OneOf(&["required", "preferred", "discouraged"]);
+    /// Lets a passkey sign in alone although it was never used with the password. For directories that check no passwords.
+    ///
+    /// # Details
+    ///
+    /// An invitation link is then the whole account, and the help desk can sign in as these users. See
+    /// [passkeys](tokens.md#without-a-password).
+    FIDO2_WITHOUT_PASSWORD: bool = "fido2_without_password";
     /// Among the matching policies that have a priority, the lowest number wins, however specific the others are.
     ///
     /// # Details

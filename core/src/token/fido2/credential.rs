@@ -44,9 +44,13 @@ pub(super) struct StoredCredential {
     pub(super) origin: Option<String>,
 }
 
-/// Returns true if the registration showed that the passkey needs neither a username nor a password.
-pub(crate) fn works_alone(token: &TokenV1) -> bool {
+/// Returns true if the registration showed that the passkey names its owner and verifies its user.
+pub(crate) fn identifies_user(token: &TokenV1) -> bool {
     StoredCredential::from_token(token).is_ok_and(|stored| stored.resident_key && stored.user_verified_at_reg)
+}
+
+pub(crate) fn has_signed_in(usage: &UsageV1) -> bool {
+    usage.info.contains_key(LAST_AUTH_AT)
 }
 
 impl StoredCredential {

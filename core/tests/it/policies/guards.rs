@@ -3,6 +3,7 @@
 
 mod administrators;
 mod applications;
+mod browser_user;
 mod challenges;
 mod chap;
 mod directory_lockout;
@@ -16,12 +17,14 @@ mod model;
 mod named_realms;
 mod organizations;
 mod pairing;
+mod proofs;
 mod push_only;
 mod replaced_resolvers;
 mod replay;
 mod separate_otp;
 mod single_sign_on;
 mod spraying;
+mod takeovers;
 mod trust;
 mod trust_across_accounts;
 mod waivers;

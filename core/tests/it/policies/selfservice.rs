@@ -2,7 +2,6 @@
 
 use data_encoding::BASE32_NOPAD;
 use ring::hmac;
-use tessera_core::context::TRUST_LEVEL;
 use tessera_core::decide::login::phone_app::Pair;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
@@ -15,7 +14,7 @@ use tessera_core::decide::selfservice::verify_factor::{
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
-use tessera_core::record::{Key, Record};
+use tessera_core::record::{FORMAT_LEVEL, Key, Record};
 use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
@@ -32,7 +31,7 @@ const ALL: &str =
 
 impl Site {
     pub(super) fn allow(&mut self, action: &str) {
-        self.state.set_format_level(TRUST_LEVEL);
+        self.state.set_format_level(FORMAT_LEVEL);
         self.policy(policy_with_action(action).name("self").scope("selfservice"));
     }
 

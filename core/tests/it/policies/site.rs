@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use tessera_core::context::TRUST_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::{Check, Verdict};
@@ -10,7 +9,7 @@ use tessera_core::decide::system::policy::SetPolicy;
 use tessera_core::decide::users::resolver::SetResolver;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::{Administrator, Question};
-use tessera_core::record::{AdminV1, Key, Record, ResolverKind, ResolverV1};
+use tessera_core::record::{AdminV1, FORMAT_LEVEL, Key, Record, ResolverKind, ResolverV1};
 use tessera_core::secret::Purpose;
 use tessera_core::token::init::Init;
 use tessera_core::user::{AdminLogin, ResolverName};
@@ -108,7 +107,7 @@ impl Site {
         state.add_realm("r2", &["res2"]);
         state.add_realm("r12", &["res1", "res2"]);
         state.set("DefaultRealm", "r1");
-        state.set_format_level(TRUST_LEVEL);
+        state.set_format_level(FORMAT_LEVEL);
         state.set("policy_action_validation", "True");
         state.caller.client = "127.0.0.1".to_owned();
         let mut site = Self { state };

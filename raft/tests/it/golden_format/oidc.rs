@@ -22,8 +22,8 @@ pub(super) fn client() -> OidcClientV1 {
     }
 }
 
-pub(super) fn session() -> Record {
-    Record::OidcSession(Arc::new(OidcSessionV1 {
+pub(super) fn session() -> Arc<OidcSessionV1> {
+    Arc::new(OidcSessionV1 {
         base: Arc::new(user_session()),
         proof: Some(ProofV1 {
             at: UnixMillis(200),
@@ -44,7 +44,7 @@ pub(super) fn session() -> Record {
         }],
         earlier: vec!["ab12".into()],
         created_at: UnixMillis(100),
-    }))
+    })
 }
 
 pub(super) fn subject() -> Record {

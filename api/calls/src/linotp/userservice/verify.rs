@@ -83,7 +83,10 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
 fn refusal_as_false(result: Result<Reply, Failure>) -> Result<Reply, Failure> {
     match result {
         Err(Failure::Refused { refusal, .. })
-            if !matches!(refusal, Refusal::NoSession | Refusal::NotAllowed(_)) =>
+            if !matches!(
+                refusal,
+                Refusal::NoSession | Refusal::NotAllowed(_) | Refusal::OtherFactorRequired(_)
+            ) =>
         {
             Ok(response::verdict_reply(false, 0, None))
         }

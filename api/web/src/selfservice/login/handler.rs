@@ -73,6 +73,7 @@ pub(crate) fn take_credentials(params: &mut Params) -> (Credentials, FormError) 
 pub(crate) fn explain(failure: SignInFailure, undisclosed: FormError) -> (FormError, StatusCode) {
     match failure {
         SignInFailure::Undisclosed | SignInFailure::NoAccess => (undisclosed, StatusCode::OK),
+        SignInFailure::PasswordNeeded => (FormError::PasswordNeeded, StatusCode::OK),
         SignInFailure::Restricted(restriction) => (FormError::Restricted(restriction), StatusCode::OK),
         SignInFailure::Unavailable => (FormError::Outage, StatusCode::SERVICE_UNAVAILABLE),
     }

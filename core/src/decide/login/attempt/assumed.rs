@@ -7,10 +7,12 @@ use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::login::application::has_pin;
 use crate::decide::stored::message_quota::Quota;
+use crate::decide::tokens::passkey_standing;
 use crate::message::RecipientProblem;
 use crate::record::{ApplicationKind, EntryPoint, FirstFactor, TokenType};
+use crate::token::fido2;
 use crate::token::push::uses_privacyidea_app;
-use crate::token::{Proof, TokenError, fido2};
+use crate::token::{Proof, TokenError};
 
 impl TokenChecker<'_> {
     pub(super) fn assume_correct(
@@ -61,10 +63,14 @@ impl TokenChecker<'_> {
             && self.uses_password()
             && !self.pin_check.accepts_exact_password(cx, self.login.submitted.expose())?
         {
-            match cx.assumption() {
-                Some(assumption) if is_oidc && fido2::works_alone(candidate.token) => {
-                    assumption.first_factor = None;
+            let works_alone = match self.login.auth.user.filter(|_| is_oidc) {
+                Some(user) => {
+                    passkey_standing::works_alone(cx, user, candidate.serial).map_err(Interruption::Stop)?
                 }
+                None => false,
+            };
+            match cx.assumption() {
+                Some(assumption) if works_alone => assumption.first_factor = None,
                 _ => return Ok(CheckResult::Invalid),
             }
         }

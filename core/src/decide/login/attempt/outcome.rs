@@ -15,12 +15,13 @@ use crate::decide::login::verdict::{UsedToken, Verdict};
 use crate::decide::login::{offline, rollout_tokens};
 use crate::decide::stored::message_quota::Quota;
 use crate::decide::stored::tokens::change_token;
+use crate::decide::tokens::passkey_standing;
 use crate::decide::usage::limits::increment;
 use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::value::OtpPinMode;
-use crate::record::{Key, Record, TokenV1};
+use crate::record::{FirstFactor, Key, Record, TokenV1};
 
 impl TokenChecker<'_> {
     pub(super) fn combine_results(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
@@ -77,6 +78,9 @@ impl TokenChecker<'_> {
             if cx.view.configuration().policies.has_active_policy(Scope::Enrollment) {
                 rollout_tokens::purge(cx, self.login.auth.user, &used.token)?;
             }
+            if self.follows_password(cx) {
+                passkey_standing::record(cx, &used.serial, true);
+            }
             // Clients vary in how they capitalize "true".
             let wants_offline = self.login.options.get("use_offline");
             if wants_offline.is_some_and(|text| text.eq_ignore_ascii_case("true")) {
@@ -90,6 +94,15 @@ impl TokenChecker<'_> {
             rules.after_login(cx, (&used.serial, &used.token), self.login.auth, self.login.options)?;
         }
         Ok(verdict)
+    }
+
+    /// Returns true if this login's challenge was issued for the password. Sessions record that in their proof instead.
+    fn follows_password(&self, cx: &Context<'_>) -> bool {
+        let is_checked_by_client =
+            cx.login.application().is_some_and(|found| found.record.first_factor == FirstFactor::Application);
+        self.login.stateless_challenge.is_none()
+            && !self.login.is_second_step
+            && (is_checked_by_client || self.uses_password())
     }
 
     fn challenge(&mut self, cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Result<Verdict, Stop> {

@@ -8,6 +8,7 @@ use crate::configuration::application::Application;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, realms_of};
 use crate::decide::rights::{granted_realms, user_access_denied};
+use crate::decide::tokens::passkey_standing;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
@@ -15,7 +16,6 @@ use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, TOKENTYPE};
 use crate::policy::condition::client::RequestClient;
 use crate::policy::{Policy, Scope};
 use crate::record::ApplicationKind;
-use crate::token::fido2;
 use crate::user::{ApplicationName, PolicyName, RealmName};
 
 /// Evaluates a user's login at each application in the realms that the user is in and the caller may see.
@@ -116,11 +116,11 @@ pub(crate) fn applications_of(
         let (name, record) = (application.name.clone(), &application.record);
         let login = login_at(&application, user);
         let report = login.run(cx)?;
-        let accepts_passkey_alone = application.oidc().is_some()
-            && report.tokens.iter().any(|(serial, outcome)| {
-                matches!(outcome, Outcome::Accepted(_))
-                    && cx.view.token(serial).is_some_and(|token| fido2::works_alone(&token))
-            });
+        let mut accepts_passkey_alone = false;
+        for (serial, outcome) in report.tokens.iter().filter(|_| application.oidc().is_some()) {
+            accepts_passkey_alone |=
+                matches!(outcome, Outcome::Accepted(_)) && passkey_standing::works_alone(cx, user, serial)?;
+        }
         let outcome = login.check_without_password(cx, report)?.outcome;
         found.push(ApplicationAccess {
             name,

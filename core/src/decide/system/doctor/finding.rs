@@ -92,6 +92,10 @@ pub enum Finding {
     UnlimitedPairing(AffectedTokens),
     /// Users have static password tokens that never expire.
     StaticTokens(AffectedTokens),
+    /// Passkeys from links or administrators replace the password only because they predate the rule against that.
+    UnprovenPasskeys(AffectedTokens),
+    /// An application accepts only passkeys, but users can get their first with another method.
+    PasskeysSelfEnrolled(ApplicationName),
     /// The last run of the leavers job needs approval.
     LeaversHalted {
         planned: u64,
@@ -343,6 +347,8 @@ impl Finding {
             Self::UnsignedRadius(_) => "radius_unsigned",
             Self::UnlimitedPairing(_) => "pairing_never_expires",
             Self::StaticTokens(_) => "static_tokens",
+            Self::UnprovenPasskeys(_) => "passkeys_unproven",
+            Self::PasskeysSelfEnrolled(_) => "passkeys_self_enrolled",
             Self::LeaversHalted { .. } => "leavers_halted",
             Self::LeaversSkippedResolver(_) => "leavers_resolver_skipped",
             Self::AuditLog { problem, .. } => problem.code(),
@@ -406,6 +412,8 @@ impl Finding {
             | Self::RoleHolderGone(_)
             | Self::RoleHoldersUnknown(_)
             | Self::StaticTokens(_)
+            | Self::UnprovenPasskeys(_)
+            | Self::PasskeysSelfEnrolled(_)
             | Self::LeaversHalted { .. }
             | Self::LeaversSkippedResolver(_)
             | Self::AuditGap { .. }

@@ -1,8 +1,9 @@
-//! Checks for static password tokens, and for pairings that never expire.
+//! Checks for static password tokens, pairings that never expire, and passkeys that nobody has vouched for.
 
 use std::ops::ControlFlow;
 
 use super::finding::{AffectedTokens, Finding};
+use crate::decide::tokens::passkey_standing::has_unproven_standing;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::record::{Key, PAIRING_STATE_KEY, Record, TokenInfo, TokenType, TokenV1, token_info};
 use crate::state::StateRead;
@@ -37,6 +38,7 @@ fn pairing_never_expires(info: &TokenInfo) -> bool {
 #[must_use]
 pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding> {
     let (mut pairings, mut passwords) = (AffectedTokens::default(), AffectedTokens::default());
+    let mut passkeys = AffectedTokens::default();
     let add = |tokens: &mut AffectedTokens, serial: &str| {
         tokens.count += 1;
         if include_serials && tokens.serials.len() < SERIALS_MAX {
@@ -52,16 +54,22 @@ pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding
         {
             add(&mut passwords, serial);
         }
-        if matches!(head.token_type, TokenType::Qr | TokenType::Push)
+        if matches!(head.token_type, TokenType::Qr | TokenType::Push | TokenType::Fido2)
             && let Some(Record::Token(token)) =
                 state.record(&Key::Token(serial.into())).map(|slot| slot.record)
-            && pairing_never_expires(&token.info)
         {
-            add(&mut pairings, serial);
+            if token.token_type != TokenType::Fido2 && pairing_never_expires(&token.info) {
+                add(&mut pairings, serial);
+            } else if token.token_type == TokenType::Fido2
+                && has_unproven_standing(state, &serial.into(), &token)
+            {
+                add(&mut passkeys, serial);
+            }
         }
         ControlFlow::Continue(())
     });
     let pairings = (pairings.count > 0).then_some(Finding::UnlimitedPairing(pairings));
     let passwords = (passwords.count > 0).then_some(Finding::StaticTokens(passwords));
-    pairings.into_iter().chain(passwords).collect()
+    let passkeys = (passkeys.count > 0).then_some(Finding::UnprovenPasskeys(passkeys));
+    pairings.into_iter().chain(passwords).chain(passkeys).collect()
 }

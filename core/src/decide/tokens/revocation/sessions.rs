@@ -6,10 +6,10 @@ use std::sync::Arc;
 use super::stored_token;
 use crate::context::Context;
 use crate::decide::admins::end_all_sessions::sign_out;
-use crate::decide::stored::sessions::{get_unexpired, list_by_owner};
+use crate::decide::stored::sessions::{get_unexpired, list_by_owner, proof, update};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::tokens::pending::{EnrollmentOrigin, is_pending};
-use crate::record::{IndexKey, Key, Record, SessionStage, SessionV1, TokenV1};
+use crate::record::{IndexKey, Key, SessionStage, SessionV1, TokenV1};
 use crate::user::{Owner, Serial};
 
 /// Maximum number of "this user has no sessions" preconditions per transaction. The limit keeps the transaction small
@@ -77,6 +77,17 @@ pub(super) fn end_sessions_of_users(
     ended
 }
 
+/// Ends the sessions that this token has verified, except the caller's own.
+pub(super) fn end_sessions_of_token(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
+    let Some(owner) = &token.owner else { return };
+    for (key, _) in sessions_of(cx, owner, false) {
+        let shown = proof(cx, &key).and_then(|proof| proof.factor?.serial);
+        if shown.as_ref() == Some(serial) && cx.session.as_ref() != Some(&key) {
+            cx.view.delete(key);
+        }
+    }
+}
+
 fn sessions_of(cx: &mut Context<'_>, owner: &Owner, track_reads: bool) -> Vec<(Key, Arc<SessionV1>)> {
     let has_sessions = || cx.view.untracked_state().index_len(&IndexKey::SessionsOfOwner(owner.clone())) > 0;
     if track_reads || has_sessions() { list_by_owner(cx, owner) } else { Vec::new() }
@@ -114,8 +125,7 @@ pub(super) fn revoke_links(cx: &mut Context<'_>, serial: &Serial, token: &TokenV
         if session.stage == SessionStage::Invited {
             cx.view.delete(key);
         } else {
-            let session = SessionV1 { enrolling_token: None, ..SessionV1::clone(&session) };
-            cx.view.put(key, Record::Session(Arc::new(session)));
+            update(cx, key, |session, _| session.enrolling_token = None);
         }
     }
 }

@@ -60,6 +60,9 @@ pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
                     factors.decide_first_level(cx, (&owner, entry), &token, &mut trust)?;
                 }
             }
+            if let Some(ceiling) = session_ceiling(cx, &serial, &trust).filter(|_| is_factor(&token)) {
+                factors.decide_level(&mut trust, &realms_of_token(cx, &token), ceiling);
+            }
             let trust = factors.add(cx, serial.clone(), token, trust);
             store(cx, &serial, trust);
         }
@@ -130,7 +133,7 @@ fn initial_trust(
     (serial, token): (&Serial, &TokenV1),
     login: Option<&str>,
 ) -> Result<TokenTrustV1, Stop> {
-    let inherited = match &cx.intent {
+    let inherited = match cx.intent.clone() {
         TokenIntent::Undo => {
             let kept = stored(cx, serial).filter(|kept| match (kept.login.as_deref(), login) {
                 (Some(recorded), Some(login)) => recorded == login,
@@ -140,7 +143,9 @@ fn initial_trust(
             let weakest = || TokenTrustV1 { issuer: TokenIssuer::Password, ..TokenTrustV1::default() };
             return Ok(TokenTrustV1 { expires_at: None, ..kept.unwrap_or_else(weakest) });
         }
-        TokenIntent::Replacement(replaced) => factors.trust(replaced),
+        TokenIntent::Replacement(replaced) => {
+            factors.trust(&replaced).filter(|trust| session_may_inherit(cx, &replaced, trust))
+        }
         TokenIntent::Unstated | TokenIntent::Removal | TokenIntent::Move => factors.trust(serial),
     };
     let issuer = issuer(cx, token)?;
@@ -153,6 +158,22 @@ fn initial_trust(
         .filter(is_inheritable)
         .cloned()
         .unwrap_or_else(|| TokenTrustV1 { issuer, ..TokenTrustV1::default() }))
+}
+
+/// Returns false if the request comes from a session whose proof is weaker than the token that it replaces.
+fn session_may_inherit(cx: &mut Context<'_>, replaced: &Serial, trust: &TokenTrustV1) -> bool {
+    let Some(proof) = cx.session.clone().and_then(|key| sessions::proof(cx, &key)) else { return true };
+    proof.factor.is_some_and(|factor| {
+        factor.serial.as_ref() == Some(replaced)
+            || (factor.level >= trust.level && (!factor.is_self_enrolled || trust.issuer.is_owner()))
+    })
+}
+
+/// Returns the level of the token that verified the session, if that session is the issuer of this one.
+fn session_ceiling(cx: &mut Context<'_>, serial: &Serial, trust: &TokenTrustV1) -> Option<TrustLevel> {
+    let key = cx.session.clone().filter(|_| trust.issuer == TokenIssuer::SecondFactor)?;
+    let factor = sessions::proof(cx, &key)?.factor?;
+    (factor.serial.as_ref() != Some(serial) && factor.level != TrustLevel::Undecided).then_some(factor.level)
 }
 
 fn issuer(cx: &mut Context<'_>, token: &TokenV1) -> Result<TokenIssuer, Stop> {

@@ -24,7 +24,6 @@ struct Browser {
 }
 
 pub(super) fn add_client(site: &mut Site, name: &str, realm: &str, methods: Option<Vec<TokenType>>) {
-    site.state.set_format_level(6);
     site.state.set("selfservice.url", "https://otp.example");
     let oidc = Some(OidcClientV1 { redirect_uris: vec![CALLBACK.into()], ..OidcClientV1::default() });
     application(site, name, |record| {

@@ -184,9 +184,9 @@ fn stolen_token_cannot_replace_one_that_is_valid_elsewhere() {
     site.state.change_token("H1", |token| token.realms = vec!["lab".into(), "r1".into()]);
     let code = stolen.code(&mut site);
     let (session, _) = site.start_sign_in(SessionKind::Portal, "hans@lab", &code, false).unwrap();
-    assert!(matches!(site.begin(&session, "totp", Some("H1")), Err(Refusal::NotAllowed(_))));
+    assert!(matches!(site.begin(&session, "totp", Some("H1")), Err(Refusal::OtherFactorRequired(_))));
     site.run_action(&session, ChangeToken { serial: Some(stolen.serial), change: Change::Delete }).unwrap();
-    assert_eq!(site.begin(&session, "totp", Some("H1")).err(), Some(Refusal::StepUpRequired));
+    assert!(matches!(site.begin(&session, "totp", Some("H1")), Err(Refusal::OtherFactorRequired(_))));
 }
 
 #[test]
@@ -206,7 +206,7 @@ fn stolen_token_cannot_remove_an_untrusted_one_with_more_realms() {
         let result = site
             .run_action(&session, ChangeToken { serial: Some("LAB123".to_owned()), change: Change::Delete });
         assert!(
-            matches!((&result, is_allowed), (Ok(true), true) | (Err(Refusal::NotAllowed(_)), false)),
+            matches!((&result, is_allowed), (Ok(true), true) | (Err(Refusal::OtherFactorRequired(_)), false)),
             "{realms:?}: {result:?}"
         );
     }

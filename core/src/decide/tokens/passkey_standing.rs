@@ -1,0 +1,90 @@
+//! A passkey replaces the password only after both were shown together. Until then it is a second factor, so neither an
+//! invitation nor a help desk alone can sign in as its owner.
+
+use super::pending::EnrollmentOrigin;
+use crate::context::view::TokenChange;
+use crate::context::{Context, TokenIntent};
+use crate::decide::directory::user::KnownUser;
+use crate::decide::policy_lookup::{PolicyTarget, is_on};
+use crate::decide::stored::sessions;
+use crate::decide::stored::tokens::change_token;
+use crate::decision::Stop;
+use crate::policy::catalogue::authentication::FIDO2_WITHOUT_PASSWORD;
+use crate::record::{InfoValue, Key, Record, TokenIssuer, TokenType, TokenV1};
+use crate::state::StateRead;
+use crate::token::fido2;
+use crate::user::Serial;
+
+/// The token info key: 1 or 0. It is absent from passkeys that were migrated, or registered by 0.3.0 or earlier.
+pub(crate) const PASSWORD_SHOWN_KEY: &str = "password_shown";
+
+/// Returns true if the passkey is enough to sign its owner in.
+pub(crate) fn replaces_password(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    serial: &Serial,
+) -> Result<bool, Stop> {
+    let Some(token) = cx.view.token(serial) else { return Ok(false) };
+    Ok(has_standing(cx.view.untracked_state(), serial, &token)
+        || is_on(cx, &FIDO2_WITHOUT_PASSWORD, PolicyTarget::user(user))?)
+}
+
+/// Like [`replaces_password`], for a dry run, which has no answer that would show whether the device verifies its user.
+pub(crate) fn works_alone(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> Result<bool, Stop> {
+    Ok(cx.view.token(serial).is_some_and(|token| token.active && fido2::identifies_user(&token))
+        && replaces_password(cx, user, serial)?)
+}
+
+/// A passkey from an earlier version keeps its standing once it has signed in, so that an upgrade locks nobody out.
+pub(crate) fn has_standing(state: &dyn StateRead, serial: &Serial, token: &TokenV1) -> bool {
+    match token.info.get(PASSWORD_SHOWN_KEY) {
+        Some(shown) => *shown == InfoValue::Integer(1),
+        None => !was_issued(state, serial) || fido2::has_signed_in(&state.usage(serial)),
+    }
+}
+
+/// Returns true for a passkey from a link or an administrator that has its standing only because of the upgrade.
+pub(crate) fn has_unproven_standing(state: &dyn StateRead, serial: &Serial, token: &TokenV1) -> bool {
+    !token.info.contains_key(PASSWORD_SHOWN_KEY)
+        && was_issued(state, serial)
+        && has_standing(state, serial, token)
+}
+
+fn was_issued(state: &dyn StateRead, serial: &Serial) -> bool {
+    let trust = state.record(&Key::TokenTrust(serial.clone())).map(|slot| slot.record);
+    let Some(Record::TokenTrust(trust)) = trust else { return false };
+    matches!(trust.issuer, TokenIssuer::Administrator | TokenIssuer::RealmAdministrator(_))
+        && state.record(&Key::MigratedToken(serial.clone())).is_none()
+}
+
+/// Records whether the owner's password was shown with this token, if it is a passkey.
+pub(crate) fn record(cx: &mut Context<'_>, serial: &Serial, is_shown: bool) {
+    let value = InfoValue::Integer(is_shown.into());
+    let is_due = cx.view.token(serial).is_some_and(|token| {
+        token.token_type == TokenType::Fido2 && token.info.get(PASSWORD_SHOWN_KEY) != Some(&value)
+    });
+    if is_due {
+        change_token(cx, serial, |token| drop(token.info.insert(PASSWORD_SHOWN_KEY.into(), value)));
+    }
+}
+
+/// Decides the standing of the passkeys that the current request registers or gives to another user.
+pub(crate) fn follow_writes(cx: &mut Context<'_>) {
+    for TokenChange { serial, before, after } in cx.view.token_changes() {
+        let Some(after) = after.filter(|token| token.credential_id().is_some()) else { continue };
+        let is_restored = before.is_none() && cx.intent == TokenIntent::Undo;
+        if is_restored || cx.view.is_written(&Key::MigratedToken(serial.clone())) {
+            continue;
+        }
+        let before = before.as_deref();
+        if before.and_then(TokenV1::credential_id) != after.credential_id() {
+            let is_shown = match cx.session.clone() {
+                Some(key) => sessions::has_password(cx, &key),
+                None => before.is_some_and(|token| EnrollmentOrigin::Login.is_origin_of(token)),
+            };
+            record(cx, &serial, is_shown);
+        } else if before.is_some_and(|token| token.owner != after.owner) && cx.intent != TokenIntent::Move {
+            record(cx, &serial, false);
+        }
+    }
+}
