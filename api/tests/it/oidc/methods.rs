@@ -209,6 +209,14 @@ fn sign(passkey: &mut Authenticator, page: &TestResponse) -> (Form, String) {
 async fn a_passkey_alone_must_verify_its_user(site: &Site<'_>) {
     let (mut passkey, url) = (register_passkey(site).await, site.wiki.url(""));
     let (form, typed) = sign(&mut passkey, &site.browser().open(&url).await);
+    let first = site.browser().submit(&form, &typed).await;
+    first.assert_no_code("an administrator registered the passkey");
+    assert!(first.text().contains("The first time, enter your username and password"));
+    let (mut browser, page) = challenge(site).await;
+    let (form, typed) = sign(&mut passkey, &page);
+    assert_eq!(amr(site, &browser.submit(&form, &typed).await).await, "mfa pwd user");
+
+    let (form, typed) = sign(&mut passkey, &site.browser().open(&url).await);
     assert_eq!(amr(site, &site.browser().submit(&form, &typed).await).await, "mfa user");
     site.browser().submit(&form, &typed).await.assert_no_code("a replay");
 
