@@ -24,7 +24,7 @@ use tessera_core::configuration::Configuration;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::LoginSubject;
 use tessera_core::user::RealmName;
-use tessera_core::user::user_input::to_nfc;
+use tessera_core::user::user_input::fold_name;
 
 use self::attacked_names::AttackedNames;
 use self::in_flight::InFlight;
@@ -160,20 +160,17 @@ fn request_key(
     }
 }
 
+/// Spellings that a resolver may treat as the same name get the same key.
 fn name_key(kind: &str, names: &[&str]) -> LimitKey {
-    LimitKey::Name(hash(kind, names))
+    let folded: Vec<String> = names.iter().map(|name| fold_name(name)).collect();
+    LimitKey::Name(hash(kind, &folded.iter().map(String::as_str).collect::<Vec<_>>()))
 }
 
-/// Normalizes and hashes names, so that different spellings get the same hash whenever resolvers treat them as the same
-/// name.
 fn hash(kind: &str, names: &[&str]) -> [u8; 16] {
     let mut hash = Sha256::new();
     hash.update(kind);
     for name in names {
-        for word in to_nfc(name).split_whitespace() {
-            hash.update(word.to_lowercase());
-            hash.update(" ");
-        }
+        hash.update(name);
         hash.update("\n");
     }
     let hash: [u8; 32] = hash.finalize().into();

@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 
+use unicode_normalization::char::is_combining_mark;
 use unicode_normalization::{UnicodeNormalization, is_nfc};
 use zeroize::Zeroizing;
 
@@ -28,6 +29,24 @@ pub fn is_garbled(text: &str) -> bool {
 #[must_use]
 pub fn to_nfc(text: &str) -> Cow<'_, str> {
     if text.is_ascii() || is_nfc(text) { text.into() } else { text.nfc().collect::<String>().into() }
+}
+
+/// Returns a form that is the same for all spellings that a directory may take for one name.
+///
+/// LDAP ignores width, case and invisible characters (RFC 4518), and many SQL collations ignore accents.
+#[must_use]
+pub fn fold_name(name: &str) -> String {
+    let is_significant = |c: &char| {
+        c.is_ascii_graphic() || c.is_whitespace() || (c.is_alphanumeric() && !is_combining_mark(*c))
+    };
+    let cased: String = name
+        .nfkd()
+        .flat_map(char::to_lowercase)
+        .flat_map(char::to_uppercase)
+        .nfkd()
+        .filter(is_significant)
+        .collect();
+    cased.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the NFD form.

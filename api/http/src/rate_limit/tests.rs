@@ -58,6 +58,10 @@ fn all_spellings_of_a_user_share_a_key() {
         "user=CORP%5Calice",
         "user=alice&realm=corp%20%20",
         "user=%20ALICE%20",
+        // Full-width letters, a soft hyphen and a zero-width space, and an accent.
+        "user=%EF%BD%81l%EF%BC%A9ce",
+        "user=al%C2%ADi%E2%80%8Bce",
+        "user=alic%C3%A9",
         "user=alice&x=1",
         "user=alice%40corp.example",
         "user=alice%40corp&realm=corp.example",
