@@ -36,6 +36,7 @@ pub mod stored;
 pub mod system;
 #[cfg(test)]
 pub(crate) mod test_state;
+mod token_holder;
 pub mod tokens;
 pub mod undo;
 pub mod usage;

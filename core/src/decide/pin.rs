@@ -3,9 +3,10 @@
 use super::auth_context::AuthContext;
 use super::foreign_pin::{self, VerifiedPins};
 use super::password::{self, PasswordResult};
-use super::policy_lookup::{PolicyTarget, value, value_for_entry_point};
+use super::policy_lookup::{PolicyTarget, all_values, value, value_for_entry_point};
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::token_holder::TokenHolder;
 use crate::decision::availability::Availability;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::OTPPIN;
@@ -51,9 +52,9 @@ pub fn otp_pin_mode(
             return Err(Refusal::Conflict(text).into());
         }
     }
-    let mut modes = Vec::new();
+    let (holder, mut modes) = (TokenHolder::of_first(cx, &OTPPIN, serials)?, Vec::new());
     for realm in &policy_realms(cx, serials) {
-        modes.push(value(cx, &OTPPIN, PolicyTarget::realm(realm))?.unwrap_or_default());
+        modes.push(mode_by_serial(cx, &holder, realm)?);
     }
     match modes.split_first() {
         Some((mode, others)) if others.iter().all(|other| other == mode) => Ok(*mode),
@@ -62,6 +63,17 @@ pub fn otp_pin_mode(
             Err(Refusal::Conflict("the token's realms have different `otppin` policies".to_owned()).into())
         }
     }
+}
+
+/// As in LinOTP, a policy that names the owner does not outrank one that asks everyone for the PIN. Clients that log in by
+/// serial send that PIN.
+fn mode_by_serial(cx: &mut Context<'_>, holder: &TokenHolder, realm: &RealmName) -> Result<OtpPinMode, Stop> {
+    let own = holder.in_realm(realm);
+    let mode = value(cx, &OTPPIN, own)?.unwrap_or_default();
+    let keeps_pin = mode != OtpPinMode::TokenPin
+        && all_values(cx, &OTPPIN, own)?.contains(&OtpPinMode::TokenPin)
+        && value(cx, &OTPPIN, PolicyTarget::realm(realm))? == Some(OtpPinMode::TokenPin);
+    Ok(if keeps_pin { OtpPinMode::TokenPin } else { mode })
 }
 
 /// Returns the realms whose policies apply when there is no user: the tokens' realms, or else the default realm.

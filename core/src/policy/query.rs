@@ -13,7 +13,7 @@ use super::catalogue::admin::INIT_ETNG;
 use super::combination::is_admission;
 use super::condition::Specificity;
 use super::condition::client::RequestClient;
-use super::condition::user::WhenUnknown;
+use super::condition::user::{UserCoverage, WhenUnknown};
 pub use super::identity::{Directory, Identity};
 use super::scope::Scope;
 use super::set::{ColumnError, Policy, PolicySet};
@@ -287,6 +287,14 @@ impl PolicySet {
     #[must_use]
     pub fn mentions(&self, scope: Scope, action: &str) -> bool {
         self.candidates(scope, Some(action)).iter().any(|policy| policy.sets_action(action).unwrap_or(true))
+    }
+
+    /// Returns true if a policy that may set the action applies to some users only.
+    pub(crate) fn names_users(&self, scope: Scope, action: &str) -> bool {
+        let is_for_all = |policy: &Policy| {
+            policy.user.as_ref().is_ok_and(|users| users.coverage() == UserCoverage::AllUsers)
+        };
+        self.candidates(scope, Some(action)).iter().any(|policy| !is_for_all(policy))
     }
 
     /// Like [`Self::mentions`], but only for policies that list `realm` explicitly.

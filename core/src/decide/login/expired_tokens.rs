@@ -4,6 +4,7 @@ use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, is_on};
 use crate::decide::stored::tokens::{change_token, remove_token};
+use crate::decide::token_holder::TokenHolder;
 use crate::decide::usage::limits::UnusableReason;
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
@@ -57,8 +58,9 @@ fn policy_action_applies(
     if realms.is_empty() {
         realms.extend(cx.view.configuration().settings.default_realm());
     }
+    let holder = TokenHolder::of(cx, action, token)?;
     for realm in &realms {
-        if is_on(cx, action, PolicyTarget::realm(realm))? {
+        if is_on(cx, action, holder.in_realm(realm))? {
             return Ok(true);
         }
     }

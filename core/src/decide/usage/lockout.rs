@@ -8,6 +8,7 @@
 //! The lock state lives in the usage record's `info` map. Older nodes preserve these entries and keep the token locked.
 
 use crate::decide::protection::{familiar, unfamiliar};
+use crate::decide::token_holder::TokenHolder;
 use crate::policy::value::LockDuration;
 use std::sync::Arc;
 
@@ -304,8 +305,9 @@ fn policy_duration(
     if realms.is_empty() {
         realms.push(RealmName::from(NO_REALM));
     }
+    let holder = TokenHolder::of(cx, &LOCK_ENDS, token)?;
     for realm in &realms {
-        if let Some(found) = value(cx, &LOCK_ENDS, PolicyTarget::realm(realm))? {
+        if let Some(found) = value(cx, &LOCK_ENDS, holder.in_realm(realm))? {
             return Ok(Some(found));
         }
     }

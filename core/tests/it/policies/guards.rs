@@ -4,6 +4,7 @@
 mod administrators;
 mod applications;
 mod browser_user;
+mod by_serial;
 mod challenges;
 mod chap;
 mod directory_lockout;

@@ -3,6 +3,7 @@
 use super::{Context, LoginInput};
 use crate::decide::pin::policy_realms;
 use crate::decide::policy_lookup::{PolicyTarget, value, value_for_entry_point};
+use crate::decide::token_holder::TokenHolder;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::CHALLENGE_RESPONSE;
 use crate::policy::value::words;
@@ -33,8 +34,9 @@ impl ChallengeTypes {
                 );
             }
             None => {
+                let holder = TokenHolder::of_first(cx, &CHALLENGE_RESPONSE, serials)?;
                 for realm in policy_realms(cx, serials) {
-                    preference.add(value(cx, &CHALLENGE_RESPONSE, PolicyTarget::realm(&realm))?.as_deref());
+                    preference.add(value(cx, &CHALLENGE_RESPONSE, holder.in_realm(&realm))?.as_deref());
                 }
             }
         }

@@ -4,6 +4,7 @@ use super::{CheckResult, CheckedToken, Context};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::pin::policy_realms;
 use crate::decide::policy_lookup::{PolicyTarget, is_set};
+use crate::decide::token_holder::TokenHolder;
 use crate::decide::usage::last_access::record_indirect_use;
 use crate::decide::usage::lockout;
 use crate::decision::Stop;
@@ -74,8 +75,9 @@ fn skips_fail_counter(
     if let Some(user) = user {
         return is_set(cx, &NO_FAILCOUNTER_FORWARDING, PolicyTarget::user(user));
     }
+    let holder = TokenHolder::of(cx, &NO_FAILCOUNTER_FORWARDING, &candidate.token)?;
     for realm in policy_realms(cx, std::slice::from_ref(&candidate.serial)) {
-        if is_set(cx, &NO_FAILCOUNTER_FORWARDING, PolicyTarget::realm(&realm))? {
+        if is_set(cx, &NO_FAILCOUNTER_FORWARDING, holder.in_realm(&realm))? {
             return Ok(true);
         }
     }
