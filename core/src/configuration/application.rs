@@ -84,7 +84,7 @@ pub enum LoginClient {
     InvalidKey,
     /// A client that belongs to no application.
     Other,
-    /// A phone, or the test page of the portal. `applications.reject_other_clients` does not apply.
+    /// A phone, or a diagnosis without a client. `applications.reject_other_clients` does not apply.
     Exempt,
 }
 

@@ -112,11 +112,9 @@ pub(super) fn may_skip_first_factor(cx: &mut Context<'_>) -> bool {
 }
 
 /// Returns true if policies may enroll or exempt a user without a token. An application has its own rule. Once other
-/// clients are rejected, the test page must not remain as a way to get a token with a password.
+/// clients are rejected, self-service must not remain as a way to get a token with a password.
 pub(super) fn follows_tokenless_policies(cx: &mut Context<'_>) -> bool {
-    cx.login.application().is_none()
-        && (cx.login.client != Some(LoginClient::Exempt)
-            || !cx.view.configuration().settings.rejects_other_clients())
+    cx.login.application().is_none() && !cx.view.configuration().settings.rejects_other_clients()
 }
 
 fn passes(cx: &mut Context<'_>, objection: Option<FailureReason>) -> bool {

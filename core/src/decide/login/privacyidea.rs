@@ -9,11 +9,12 @@ use std::collections::BTreeMap;
 use self::offline_refill::OfflineCredentials;
 use super::application;
 use super::attempt::append_audit_detail;
-use super::authorize::{LoginUser, implied_user, may_log_in};
+use super::authorize::{LoginUser, implied_user};
 use super::check_request::Check;
 use super::detail::add_detail;
 use super::forward_relay;
 use super::forward_server::is_forwarded;
+use super::grant::admit;
 use super::passkey::CheckPasskey;
 use super::verdict::Verdict;
 use super::without_pin::{effective_token, is_usable_by};
@@ -119,9 +120,7 @@ impl Request for PrivacyideaCheck {
             }
         };
         let mut reply = PrivacyideaVerdict { verdict, ..PrivacyideaVerdict::default() };
-        if !reply.verdict.accepted() {
-            return Ok(reply);
-        }
+        let Some(grant) = reply.verdict.grant() else { return Ok(reply) };
         reply.user = user;
         let Some(serial) = serial else { return Ok(reply) };
         let Some(token) = cx.view.token(&serial) else { return Ok(reply) };
@@ -132,7 +131,8 @@ impl Request for PrivacyideaCheck {
         }
         if let Some(user) = reply.user.as_ref().filter(|_| self.supports_offline) {
             let submitted = submitted.map_or("", SecretText::expose);
-            reply.offline = offline_refill::initial_credentials(cx, user, (&serial, &token), submitted)?;
+            reply.offline =
+                offline_refill::initial_credentials(cx, user, (&serial, &token), submitted, grant)?;
         }
         reply.token = Some(AcceptedToken { serial, token_type: token.token_type, digits: token.digits });
         Ok(reply)
@@ -214,14 +214,11 @@ impl Request for TriggerChallenge {
             "" => Refusal::MissingParameter("user"),
             login => Refusal::UnknownUser(login.to_owned()),
         })?;
-        if !application::admits_client(cx)
-            || !application::admits_user(cx, &login_user.resolution)?
-            || !application::may_skip_first_factor(cx)
-            || !may_log_in(cx, &login_user)?
-        {
+        let check = Check { source: privacyidea_source(&self.0.source), ..self.0.clone() };
+        let auth = AuthContext::new(cx, &check.source, Some(user));
+        if admit(cx, auth, (&login_user).into())?.is_none() || !application::may_skip_first_factor(cx) {
             return Ok(Verdict::default());
         }
-        let check = Check { source: privacyidea_source(&self.0.source), ..self.0.clone() };
         if let Some(verdict) = forward_relay::trigger(cx, user, &check)? {
             return Ok(verdict);
         }
@@ -233,7 +230,6 @@ impl Request for TriggerChallenge {
             cx.record_failure_reason(FailureReason::NoMatchingToken);
             return Ok(Verdict::default());
         }
-        let auth = AuthContext::new(cx, &check.source, Some(user));
         let issued = challenge::create(cx, &tokens, auth, &BTreeMap::new())?;
         audit_serials(cx, &tokens.into_iter().map(|token| token.serial).collect::<Vec<_>>());
         append_audit_detail(cx, CHALLENGE_CREATED);

@@ -76,7 +76,7 @@ impl Request for FixedResult {
     }
 }
 
-/// A check on the portal's test page. It lets nobody into another system, so it belongs to no application.
+/// A check on the portal's test page. It belongs to no application, whatever the browser's address.
 #[derive(Clone, Debug)]
 pub struct TestPageCheck(pub Check);
 
@@ -92,7 +92,7 @@ impl Request for TestPageCheck {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        cx.login.client = Some(LoginClient::Exempt);
+        cx.login.client = Some(LoginClient::Other);
         self.0.decide(cx)
     }
 }

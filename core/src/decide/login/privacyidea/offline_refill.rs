@@ -8,13 +8,14 @@ use sha2::{Digest as _, Sha256};
 
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
-use crate::decide::directory::account_status;
+use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::check_request::Check;
 use crate::decide::login::forward_server::is_forwarded;
+use crate::decide::login::grant::{Evidence, Grant};
 use crate::decide::login::offline::is_allowed;
-use crate::decide::login::verdict::UsedToken;
+use crate::decide::login::verdict::{UsedToken, Verdict, log_in};
 use crate::decide::login::without_pin::is_usable_by;
 use crate::decide::login::{application, forward_relay};
 use crate::decide::pin::PinOtpSplit;
@@ -24,7 +25,7 @@ use crate::decision::upstream_request::PluginRequest;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::value::OtpPinMode;
-use crate::record::{InfoValue, Pin, TokenType, TokenV1, UsageV1, token_info};
+use crate::record::{EntryPoint, InfoValue, Pin, TokenType, TokenV1, UsageV1, token_info};
 use crate::secret::{SecretText, constant_time_eq};
 use crate::token::{Attempt, UpcomingOtps};
 use crate::user::Serial;
@@ -54,6 +55,7 @@ pub(super) fn initial_credentials(
     user: &KnownUser,
     (serial, token): (&Serial, &TokenV1),
     submitted: &str,
+    grant: Grant,
 ) -> Result<Option<OfflineCredentials>, Stop> {
     if !is_allowed(cx, PolicyTarget::user(user), token)? {
         return Ok(None);
@@ -72,7 +74,7 @@ pub(super) fn initial_credentials(
     {
         return Ok(None);
     }
-    issue_codes(cx, (serial, token), submitted, OFFLINE_CODE_COUNT).map(Some)
+    issue_codes(cx, (serial, token), submitted, OFFLINE_CODE_COUNT, grant).map(Some)
 }
 
 /// `validate/offlinerefill`: replaces the codes that were used, or confirms that a passkey is still valid.
@@ -112,11 +114,8 @@ impl Request for Refill {
             None => return Ok(None),
         };
         owner.record_in(&mut cx.audit);
-        let Some(owner) = admitted_owner(cx, serial, owner)? else { return Ok(None) };
-        if !account_status::account_status_allows(cx, &owner)? {
-            return Ok(None);
-        }
-        if !is_usable_by(cx, &owner, serial) || !is_allowed(cx, PolicyTarget::user(&owner), &token)? {
+        let Some((owner, grant)) = grant_to_owner(cx, serial, owner)? else { return Ok(None) };
+        if !is_allowed(cx, PolicyTarget::user(&owner), &token)? {
             cx.record_failure_reason(FailureReason::OfflineNotAllowed);
             return Ok(None);
         }
@@ -126,26 +125,40 @@ impl Request for Refill {
         }
         let used = consumed_code_position(cx, (serial, &token), self.pass.expose(), OFFLINE_CODE_COUNT)?;
         let used = used.ok_or_else(|| Refusal::Denied(FailureReason::WrongOtp.sentence().to_owned()))?;
-        issue_codes(cx, (serial, &token), self.pass.expose(), used).map(Some)
+        issue_codes(cx, (serial, &token), self.pass.expose(), used, grant).map(Some)
     }
 }
 
-/// Returns the owner in the application's realm, or `None` if the application no longer accepts them or the token.
-fn admitted_owner(
+/// Decides a login with the token, as if its OTP were correct. Returns the owner in the realm of that login.
+fn grant_to_owner(
     cx: &mut Context<'_>,
     serial: &Serial,
     owner: KnownUser,
-) -> Result<Option<KnownUser>, Stop> {
-    if cx.login.application().is_none() {
-        return Ok(Some(owner));
+) -> Result<Option<(KnownUser, Grant)>, Stop> {
+    let login_user = match cx.login.application() {
+        Some(_) => LoginUser::for_token(cx, serial, None)?,
+        None => Some(LoginUser::known(owner)),
+    };
+    let Some((login_user, owner)) =
+        login_user.as_ref().and_then(|found| Some((found, found.as_known_user()?)))
+    else {
+        return Ok(None);
+    };
+    let auth = AuthContext::direct(cx, EntryPoint::Plugin, Some(owner));
+    let verdict = log_in(cx, auth, login_user.into(), |cx| {
+        if is_usable_by(cx, owner, serial) {
+            return Ok(Verdict::verified(Evidence::Token(serial.clone())));
+        }
+        cx.record_failure_reason(FailureReason::OfflineNotAllowed);
+        Ok(Verdict::default())
+    })?;
+    cx.audit.success = false;
+    match cx.login.failure {
+        Some(reason) if reason.is_outage() || reason == FailureReason::SourceBlocked => {
+            Err(Refusal::Unavailable(reason.sentence().to_owned()).into())
+        }
+        _ => Ok(verdict.grant().map(|grant| (owner.clone(), grant))),
     }
-    let Some(owner) = LoginUser::for_token(cx, serial, None)? else { return Ok(None) };
-    let is_admitted = application::admits_user(cx, &owner.resolution)?
-        && application::allowed_tokens(cx, std::slice::from_ref(serial))?.is_some();
-    if cx.login.is_outage() {
-        return Err(Refusal::Unavailable(FailureReason::GroupsUnavailable.sentence().to_owned()).into());
-    }
-    Ok(owner.as_known_user().filter(|_| is_admitted).cloned())
 }
 
 impl Refill {
@@ -155,10 +168,8 @@ impl Refill {
         if cx.view.configuration().policies.may_set(FORWARD_SERVER.scope, FORWARD_SERVER.name)
             && let Some(token) = cx.view.token(serial)
             && let Some(owner) = resolve_owner(cx, &token)?
-            && let Some(owner) = admitted_owner(cx, serial, owner)?
+            && let Some((owner, _)) = grant_to_owner(cx, serial, owner)?
             && is_forwarded(cx, &owner)?
-            && is_usable_by(cx, &owner, serial)
-            && account_status::account_status_allows(cx, &owner)?
         {
             UsedToken::record(cx, serial, token.token_type);
             owner.record_in(&mut cx.audit);
@@ -239,6 +250,7 @@ fn issue_codes(
     (serial, token): (&Serial, &TokenV1),
     submitted: &str,
     count: u32,
+    _: Grant,
 ) -> Result<OfflineCredentials, Stop> {
     let mut usage = UsageV1::clone(&cx.view.usage(serial));
     let PinOtpSplit { pin, pin_first, .. } = split_pin_and_otp(cx, token, submitted);

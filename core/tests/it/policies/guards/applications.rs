@@ -148,19 +148,26 @@ fn rejected_clients_do_not_fall_back_to_the_policies() {
     let switch = SetConfig::Bulk([(security::REJECT_OTHER_CLIENTS.to_owned(), "True".to_owned())].into());
     site.state.run(&switch).unwrap();
     assert_reason(site.check("hans", &pin_and_otp(1), false), Reason::NoApplication);
-    assert!(site.state.run(&TestPageCheck(request("hans", &pin_and_otp(1)))).unwrap().accepted());
+    assert!(!site.state.run(&TestPageCheck(request("hans", &pin_and_otp(1)))).unwrap().accepted());
+    assert_reason(&site, Reason::NoApplication);
     assert!(site.start_sign_in(SessionKind::Userservice, "hans", "", false).is_some());
     assert!(TestState::with_users().run(&switch).is_err(), "older nodes would ignore the switch");
 }
 
 #[test]
-fn the_test_page_enrolls_nobody_once_other_clients_are_rejected() {
+fn no_page_enrolls_with_a_password_once_other_clients_are_rejected() {
     for (rejects, enrolls) in [("False", true), ("True", false)] {
         let mut site = site();
         site.policy(enrollment_policy("autoenrollment=totp"));
         site.state.set(security::REJECT_OTHER_CLIENTS, rejects);
         let verdict = site.state.run(&TestPageCheck(request("eva", "pw-eva"))).unwrap();
         assert_eq!(verdict.challenge.is_some(), enrolls);
+
+        trust::remove(&mut site, "H1");
+        site.policy(enrollment_policy("autoenrollment=email")).allow("mfa_login");
+        let messages = site.state.messages.len();
+        assert!(site.start_sign_in(SessionKind::Userservice, "hans", "", true).is_none());
+        assert_eq!(site.state.messages.len() > messages, enrolls);
     }
 }
 
@@ -303,6 +310,23 @@ fn offline_codes_are_refilled_only_for_members_at_the_same_application() {
     {
         application(&mut site, name, |record| record.groups = groups);
         assert_eq!(site.state.run(&refill).unwrap().is_some(), is_refilled);
+    }
+}
+
+#[test]
+fn offline_codes_are_refilled_only_while_a_login_would_succeed() {
+    for (action, is_refilled) in
+        [("authorize", true), ("authorize=false", false), ("tokentype=totp", false), ("serial=^X", false)]
+    {
+        let mut site = site();
+        site.policy(policy_with_action("support_offline=hmac"));
+        let credential = Credential::UserOrSerial(request("hans", &pin_and_otp(0)));
+        let login = site.state.run(&PrivacyideaCheck { credential, supports_offline: true }).unwrap();
+        let (refill_token, pass) = (login.offline.unwrap().refill_token, pin_and_otp(1).as_str().into());
+        site.policy(policy_with_action(action).name("A").scope("authorization").user("hans"));
+        let refill = Refill { serial: "H1".into(), refill_token, plugin: None, pass };
+        assert_eq!(site.state.run(&refill).unwrap().is_some(), is_refilled, "{action}");
+        assert_eq!(site.state.last_audit().success, is_refilled, "{action}");
     }
 }
 
