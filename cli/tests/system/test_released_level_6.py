@@ -192,7 +192,7 @@ def test_stored_node_opens_serves_its_clients_and_grows(cluster, expected):
     check_trust_and_used_otps(admin, node)
     check_authorization_requests(node, expected)
     check_logout_requests(cluster, expected)
-    assert cluster.json("doctor", "--upgrade")["from"] is None
+    assert cluster.json("doctor", "--upgrade")["from"] == "0.3.0"
 
     start_node(cluster, "second", "join", f"127.0.0.1:{HTTP}", "--token", expected["setup token"])
     cluster.tessera("cluster", "compare")
