@@ -137,8 +137,8 @@ pub struct Context<'a> {
     pub(crate) nas: Option<NasKey>,
     /// The self-service session that sent the request. It stays valid when this request changes the user's tokens.
     pub(crate) session: Option<Key>,
-    /// A session whose proof has ended. It is deleted even if the request is refused.
-    pub(crate) ended_session: Option<Key>,
+    /// Sessions whose proof has ended. They are deleted even if the request is refused.
+    pub(crate) ended_sessions: Vec<Key>,
     /// False for a request that moves tokens between servers or resolvers, which changes nothing for their owners.
     pub(crate) notifies_owners: bool,
     /// The permissions that admitted the request, each with its alternatives. They must cover its token writes.
@@ -173,7 +173,7 @@ impl<'a> Context<'a> {
             intent: TokenIntent::Unstated,
             nas: None,
             session: None,
-            ended_session: None,
+            ended_sessions: Vec::new(),
             notifies_owners: true,
             token_permissions: BTreeSet::new(),
             may_clear_realms: false,

@@ -130,7 +130,7 @@ pub fn decide_dyn(
             Err(refusal)
         }
     };
-    if let Some(key) = cx.ended_session.take() {
+    for key in std::mem::take(&mut cx.ended_sessions) {
         cx.view.delete(key);
     }
     // For administrators, a non-UTF-8 request is rejected with an error instead.

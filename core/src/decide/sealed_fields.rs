@@ -132,14 +132,8 @@ impl Record {
     #[must_use]
     pub fn pin_hash(&self) -> Option<&PinHash> {
         match self {
-            Self::Token(token) => match &token.pin {
-                Pin::Hashed(hash) => Some(hash),
-                Pin::Unset | Pin::Reversible(_) | Pin::Foreign(_) => None,
-            },
-            Self::Undo(entry) => match &entry.token.pin {
-                Pin::Hashed(hash) => Some(hash),
-                Pin::Unset | Pin::Reversible(_) | Pin::Foreign(_) => None,
-            },
+            Self::Token(token) => hashed(&token.pin),
+            Self::Undo(entry) => hashed(&entry.token.pin),
             Self::Usage(_)
             | Self::Challenge(_)
             | Self::Realm(_)
@@ -216,6 +210,13 @@ pub fn provider_encryption_context(channel: Channel, name: &ProviderName) -> Str
 #[must_use]
 pub fn provider_password_context(provider: &str) -> String {
     format!("{provider}/managed")
+}
+
+const fn hashed(pin: &Pin) -> Option<&PinHash> {
+    match pin {
+        Pin::Hashed(hash) => Some(hash),
+        Pin::Unset | Pin::Reversible(_) | Pin::Foreign(_) => None,
+    }
 }
 
 fn reseal_token<E>(token: &TokenV1, serial: &str, visit: SealedVisitor<'_, E>) -> Result<Option<TokenV1>, E> {

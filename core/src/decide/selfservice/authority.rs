@@ -11,6 +11,7 @@ use crate::decide::rights::token_effects::{affected_realms, forwarded_reach};
 use crate::decide::tokens::trust::{confirmed_tokens, is_factor};
 use crate::decision::{Refusal, Stop};
 use crate::record::{Key, ShownFactorV1, TokenType, TokenV1};
+use crate::user::Serial;
 
 /// Fails if a write changes who can log in where `factor` gives no access.
 pub(super) fn check_writes(
@@ -25,13 +26,7 @@ pub(super) fn check_writes(
         if affected == Reach::NOWHERE {
             continue;
         }
-        let mut opened = Reach::of_realms(&factor.realms).union(Reach::Realms([user.realm.clone()].into()));
-        if let Some(shown) = &factor.serial {
-            opened = opened.union(forwarded_reach(cx, &forwards, shown));
-        }
-        if !opened.includes(&affected) {
-            return Err(refusal(&format!("a token that is valid in all realms of token {serial}")));
-        }
+        require_realms(cx, &forwards, user, factor, serial, &affected)?;
         for application in configuration.applications.values() {
             if affected.contains(&application.record.realm)
                 && !factor.methods.iter().any(|method| application.allows_method(*method))
@@ -44,13 +39,43 @@ pub(super) fn check_writes(
     Ok(())
 }
 
+/// Unlocking a token allows more guesses wherever it is valid.
+pub(super) fn check_unlock(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    factor: &ShownFactorV1,
+    (serial, token): (&Serial, &TokenV1),
+) -> Result<(), Stop> {
+    require_realms(cx, &ForwardTokens::default(), user, factor, serial, &Reach::of(token))
+}
+
+fn require_realms(
+    cx: &mut Context<'_>,
+    forwards: &ForwardTokens,
+    user: &KnownUser,
+    factor: &ShownFactorV1,
+    serial: &Serial,
+    affected: &Reach,
+) -> Result<(), Stop> {
+    let mut opened = Reach::of_realms(&factor.realms).union(Reach::Realms([user.realm.clone()].into()));
+    // Tokens that forward to the shown one must not keep its holder from replacing it.
+    if factor.serial.as_ref() == Some(serial) {
+        opened = opened.union(forwarded_reach(cx, forwards, serial));
+    }
+    if opened.includes(affected) {
+        return Ok(());
+    }
+    Err(refusal(&format!("a token that is valid in all realms of token {serial}")))
+}
+
 fn refusal(needed: &str) -> Stop {
     Refusal::OtherFactorRequired(needed.to_owned()).into()
 }
 
-/// Returns true if the change would lead into an application that refuses `factor`.
+/// Returns true if the change could lead into an application that refuses `factor`.
 ///
-/// One real second factor may add another, or nobody could get their first passkey.
+/// One real second factor may add another, or nobody could get their first passkey. Removals count like additions,
+/// because the next token would then pass as the first.
 fn opens_without_proof(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -59,19 +84,15 @@ fn opens_without_proof(
     TokenChange { before, after, .. }: &TokenChange,
 ) -> bool {
     let Some(token) = after.as_ref().or(before.as_ref()) else { return false };
-    if !application.allows_method(effective_token(cx, token).token_type) {
+    if after.is_some() && is_only_new_pin(before.as_deref(), token) {
         return false;
     }
+    let method = effective_token(cx, token).token_type;
     let is_password = !factor.methods.is_empty() && !factor.methods.iter().copied().any(is_second_factor);
-    let is_gained = after.as_ref().is_some_and(|after| after.owner.is_some())
-        && !is_only_new_pin(before.as_deref(), token);
-    if is_password && !factor.is_temporary && is_gained {
-        return true;
-    }
-    // Removing the passkey counts too, or the next one would pass as the first.
-    application.demands_passkeys()
-        && (after.is_none() || !is_only_new_pin(before.as_deref(), token))
-        && has_passkey(cx, user, application)
+    (is_password && !factor.is_temporary)
+        || (application.demands_passkeys()
+            && application.allows_method(method)
+            && has_passkey(cx, user, application))
 }
 
 fn is_only_new_pin(before: Option<&TokenV1>, after: &TokenV1) -> bool {

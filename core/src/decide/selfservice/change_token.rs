@@ -162,7 +162,10 @@ impl ChangeToken {
                 remove_token(cx, serial);
                 undo_journal::record_removal_by_owner(cx, token);
             }
-            Change::Reset => clear_failures(cx, serial),
+            Change::Reset => {
+                session.authorize_unlock(cx, (serial, token))?;
+                clear_failures(cx, serial);
+            }
             Change::Unassign(pin) => {
                 let pin = pin.as_ref().map(|pin| hashed_pin(cx, pin)).transpose()?;
                 change_token(cx, serial, |token| (token.owner, token.pin) = (None, pin.unwrap_or_default()));

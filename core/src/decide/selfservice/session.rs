@@ -90,8 +90,12 @@ impl<E: SelfServiceAction> Request for InSession<E> {
             session.record.stage == SessionStage::Invited && !session.is_finished_invitation();
         let reply = action.run(cx, &mut session)?;
         // A link can only set up the token that an administrator has prepared.
-        if !is_unused_link && !session.is_login {
-            session.check_writes(cx, proof)?;
+        if !is_unused_link
+            && !session.is_login
+            && cx.view.written_keys().any(|key| matches!(key, Key::Token(_)))
+            && let Some(factor) = session.limiting_factor(cx, proof)?
+        {
+            authority::check_writes(cx, &session.user, &factor)?;
         }
         session.save(cx);
         Ok(reply)
@@ -318,21 +322,31 @@ impl Session {
         has_factor(cx, &self.user)
     }
 
-    /// Checks the request's token writes against the proof that the session had before.
-    fn check_writes(&self, cx: &mut Context<'_>, proof: SessionProofV1) -> Result<(), Stop> {
-        if !cx.view.written_keys().any(|key| matches!(key, Key::Token(_))) {
-            return Ok(());
-        }
+    /// Returns the factor beyond whose access a session with this proof may change nothing, unless the password suffices.
+    fn limiting_factor(
+        &self,
+        cx: &mut Context<'_>,
+        proof: SessionProofV1,
+    ) -> Result<Option<ShownFactorV1>, Stop> {
         let needs_factor =
             self.fresh_seconds(cx)?.is_some() || allows(cx, PolicyTarget::default(), MFA_LOGIN.name)?;
         // Whether a password alone may make this change was the action's question, with `require_recent_mfa`.
         let is_unconfirmed =
             sessions::get_unexpired(cx, &self.key).is_some_and(|stored| stored.confirmed_at.is_none());
         if proof.has_password && (is_unconfirmed || !needs_factor) {
-            return Ok(());
+            return Ok(None);
         }
         let unknown = || ShownFactorV1 { realms: vec![self.user.realm.clone()], ..ShownFactorV1::default() };
-        authority::check_writes(cx, &self.user, &proof.factor.unwrap_or_else(unknown))
+        Ok(Some(proof.factor.unwrap_or_else(unknown)))
+    }
+
+    pub(super) fn authorize_unlock(
+        &self,
+        cx: &mut Context<'_>,
+        token: (&Serial, &TokenV1),
+    ) -> Result<(), Stop> {
+        let factor = self.limiting_factor(cx, self.proof.clone())?;
+        factor.map_or(Ok(()), |factor| authority::check_unlock(cx, &self.user, &factor, token))
     }
 
     /// Fails if the enrollment was started with only a password and the user has since gained a second factor.

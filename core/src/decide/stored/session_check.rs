@@ -3,6 +3,8 @@
 //! Revoking a token or blocking a user ends their sessions at once, in `tokens::revocation`. This module notices what
 //! happens in the directory.
 
+use std::sync::Arc;
+
 use super::sessions;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
@@ -17,18 +19,20 @@ use crate::user::Owner;
 
 /// Returns the session's user if the session still holds. Fails if an outage leaves that unknown.
 pub(crate) fn check(cx: &mut Context<'_>, key: &Key, record: &SessionV1) -> Result<Option<KnownUser>, Stop> {
-    let is_final = match find_user(cx, record)? {
-        // A lockout or logon hours only suspend the session, because anyone can cause the former.
-        Some(user) if !account_status_allows(cx, &user)? => {
-            matches!(cx.login.failure, Some(FailureReason::AccountDisabled | FailureReason::AccountExpired))
-        }
+    let ended = match find_user(cx, record)? {
+        Some(user) if !account_status_allows(cx, &user)? => match cx.login.failure {
+            Some(FailureReason::AccountDisabled | FailureReason::AccountExpired) => {
+                sessions::list_by_owner(cx, &record.owner)
+            }
+            // An outage only suspends the session.
+            _ => Vec::new(),
+        },
         Some(user) if has_same_password(cx, key, &user)? => return Ok(Some(user)),
-        Some(_) | None => true,
+        Some(_) | None => vec![(key.clone(), Arc::new(record.clone()))],
     };
     // An invitation may be opened before the new account is enabled.
-    if is_final && record.stage != SessionStage::Invited {
-        cx.ended_session = Some(key.clone());
-    }
+    let ended = ended.into_iter().filter(|(_, session)| session.stage != SessionStage::Invited);
+    cx.ended_sessions.extend(ended.map(|(key, _)| key));
     Ok(None)
 }
 

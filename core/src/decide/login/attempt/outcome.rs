@@ -21,7 +21,7 @@ use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::value::OtpPinMode;
-use crate::record::{FirstFactor, Key, Record, TokenV1};
+use crate::record::{EntryPoint, FirstFactor, Key, Record, TokenV1};
 
 impl TokenChecker<'_> {
     pub(super) fn combine_results(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
@@ -98,11 +98,12 @@ impl TokenChecker<'_> {
 
     /// Returns true if this login's challenge was issued for the password. Sessions record that in their proof instead.
     fn follows_password(&self, cx: &Context<'_>) -> bool {
-        let is_checked_by_client =
-            cx.login.application().is_some_and(|found| found.record.first_factor == FirstFactor::Application);
-        self.login.stateless_challenge.is_none()
-            && !self.login.is_second_step
-            && (is_checked_by_client || self.uses_password())
+        let is_checked = match cx.login.application() {
+            Some(found) => found.record.first_factor != FirstFactor::Pin,
+            // An administrator can trigger a plugin's challenge without the password.
+            None => self.uses_password() && self.login.auth.entry != EntryPoint::Plugin,
+        };
+        is_checked && self.login.stateless_challenge.is_none() && !self.login.is_second_step
     }
 
     fn challenge(&mut self, cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Result<Verdict, Stop> {

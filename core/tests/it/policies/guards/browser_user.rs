@@ -7,6 +7,7 @@ use tessera_core::decide::oidc::authorize::ShowSignIn;
 use tessera_core::decide::oidc::sign_in::{InSignIn, OidcSignIn};
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::selfservice::enroll::{EnrollmentStep, FollowLink};
+use tessera_core::decide::selfservice::verify_factor::FactorPrompt;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_core::record::TokenType;
@@ -15,10 +16,10 @@ use tessera_core::token::Attribute;
 use super::single_sign_on::{add_client, browser_request, has_code};
 use super::*;
 use crate::authenticator::Authenticator;
-use crate::policies::site::enrollment_policy;
+use crate::policies::site::{answer, enrollment_policy};
 
 pub(super) const PORTAL_POLICY: &str =
-    "mfa_login, enrollTOTP, enrollFIDO2, enrollTAN, verify, disable, enable, delete, unassign";
+    "mfa_login, enrollTOTP, enrollFIDO2, enrollTAN, verify, reset, disable, enable, delete, unassign";
 
 /// What a person can show as a second factor.
 pub(super) enum Device {
@@ -212,6 +213,14 @@ impl Site {
         let (asked, _) = step(self, VerifyStep::Challenge, None);
         let Some((answer, id)) = held.answer(self, asked) else { return false };
         has_code(step(self, VerifyStep::Answer(answer.as_str().into()), id).1.exit.as_ref())
+    }
+
+    /// Answers the challenges of a client's login with a passkey.
+    pub(super) fn answer_at(&mut self, entry: EntryPoint, asked: Verdict, held: &mut Held) -> bool {
+        let prompt = FactorPrompt { challenge: asked.challenge, prompt: "", types: Vec::new() };
+        let (signed, id) =
+            held.answer(self, VerifyOutcome { prompt: Some(prompt), ..VerifyOutcome::default() }).unwrap();
+        self.log_in_at(entry, answer("hans", &signed, &id.unwrap())).accepted()
     }
 
     pub(super) fn opens_admin_ui(&mut self, held: &Held) -> bool {

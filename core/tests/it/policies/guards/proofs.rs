@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use tessera_core::audit::reason::FailureReason as Reason;
+use tessera_core::decide::login::privacyidea::TriggerChallenge;
 use tessera_core::decide::oidc::authorize::Authorize;
 use tessera_core::decide::oidc::sign_in::{InSignIn, OidcSignIn};
 use tessera_core::decide::rights::token_selection::Selection;
@@ -20,7 +21,7 @@ use super::forwarding::FORWARD;
 use super::single_sign_on::{add_client, browser_request, has_code};
 use super::trust::{by_admin, issue, remove};
 use super::*;
-use crate::policies::site::HOTP_CODES;
+use crate::policies::site::{HOTP_CODES, request};
 
 fn share(site: &mut Site, serial: &str) {
     site.state.change_token(serial, |token| token.realms = vec!["r1".into(), "lab".into()]);
@@ -53,6 +54,24 @@ fn an_issued_passkey_replaces_the_password_only_after_both_were_shown() {
             false => site.opens_by_password("r1", &mut key),
         });
         assert!(site.opens_by_passkey("r1", &mut key) && site.portal_by_passkey(&mut key).is_some());
+    }
+}
+
+#[test]
+fn a_challenge_gives_a_passkey_its_standing_only_if_it_took_the_password() {
+    for (mode, pass, has_standing) in
+        [("password", Some(PASSWORD), true), ("token_pin", Some(""), false), ("password", None, false)]
+    {
+        let mut site = two_realms();
+        remove(&mut site, "H1");
+        site.policy(policy_with_action(&format!("otppin={mode}")));
+        let mut key = site.issue_device("r1", TokenType::Fido2, "hans").unwrap();
+        let (entry, asked) = match pass {
+            Some(pass) => (EntryPoint::Validate, site.verdict("hans", pass)),
+            None => (EntryPoint::Plugin, site.by_desk("r1", &TriggerChallenge(request("hans", ""))).unwrap()),
+        };
+        assert!(site.answer_at(entry, asked, &mut key), "{mode} {pass:?}");
+        assert_eq!(site.opens_by_passkey("r1", &mut key), has_standing, "{mode} {pass:?}");
     }
 }
 
@@ -103,6 +122,7 @@ fn a_session_reaches_only_the_realms_of_its_token_even_after_revoking_it() {
     assert_too_weak(site.enroll_in(&session, TokenType::Fido2, Some("H1")));
     assert_too_weak(site.change_in(&session, "H1", Change::Delete));
     assert_too_weak(site.change_in(&session, "H1", Change::Unassign(None)));
+    assert_too_weak(site.change_in(&session, "H1", Change::Reset));
     assert!(site.begin(&session, "fido2", Some(&key.serial)).is_ok());
     remove(&mut site, &key.serial);
     assert!(!is_open(&mut site, &session));
@@ -125,6 +145,9 @@ fn a_block_in_one_realm_cannot_be_undone_in_another() {
     let mut site = two_realms();
     share(&mut site, "H1");
     let mut app = site.issue_device("lab", TokenType::Totp, "hans").unwrap();
+    let forward =
+        Init { forward_serial: Some(app.serial.clone()), ..device_init_request("forward", "F1", "r1") };
+    by_admin(&mut site, &forward);
     let selection = Selection { user: UserParams::login("hans@r1"), ..Selection::default() };
     by_admin(&mut site, &SetActive { selection, active: false });
     let session = site.portal_by_password("lab", &mut app).unwrap();
@@ -181,7 +204,13 @@ fn a_static_password_enrolls_a_second_factor_only_if_it_was_issued_for_that() {
     issue(&mut site, "STATIC", "r1");
     let mut fixed = Held { serial: "STATIC".to_owned(), device: Device::Password("STATIC") };
     let session = site.portal_by_password("r1", &mut fixed).unwrap();
-    assert_too_weak(site.enroll_in(&session, TokenType::Totp, None));
+    assert_too_weak(site.change_in(&session, "H1", Change::Delete));
+    assert_too_weak(site.change_in(&session, "STATIC", Change::Delete));
+    // An app that no application accepts could add one that they do.
+    for methods in [None, Some(vec![TokenType::Sms])] {
+        add_client(&mut site, "r1", "r1", methods);
+        assert_too_weak(site.enroll_in(&session, TokenType::Totp, None));
+    }
 
     let temporary = by_admin(&mut site, &LostToken { serial: Some("H1".to_owned()), ..LostToken::default() });
     let (session, _) =
@@ -250,13 +279,13 @@ fn what_the_directory_ends_stays_ended() {
         (|state, is_on| Arc::make_mut(&mut state.directory[0].entry).account.is_disabled = is_on, true),
         (
             |state, is_on| {
-                Arc::make_mut(&mut state.directory[0].entry).login = if is_on { "x" } else { "hans" }.into()
+                Arc::make_mut(&mut state.directory[0].entry).login = if is_on { "x" } else { "hans" }.into();
             },
             true,
         ),
         (
             |state, is_on| {
-                state.unavailable_resolvers = is_on.then(|| TestState::spec("res1")).into_iter().collect()
+                state.unavailable_resolvers = is_on.then(|| TestState::spec("res1")).into_iter().collect();
             },
             false,
         ),
@@ -279,5 +308,17 @@ fn what_the_directory_ends_stays_ended() {
         assert_eq!(are_open(&mut site), [false; 2], "event {number}");
         event(&mut site.state, false);
         assert_eq!(are_open(&mut site), [!is_final; 2], "event {number}");
+    }
+}
+
+#[test]
+fn a_disabled_account_loses_its_idle_sessions_too() {
+    let mut site = two_realms();
+    let [used, idle] = [0, 1].map(|counter| {
+        site.start_sign_in(SessionKind::Portal, "hans", HOTP_CODES[counter], false).unwrap().0
+    });
+    for (is_disabled, session) in [(true, used), (false, idle)] {
+        Arc::make_mut(&mut site.state.directory[0].entry).account.is_disabled = is_disabled;
+        assert!(!is_open(&mut site, &session));
     }
 }
