@@ -1,16 +1,18 @@
 //! The per-request context for making a decision.
 //!
 //! It reads the state through a [`view`], which turns every read into a precondition. The other modules describe a
-//! login's circumstances: its entry point, its network, and what a dry run assumes.
+//! login's circumstances: its entry point, its client's rules, its network, and what a dry run assumes.
 
 pub mod assumption;
 pub mod dyn_request;
 pub(crate) mod entry_rules;
 pub mod login_origin;
+pub(crate) mod login_rules;
 pub mod view;
 
 use self::assumption::{Assumption, TokenlessRule};
 use self::login_origin::LoginObservations;
+use self::login_rules::LoginRules;
 use self::view::View;
 use crate::algo::radius::nas_identifier::NasKey;
 use crate::audit::reason::FailureReason;
@@ -26,7 +28,7 @@ use crate::resolver::failure::ResolverFailure;
 use crate::resolver::roster::Roster;
 use crate::secret::random::Random;
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
-use crate::user::{Serial, TransactionId, UserEntry};
+use crate::user::{Owner, Serial, TransactionId, UserEntry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -139,6 +141,8 @@ pub struct Context<'a> {
     pub(crate) session: Option<Key>,
     /// Sessions whose proof has ended. They are deleted even if the request is refused.
     pub(crate) ended_sessions: Vec<Key>,
+    /// Accounts that a session check has found disabled. All their sessions end likewise.
+    pub(crate) disabled_accounts: BTreeSet<Owner>,
     /// False for a request that moves tokens between servers or resolvers, which changes nothing for their owners.
     pub(crate) notifies_owners: bool,
     /// The permissions that admitted the request, each with its alternatives. They must cover its token writes.
@@ -174,6 +178,7 @@ impl<'a> Context<'a> {
             nas: None,
             session: None,
             ended_sessions: Vec::new(),
+            disabled_accounts: BTreeSet::new(),
             notifies_owners: true,
             token_permissions: BTreeSet::new(),
             may_clear_realms: false,
@@ -219,6 +224,26 @@ impl<'a> Context<'a> {
         let result = step(self);
         self.simulated_client = previous;
         result
+    }
+
+    /// Returns the rules of the login's client, which are computed once.
+    pub(crate) fn login_rules(&mut self) -> &LoginRules {
+        let rules = match self.login.rules.take() {
+            Some(rules) => rules,
+            None => LoginRules::new(self.login.application(), &self.view.configuration()),
+        };
+        self.login.rules.insert(rules)
+    }
+
+    /// Runs `step`, and returns whether it met a resolver outage. The request as a whole does not learn of it.
+    pub(crate) fn isolating_outages<T>(
+        &mut self,
+        step: impl FnOnce(&mut Self) -> Result<T, Stop>,
+    ) -> Result<(T, bool), Stop> {
+        let was_unavailable = std::mem::take(&mut self.resolver_unavailable);
+        let result = step(self);
+        let is_unavailable = std::mem::replace(&mut self.resolver_unavailable, was_unavailable);
+        Ok((result?, is_unavailable))
     }
 
     /// Runs `step` without the resolvers' caches.

@@ -56,6 +56,7 @@ use crate::context::dyn_request::{DynRequest as _, PendingReply, RequestMeta};
 use crate::context::view::View;
 use crate::decision::facts::Facts;
 use crate::decision::{Decision, LoginSubject, Refusal, Step, Stop};
+use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record};
 use crate::state::StateRead;
 use crate::state::txn::Txn;
@@ -91,23 +92,7 @@ pub fn decide_dyn(
     let mut cx = Context::new(View::new(state, configuration), facts);
     let allowed = meta.right.map_or(Ok(()), |right| rights::require_system_right(&mut cx, right));
     let result = allowed.and_then(|()| handler(&mut cx));
-    let result = result.and_then(|()| check_sizes(&cx));
-    let result = result.map(|()| system::sinks::cursor::follow_sink_writes(&mut cx));
-    let result = result.and_then(|()| rights::escalation::check_writes(&mut cx, meta.right));
-    let result = result.and_then(|()| system::applications::consistency::check_writes(&mut cx));
-    let result = result.and_then(|()| rights::reach::check_widening(&cx));
-    let result = result.map(|()| tokens::lost_device::unmark_enabled_tokens(&mut cx));
-    let result = result.map(|()| tokens::passkey_standing::follow_writes(&mut cx));
-    let result = result.and_then(|()| tokens::key_counters::follow_writes(&mut cx));
-    let result = result.and_then(|()| follow_administrators(&mut cx));
-    let result = result.and_then(|()| config::history::record_changes(&mut cx));
-    let result = result.map(|()| directory::resolver_history::follow_writes(&mut cx));
-    let result = result.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
-    let result = result.map(|()| undo::later_changes::supersede_entries(&mut cx));
-    let result = result.and_then(|()| tokens::trust::changes::record_changes(&mut cx));
-    let result = result.map(|()| tokens::leaver_marks::update_marks(&mut cx));
-    let result = result.and_then(|()| tokens::owner_notices::notify_owners(&mut cx));
-    let reply = match result.and_then(|()| reports::recorded_counts::record_count_changes(&mut cx)) {
+    let reply = match result.and_then(|()| follow_writes(&mut cx, meta.right)) {
         Ok(()) => {
             protection::record_outcome(&mut cx);
             Ok(())
@@ -130,9 +115,7 @@ pub fn decide_dyn(
             Err(refusal)
         }
     };
-    for key in std::mem::take(&mut cx.ended_sessions) {
-        cx.view.delete(key);
-    }
+    stored::session_check::end_sessions(&mut cx);
     // For administrators, a non-UTF-8 request is rejected with an error instead.
     if facts.caller.latin1 && facts.caller.administrator.is_none() {
         cx.note("the request was not UTF-8 and was read as Latin-1");
@@ -140,18 +123,41 @@ pub fn decide_dyn(
     Step::Done(finish(cx, reply, meta.is_audited))
 }
 
-/// Draws the consequences of changes to administrators' accounts, permissions and tokens.
-fn follow_administrators(cx: &mut Context<'_>) -> Result<(), Stop> {
+/// Checks a decision's writes and draws their consequences. Each step sees the writes of the steps before it.
+fn follow_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(), Stop> {
+    // The guards come first: they judge what the caller wrote, not what follows from it.
+    check_sizes(cx)?;
+    system::sinks::cursor::follow_sink_writes(cx);
+    rights::escalation::check_writes(cx, right)?;
+    system::applications::consistency::check_writes(cx)?;
+    rights::reach::check_widening(cx)?;
+
+    // These complete the written tokens.
+    tokens::lost_device::unmark_enabled_tokens(cx);
+    tokens::passkey_standing::follow_writes(cx);
+    tokens::key_counters::follow_writes(cx)?;
+
+    // Removing an account ends its roles. The lockout guard, the setup tokens and the history must see that.
     admins::roles::bindings::end_with_accounts(cx);
     admins::token_lockout::check_writes(cx)?;
     admins::token_requirement::end_earlier_sessions(cx);
-    cluster::setup_issuers::follow_writes(cx)
+    cluster::setup_issuers::follow_writes(cx)?;
+    config::history::record_changes(cx)?;
+    directory::resolver_history::follow_writes(cx);
+
+    // Revocation removes pending tokens, so it precedes the steps that record what happened to tokens.
+    tokens::revocation::revoke_changed_tokens(cx)?;
+    undo::later_changes::supersede_entries(cx);
+    tokens::trust::changes::record_changes(cx)?;
+    tokens::leaver_marks::update_marks(cx);
+    tokens::owner_notices::notify_owners(cx)?;
+    reports::recorded_counts::record_count_changes(cx)
 }
 
-/// Enforces size limits. Internal requests (those without a client) are exempt: they only rewrite stored data, and
+/// Enforces size limits. Internal requests are exempt: they only rewrite stored data, and
 /// rejecting one would block an upgrade or key rotation.
 fn check_sizes(cx: &Context<'_>) -> Result<(), Stop> {
-    if cx.facts.caller.client.is_empty() { Ok(()) } else { Ok(size_limits::check_writes(&cx.view)?) }
+    if cx.facts.caller.is_internal() { Ok(()) } else { Ok(size_limits::check_writes(&cx.view)?) }
 }
 
 fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decision<()> {

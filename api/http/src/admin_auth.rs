@@ -117,7 +117,8 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     // Endpoints that work without quorum expose only this node's own status, so they skip the resolver check.
     if matches!(endpoint.access, Access::Admin(_)) {
         let credentials = session.claims.clone();
-        if !call.shared.revalidations.allows(node, &mut session.claims).await {
+        if !call.shared.revalidations.allows(node, &mut session.claims, call.shared.settings.lifetime()).await
+        {
             return Err(AccessError::NotAuthenticated);
         }
         session.is_outdated = session.claims != credentials;
@@ -153,7 +154,7 @@ async fn check_service_token(
     else {
         return false;
     };
-    if !shared.revalidations.allows(node, &mut claims).await {
+    if !shared.revalidations.allows(node, &mut claims, shared.settings.lifetime()).await {
         return false;
     }
     caller.administrator = Some(claims.administrator());

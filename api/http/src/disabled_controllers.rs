@@ -1,6 +1,6 @@
 //! `http.disabled_controllers`: the paths that a node does not serve.
 
-use crate::path_prefixes::{PRIVACYIDEA_PREFIX, is_oidc};
+use crate::path_prefixes::{PRIVACYIDEA_PREFIX, SETUP_PREFIX, is_oidc};
 use crate::settings::ApiSettings;
 
 impl ApiSettings {
@@ -11,6 +11,7 @@ impl ApiSettings {
             Some("auth" | "token/" | "token/init" | "validate/triggerchallenge") => "admin",
             Some(_) => "validate",
             None if path == "/admin/getsession" && !self.serves_getsession => return true,
+            None if path.starts_with(SETUP_PREFIX) && self.is_disabled("/selfservice/") => return true,
             None if is_oidc(path) => "oidc",
             None => path.split('/').nth(1).unwrap_or_default(),
         };

@@ -13,7 +13,7 @@ use tessera_core::time::time_zone::Zone;
 use crate::auth::cookie;
 use crate::language::Language;
 use crate::oidc::has_foreign_origin;
-use crate::path_prefixes::OIDC_PREFIX;
+use crate::path_prefixes::{OIDC_PREFIX, SETUP_PREFIX};
 use crate::reply::{Reply, see_other};
 use crate::request_id::RequestId;
 
@@ -60,6 +60,8 @@ pub struct PageRequest {
     pub is_fragment: bool,
     pub is_post: bool,
     pub area: Area,
+    /// Whether this page of [`Area::Oidc`] sets up a second factor.
+    pub is_setup: bool,
 }
 
 /// The part of the web UI that a page belongs to.
@@ -89,6 +91,8 @@ impl PageRequest {
         let accepted = || text(ACCEPT_LANGUAGE.as_str()).and_then(Language::from_accept_language);
         let path = request.uri().path();
         let area = [Area::Portal, Area::Oidc].into_iter().find(|area| path.starts_with(area.prefix()));
+        let is_setup = path.starts_with(SETUP_PREFIX);
+        let area = if is_setup { Some(Area::Oidc) } else { area };
         let is_foreign = text("sec-fetch-site").is_some_and(|site| site != "same-origin")
             || (area == Some(Area::Oidc)
                 && configuration.oidc_issuer().is_some_and(|issuer| has_foreign_origin(headers, issuer)));
@@ -105,6 +109,7 @@ impl PageRequest {
             is_fragment: headers.contains_key("tessera-part"),
             is_post,
             area: area.unwrap_or_default(),
+            is_setup,
         }
     }
 
@@ -128,7 +133,8 @@ impl PageRequest {
 
     /// Returns `address` if it is within this UI, otherwise the home page.
     pub fn safe_redirect_target<'a>(&self, address: &'a str) -> &'a str {
-        under_prefix(self.area.prefix(), address).unwrap_or(self.home())
+        let setup = || under_prefix(SETUP_PREFIX, address).filter(|_| self.area == Area::Oidc);
+        under_prefix(self.area.prefix(), address).or_else(setup).unwrap_or(self.home())
     }
 
     /// Redirects to `page`, which then sends the user back to the current page.

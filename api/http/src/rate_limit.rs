@@ -32,7 +32,7 @@ use self::lookups::Lookups;
 use self::refunds::Refunds;
 use crate::client_address::Network;
 use crate::params::Params;
-use crate::path_prefixes::PRIVACYIDEA_PREFIX;
+use crate::path_prefixes::{PRIVACYIDEA_PREFIX, SETUP_PREFIX};
 use crate::reply::{Reply, plain_page};
 
 /// The maximum number of tracked clients and users. Each entry takes about 100 bytes.
@@ -123,6 +123,7 @@ pub(crate) fn is_selfservice_credential_path(path: &str) -> bool {
         path.strip_prefix("/userservice/"),
         Some("login" | "auth" | "verify" | "resync" | "getSerialByOtp")
     ) || matches!(path.strip_prefix("/selfservice/"), Some("login" | "confirm" | "refused" | "try/{serial}"))
+        || matches!(path.strip_prefix(SETUP_PREFIX), Some("confirm" | "try/{serial}"))
         || matches!(path, "/oidc/login" | "/oidc/confirm")
 }
 

@@ -8,7 +8,7 @@ use tessera_core::secret::{SecretText, constant_time_eq, hmac_sha256};
 
 use crate::auth::cookie;
 use crate::params::Params;
-use crate::path_prefixes::OIDC_PREFIX;
+use crate::path_prefixes::is_oidc;
 use crate::settings::ApiSettings;
 
 /// LinOTP's cookie names, in lookup order.
@@ -34,8 +34,8 @@ impl UserCookie {
             (SessionKind::Userservice, secret, equals(&control.session, secret))
         } else {
             let kind = match path {
+                _ if is_oidc(path) => SessionKind::Oidc,
                 _ if path.starts_with("/selfservice/") => SessionKind::Portal,
-                _ if path.starts_with(OIDC_PREFIX) => SessionKind::Oidc,
                 _ => return None,
             };
             let secret = cookie::read(headers, page_cookie_name(settings, kind))?;

@@ -43,6 +43,9 @@ async function replacePart(address, id, options = {}) {
   old?.setAttribute("aria-busy", "true");
   try {
     const reply = await fetch(address, { ...options, signal: controller.signal, headers: { "Tessera-Part": id } });
+    // The server sends this in place of a redirect that may lead to another site.
+    const destination = reply.headers.get("Tessera-Location");
+    if (destination) return location.assign(destination);
     const page = await parsePage(reply);
     await waitForRelease();
     if (controller.signal.aborted) return;
@@ -61,7 +64,9 @@ async function replacePart(address, id, options = {}) {
     const late = document.querySelector("a[data-late]");
     if (late instanceof HTMLAnchorElement) void replacePart(late.href, late.dataset.part ?? id);
   } catch (error) {
-    if (!controller.signal.aborted) throw error;
+    if (controller.signal.aborted) return;
+    old?.removeAttribute("aria-busy");
+    throw error;
   }
 }
 
@@ -80,13 +85,23 @@ function formUrl(form) {
   return new URL(form.getAttribute("action") || location.href, location.href);
 }
 
+/**
+ * @param {HTMLFormElement} form
+ * @param {HTMLElement | null} [submitter]
+ */
+function formBody(form, submitter) {
+  const body = new URLSearchParams();
+  for (const [name, value] of new FormData(form, submitter)) body.append(name, String(value));
+  return body;
+}
+
 document.addEventListener("submit", (event) => {
   const form = event.target;
   if (!(form instanceof HTMLFormElement) || !form.dataset.part) return;
   event.preventDefault();
-  const body = new URLSearchParams();
-  for (const [name, value] of new FormData(form, event.submitter)) body.append(name, String(value));
-  void replacePart(formUrl(form), form.dataset.part, { method: "POST", body });
+  // Many users press Enter after the last digit. That must not cancel the request that is using up their code.
+  if (form.matches("#confirm[aria-busy]")) return;
+  void replacePart(formUrl(form), form.dataset.part, { method: "POST", body: formBody(form, event.submitter) });
 });
 
 /** @type {number | undefined} */

@@ -61,7 +61,8 @@ async function requestCredential(form, mediation) {
     const publicKey = decodeOptions(passkey || sign);
     const credential = await (passkey ? navigator.credentials.create({ signal, publicKey }) : navigator.credentials.get({ signal, mediation, publicKey }));
     form[passkey ? "attestationResponse" : "otp"].value = encodeCredential(/** @type {PublicKeyCredential} */ (credential));
-    form.submit();
+    // The sign-in dialog sends its forms itself.
+    if (form.dispatchEvent(new Event("signed", { bubbles: true, cancelable: true }))) form.submit();
   } catch (error) {
     if (mediation || signal.aborted) return;
     const name = error instanceof DOMException ? error.name : "";

@@ -4,7 +4,5 @@ document.addEventListener("submit", (event) => {
   const [form, button] = [event.target, event.submitter];
   if (!(form instanceof HTMLFormElement) || !(button instanceof HTMLButtonElement) || !button.dataset.part) return;
   event.preventDefault();
-  const body = new URLSearchParams();
-  for (const [name, value] of new FormData(form, button)) body.append(name, String(value));
-  void replacePart(formUrl(form), button.dataset.part, { method: "POST", body });
+  void replacePart(formUrl(form), button.dataset.part, { method: "POST", body: formBody(form, button) });
 });

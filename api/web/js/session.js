@@ -14,6 +14,24 @@ async function fetchPage(address, options) {
   return new DOMParser().parseFromString(markup.createHTML(await reply.text()), "text/html");
 }
 
+/**
+ * Returns the next form that is sent, and keeps the browser from sending it. A passkey's form is sent once it is signed.
+ * @param {Element} step
+ * @returns {Promise<HTMLFormElement>}
+ */
+function nextSubmission(step) {
+  return new Promise((resolve) => {
+    const take = (/** @type {Event} */ event) => {
+      const form = /** @type {HTMLFormElement} */ (event.target);
+      if (event.type === "submit" && form.matches("[data-sign]")) return;
+      event.preventDefault();
+      event.stopPropagation();
+      resolve(form);
+    };
+    for (const type of ["submit", "signed"]) step.addEventListener(type, take);
+  });
+}
+
 /** Asks the user to sign in, unless another tab already has, and gives the forms the new CSRF token. */
 async function signIn() {
   const dialog = document.createElement("dialog");
@@ -23,16 +41,12 @@ async function signIn() {
   // The dialog comes first, so that its labels do not refer to the page's fields with the same IDs.
   document.body.prepend(dialog);
   for (;;) {
-    const form = page.querySelector("form[action='/manage/login']");
-    if (!(form instanceof HTMLFormElement)) break;
-    dialog.replaceChildren(document.adoptNode(form));
+    const step = page.querySelector("form[action='/manage/login']")?.closest(".narrow");
+    if (!step) break;
+    for (const heading of step.querySelectorAll("h1, .lead")) heading.remove();
+    dialog.replaceChildren(document.adoptNode(step));
     if (!dialog.open) dialog.showModal();
-    const sent = await new Promise((resolve) => form.addEventListener("submit", resolve, { once: true }));
-    sent.preventDefault();
-    sent.stopPropagation();
-    const body = new URLSearchParams();
-    for (const [name, value] of new FormData(form)) body.append(name, String(value));
-    page = await fetchPage("/manage/login", { method: "POST", body });
+    page = await fetchPage("/manage/login", { method: "POST", body: formBody(await nextSubmission(step)) });
   }
   dialog.remove();
   const fresh = page.querySelector("input[name=csrf_token]");

@@ -5,7 +5,9 @@ void (async () => {
   if (!(form instanceof HTMLFormElement)) return;
   for (const deadline = Date.now() + 10 * 60 * 1000; Date.now() < deadline; ) {
     await new Promise((resolve) => setTimeout(resolve, 1000));
-    const reply = await fetch(form.dataset.wait ?? "").catch(() => undefined);
+    // An administrator's sign-in has no cookie yet, only the form's fields.
+    const options = form.querySelector("[name=proof]") ? { method: "POST", body: formBody(form) } : {};
+    const reply = await fetch(form.dataset.wait ?? "", options).catch(() => undefined);
     if (reply?.status === 200) return form.requestSubmit();
   }
 })();

@@ -1,4 +1,5 @@
-//! The web UI: the admin pages (`admin`), the self-service portal (`selfservice`) and the sign-in to applications (`oidc`).
+//! The web UI: the admin pages (`admin`), the self-service portal (`selfservice`), the sign-in that they share with
+//! applications (`sign_in`), and the other pages of OpenID Connect (`oidc`).
 //!
 //! `routes` lists all pages. A page's `handler` runs requests on the node and checks permissions. Its `view` is a pure
 //! function from data to HTML, built from `components`, with English and German text side by side so that neither can
@@ -17,11 +18,13 @@ mod assets;
 mod brand;
 pub mod components;
 mod error_page;
+mod language;
 mod layout;
 mod local_time;
 mod oidc;
 mod routes;
 mod selfservice;
+mod sign_in;
 
 pub use error_page::handler::ERROR_PAGES;
 pub use routes::routes;

@@ -1,9 +1,5 @@
-//! The pages of OpenID Connect under `/oidc/`, built from the portal's views.
-//!
-//! The client's request is not stored. Every form and link repeats it in its query, so each tab keeps its own.
+//! What OpenID Connect adds to the sign-in: the return to the client, dead ends, and the sign-out.
 
-pub(crate) mod confirm;
-pub(crate) mod login;
+pub(crate) mod exit;
 pub(crate) mod logout;
-mod request;
-mod view;
+pub(crate) mod view;

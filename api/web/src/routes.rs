@@ -7,7 +7,8 @@ use tessera_api_http::router::RouteTable;
 use tessera_core::policy::catalogue::{access, cluster};
 
 use crate::admin::cluster::{actions, add_node, backup, keys};
-use crate::{admin, assets, brand, oidc, selfservice};
+use crate::sign_in::{first_step, second_step, setup};
+use crate::{admin, assets, brand, language, oidc, selfservice};
 
 /// Registers the admin UI and self-service portal routes.
 pub fn routes(table: RouteTable) -> RouteTable {
@@ -34,9 +35,10 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         .add_page("/static/tessera.js", Get, Open, assets::handler::scripts)
         .add_page("/static/accent.css", Get, Open, brand::handler::accent)
         .add_page("/static/logo", Get, Open, brand::handler::logo)
-        .add_page("/manage/login", Any, Open, admin::login::handler::login)
-        .add_page("/manage/logout", Post, SESSION, admin::login::handler::logout)
-        .add_page("/manage/language", Post, Open, admin::login::handler::set_language)
+        .add_page("/manage/login", Any, Open, first_step::login)
+        .add_page("/manage/waiting", Post, Open, second_step::poll)
+        .add_page("/manage/logout", Post, SESSION, admin::sign_out::logout)
+        .add_page("/manage/language", Post, Open, language::set_language)
         .add_page("/manage/", Get, ADMIN_CHECKED_IN_HANDLER, admin::dashboard::handler::page)
         .add_page(
             "/manage/checklist",
@@ -233,12 +235,16 @@ fn add_oidc_routes(table: RouteTable) -> RouteTable {
     use Methods::{Any, Get, Post};
 
     table
-        .add_page("/oidc/authorize", Any, Open, oidc::login::authorize)
-        .add_page("/oidc/login", Any, Open, oidc::login::login)
-        .add_page("/oidc/confirm", Any, Open, oidc::confirm::confirm)
-        .add_page("/oidc/waiting", Get, Open, oidc::confirm::poll)
+        .add_page("/oidc/authorize", Any, Open, first_step::authorize)
+        .add_page("/oidc/login", Any, Open, first_step::login)
+        .add_page("/oidc/confirm", Any, Open, second_step::confirm)
+        .add_page("/oidc/waiting", Get, Open, second_step::poll)
+        .add_page("/selfservice/setup/confirm", Any, Open, setup::confirm)
+        .add_page("/selfservice/setup/new/{type}", Any, Open, setup::enroll_type)
+        .add_page("/selfservice/setup/try/{serial}", Any, Open, setup::verify)
+        .add_page("/selfservice/setup/waiting", Get, Open, second_step::poll)
         .add_page("/oidc/logout", Any, Open, oidc::logout::logout)
-        .add_page("/oidc/language", Post, Open, admin::login::handler::set_language)
+        .add_page("/oidc/language", Post, Open, language::set_language)
 }
 
 /// Adds the portal (or LinOTP's self-service app, if configured) and the test login pages.
@@ -256,11 +262,11 @@ fn add_selfservice_routes(mut table: RouteTable) -> RouteTable {
     let table = table
         .add_page("/selfservice/link", Any, Open, selfservice::enrollment_link::link)
         .add_page("/selfservice/ready", Get, Open, selfservice::enrollment_link::ready_page)
-        .add_page("/selfservice/help", Get, Open, selfservice::login::handler::help)
-        .add_page("/selfservice/language", Post, Open, admin::login::handler::set_language)
-        .add_page("/selfservice/logout", Post, User, selfservice::login::handler::logout)
+        .add_page("/selfservice/help", Get, Open, selfservice::account_pages::help)
+        .add_page("/selfservice/language", Post, Open, language::set_language)
+        .add_page("/selfservice/logout", Post, User, selfservice::account_pages::logout)
         .add_page("/selfservice/try/{serial}", Any, User, selfservice::verify_token::verify)
-        .add_page("/selfservice/waiting", Get, User, selfservice::confirm_identity::poll);
+        .add_page("/selfservice/waiting", Get, User, second_step::poll);
     if table.shared.settings.selfservice_dir.is_some() {
         let table = table.add_page("/selfservice/", Get, Open, selfservice::linotp_app::start).add_page(
             "/selfservice/login",
@@ -273,14 +279,14 @@ fn add_selfservice_routes(mut table: RouteTable) -> RouteTable {
             .fold(table, |table, path| table.add_page(path, Get, Open, selfservice::linotp_app::file));
     }
     table
-        .add_page("/selfservice/login", Any, Open, selfservice::login::handler::login)
-        .add_page("/selfservice/confirm", Any, User, selfservice::confirm_identity::confirm)
+        .add_page("/selfservice/login", Any, Open, first_step::login)
+        .add_page("/selfservice/confirm", Any, User, second_step::confirm)
         .add_page("/selfservice/", Get, User, selfservice::home::handler::home)
         .add_page("/selfservice/new", Get, User, selfservice::enroll::handler::type_picker)
         .add_page("/selfservice/new/{type}", Any, User, selfservice::enroll::handler::enroll_type)
         .add_page("/selfservice/tokens/{serial}", Any, User, selfservice::token::handler::detail_page)
         .add_page("/selfservice/lost", Get, User, selfservice::troubleshooting::handler::handle_lost_token)
-        .add_page("/selfservice/moved", Get, User, selfservice::troubleshooting::handler::new_phone)
+        .add_page("/selfservice/moved", Any, User, selfservice::troubleshooting::handler::new_phone)
         .add_page("/selfservice/refused", Any, User, selfservice::troubleshooting::handler::resync)
         .add_page("/selfservice/pin", Any, User, selfservice::troubleshooting::handler::pin)
         .add_page("/selfservice/history", Get, User, selfservice::activity::handler::page)

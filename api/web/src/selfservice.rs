@@ -4,16 +4,16 @@
 //! Forms send their action in the `do` field. The response is a redirect, unless it shows a one-time secret such as
 //! a seed.
 
+pub(crate) mod account_pages;
 pub(crate) mod activity;
-pub(crate) mod confirm_identity;
 pub(crate) mod context;
 pub(crate) mod enroll;
 pub(crate) mod enrollment_link;
+pub(crate) mod form_error;
 pub(crate) mod home;
 mod instructions;
 pub(crate) mod layout;
 pub(crate) mod linotp_app;
-pub(crate) mod login;
 mod pin;
 pub(crate) mod second_factor;
 mod setup_view;

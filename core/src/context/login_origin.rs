@@ -5,6 +5,7 @@ use std::fmt;
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
 
+use super::login_rules::LoginRules;
 use crate::algo::radius::user_address::parse_station;
 use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
@@ -162,7 +163,9 @@ pub struct LoginObservations {
     /// A RADIUS gateway's own addresses, which differ from the client's behind a proxy or NAT.
     pub(crate) nas_addresses: [Option<IpAddr>; 2],
     /// Determined once per login. A test or a dry run sets it beforehand.
-    pub(crate) client: Option<LoginClient>,
+    client: Option<LoginClient>,
+    /// Follows from `client`.
+    pub(super) rules: Option<LoginRules>,
     /// The user who was looked up last.
     pub(crate) user: Option<(Owner, Familiarity)>,
     pub(crate) failure: Option<FailureReason>,
@@ -186,6 +189,14 @@ pub struct LoginObservations {
 }
 
 impl LoginObservations {
+    pub(crate) const fn client(&self) -> Option<&LoginClient> {
+        self.client.as_ref()
+    }
+
+    pub(crate) fn set_client(&mut self, client: Option<LoginClient>) {
+        (self.client, self.rules) = (client, None);
+    }
+
     pub(crate) const fn application(&self) -> Option<&Arc<Application>> {
         match &self.client {
             Some(LoginClient::Application(application) | LoginClient::MissingKey(application)) => {

@@ -1,11 +1,12 @@
-//! Login handling, from the client's request to the result. Start at [`validate`].
+//! Login handling, from the client's request to the result. Start at `pipeline`, then [`validate`].
 //!
 //! # Adding an entry point or a login method
 //!
-//! 1. State the rules of a new entry point in `context/entry_rules.rs`. Every login must pass `login/grant.rs`.
+//! 1. State the rules of a new entry point in `context/entry_rules.rs`. Run its logins through `login/pipeline.rs`.
 //! 2. Give each new comparison of secrets a `cx.assumption()` branch, so that a [`dry_run`] can predict it.
 //! 3. Add a step to the model test in `core/tests/it/policies/guards/model/`.
 
+pub(crate) mod admin_factors;
 pub mod admin_mfa;
 pub mod ambiguous_encoding;
 pub(crate) mod application;
@@ -29,6 +30,7 @@ pub mod idempotency;
 pub mod offline;
 pub mod passkey;
 pub mod phone_app;
+pub(crate) mod pipeline;
 mod polled_push;
 pub mod privacyidea;
 mod push_only;
@@ -43,6 +45,6 @@ pub mod transaction;
 pub mod u2f_facets;
 mod unknown_user;
 pub mod validate;
-mod verdict;
+pub(crate) mod verdict;
 pub(crate) mod without_pin;
 pub mod yubikey;

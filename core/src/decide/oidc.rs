@@ -8,6 +8,7 @@ pub mod claims;
 pub mod redeem;
 pub mod request;
 pub mod session;
+pub mod setup;
 pub mod sign_in;
 pub mod sign_out;
 pub mod signing_keys;

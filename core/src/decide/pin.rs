@@ -26,8 +26,8 @@ pub fn otp_pin_mode(
     auth: AuthContext<'_>,
     serials: &[Serial],
 ) -> Result<OtpPinMode, Stop> {
-    if let Some(application) = cx.login.application() {
-        return Ok(match application.record.first_factor {
+    if let Some(first_factor) = cx.login_rules().first_factor {
+        return Ok(match first_factor {
             FirstFactor::Password => OtpPinMode::Password,
             FirstFactor::Pin => OtpPinMode::TokenPin,
             FirstFactor::Application => OtpPinMode::OnlyOtp,
@@ -285,7 +285,7 @@ impl<'a> PinCheck<'a> {
         token: &TokenV1,
         pin: &str,
     ) -> Result<bool, Stop> {
-        if pin.is_empty() && cx.login.application().is_some() {
+        if pin.is_empty() && cx.login_rules().first_factor.is_some() {
             return Ok(false);
         }
         for spelling in unicode_forms(pin) {

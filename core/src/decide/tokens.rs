@@ -12,6 +12,7 @@ pub mod import;
 pub(crate) mod key_counters;
 pub(crate) mod leaver_marks;
 pub mod lifecycle;
+pub(crate) mod link_issuer;
 pub mod list_challenges;
 pub mod lost_device;
 pub mod losttoken;

@@ -81,6 +81,11 @@ pub struct Caller {
 }
 
 impl Caller {
+    /// Returns true for the node's own requests, such as jobs and upgrades.
+    pub(crate) const fn is_internal(&self) -> bool {
+        self.client.is_empty()
+    }
+
     /// Returns the client's address, or `None` for the node's own requests.
     pub(crate) fn address(&self) -> Option<IpAddr> {
         self.client.parse().ok().map(|address: IpAddr| address.to_canonical())

@@ -1,7 +1,5 @@
 //! Challenge-response for token types that also work in one step. The resolver password replaces the PIN.
 
-use std::collections::BTreeMap;
-
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::transaction::{
@@ -280,7 +278,7 @@ fn yubikey_otp_identifies_its_token() {
         Init { token_type: Some("yubikey".to_owned()), ..init("UBAM01382015_1", key, "pin", "alice") };
     let mut state = state_with_token(&request);
     let mut check = |pass: &str| {
-        let request = CheckYubikey { pass: Some(SecretText::from(pass)), options: BTreeMap::new() };
+        let request = CheckYubikey { pass: Some(SecretText::from(pass)), ..CheckYubikey::default() };
         let verdict = state.run(&request).unwrap();
         (verdict.accepted, verdict.owner)
     };

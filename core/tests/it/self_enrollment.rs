@@ -3,12 +3,14 @@
 use tessera_core::decide::admins::roles::{HolderParams, RoleParams, SetRole};
 use tessera_core::decide::cluster::bootstrap::Bootstrap;
 use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
 use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::system::self_enrollment::SetSelfEnrollment;
 use tessera_core::record::InfoValue;
+use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::token::init::{Init, SeedSource};
 
 use crate::state::TestState;
@@ -26,7 +28,9 @@ fn cluster() -> TestState {
     state
         .run(&Bootstrap { admin: Some(("admin".into(), "long enough".into())), ..Bootstrap::default() })
         .unwrap();
-    state.run(&SetSelfEnrollment { enabled: true, url: Some("https://otp.example.com".into()) }).unwrap();
+    state
+        .run(&SetSelfEnrollment { enabled: true, portal: false, url: Some("https://otp.example.com".into()) })
+        .unwrap();
     state.run(&Init { serial: Some("A".into()), user: UserParams::login("alice"), ..totp() }).unwrap();
     let holder = HolderParams {
         resolver: Some("staff".into()),
@@ -57,6 +61,28 @@ fn a_password_enrolls_only_the_first_token() {
     assert!(!can_enroll(&mut state, "bob", "linotp_admins"));
     assert!(can_enroll(&mut state, "bob", "corp"));
     assert!(!can_enroll(&mut state, "bob", "corp") && !can_enroll(&mut state, "bob", "vpn"));
+}
+
+#[test]
+fn a_site_that_only_invites_gets_a_portal_for_its_enrolled_users() {
+    let mut state = TestState::with_users();
+    let url = Some("https://otp.example.com".into());
+    state.run(&SetSelfEnrollment { enabled: false, portal: true, url }).unwrap();
+    state.run(&Init { serial: Some("A".into()), user: UserParams::login("alice"), ..totp() }).unwrap();
+    state.caller.administrator = None;
+    assert!(!can_enroll(&mut state, "bob", "corp") && !can_enroll(&mut state, "alice", "corp"));
+    let fields =
+        SignInFields { login: "alice".into(), password: "alice-password".into(), ..SignInFields::default() };
+    let kind = SessionKind::Portal;
+    let (session, stage) =
+        state.run(&SignIn { kind, credentials: Credentials::Password(fields) }).unwrap().unwrap();
+    assert_eq!(stage, SessionStage::Password);
+    let account =
+        state.run(&InSession(SessionCredential { kind, secret: session.secret }, ShowAccount)).unwrap();
+    assert!(
+        [TokenType::Totp, TokenType::Fido2, TokenType::Tan].into_iter().all(|method| account.may_add(method))
+    );
+    assert!(account.may_replace(&account.tokens[0]));
 }
 
 #[test]

@@ -6,9 +6,11 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::transaction::CheckStatus;
 use tessera_core::decide::login::validate::{Check, CheckSaml, CheckSerial};
 use tessera_core::decide::rights::token_selection::Selection;
+use tessera_core::decision::facts::AdminSession;
 use tessera_core::decision::facts::{Administrator, Question};
 use tessera_core::record::{Key, RealmV1, Record};
 use tessera_core::resolver::resolver_name::ResolverRef;
+use tessera_core::user::Owner;
 use tessera_core::user::RealmName;
 
 use crate::state::TestState;
@@ -70,7 +72,19 @@ fn logins_bypass_the_cache() {
         max_cache_ages(state(), &CheckSaml(check_request("alice", "pin000000"))),
         max_cache_ages(state(), &CheckStatus { user: user(), ..status_request("1", "pin000000") }),
         max_cache_ages(state(), &AdminLogin { login: "alice".to_owned(), password: "alice-password".into() }),
-        max_cache_ages(state(), &RevalidateAdmin(administrator())),
+        max_cache_ages(
+            state(),
+            &RevalidateAdmin {
+                administrator: administrator(),
+                session: AdminSession {
+                    id: String::new(),
+                    owner: Owner { resolver: administrator().resolver, user_id: "".into() },
+                    started_at: state().now,
+                },
+                credential: String::new(),
+                expires_at: state().now,
+            },
+        ),
     ] {
         assert!(ages.iter().all(|age| *age == Some(0)), "{ages:?}");
     }

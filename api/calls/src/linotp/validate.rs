@@ -9,7 +9,7 @@ pub(crate) mod check_yubikey;
 mod detail;
 mod detail_schema;
 pub(crate) mod facets;
-mod idempotency;
+pub(crate) mod idempotency;
 pub(crate) mod login_source;
 pub(crate) mod ok_and_fail;
 pub(crate) mod passkey;

@@ -22,6 +22,7 @@ use tessera_core::text::base64url;
 
 use super::plugin::Plugin;
 use super::{ENVELOPE, answer, check_reply, decode_params, normalize, relay, requested_type};
+use crate::linotp::validate::idempotency::reused_key;
 use crate::linotp::validate::login_source::{CALLING_STATION_ID, source};
 use crate::linotp::validate::passkey::{self, Detail};
 use crate::linotp::validate::push_wait;
@@ -57,7 +58,8 @@ pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDE
          A passkey's owner must be in the realm that the request names, or else in the default realm.",
     )
     .with_params(&[USER, TOKEN_FILTER_PARAMS, TRANSACTION_PARAMS, CREDENTIAL])
-    .extra_params("a field of the passkey assertion");
+    .extra_params("a field of the passkey assertion")
+    .idempotent();
 
 pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("validate/check");
@@ -67,7 +69,10 @@ pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     let supports_offline = plugin.supports_offline(read_assertion(&call.params).is_some());
     let credential = read_credential(&mut call).await?;
     let is_passkey = matches!(credential, Credential::Passkey(_));
-    let login = run(&call, PrivacyideaCheck { credential, supports_offline }, alternative).await?;
+    let login = match run(&call, PrivacyideaCheck { credential, supports_offline }, alternative).await? {
+        Ok(login) => login,
+        Err(reply) => return Ok(reply),
+    };
     if login.verdict.accepted() {
         check_reply::accepted_reply(&call, plugin, login, is_passkey).await
     } else {
@@ -88,35 +93,30 @@ pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {
     // the same user agent.
     let mut call = call.audited_as("validate/check");
     let request = PrivacyideaCheck { credential: read_credential(&mut call).await?, supports_offline: false };
-    Ok(match run(&call, request, None).await?.verdict.accepted() {
-        true => Reply::empty(StatusCode::NO_CONTENT, ReplyOutcome::Ok),
-        false => Reply::empty(StatusCode::BAD_REQUEST, ReplyOutcome::Rejected),
+    Ok(match run(&call, request, None).await? {
+        Ok(login) if login.verdict.accepted() => Reply::empty(StatusCode::NO_CONTENT, ReplyOutcome::Ok),
+        Ok(_) => Reply::empty(StatusCode::BAD_REQUEST, ReplyOutcome::Rejected),
+        Err(reply) => reply,
     })
 }
 
+/// Returns the login's verdict, or else the reply to a misused `Idempotency-Key`.
 async fn run(
     call: &Call,
     request: PrivacyideaCheck,
     alternative: Option<SecretText>,
-) -> Result<PrivacyideaVerdict, Failure> {
-    let decide = async |request: PrivacyideaCheck, alternative| match call
-        .run(EitherReading { request, alternative })
-        .await
-    {
-        Err(Failure::Refused { .. }) => Ok(PrivacyideaVerdict::default()),
-        decided => decided,
+) -> Result<Result<PrivacyideaVerdict, Reply>, Failure> {
+    let decide = async |request, alternative| match call.run(EitherReading { request, alternative }).await {
+        Err(Failure::Refused { refusal, .. }) => {
+            Ok(reused_key(&refusal).map_or_else(|| Ok(PrivacyideaVerdict::default()), Err))
+        }
+        decided => decided.map(Ok),
     };
     let first = decide(request, alternative).await?;
-    match push_wait::await_phone(call, &first.verdict).await? {
-        None => Ok(first),
-        Some(check) => {
-            decide(
-                PrivacyideaCheck { credential: Credential::UserOrSerial(*check), supports_offline: false },
-                None,
-            )
-            .await
-        }
-    }
+    let Ok(login) = &first else { return Ok(first) };
+    let Some(check) = push_wait::await_phone(call, &login.verdict).await? else { return Ok(first) };
+    decide(PrivacyideaCheck { credential: Credential::UserOrSerial(*check), supports_offline: false }, None)
+        .await
 }
 
 /// Builds a `Check` request for the user and tokens specified in the call.
@@ -126,6 +126,7 @@ pub(super) fn base_check_request(call: &Call) -> Check {
         serial: call.params.get_owned("serial"),
         token_type: requested_type(call),
         source: source(call),
+        idempotency_key: call.idempotency_key.clone(),
         plugin: Some(Box::new(relay::read_request(call))),
         ..Check::default()
     }
@@ -148,8 +149,15 @@ async fn read_credential(call: &mut Call) -> Result<Credential, Failure> {
     let is_stored = transaction_id.iter().flat_map(|id| id.chars()).all(|c| c.is_ascii_digit() || c == '.');
     Ok(match read_assertion(&call.params) {
         Some(answer) if !is_stored => {
-            let Check { user, serial, .. } = base_check_request(call);
-            Credential::Passkey(CheckPasskey { transaction_id, answer, user, serial, signed_as_text })
+            let Check { user, serial, idempotency_key, .. } = base_check_request(call);
+            Credential::Passkey(CheckPasskey {
+                transaction_id,
+                answer,
+                user,
+                serial,
+                signed_as_text,
+                idempotency_key,
+            })
         }
         answer => {
             let pass = answer.or_else(|| call.params.take_secret("pass")).unwrap_or_default();

@@ -13,6 +13,8 @@ use tessera_core::settings::{PATH_WARNING, has_path};
 #[derive(Serialize, JsonSchema)]
 struct SelfEnrollment {
     enabled: bool,
+    /// Whether the switch has opened the portal to enrolled users.
+    portal: bool,
     /// The cluster's public URL.
     url: Option<String>,
     /// The domain of passkeys; `null` if passkeys cannot be enrolled at the public URL.
@@ -28,6 +30,7 @@ pub(crate) async fn get(call: Call) -> Result<Reply, Failure> {
     let status = call.run(GetSelfEnrollment).await?;
     Ok(reply::value(SelfEnrollment {
         enabled: status.is_enabled,
+        portal: status.has_portal,
         url: status.url,
         passkey_domain: status.passkey_domain,
         other_policies: status.other_policies.iter().map(ToString::to_string).collect(),
@@ -45,12 +48,14 @@ pub(crate) const SET: Doc =
                 Flag,
                 "whether users without a token may sign in to the portal and enroll one",
             ),
+            optional("portal", Flag, "let enrolled users manage their tokens even if `enabled` is false"),
             optional("url", Text, "the cluster's public URL; its host becomes the domain of passkeys"),
         ]]);
 
 pub(crate) async fn set(call: Call) -> Result<Reply, Failure> {
     let enabled = call.params.flag("enabled")?.ok_or(Refusal::MissingParameter("enabled"))?;
-    call.run(SetSelfEnrollment { enabled, url: call.params.get_owned("url") }).await?;
+    let portal = call.params.flag("portal")?.unwrap_or(false);
+    call.run(SetSelfEnrollment { enabled, portal, url: call.params.get_owned("url") }).await?;
     let warning =
         call.params.text("url").is_some_and(has_path).then(|| format!("the public URL {PATH_WARNING}"));
     Ok(reply::value(true).with_warnings(warning.into_iter().collect()))

@@ -13,7 +13,8 @@ use tessera_core::resolver::resolver_name::is_local_admin_resolver;
 use tessera_node::Node;
 
 use super::jwt::{Claims, Subject};
-use super::session::revalidate;
+use super::lifetime::Lifetime;
+use super::session::complete;
 
 /// Cache capacity. When it is exceeded, all sessions are revalidated.
 const SESSIONS_MAX: usize = 10_000;
@@ -41,17 +42,23 @@ impl RevalidationCache {
 
     /// Returns true if the session may continue, and fills in missing claims. Fails open if the resolver is
     /// unreachable, because the session was started with a password.
-    pub(crate) async fn allows(&self, node: &Node, claims: &mut Claims) -> bool {
+    pub(crate) async fn allows(&self, node: &Node, claims: &mut Claims, lifetime: Lifetime) -> bool {
         let administrator = claims.administrator();
         if is_local_admin_resolver(&administrator.resolver) || self.is_fresh(claims, Instant::now()) {
             return true;
         }
-        let allowed = match node.run(RevalidateAdmin(administrator), Caller::default()).await {
+        let request = RevalidateAdmin {
+            administrator,
+            session: claims.session(),
+            credential: claims.credential.clone(),
+            expires_at: claims.latest_expiry(node.store().now(), lifetime),
+        };
+        let allowed = match node.run(request, Caller::default()).await {
             Ok(Ok(AdminStatus::Inactive)) => false,
             Ok(Ok(AdminStatus::Active(now))) => {
-                revalidate(&*node.store().view(), &node.keyring(), claims, &now)
+                complete(&*node.store().view(), &node.keyring(), claims, &now)
             }
-            Ok(Ok(AdminStatus::Unknown) | Err(_)) | Err(_) => true,
+            Ok(Err(_)) | Err(_) => true,
         };
         if allowed {
             self.remember(claims, Instant::now());

@@ -6,11 +6,11 @@ use http::{HeaderMap, Method};
 use subtle::ConstantTimeEq as _;
 use tessera_core::decide::admins::end_all_sessions::is_signed_out;
 use tessera_core::decide::admins::session::{
-    AuthenticatedAdmin, is_revoked, session_fingerprint, signing_key,
+    AuthenticatedAdmin, credential_fingerprint, is_revoked, session_fingerprint, signing_key,
 };
 use tessera_core::decision::facts::{AdminSession, Administrator};
 use tessera_core::resolver::resolver_name::is_local_admin_resolver;
-use tessera_core::secret::{Keyring, SecretText, constant_time_eq, hmac_sha256};
+use tessera_core::secret::{Keyring, constant_time_eq};
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::{Owner, ResolverSpec};
@@ -156,7 +156,7 @@ impl ScopedToken {
     ) -> Result<Claims, InvalidToken> {
         let key = key(state, keyring).ok_or(InvalidToken)?;
         let claims = jwt::verify_token_of_kind(proof, &key, now.seconds(), self.kind)?;
-        if claims.is_signed_out(state) {
+        if claims.is_signed_out(state) || is_revoked(state, &claims.jti) {
             return Err(InvalidToken);
         }
         let fingerprint =
@@ -203,20 +203,16 @@ pub(crate) fn reissue(
     Ok(IssuedSession { token: jwt::sign(claims, &key)?, csrf: claims.csrf.clone(), id: claims.jti.clone() })
 }
 
-/// Computes a keyed fingerprint that allows comparing a resolver credential without revealing it.
-fn credential_fingerprint(key: &[u8], text: &SecretText) -> String {
-    let [a, b, c, d, e, f, g, h, ..] = hmac_sha256(key, &[b"credential", text.expose().as_bytes()]);
-    format!("{:016x}", u64::from_be_bytes([a, b, c, d, e, f, g, h]))
-}
-
-/// Returns true if the session still matches the resolver's data, and fills in missing claims.
-pub(crate) fn revalidate(
+/// Adds what a session of an earlier version lacks. Returns false if that shows it to have been signed out.
+pub(crate) fn complete(
     state: &dyn StateRead,
     keyring: &Keyring,
     claims: &mut Claims,
     current: &AuthenticatedAdmin,
 ) -> bool {
-    key(state, keyring).is_some_and(|key| claims.update_from(&key, current)) && !claims.is_signed_out(state)
+    let Some(key) = key(state, keyring) else { return false };
+    claims.fill_from(&key, current);
+    !claims.is_signed_out(state)
 }
 
 /// The claims, other than the subject, that are preserved when a session is renewed.
@@ -334,25 +330,14 @@ impl RequestCredentials<'_> {
 }
 
 impl Claims {
-    /// Updates the claims from the resolver. Returns false if the account or its password has changed.
-    ///
-    /// Sessions from version 0.1.0 store the username as it was typed, but permissions use the canonical name.
-    fn update_from(&mut self, key: &[u8], current: &AuthenticatedAdmin) -> bool {
-        if !self.sub.user_id.is_empty() && self.sub.user_id != user_id_claim(current) {
-            return false;
+    fn fill_from(&mut self, key: &[u8], current: &AuthenticatedAdmin) {
+        if let Some(text) = current.credential.as_ref().filter(|_| self.credential.is_empty()) {
+            self.credential = credential_fingerprint(key, text);
         }
-        if let Some(text) = &current.credential {
-            let credential = credential_fingerprint(key, text);
-            if self.credential.is_empty() {
-                self.credential = credential;
-            } else if !constant_time_eq(credential.as_bytes(), self.credential.as_bytes()) {
-                return false;
-            }
-        }
+        // Version 0.1.0 stored the username as it was typed, but permissions use the canonical name.
         self.sub.username.clone_from(&current.administrator.login);
         self.sub.ignores_case = current.administrator.lowercase_login.is_some();
         self.sub.user_id = user_id_claim(current);
-        true
     }
 
     /// Converts to the core's session type. For tokens from earlier versions, the owner ID is empty until revalidation.

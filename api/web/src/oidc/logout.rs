@@ -8,15 +8,16 @@ use tessera_core::decide::oidc::request::Exit;
 use tessera_core::decide::oidc::sign_out::{OidcSignOut, SignOutStep};
 use tessera_core::decide::stored::sessions::SessionKind;
 
-use super::request::{leave, read, url};
+use super::exit::leave;
 use super::view;
 use crate::selfservice::context::public_page;
 use crate::selfservice::layout::Viewer;
+use crate::sign_in::flow::{oidc_url, read_request};
 
 /// `ANY /oidc/logout`.
 pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
-    let request = read(&call).await?;
-    let (address, is_post) = (url("logout", &request), call.page_request.is_post);
+    let request = read_request(&call).await?;
+    let (address, is_post) = (oidc_url("logout", &request), call.page_request.is_post);
     if is_post && call.user_session().is_none() {
         // A client's POST has neither the cookie nor the CSRF token.
         return Ok(see_other(&address));

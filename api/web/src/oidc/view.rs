@@ -1,4 +1,4 @@
-//! Renders the sign-in to an application, its dead ends, and the sign-out.
+//! Renders what an application's sign-in says of the application, its dead ends, and the sign-out.
 
 use maud::{Markup, html};
 use tessera_api_http::say;
@@ -7,30 +7,26 @@ use tessera_core::decide::oidc::request::RequestError;
 use tessera_core::decide::selfservice::login_page::LoginPageInfo;
 
 use crate::components::token::type_label;
-use crate::selfservice::layout::{FormError, HOME, Layout, PortalPage, Viewer};
-use crate::selfservice::login::view::{MfaStep, PasswordStep};
+use crate::selfservice::layout::{HOME, Layout, PortalPage, Viewer, invitation_note};
 
-pub(super) struct SignInView<'a> {
-    pub(super) viewer: Viewer<'a>,
-    pub(super) sign_in: &'a SignInPage,
-    pub(super) login_url: String,
+pub(crate) struct SignInView<'a> {
+    pub(crate) viewer: Viewer<'a>,
+    pub(crate) sign_in: &'a SignInPage,
+}
+
+/// A user who has no second factor that the application accepts.
+pub(crate) struct NoMethod<'a> {
+    pub(crate) login: &'a str,
+    /// The list of methods that the user may set up.
+    pub(crate) offers: Option<Markup>,
+    pub(crate) has_invitation: bool,
+    /// Whether the user has a method that they might repair in the portal.
+    pub(crate) links_to_portal: bool,
 }
 
 impl SignInView<'_> {
-    pub(super) fn password(&self, typed_login: Option<&str>, error: Option<&FormError>) -> PortalPage {
-        let (viewer, name) = (self.viewer, &self.sign_in.application.name);
-        let step = PasswordStep {
-            address: &self.login_url,
-            login: typed_login.or(self.sign_in.login_hint.as_deref()).unwrap_or_default(),
-            passkey: self.sign_in.login_page.passkey.as_ref(),
-            error,
-            ..PasswordStep::default()
-        };
-        let title = say!(viewer.language, "Sign in to {name}", "Bei {name} anmelden");
-        PortalPage { title, intro: String::new(), ..step.render(viewer) }
-    }
-
-    pub(super) fn second_factor(&self, login: &str, step: &MfaStep<'_>) -> PortalPage {
+    /// Returns the second step's lead, and the links below its form.
+    pub(crate) fn second_factor(&self, login: &str) -> (String, Markup) {
         let (viewer, name) = (self.viewer, &self.sign_in.application.name);
         let links = html! {
             (self.other_account())
@@ -45,12 +41,26 @@ impl SignInView<'_> {
             "Password accepted. One more step to sign in to {name} as {login}.",
             "Das Passwort stimmt. Noch ein Schritt, um sich als {login} bei {name} anzumelden."
         );
-        PortalPage { intro, ..step.render(viewer, &links) }
+        (intro, links)
     }
 
-    pub(super) fn no_method(&self, login: &str, has_portal: bool) -> PortalPage {
+    pub(crate) fn no_method(&self, page: &NoMethod<'_>) -> PortalPage {
         let (viewer, application) = (self.viewer, &self.sign_in.application);
-        let name = &application.name;
+        let (name, login) = (&application.name, page.login);
+        if let Some(offers) = &page.offers {
+            let lead = say!(
+                viewer.language,
+                "{name} needs a second step for the account {login}. Set one up now, and you will be signed in.",
+                "{name} verlangt für das Konto {login} einen zweiten Schritt. Richten Sie ihn jetzt ein, danach sind Sie angemeldet."
+            );
+            let title = viewer.say("Set up a sign-in method", "Anmeldemethode einrichten");
+            return PortalPage::new(
+                Layout::Narrow,
+                title,
+                &lead,
+                html! { (offers) ul.else { (self.other_account()) } },
+            );
+        }
         let lead = say!(
             viewer.language,
             "The account {login} has no working sign-in method that {name} accepts. Your help desk can set one up or unlock it.",
@@ -59,9 +69,10 @@ impl SignInView<'_> {
         let methods = application.record.methods.iter().flatten();
         let methods: Vec<&str> = methods.map(|method| type_label(viewer.language, *method)).collect();
         let body = html! {
+            @if page.has_invitation { (invitation_note(viewer)) }
             @if !methods.is_empty() { p.after { (viewer.say("Accepted: ", "Akzeptiert: ")) (methods.join(", ")) } }
             (helpdesk(&self.sign_in.login_page))
-            @if has_portal { (main_link(HOME, viewer.say("Manage my sign-in methods", "Anmeldemethoden verwalten"))) }
+            @if page.links_to_portal { (main_link(HOME, viewer.say("Manage my sign-in methods", "Anmeldemethoden verwalten"))) }
             ul.else { (self.other_account()) }
         };
         PortalPage::new(
@@ -72,7 +83,7 @@ impl SignInView<'_> {
         )
     }
 
-    pub(super) fn no_access(&self, login: &str) -> PortalPage {
+    pub(crate) fn no_access(&self, login: &str) -> PortalPage {
         let (language, name) = (self.viewer.language, &self.sign_in.application.name);
         let title = say!(language, "You have no access to {name}", "Sie haben keinen Zugriff auf {name}");
         let lead = say!(
@@ -85,7 +96,7 @@ impl SignInView<'_> {
     }
 
     fn other_account(&self) -> Markup {
-        html! { li { a href=(self.login_url) { (self.viewer.say("Use another account", "Anderes Konto verwenden")) } } }
+        html! { li { a href=(self.viewer.flow.url("login")) { (self.viewer.say("Use another account", "Anderes Konto verwenden")) } } }
     }
 }
 
@@ -128,7 +139,7 @@ pub(super) fn invalid_request(viewer: Viewer<'_>, error: RequestError, info: &Lo
     PortalPage::new(Layout::Narrow, title, lead, html! { p.problem.after { (cause) } (helpdesk(info)) })
 }
 
-pub(super) fn not_pending(viewer: Viewer<'_>, restart_url: &str) -> PortalPage {
+pub(crate) fn not_pending(viewer: Viewer<'_>, restart_url: &str) -> PortalPage {
     let title = viewer.say("This sign-in is no longer open", "Diese Anmeldung ist nicht mehr offen");
     let lead = viewer.say(
         "You have already completed it, it has expired, or your browser blocks cookies. Open the application again, or continue here.",

@@ -11,30 +11,32 @@ use tessera_core::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageI
 use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
 
-use super::layout::{FormError, HOME, Navigation, PortalLayout, PortalPage, Viewer};
+use super::form_error::FormError;
+use super::layout::{HOME, Navigation, PortalLayout, PortalPage, Viewer};
 use crate::brand::Brand;
+use crate::sign_in::flow::Flow;
 
 pub(crate) struct PortalContext {
     pub(crate) account: Box<Account>,
     pub(super) language: Language,
+    pub(crate) flow: Flow,
     csrf: String,
 }
 
 impl PortalContext {
-    pub(crate) fn new(call: &Call, account: Box<Account>) -> Self {
-        let csrf = call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();
-        Self { account, language: call.page_request.language, csrf }
-    }
-
     /// Loads the context, requiring a fully authenticated session.
-    pub(super) async fn open(call: &Call) -> Result<Self, Failure> {
+    pub(crate) async fn open(call: &Call) -> Result<Self, Failure> {
         Self::open_at_stage(call, SessionStage::Complete).await
     }
 
     /// Loads the context. In addition to fully authenticated sessions, accepts a session that is still at the given
     /// `stage`.
     pub(super) async fn open_at_stage(call: &Call, stage: SessionStage) -> Result<Self, Failure> {
-        let account = call.run_in_session("context", ShowAccount).await?;
+        Self::load(call, &Flow::of(call).await?, stage).await
+    }
+
+    pub(crate) async fn load(call: &Call, flow: &Flow, stage: SessionStage) -> Result<Self, Failure> {
+        let (account, _) = flow.run(call, "context", ShowAccount).await?;
         match account.stage {
             SessionStage::Password if stage != SessionStage::Password => {
                 Err(refusal_to_failure(Refusal::StepUpRequired))
@@ -43,7 +45,8 @@ impl PortalContext {
                 Err(refusal_to_failure(Refusal::NoSession))
             }
             SessionStage::Password | SessionStage::Invited | SessionStage::Complete => {
-                Ok(Self::new(call, account))
+                let csrf = call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();
+                Ok(Self { account, language: call.page_request.language, flow: flow.clone(), csrf })
             }
         }
     }
@@ -55,11 +58,11 @@ impl PortalContext {
     }
 
     pub(crate) fn viewer(&self) -> Viewer<'_> {
-        Viewer { language: self.language, csrf: &self.csrf }
+        Viewer { language: self.language, csrf: &self.csrf, flow: &self.flow }
     }
 
     /// Returns the user's given name, falling back to the username.
-    pub(super) fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         let user = &self.account.user;
         user.entry
             .attributes
@@ -69,13 +72,13 @@ impl PortalContext {
             .unwrap_or(&user.login)
     }
 
-    pub(super) fn token(&self, serial: &str) -> Result<&OwnToken, Failure> {
+    pub(crate) fn token(&self, serial: &str) -> Result<&OwnToken, Failure> {
         find_token(&self.account.tokens, serial)
     }
 
     pub(crate) fn page(&self, call: &Call, content: &PortalPage) -> Reply {
         let layout = PortalLayout {
-            is_signed_in: self.account.stage == SessionStage::Complete,
+            is_signed_in: self.account.stage == SessionStage::Complete && matches!(self.flow, Flow::Portal),
             ..portal_layout(call, &self.account.login_page)
         };
         web_page(layout.page(self.viewer(), content))
@@ -89,13 +92,17 @@ pub(crate) fn find_token<'t>(tokens: &'t [OwnToken], serial: &str) -> Result<&'t
 
 pub(crate) fn portal_layout<'a>(call: &'a Call, login_page: &'a LoginPageInfo) -> PortalLayout<'a> {
     let configuration = call.shared.node.configuration();
-    let is_oidc = call.page_request.area == Area::Oidc;
+    let area = call.page_request.area;
     PortalLayout {
         brand: Brand::load(&configuration),
         zone: call.page_request.display_zone(&configuration).label(call.shared.node.store().now()),
         site: login_page.site.as_deref().unwrap_or("Tessera"),
-        flash: call.params.text("did").filter(|_| !is_oidc).unwrap_or_default(),
-        navigation: if is_oidc { Navigation::Oidc } else { Navigation::Portal },
+        flash: call.params.text("did").filter(|_| area == Area::Portal).unwrap_or_default(),
+        navigation: match area {
+            Area::Portal => Navigation::Portal,
+            Area::Oidc => Navigation::Oidc,
+            Area::Admin => Navigation::None,
+        },
         footer: login_page.footer.as_deref(),
         legal_notice: login_page.imprint.as_deref(),
         privacy: login_page.privacy_notice.as_deref(),
@@ -108,8 +115,7 @@ pub(crate) async fn public_page(
     call: &Call,
     content: &(dyn Fn(Viewer<'_>, &LoginPageInfo) -> PortalPage + Sync),
 ) -> Result<Reply, Failure> {
-    let (login_page, viewer) =
-        (call.run(GetLoginPageInfo).await?, Viewer { language: call.page_request.language, csrf: "" });
+    let (login_page, viewer) = (call.run(GetLoginPageInfo).await?, Viewer::anonymous(call, &Flow::Portal));
     Ok(web_page(portal_layout(call, &login_page).page(viewer, &content(viewer, &login_page))))
 }
 
@@ -157,7 +163,7 @@ pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
     }
 }
 
-pub(super) fn next_url(call: &Call) -> &str {
+pub(crate) fn next_url(call: &Call) -> &str {
     // If the session expired during sign-in, `next` may point to a sign-in step. Never redirect back to such a step.
     let is_sign_in_url = |address: &str| {
         ["/selfservice/login", "/selfservice/confirm", "/selfservice/try/"]

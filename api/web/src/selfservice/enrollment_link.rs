@@ -1,9 +1,10 @@
 //! `/selfservice/link`: the landing page for one-time enrollment links.
 
-use maud::html;
+use maud::{Markup, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
+use tessera_api_http::say;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
@@ -12,8 +13,9 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
 
 use super::context::{self, PortalContext, public_page};
-use super::login;
+use super::layout::{Layout, PortalPage, Viewer};
 use super::verify_token::setup_page;
+use crate::components::hidden_input;
 
 const LINK_AUDIT_ACTION: &str = "userservice/link";
 
@@ -30,7 +32,7 @@ pub(crate) async fn link(mut call: Call) -> Result<Reply, Failure> {
     };
     if let Err(Failure::Refused { refusal: Refusal::NoSession, .. }) = page {
         return public_page(&call, &|viewer, login_page| {
-            login::view::invalid_link_page(viewer, login_page.helpdesk.as_deref())
+            invalid_link_page(viewer, login_page.helpdesk.as_deref())
         })
         .await;
     }
@@ -43,7 +45,7 @@ async fn landing_page(call: &Call, credential: SessionCredential) -> Result<Repl
         return Err(context::refusal_to_failure(Refusal::NoSession));
     }
     public_page(call, &|viewer, _| {
-        login::view::enrollment_link_page(viewer, &account.user.login, credential.secret.expose())
+        enrollment_link_page(viewer, &account.user.login, credential.secret.expose())
     })
     .await
 }
@@ -62,10 +64,49 @@ pub(crate) async fn ready_page(call: Call) -> Result<Reply, Failure> {
         None => Err(context::refusal_to_failure(Refusal::NoSession)),
     };
     if let Err(Failure::Refused { refusal: Refusal::NoSession, .. }) = portal {
-        return public_page(&call, &|viewer, _| login::view::ready_page(viewer, html! {})).await;
+        return public_page(&call, &|viewer, _| ready_view(viewer, html! {})).await;
     }
     let portal = portal?;
     let instructions = portal.instructions(&call).await?;
     let next_steps = html! { (instructions) (portal.recovery_code_offer()) };
-    Ok(portal.page(&call, &login::view::ready_page(portal.viewer(), next_steps)))
+    Ok(portal.page(&call, &ready_view(portal.viewer(), next_steps)))
+}
+
+/// Renders the landing page of an enrollment link. The user must click to redeem the link, because mail scanners open
+/// links automatically.
+fn enrollment_link_page(viewer: Viewer<'_>, login: &str, key: &str) -> PortalPage {
+    let lead = say!(
+        viewer.language,
+        "This link is for the account {login} and sets up one sign-in method. Have your phone or security key ready.",
+        "Mit diesem Link richten Sie eine Anmeldemethode für das Konto {login} ein. Halten Sie Ihr Handy oder Ihren Sicherheitsschlüssel bereit."
+    );
+    let content = html! { (hidden_input("key", key)) button.button.main.wide { (viewer.say("Get started", "Beginnen")) } };
+    let title = viewer.say("Set up your sign-in method", "Richten Sie Ihre Anmeldung ein");
+    PortalPage::new(
+        Layout::Narrow,
+        title,
+        &lead,
+        viewer.form("/selfservice/link", "follow", "card form-card", &content),
+    )
+}
+
+/// Renders the page for a used, expired or invalid link.
+fn invalid_link_page(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
+    let lead = viewer.say(
+        "The link has expired or has already been used. Ask your help desk for a new one, and let them know if you \
+         did not use it yourself.",
+        "Der Link ist abgelaufen oder wurde bereits verwendet. Bitten Sie Ihren Helpdesk um einen neuen. Falls Sie den Link nicht selbst verwendet haben, weisen Sie darauf hin.",
+    );
+    let body = html! { @if let Some(contact) = contact { p.card.form-card { (contact) } } };
+    PortalPage::new(
+        Layout::Narrow,
+        viewer.say("This link is no longer valid", "Dieser Link gilt nicht mehr"),
+        lead,
+        body,
+    )
+}
+
+fn ready_view(viewer: Viewer<'_>, next_steps: Markup) -> PortalPage {
+    let lead = viewer.say("Your sign-in method is ready to use.", "Ihre Anmeldemethode ist einsatzbereit.");
+    PortalPage::new(Layout::Narrow, viewer.say("You are all set", "Alles ist eingerichtet"), lead, next_steps)
 }

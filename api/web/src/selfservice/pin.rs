@@ -4,7 +4,8 @@ use maud::{Markup, html};
 use tessera_api_http::say;
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
-use super::layout::{FormError, Layout, PortalPage, Viewer, error_note};
+use super::form_error::{FormError, error_note};
+use super::layout::{Layout, PortalPage, Viewer};
 use crate::components::field;
 
 fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {

@@ -3,20 +3,24 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, svg_uri};
+use tessera_core::decide::oidc::setup::FinishSetup;
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
+use tessera_core::decide::selfservice::verify_factor::VerifyPurpose;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::EnrollmentDetail;
 
 use super::context::{PortalContext, form_action, form_error, redirect_home};
-use super::layout::{FormError, HOME};
-use super::second_factor::handler::{Flow, Step};
+use super::form_error::FormError;
+use super::layout::HOME;
+use super::second_factor::handler::{Step, can_drift, is_unpaired, run_step};
 use super::second_factor::view::FactorInput;
 use super::setup_view::{ScanPage, recovery_codes};
-use super::{second_factor, troubleshooting};
 use crate::components::token;
+use crate::oidc::exit::proceed;
+use crate::sign_in::flow::{Flow, OIDC_AUDIT_ACTION};
 
 const READY: &str = "/selfservice/ready";
 
@@ -30,14 +34,9 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
         "register" => {
             let (attestation, pin) =
                 (call.params.get_owned("attestationResponse"), call.params.take_secret("pin"));
-            match call
-                .run_in_session(
-                    "fido2_activate_finish",
-                    EnrollmentStep::Register { serial: serial.clone(), attestation, pin },
-                )
-                .await
-            {
-                Ok(_) => return Ok(success_redirect(&portal, token)),
+            let step = EnrollmentStep::Register { serial: serial.clone(), attestation, pin };
+            match portal.flow.run(&call, "fido2_activate_finish", step).await {
+                Ok(_) => return leave_setup(&call, &portal, token).await,
                 Err(failure) => Some(form_error(failure)?),
             }
         }
@@ -45,7 +44,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
         "ask" if lacks_passkey => None,
         _ => return continue_setup(&mut call, &portal, token, &action).await,
     };
-    let enrolled = call.run_in_session("enroll", EnrollmentStep::Renew(serial)).await?;
+    let (enrolled, _) = portal.flow.run(&call, "enroll", EnrollmentStep::Renew(serial)).await?;
     setup_page(&mut call, &enrolled, problem).await
 }
 
@@ -57,10 +56,13 @@ pub(crate) async fn continue_setup(
     action: &str,
 ) -> Result<Reply, Failure> {
     let step = match action {
-        "ask" if second_factor::handler::is_unpaired(token) => Step::Prompt(None, Some(FormError::Pending)),
-        _ => second_factor::handler::run_step(call, Flow::TokenTest, action, Some(token)).await?,
+        "ask" if is_unpaired(token) => Step::Prompt(None, Some(FormError::Pending)),
+        _ => {
+            let otp = call.params.take_secret("otp");
+            run_step(call, &portal.flow, (VerifyPurpose::Test, action, otp), Some(token)).await?
+        }
     };
-    let Step::Prompt(open, problem) = step else { return Ok(success_redirect(portal, token)) };
+    let Step::Prompt(open, problem) = step else { return leave_setup(call, portal, token).await };
     let outcome = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
     // Reload the account for a pending token, because the verification step may have set the token's PIN.
     let portal = if token.is_pending {
@@ -69,8 +71,7 @@ pub(crate) async fn continue_setup(
         portal
     };
     let token = portal.token(token.row.serial.as_str())?;
-    let may_renew = token.is_pending
-        && (troubleshooting::handler::can_drift(token) || second_factor::handler::is_unpaired(token));
+    let may_renew = token.is_pending && (can_drift(token) || is_unpaired(token));
     let content = portal.token_card(call, token).verify_page(
         portal.viewer(),
         &portal.factor_form(call, token, open, problem),
@@ -79,11 +80,16 @@ pub(crate) async fn continue_setup(
     Ok(portal.page(call, &content).outcome(outcome))
 }
 
-fn success_redirect(portal: &PortalContext, token: &OwnToken) -> Reply {
-    if portal.account.stage == SessionStage::Invited {
-        return see_other(READY);
-    }
-    redirect_home(if token.is_finished() { "try" } else { "add" })
+/// Leads to where the user was going.
+async fn leave_setup(call: &Call, portal: &PortalContext, token: &OwnToken) -> Result<Reply, Failure> {
+    Ok(match &portal.flow {
+        Flow::Setup(request) => {
+            proceed(call, request, call.run_as_action(OIDC_AUDIT_ACTION, FinishSetup(request.clone())).await?)
+                .await?
+        }
+        _ if portal.account.stage == SessionStage::Invited => see_other(READY),
+        _ => redirect_home(if token.is_finished() { "try" } else { "add" }),
+    })
 }
 
 /// Renders the setup data for a new token and prompts for its first response.
@@ -101,11 +107,7 @@ pub(crate) async fn setup_page(
     }
     let (token, viewer) = (portal.token(enrolled.serial.as_str())?, portal.viewer());
     let mut prompt = portal.factor_form(call, token, None, problem);
-    let mut url = enrolled
-        .otpauth_url
-        .as_ref()
-        .map(SecretText::expose)
-        .filter(|_| troubleshooting::handler::can_drift(token));
+    let mut url = enrolled.otpauth_url.as_ref().map(SecretText::expose).filter(|_| can_drift(token));
     for (name, detail) in &enrolled.detail {
         match (*name, detail) {
             ("lse_qr_url", EnrollmentDetail::Pairing(_, _, text)) => url = Some(text),
@@ -124,7 +126,7 @@ pub(crate) async fn setup_page(
         image: &image,
         url,
         key: &key,
-        is_replacement: call.params.non_empty("replaces").is_some(),
+        is_replacement: token.is_replacement,
         factor_form: &prompt,
     };
     Ok(portal.page(call, &page.render(viewer)))

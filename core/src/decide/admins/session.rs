@@ -14,19 +14,21 @@ use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status::{BlockReason, reported_restriction};
-use crate::decide::directory::user::{UserLookup, resolver_ref, split_login, user_by_login};
+use crate::decide::directory::user::{KnownUser, UserLookup, resolver_ref, split_login, user_by_login};
 use crate::decide::directory::{outage, prefetch_login};
 use crate::decide::foreign_pin;
+use crate::decide::login::admin_factors;
+use crate::decide::login::grant::Grant;
 use crate::decide::password::{self, has_encoding_errors};
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
 use crate::decide::rights::grants::lacks_role;
-use crate::decision::availability::Availability;
-use crate::decision::facts::{Administrator, Question};
+use crate::decide::stored::session_check::{self, CheckedSession, ask_password_version};
+use crate::decision::facts::{AdminSession, Administrator, Question};
 use crate::decision::{Defect, LoginSubject, Refusal, Stop};
 use crate::record::{EntryPoint, Key, Record, ResolverKind, RevocationV1};
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, spec};
-use crate::secret::{Keyring, Purpose, SealError, SecretText, hmac_sha256};
+use crate::secret::{Keyring, Purpose, SealError, SecretText, constant_time_eq, hmac_sha256};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{AdminLogin as Login, Owner, RealmName, ResolverSpec, UserEntry, UserId};
@@ -306,11 +308,14 @@ impl Request for RevokeSession {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let revocation = RevocationV1 { expires_at: self.expires_at };
-        cx.view.put(Key::Revocation(self.jti.as_str().into()), Record::Revocation(revocation));
+        revoke(cx, &self.jti, self.expires_at);
         cx.audit.success = true;
         Ok(())
     }
+}
+
+fn revoke(cx: &mut Context<'_>, jti: &str, expires_at: UnixMillis) {
+    cx.view.put(Key::Revocation(jti.into()), Record::Revocation(RevocationV1 { expires_at }));
 }
 
 /// Returns true if the session with this id was logged out.
@@ -344,60 +349,108 @@ pub fn session_fingerprint(
     Some(HEXLOWER.encode(fingerprint.first_chunk::<8>()?))
 }
 
-/// Checks with the resolver that a logged-in administrator's account is still valid.
+/// Runs the session check for an administrator from a resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RevalidateAdmin(pub Administrator);
+pub struct RevalidateAdmin {
+    pub administrator: Administrator,
+    pub session: AdminSession,
+    /// The session's [`credential_fingerprint`], or empty if it has none yet.
+    pub credential: String,
+    /// See [`RevokeSession::expires_at`].
+    pub expires_at: UnixMillis,
+}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminStatus {
-    /// The account was deleted, is disabled or has expired.
+    /// The account is gone, disabled or expired, or has a new password.
     Inactive,
-    Unknown,
-    /// The account is valid. Contains the administrator data that a new login would return. This can differ from the
-    /// data at the start of the session, when the administrator may have had fewer permissions or a differently spelled
-    /// login.
+    /// Contains the data that a new login would return, which a session of an earlier version may lack.
     Active(AuthenticatedAdmin),
 }
 
 impl Request for RevalidateAdmin {
     type Reply = AdminStatus;
     const AUDITED: bool = false;
-    // This request commits nothing, so it needs a read barrier to see the latest state.
+    // This request usually commits nothing, so it needs a read barrier to see the latest state.
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<AdminStatus, Stop> {
-        let Administrator { login, resolver, .. } = &self.0;
-        let entry = match user_by_login(cx, resolver, login) {
-            // Treat an ambiguous login name as a deleted account, since no user can log in with it.
-            Ok(UserLookup::Absent) | Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => {
-                return Ok(AdminStatus::Inactive);
-            }
-            Ok(UserLookup::Unavailable(_)) => return Ok(AdminStatus::Unknown),
-            Ok(UserLookup::Entry(entry)) if BlockReason::from_entry(cx, &entry).is_some() => {
-                return Ok(AdminStatus::Inactive);
-            }
-            Ok(UserLookup::Entry(entry)) => entry,
-            Err(stop) => return Err(stop),
-        };
-        let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
-        let credential = credential(cx, &owner)?;
-        Ok(AdminStatus::Active(AuthenticatedAdmin {
-            administrator: administrator_from_entry(&entry, login, resolver),
-            credential,
-            user_id: owner.user_id,
-            at: cx.facts.now,
-        }))
+        let Some(user) = session_check::check(cx, self)? else { return Ok(AdminStatus::Inactive) };
+        authenticated(cx, &user).map(AdminStatus::Active)
     }
+}
+
+impl CheckedSession for RevalidateAdmin {
+    fn find_user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
+        let Administrator { login, resolver, .. } = &self.administrator;
+        let user = match admin_factors::account(cx, resolver, login) {
+            // Nobody can log in with an ambiguous name.
+            Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => None,
+            found => found?,
+        };
+        let user_id = &self.session.owner.user_id;
+        Ok(user.filter(|user| user_id.as_str().is_empty() || user.owner.user_id == *user_id))
+    }
+
+    fn password_account(&self, _: &mut Context<'_>, user: &KnownUser) -> Option<Owner> {
+        (!self.credential.is_empty()).then(|| user.owner.clone())
+    }
+
+    fn has_password_version(
+        &self,
+        cx: &mut Context<'_>,
+        account: &Owner,
+        current: &SecretText,
+    ) -> Result<bool, Stop> {
+        let key = signing_key(cx.view.untracked_state(), cx.facts.keyring)?;
+        let current = key.map(|key| credential_fingerprint(&key, &credential_of(account, current)));
+        Ok(current.is_some_and(|current| constant_time_eq(current.as_bytes(), self.credential.as_bytes())))
+    }
+
+    fn end(&self, cx: &mut Context<'_>) {
+        revoke(cx, &self.session.id, self.expires_at);
+    }
+}
+
+/// Describes an administrator whose passkey stands for the password.
+pub(super) fn admit_without_password(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    _: Grant,
+) -> Result<AuthenticatedAdmin, Stop> {
+    // As after a password, the session is bound to this record.
+    cx.view.read(&Key::Admin(user.login.as_str().into()));
+    if !is_local_admin_resolver(&user.owner.resolver) {
+        bind_at_sign_in(cx, name_of(&user.owner.resolver), &user.entry);
+    }
+    Ok(AuthenticatedAdmin { at: next_timestamp(cx, &user.owner), ..authenticated(cx, user)? })
+}
+
+fn authenticated(cx: &mut Context<'_>, user: &KnownUser) -> Result<AuthenticatedAdmin, Stop> {
+    let is_local = is_local_admin_resolver(&user.owner.resolver);
+    Ok(AuthenticatedAdmin {
+        administrator: administrator_from_entry(&user.entry, &user.submitted_login, &user.owner.resolver),
+        credential: if is_local { None } else { credential(cx, &user.owner)? },
+        user_id: user.owner.user_id.clone(),
+        at: cx.facts.now,
+    })
 }
 
 /// Returns a value that changes when the user ID changes, or when the password changes (if the resolver can detect
 /// that).
 fn credential(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>, Stop> {
-    let Some(resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
-    let fingerprint =
-        cx.ask(Question::PasswordFingerprint { resolver, user_id: owner.user_id.clone() })?.hash()?;
-    let Availability::Available(fingerprint) = fingerprint else { return Ok(None) };
-    Ok(Some(SecretText::new(format!("{}\n{}", fingerprint.expose(), owner.user_id))))
+    Ok(ask_password_version(cx, owner)?.map(|version| credential_of(owner, &version)))
+}
+
+fn credential_of(owner: &Owner, password_version: &SecretText) -> SecretText {
+    SecretText::new(format!("{}\n{}", password_version.expose(), owner.user_id))
+}
+
+/// Returns what a session token holds in place of [`AuthenticatedAdmin::credential`]. `key` is the signing key.
+#[must_use]
+pub fn credential_fingerprint(key: &[u8], credential: &SecretText) -> String {
+    let [a, b, c, d, e, f, g, h, ..] = hmac_sha256(key, &[b"credential", credential.expose().as_bytes()]);
+    format!("{:016x}", u64::from_be_bytes([a, b, c, d, e, f, g, h]))
 }
 
 /// Returns the key that signs session tokens, or `None` before bootstrap has completed.
@@ -419,175 +472,4 @@ pub fn cluster_secret(
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::decide::cluster::bootstrap::Bootstrap;
-    use crate::decide::fixtures::{root_admin, state_with_admins};
-    use crate::decide::test_state::TestState;
-    use crate::decision::facts::Answer;
-    use crate::record::RealmV1;
-    use crate::user::RealmName;
-
-    fn login(login: &str, password: &str) -> AdminLogin {
-        AdminLogin { login: login.to_owned(), password: SecretText::from(password) }
-    }
-
-    /// Sets up an admin realm with the local administrators followed by the resolver `staff`.
-    fn state() -> TestState {
-        let mut state = state_with_admins();
-        let resolvers = vec![root_admin().resolver, TestState::spec("staff")];
-        let realm = RealmName::from(crate::resolver::resolver_name::ADMIN_REALM);
-        state.put(Key::Realm(realm), Record::Realm(Arc::new(RealmV1 { resolvers })));
-        state
-    }
-
-    #[test]
-    fn every_resolver_of_the_admin_realm_is_tried_in_order() {
-        let staff = TestState::spec("staff");
-        let table = [
-            ("root", "toor", Some(root_admin().resolver)),
-            ("root", "wrong", None),
-            ("root", "", None),
-            ("", "toor", None),
-            ("Root", "toor", None),
-            ("alice", "alice-password", Some(staff)),
-            ("alice", "toor", None),
-            ("alice@corp", "alice-password", None),
-            ("carol", "carol-password", None),
-            ("nobody", "x", None),
-        ];
-        for (name, password, resolver) in table {
-            let mut state = state();
-            let admin =
-                state.run(&login(name, password)).unwrap().map(|authenticated| authenticated.administrator);
-            assert_eq!(admin.as_ref().map(|admin| &admin.resolver), resolver.as_ref(), "{name} {password}");
-            assert!(admin.is_none_or(|admin| admin.login == name && admin.realm == "linotp_admins"));
-            let row = state.last_audit();
-            assert_eq!((&*row.user, &*row.realm), (name, "linotp_admins"));
-            assert_eq!(row.success, resolver.is_some());
-            assert_eq!(row.administrator.is_empty(), resolver.is_none());
-        }
-    }
-
-    #[test]
-    fn wrong_password_falls_through_to_next_resolver() {
-        let mut state = state();
-        state.add_user("staff", "root", "u7");
-        let admin = state.run(&login("root", "root-password")).unwrap().unwrap();
-        assert_eq!(admin.administrator.resolver, TestState::spec("staff"));
-        assert_eq!(&*state.last_audit().administrator, "root@linotp_admins (staff)");
-    }
-
-    /// Several unresponsive resolvers delay the request by one timeout in total, not by one timeout each.
-    #[test]
-    fn admin_resolvers_are_queried_concurrently() {
-        let mut state = state();
-        let realm = Key::Realm(RealmName::from(crate::resolver::resolver_name::ADMIN_REALM));
-        let resolvers = vec![TestState::spec("staff"), root_admin().resolver, TestState::spec("guests")];
-        state.put(realm, Record::Realm(Arc::new(RealmV1 { resolvers })));
-        state.run(&login("alice", "alice-password")).unwrap().unwrap();
-        assert_eq!(state.max_concurrent_questions, 2, "{:?}", state.questions);
-    }
-
-    #[test]
-    fn unavailable_resolver_is_audited() {
-        let mut state = state();
-        state.unavailable_resolvers.insert(TestState::spec("staff"));
-        assert_eq!(state.run(&login("alice", "alice-password")), Ok(None));
-        assert!(state.last_audit().action_detail.contains("Failed to connect to:"));
-    }
-
-    /// The reply time must not reveal which administrators exist.
-    #[test]
-    fn password_is_checked_even_for_unknown_local_admin() {
-        let mut state = state();
-        state.run(&login("nobody", "x")).unwrap();
-        let hash = SecretText::from(DUMMY_HASH);
-        let question = Question::VerifyPasswordHash { hash, password: SecretText::from("x") };
-        assert_eq!(state.questions.first(), Some(&question));
-        // The login fails even if the dummy hash matches.
-        state.answers.push((question, Answer::Verdict(true)));
-        assert_eq!(state.run(&login("nobody", "x")), Ok(None));
-    }
-
-    #[test]
-    fn revoked_session_is_rejected_until_it_expires() {
-        let mut state = state();
-        assert!(!is_revoked(&state, "a"));
-        let expires_at = state.now.plus_seconds(1800);
-        state.run(&RevokeSession { jti: "a".into(), expires_at }).unwrap();
-        assert!(is_revoked(&state, "a") && !is_revoked(&state, "b"));
-        let removal = crate::decide::cluster::expired_records::RemoveExpired {
-            keys: vec![Key::Revocation("a".into())],
-        };
-        assert_eq!(state.run(&removal), Ok(0));
-        state.now = expires_at;
-        assert_eq!(state.run(&removal), Ok(1));
-        assert!(!is_revoked(&state, "a"));
-    }
-
-    #[test]
-    fn fingerprint_tracks_password_and_account() {
-        let mut state = state();
-        let fingerprint = |state: &TestState, administrator: &Administrator| {
-            session_fingerprint(state, &state.keyring, b"key", administrator)
-        };
-        let alice = Administrator { resolver: TestState::spec("staff"), ..root_admin() };
-        assert_eq!(fingerprint(&state, &alice), Some(String::new()));
-        let before = fingerprint(&state, &root_admin()).unwrap();
-        assert_eq!(before.len(), 16);
-        let login = Some("root".to_owned());
-        let change =
-            super::super::local_accounts::SetAdminPassword { login, password: Some("another one".into()) };
-        state.run(&change).unwrap();
-        assert!(fingerprint(&state, &root_admin()).is_some_and(|after| after != before));
-        assert_eq!(fingerprint(&state, &Administrator { login: "eve".to_owned(), ..root_admin() }), None);
-        assert_eq!(
-            fingerprint(&state, &Administrator { resolver: TestState::spec("other"), ..root_admin() }),
-            None
-        );
-    }
-
-    #[test]
-    fn detects_deleted_account_and_changed_password() {
-        let mut state = state();
-        let session = state.run(&login("alice", "alice-password")).unwrap().unwrap();
-        let alice = RevalidateAdmin(session.administrator.clone());
-        let member = AdminStatus::Active(session);
-        assert_eq!(state.run(&alice), Ok(member.clone()));
-        let index = state.directory.iter().position(|user| user.entry.login == "alice").unwrap();
-        state.directory[index].password = "another".to_owned();
-        let changed = state.run(&alice).unwrap();
-        assert!(matches!(&changed, AdminStatus::Active(_)) && changed != member);
-        state.directory.remove(index);
-        assert_eq!(state.run(&alice), Ok(AdminStatus::Inactive));
-        // The login is reassigned to another user with the same password.
-        state.add_user("staff", "alice", "u99");
-        assert!(state.run(&alice).is_ok_and(|other| other != member && other != AdminStatus::Inactive));
-        state.unavailable_resolvers.insert(TestState::spec("staff"));
-        assert_eq!(state.run(&alice), Ok(AdminStatus::Unknown));
-    }
-
-    /// Version 0.1.0 stored the login in the session exactly as typed, even for case-insensitive resolvers.
-    #[test]
-    fn revalidation_returns_the_canonical_login() {
-        let mut state = state();
-        state.add_user("staff", "eve", "u8");
-        Arc::make_mut(&mut state.directory.last_mut().unwrap().entry).ignores_case = true;
-        let session = state.run(&login("eve", "eve-password")).unwrap().unwrap();
-        assert_eq!(session.administrator.lowercase_login.as_deref(), Some("eve"));
-        let typed =
-            Administrator { login: "EVE".to_owned(), lowercase_login: None, ..session.administrator.clone() };
-        assert_eq!(state.run(&RevalidateAdmin(typed)), Ok(AdminStatus::Active(session)));
-    }
-
-    #[test]
-    fn signing_key_requires_the_cluster_key() {
-        let mut state = TestState::new();
-        assert_eq!(signing_key(&state, &state.keyring), Ok(None));
-        state.run(&Bootstrap::default()).unwrap();
-        assert_eq!(signing_key(&state, &state.keyring).unwrap().unwrap().len(), 32);
-        let other = Keyring::new(state.keyring.active(), &[8; 32]);
-        assert_eq!(signing_key(&state, &other), Err(SealError::Corrupt(other.active())));
-    }
-}
+mod tests;

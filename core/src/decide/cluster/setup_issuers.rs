@@ -102,14 +102,12 @@ pub(super) fn record_redemption(cx: &mut Context<'_>, node: u64) {
 /// A token from a restore or from before format level 6 has no recorded issuer, and stays valid until it expires.
 pub(super) fn issuer_status(cx: &mut Context<'_>, node: u64) -> Result<IssuerStatus, Stop> {
     let Some(issuer) = load(cx).issuers.remove(&node) else { return Ok(IssuerStatus::Entitled) };
-    let was_unavailable = std::mem::take(&mut cx.resolver_unavailable);
-    let status = match cx.as_login_from(&issuer.client, |cx| may_issue(cx, &issuer.account))? {
-        true => IssuerStatus::Entitled,
-        false if cx.resolver_unavailable => IssuerStatus::Unknown,
-        false => IssuerStatus::NotEntitled,
-    };
-    cx.resolver_unavailable = was_unavailable;
-    Ok(status)
+    let check = |cx: &mut Context<'_>| cx.as_login_from(&issuer.client, |cx| may_issue(cx, &issuer.account));
+    Ok(match cx.isolating_outages(check)? {
+        (true, _) => IssuerStatus::Entitled,
+        (false, true) => IssuerStatus::Unknown,
+        (false, false) => IssuerStatus::NotEntitled,
+    })
 }
 
 fn may_issue(cx: &mut Context<'_>, account: &Owner) -> Result<bool, Stop> {

@@ -1,31 +1,22 @@
-//! MFA for admin sign-in. A second factor is required if a policy enables it and the administrator has a token.
-//!
-//! Only the administrator's own tokens are accepted, and rules for regular users do not apply.
+//! The two steps of an administrator's sign-in through the API. The browser shares the first.
 
+use super::admin_factors::{self, Requirement};
 use super::attempt::{LoginInput, check_login_if_decodable};
 use super::authorize::LoginUser;
-use super::grant::{Admission, Evidence, Grant, admit};
-use super::token_ownership::{Enrollment, TokenOwnership};
+use super::grant::{Evidence, Grant};
+use super::pipeline::log_in_user;
+use super::verdict::Verdict;
 use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
-use crate::decide::admins::recovery::is_in_grace_period;
 use crate::decide::admins::session::AdminLoginResult;
-use crate::decide::admins::token_requirement::{is_self_enrolled, needs_token};
-use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::user::{
-    KnownUser, UserLookup, UserParams, queue_key, tokens_of, user_by_login,
-};
-use crate::decide::policy_lookup::{PolicyTarget, is_on};
-use crate::decide::tokens::trust::is_factor;
+use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
 use crate::decision::Stop;
 use crate::decision::facts::Administrator;
-use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::record::{EntryPoint, Key};
 use crate::secret::SecretText;
-use crate::user::Owner;
 
 /// The password step of a sign-in. Its audit row counts as the sign-in only if [`SecondFactor`] will add none.
 #[derive(Clone, Debug)]
@@ -80,15 +71,22 @@ pub enum SecondFactorResult {
     },
 }
 
-impl SecondFactor {
-    /// Looks up the administrator in the resolver that verified the password. Other resolvers may have a different user
-    /// of the same name.
-    fn user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
-        let Administrator { login, realm, resolver, .. } = &self.administrator;
-        let UserLookup::Entry(entry) = user_by_login(cx, resolver, login)? else { return Ok(None) };
-        let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
-        Ok(Some(KnownUser::new(entry, owner, realm.as_str().into(), login)))
+/// Looks up an administrator whose password has been verified, and records them in the audit row.
+pub(crate) fn find_administrator(
+    cx: &mut Context<'_>,
+    admin: &Administrator,
+) -> Result<Option<KnownUser>, Stop> {
+    cx.audit.user = admin.login.as_str().into();
+    cx.audit.realm = admin.realm.as_str().into();
+    cx.audit.administrator = audit_name(admin).into();
+    // The session is bound to the password hash, which the first step may have replaced. Reading the record makes
+    // the commit conflict until this node has applied that change.
+    cx.view.read(&Key::Admin(admin.login.as_str().into()));
+    let user = admin_factors::account(cx, &admin.resolver, &admin.login)?;
+    if user.is_none() {
+        cx.record_failed_lookup(FailureReason::UnknownUser);
     }
+    Ok(user)
 }
 
 impl Request for SecondFactor {
@@ -100,77 +98,48 @@ impl Request for SecondFactor {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SecondFactorResult, Stop> {
-        cx.audit.user = self.administrator.login.as_str().into();
-        cx.audit.realm = self.administrator.realm.as_str().into();
-        cx.audit.administrator = audit_name(&self.administrator).into();
-        // The session is bound to the password hash, which the first step may have replaced. Reading the record makes
-        // the commit conflict until this node has applied that change.
-        cx.view.read(&Key::Admin(self.administrator.login.as_str().into()));
-        let Some(user) = self.user(cx)? else {
-            cx.record_failed_lookup(FailureReason::UnknownUser);
-            return Ok(failure(cx));
-        };
-        let (auth, login_user) =
-            (AuthContext::direct(cx, EntryPoint::Admin, Some(&user)), LoginUser::known(user.clone()));
-        let Some(admission) = admit(cx, auth, (&login_user).into())? else {
-            return Ok(failure(cx));
-        };
-        if is_in_grace_period(cx, &user.owner) && !has_own_factor(cx, &user) {
-            return grant_by_password(cx, &admission);
-        }
-        // Fail closed: a policy whose condition could not be evaluated might apply.
-        let is_required = cx.view.configuration().policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name)
-            && (is_on(cx, &MFA_LOGIN, PolicyTarget::user(&user))? || cx.resolver_unavailable);
-        let needs_token = needs_token(cx, &user)?;
-        if !is_required && !needs_token {
-            return grant_by_password(cx, &admission);
-        }
-        let enrollment = Enrollment::load(cx, &user)?;
-        let mut tokens = enrollment.trusted_tokens();
-        tokens.retain(|serial| !needs_token || !is_self_enrolled(cx, serial));
-        if needs_token && tokens.is_empty() {
-            cx.record_failure_reason(FailureReason::UserHasNoToken);
-            return Ok(SecondFactorResult::NoToken);
-        }
-        if enrollment.any == TokenOwnership::NoTokens {
-            return grant_by_password(cx, &admission);
-        }
-        let Some(otp) = self.otp.as_ref().filter(|otp| !otp.expose().is_empty()) else {
-            cx.audit.action_detail = SECOND_FACTOR_NEEDED.into();
-            return Ok(SecondFactorResult::Needed { prompt: String::new(), transaction: None });
-        };
-        login_user.record_login(cx);
-        let login = LoginInput {
-            transaction: self.transaction.as_deref(),
-            is_second_step: true,
-            ..LoginInput::new(auth, otp)
-        };
-        let verdict = check_login_if_decodable(cx, login, &tokens)?.conclude(cx, &admission)?;
-        Ok(match verdict.challenges().first() {
-            Some(challenge) => SecondFactorResult::Needed {
+        let Some(user) = find_administrator(cx, &self.administrator)? else { return Ok(failure(cx)) };
+        let mut unchecked = None;
+        let outcome = log_in_user(cx, EntryPoint::Admin, &user, |cx, auth| {
+            let otp = self.otp.as_ref().filter(|otp| !otp.expose().is_empty());
+            unchecked = Some(match (Requirement::load(cx, &user)?, otp) {
+                (Requirement::Password, _) => return Ok(Verdict::verified(Evidence::Password)),
+                (Requirement::OneOf(tokens), Some(otp)) => {
+                    LoginUser::known(user.clone()).record_login(cx);
+                    let transaction = self.transaction.as_deref();
+                    let login =
+                        LoginInput { transaction, is_second_step: true, ..LoginInput::new(auth, otp) };
+                    return check_login_if_decodable(cx, login, &tokens);
+                }
+                (Requirement::OneOf(_), None) => {
+                    cx.audit.action_detail = SECOND_FACTOR_NEEDED.into();
+                    SecondFactorResult::Needed { prompt: String::new(), transaction: None }
+                }
+                (Requirement::NoToken, _) => {
+                    cx.record_failure_reason(FailureReason::UserHasNoToken);
+                    SecondFactorResult::NoToken
+                }
+            });
+            Ok(Verdict::default())
+        })?;
+        Ok(match (outcome.granted(), outcome.verdict.challenges().first()) {
+            (Some((grant, Evidence::Password)), _) => {
+                // The password check has already recorded this sign-in.
+                cx.skip_commit();
+                SecondFactorResult::NotNeeded(grant)
+            }
+            (Some((grant, _)), _) => SecondFactorResult::Accepted(grant),
+            (None, Some(challenge)) => SecondFactorResult::Needed {
                 prompt: challenge.message.to_string(),
                 transaction: Some(challenge.transaction_id.to_string()),
             },
-            None => verdict.grant().map_or(failure(cx), SecondFactorResult::Accepted),
+            (None, None) => unchecked.unwrap_or(failure(cx)),
         })
     }
 }
 
 const fn failure(cx: &Context<'_>) -> SecondFactorResult {
     if cx.login.is_outage() { SecondFactorResult::Unavailable } else { SecondFactorResult::Rejected }
-}
-
-fn has_own_factor(cx: &mut Context<'_>, user: &KnownUser) -> bool {
-    tokens_of(cx, user).iter().filter_map(|serial| cx.view.token(serial)).any(|token| is_factor(&token))
-}
-
-fn grant_by_password(cx: &mut Context<'_>, admission: &Admission<'_>) -> Result<SecondFactorResult, Stop> {
-    let Some(grant) = admission.grant(cx, &Evidence::Password)? else {
-        return Ok(SecondFactorResult::Rejected);
-    };
-    // The password check has already recorded this sign-in.
-    cx.skip_commit();
-    Ok(SecondFactorResult::NotNeeded(grant))
 }
 
 #[cfg(test)]

@@ -15,8 +15,8 @@ use crate::context::{Context, Request};
 use crate::decide::admins::session::{AdminLogin, AdminLoginResult, ExplainedAdminLogin};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::password;
-use crate::decision::Stop;
 use crate::decision::facts::Question;
+use crate::decision::{Refusal, Stop};
 use crate::secret::SecretText;
 use crate::secret::random::Random;
 use crate::user::TransactionId;
@@ -115,7 +115,11 @@ fn decide_either<T>(
     };
     let matched_nothing =
         |cx: &Context<'_>| cx.login.failure.is_some_and(|reason| NO_MATCH.contains(&reason));
-    let reply = attempt(cx, first)?;
+    let reply = match attempt(cx, first) {
+        // The reply may have been stored for the other reading.
+        Err(Stop::Refuse(Refusal::IdempotencyKeyReused(_))) => return attempt(cx, second),
+        result => result?,
+    };
     let (has_right_pin, is_counted) = (cx.login.failure == Some(WrongOtp), cx.changes_state());
     if is_match(&reply) || !(has_right_pin || matched_nothing(cx)) {
         return Ok(reply);

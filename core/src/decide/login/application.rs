@@ -1,6 +1,6 @@
 //! The rules of an application: whose requests are its own, who may log in there, and with which tokens.
 //!
-//! An entry point calls [`identify`] before it looks up the user. [`super::grant`] enforces the rules.
+//! [`identify`] runs before the user is looked up. [`super::grant`] enforces the rules.
 
 use std::borrow::Cow;
 
@@ -24,17 +24,18 @@ use crate::user::Serial;
 
 /// Determines the login's application from its connection, unless that is known already.
 pub(crate) fn identify(cx: &mut Context<'_>, radius_client: Option<&str>) {
-    if cx.login.client.is_some() {
+    if cx.login.client().is_some() {
         return;
     }
     let configuration = cx.view.configuration();
-    cx.login.client = Some(match radius_client {
+    let client = match radius_client {
         Some(name) => {
             let application = configuration.application_of_radius_client(name);
             application.cloned().map_or(LoginClient::Other, LoginClient::Application)
         }
         None => http_client(&configuration, cx.facts.caller),
-    });
+    };
+    cx.login.set_client(Some(client));
 }
 
 fn http_client(configuration: &Configuration, caller: &Caller) -> LoginClient {
@@ -57,7 +58,7 @@ fn http_client(configuration: &Configuration, caller: &Caller) -> LoginClient {
 
 /// Returns the reason if the client may not log anyone in.
 pub(super) fn client_objection(cx: &mut Context<'_>) -> Option<FailureReason> {
-    match cx.login.client.as_ref()? {
+    match cx.login.client()? {
         LoginClient::Application(found) => {
             (!found.record.enabled).then_some(FailureReason::ApplicationDisabled)
         }
@@ -106,15 +107,8 @@ pub(super) fn admits_user(cx: &mut Context<'_>, user: &UserResolution) -> Result
 
 /// Returns true if a request may proceed without a password or PIN. If not, the audit row says why.
 pub(super) fn may_skip_first_factor(cx: &mut Context<'_>) -> bool {
-    let is_needed =
-        cx.login.application().is_some_and(|found| found.record.first_factor != FirstFactor::Application);
+    let is_needed = cx.login_rules().first_factor.is_some_and(|factor| factor != FirstFactor::Application);
     passes(cx, is_needed.then_some(FailureReason::FirstFactorRequired))
-}
-
-/// Returns true if policies may enroll or exempt a user without a token. An application has its own rule. Once other
-/// clients are rejected, self-service must not remain as a way to get a token with a password.
-pub(super) fn follows_tokenless_policies(cx: &mut Context<'_>) -> bool {
-    cx.login.application().is_none() && !cx.view.configuration().settings.rejects_other_clients()
 }
 
 fn passes(cx: &mut Context<'_>, objection: Option<FailureReason>) -> bool {
@@ -123,7 +117,7 @@ fn passes(cx: &mut Context<'_>, objection: Option<FailureReason>) -> bool {
 
 /// Returns true if the application's grace period lets this user in without a second factor.
 pub(crate) fn is_in_grace(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    let end = cx.login.application().and_then(|found| found.record.grace_until);
+    let end = cx.login_rules().grace_until;
     if end.is_none_or(|end| end <= cx.facts.now) {
         return Ok(false);
     }

@@ -15,7 +15,6 @@ use crate::decide::policy_lookup::{
 use crate::decide::rights::grants::lacks_role;
 use crate::decision::{LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::Action;
-use crate::policy::catalogue::authentication::{CHALLENGE_RESPONSE, OTPPIN};
 use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, TOKENTYPE};
 use crate::policy::condition::pattern::UnanchoredRegex;
 use crate::policy::query::Authorization;
@@ -53,9 +52,9 @@ impl LoginUser {
         realm: Option<&RealmName>,
     ) -> Result<Option<Self>, Stop> {
         let (anonymous, configuration) = (Self::anonymous(cx), cx.view.configuration());
-        let application = cx.login.application().cloned();
-        let realm = realm.or(application.as_ref().map(|application| &application.record.realm));
-        let is_restricted = serial_implies_owner(cx)
+        let only_realm = cx.login_rules().realm.clone();
+        let realm = realm.or(only_realm.as_ref());
+        let is_restricted = cx.login_rules().serial_implies_owner
             || [AUTHORIZE.name, TOKENTYPE.name, SERIAL.name]
                 .iter()
                 .any(|action| configuration.policies.may_set(Scope::Authorization, action));
@@ -74,7 +73,7 @@ impl LoginUser {
         if let Some(realm) = preferred.filter(|realm| realms_of(cx, &owner.owner).contains(realm)) {
             owner.realm = realm;
         }
-        if application.is_some() {
+        if only_realm.is_some() {
             owner.record_in(&mut cx.audit);
         }
         Ok(Some(Self::known(owner)))
@@ -94,9 +93,9 @@ impl LoginUser {
     /// Looks up the request's user, switching realms if a `setrealm` policy applies. The realm is switched at most
     /// once, and never for administrators or at an application.
     pub(crate) fn find(cx: &mut Context<'_>, params: &UserParams) -> Result<Self, Stop> {
-        if let Some(application) = cx.login.application() {
+        if let Some(only_realm) = &cx.login_rules().realm {
             // Another realm is kept, and then not admitted: the client would let in that realm's user.
-            let realm = Some(params.realm().unwrap_or(application.record.realm.as_str()).to_owned());
+            let realm = Some(params.realm().unwrap_or(only_realm.as_str()).to_owned());
             let resolution = identify_user(cx, &UserParams { realm, ..params.clone() })?;
             return Ok(Self { resolution, default_realm: None, is_admin_login: false });
         }
@@ -196,23 +195,15 @@ impl LoginUser {
     }
 }
 
-/// LinOTP checks a login by serial without a user, whereas privacyIDEA applies the owner's policies.
-fn serial_implies_owner(cx: &mut Context<'_>) -> bool {
-    let configuration = cx.view.configuration();
-    cx.login.application().is_some()
-        || (configuration.settings.has_privacyidea_names()
-            && [OTPPIN.name, CHALLENGE_RESPONSE.name]
-                .iter()
-                .any(|action| configuration.policies.may_set(Scope::Authentication, action)))
-}
-
 /// Returns the tokens' owner if the serial stands for them, so that their policies and password can be checked.
 pub(super) fn implied_user(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
     serials: &[Serial],
 ) -> Result<Option<KnownUser>, Stop> {
-    let Some(serial) = serials.first().filter(|_| auth.user.is_none() && serial_implies_owner(cx)) else {
+    let Some(serial) =
+        serials.first().filter(|_| auth.user.is_none() && cx.login_rules().serial_implies_owner)
+    else {
         return Ok(None);
     };
     Ok(LoginUser::for_token(cx, serial, None)?.and_then(|owner| owner.as_known_user().cloned()))
@@ -268,15 +259,12 @@ pub(crate) fn may_log_in(cx: &mut Context<'_>, login_user: &LoginUser) -> Result
         return Ok(true);
     }
     let subject = subject(cx, login_user.policy_subject())?;
-    let was_unavailable = std::mem::take(&mut cx.resolver_unavailable);
-    let authorization = configuration.policies.authorize(&subject, login_user.is_admin_login, cx)?;
+    let (authorization, is_outage) =
+        cx.isolating_outages(|cx| configuration.policies.authorize(&subject, login_user.is_admin_login, cx))?;
+    cx.resolver_unavailable |= is_outage;
     // A condition that could not be evaluated bars the user only for as long as the outage lasts.
-    let reason = if cx.resolver_unavailable {
-        FailureReason::ResolverUnavailable
-    } else {
-        FailureReason::ClientNotAuthorized
-    };
-    cx.resolver_unavailable |= was_unavailable;
+    let reason =
+        if is_outage { FailureReason::ResolverUnavailable } else { FailureReason::ClientNotAuthorized };
     match authorization {
         Authorization::Allowed => return Ok(true),
         Authorization::NotListed => {}

@@ -8,12 +8,12 @@ use super::check_request::Check;
 use super::forward_learn;
 use super::forward_server::servers::{find_service_account, usable_servers};
 use super::forward_server::{is_forwarded, query_servers, request, transactions};
-use super::grant::{Claim, Evidence, admit};
-use super::verdict::{LoginDetail, Verdict, log_in};
+use super::grant::{Claim, Evidence};
+use super::pipeline::{Extras, Login};
+use super::verdict::{LoginDetail, Verdict};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
-use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge::{forwarded, origin};
 use crate::decide::directory::user::{KnownUser, UserResolution, tokens_of};
 use crate::decide::policy_lookup::{PolicyTarget, value};
@@ -108,13 +108,12 @@ pub(super) fn find_user(
     Ok(server_urls(cx, &user)?.map(|_| user))
 }
 
-/// Forwards an answer that names only its transaction, as a login of the user who opened it.
-pub(super) fn answer(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Verdict, Stop> {
-    let (auth, login_user) =
-        (AuthContext::new(cx, &check.source, Some(user)), LoginUser::known(user.clone()));
-    user.record_in(&mut cx.audit);
-    login_user.record_login(cx);
-    log_in(cx, auth, (&login_user).into(), |cx| forward_and_learn(cx, user, check))
+/// Claims a request that names only its transaction for the user who opened it.
+pub(super) fn claim(cx: &mut Context<'_>, opener: &KnownUser) -> Claim {
+    let user = LoginUser::known(opener.clone());
+    opener.record_in(&mut cx.audit);
+    user.record_login(cx);
+    user.into()
 }
 
 /// Asks LinOTP for the status of `user`'s transaction. Returns its details if the caller may see them.
@@ -130,36 +129,32 @@ pub(super) fn status(
         cx.record_failed_lookup(FailureReason::ChallengeNotVisible);
         return Ok(None);
     }
-    let (auth, opener) = (AuthContext::new(cx, &check.source, Some(user)), LoginUser::known(user.clone()));
-    user.record_in(&mut cx.audit);
-    opener.record_login(cx);
-    let Some(admission) = admit(cx, auth, Claim { is_out_of_band: true, ..Claim::from(&opener) })? else {
-        return Ok(None);
-    };
-    let mut login = request::build(cx, user, check, Endpoint::CheckStatus)?;
-    // Without a user, LinOTP expects the token's own PIN regardless of `otppin`.
-    if is_anonymous {
-        login.user.clear();
-    }
-    let urls = server_urls(cx, user)?.unwrap_or_default();
-    let Some(reply) = ask(cx, &urls, login)?.filter(is_success) else {
-        cx.record_failure_reason(FailureReason::ChallengeNotVisible);
-        return Ok(None);
-    };
-    cx.audit.success = true;
-    let challenges = reply.pointer("/detail/transactions").and_then(Value::as_object);
-    for challenge in challenges.into_iter().flat_map(|all| all.values()) {
-        // The client lets the user in when it sees an answered challenge.
-        if ["valid_tan", "accept"].iter().any(|name| challenge.get(name) == Some(&Value::Bool(true))) {
-            let serial = challenge.pointer("/token/serial").and_then(Value::as_str).map(Serial::from);
-            let local_copy = serial.filter(|serial| tokens_of(cx, user).contains(serial));
-            record_upstream_factor(cx, user);
-            if admission.grant(cx, &Evidence::Upstream(local_copy))?.is_none() {
-                return Ok(None);
-            }
+    let claim = Claim { is_out_of_band: true, ..claim(cx, user) };
+    let outcome = Login::new(&check.source, Extras::None).run_for(cx, claim, |cx, _| {
+        let mut login = request::build(cx, user, check, Endpoint::CheckStatus)?;
+        // Without a user, LinOTP expects the token's own PIN regardless of `otppin`.
+        if is_anonymous {
+            login.user.clear();
         }
-    }
-    Ok(remote_detail(&reply))
+        let urls = server_urls(cx, user)?.unwrap_or_default();
+        let Some(reply) = ask(cx, &urls, login)?.filter(is_success) else {
+            cx.record_failure_reason(FailureReason::ChallengeNotVisible);
+            return Ok(Verdict::default());
+        };
+        cx.audit.success = true;
+        let detail = remote_detail(&reply);
+        let challenges = reply.pointer("/detail/transactions").and_then(Value::as_object);
+        // The client lets the user in when it sees an answered challenge.
+        let answered = challenges.into_iter().flat_map(|all| all.values()).find(|challenge| {
+            ["valid_tan", "accept"].iter().any(|name| challenge.get(name) == Some(&Value::Bool(true)))
+        });
+        let Some(answered) = answered else { return Ok(Verdict { detail, ..Verdict::default() }) };
+        let serial = answered.pointer("/token/serial").and_then(Value::as_str).map(Serial::from);
+        let local_copy = serial.filter(|serial| tokens_of(cx, user).contains(serial));
+        record_upstream_factor(cx, user);
+        Ok(Verdict { detail, ..Verdict::verified(Evidence::Upstream(local_copy)) })
+    })?;
+    Ok(outcome.verdict.detail)
 }
 
 /// Returns privacyIDEA's reply to an offline refill, or `None` if the client may no longer use the token.

@@ -1,7 +1,7 @@
 //! The only place that lets a user in.
 //!
-//! An entry point calls [`admit`] before it checks a credential, so that a user who may not log in uses up no OTP. The
-//! check yields [`Evidence`], which only [`Admission::grant`] turns into a [`Grant`].
+//! The pipeline calls `admit` before it checks a credential. The check yields [`Evidence`], which only
+//! `Admission::grant` turns into a [`Grant`].
 
 use std::borrow::Cow;
 
@@ -47,26 +47,26 @@ pub enum Evidence {
 }
 
 /// The user or token that a request asks to log in.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Claim<'a> {
-    pub(crate) user: &'a LoginUser,
+#[derive(Debug)]
+pub(crate) struct Claim {
+    pub(crate) user: LoginUser,
     /// The token whose owner is checked if the request names no user.
-    pub(crate) token: Option<&'a Serial>,
+    pub(crate) token: Option<Serial>,
     /// The realm in which that owner is checked, if the request implies one.
-    pub(crate) realm: Option<&'a RealmName>,
+    pub(crate) realm: Option<RealmName>,
     /// Whether a phone or browser may be sending this step. The address was then checked when the challenge was issued.
     pub(crate) is_out_of_band: bool,
 }
 
-impl<'a> From<&'a LoginUser> for Claim<'a> {
-    fn from(user: &'a LoginUser) -> Self {
+impl From<LoginUser> for Claim {
+    fn from(user: LoginUser) -> Self {
         Self { user, token: None, realm: None, is_out_of_band: false }
     }
 }
 
 /// Permission to check a credential.
 #[derive(Debug)]
-pub(crate) struct Admission<'a> {
+pub(super) struct Admission<'a> {
     entry: EntryPoint,
     /// The user whom the request names, and whom the client will let in.
     named: &'a UserResolution,
@@ -75,27 +75,24 @@ pub(crate) struct Admission<'a> {
 }
 
 /// Checks the source, the application, the account and the address. If one objects, the audit row says why.
-pub(crate) fn admit<'a>(
+pub(super) fn admit<'a>(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
-    claim: Claim<'a>,
+    claim: &'a Claim,
 ) -> Result<Option<Admission<'a>>, Stop> {
-    if auth.entry.is_login() {
-        application::identify(cx, auth.radius_client);
-        if !application::admits_client(cx) {
-            return Ok(None);
-        }
+    if auth.entry.is_login() && !application::admits_client(cx) {
+        return Ok(None);
     }
     let (named, authorization) = (&claim.user.resolution, auth.entry.rules().authorization);
-    let mut subject = Cow::Borrowed(claim.user);
+    let mut subject = Cow::Borrowed(&claim.user);
     let is_recovered = auth.entry == EntryPoint::Admin
         && claim.user.as_known_user().is_some_and(|user| is_in_grace_period(cx, &user.owner));
-    if let (UserResolution::NoUser, Some(serial)) = (named, claim.token) {
+    if let (UserResolution::NoUser, Some(serial)) = (named, &claim.token) {
         cx.record_login_token(serial);
         if !protection::admit_tokens(cx, auth, std::slice::from_ref(serial)) {
             return Ok(None);
         }
-        let Some(owner) = LoginUser::for_token(cx, serial, claim.realm)? else { return Ok(None) };
+        let Some(owner) = LoginUser::for_token(cx, serial, claim.realm.as_ref())? else { return Ok(None) };
         subject = Cow::Owned(owner);
     } else if !is_recovered
         && !protection::admit(cx, auth, claim.user.as_known_user().map(|user| &user.owner))
@@ -122,7 +119,7 @@ pub(crate) fn admit<'a>(
 
 impl Admission<'_> {
     /// Grants the login if the evidence counts for this user, realm and entry point. A used OTP stays used either way.
-    pub(crate) fn grant(&self, cx: &mut Context<'_>, evidence: &Evidence) -> Result<Option<Grant>, Stop> {
+    pub(super) fn grant(&self, cx: &mut Context<'_>, evidence: &Evidence) -> Result<Option<Grant>, Stop> {
         let rules = self.entry.rules();
         let objection = match (evidence, self.named) {
             (Evidence::Token(serial), UserResolution::Known(user)) => {
@@ -135,7 +132,9 @@ impl Admission<'_> {
             (Evidence::Password, UserResolution::Known(_)) if !self.entry.is_login() => None,
             (_, UserResolution::Ambiguous(_)) => Some(FailureReason::UnknownUser),
             (Evidence::Exemption, UserResolution::Known(user)) if application::is_in_grace(cx, user)? => None,
-            (Evidence::Exemption, _) if rules.accepts_exemptions && cx.login.application().is_none() => None,
+            (Evidence::Exemption, _) if rules.accepts_exemptions && cx.login_rules().accepts_exemptions => {
+                None
+            }
             (Evidence::Token(_) | Evidence::Upstream(_) | Evidence::Password | Evidence::Exemption, _) => {
                 Some(FailureReason::NoMatchingToken)
             }

@@ -11,15 +11,16 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::application::client_objection;
+use super::authorize::LoginUser;
 use super::check_request::Check;
 use super::grant::Grant;
 use super::offline::OfflineData;
-use super::verdict::{LoginDetail, LoginStatus, Verdict};
+use super::verdict::{LoginDetail, LoginOutcome, LoginStatus, UsedToken, Verdict};
 use crate::audit::detail::Step;
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decide::auth_context::CallingStation;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
-use crate::decide::directory::user::UserParams;
+use crate::decide::directory::user::{UserParams, identify_user};
 use crate::decision::facts::{Question, held_reservation};
 use crate::decision::reservation::Reservation;
 use crate::decision::{Effect, Refusal, Stop};
@@ -33,6 +34,28 @@ use crate::user::{Serial, TransactionId};
 pub const REPLY_TTL_SECONDS: u32 = 60;
 /// Ten digits and a colon.
 const LENGTH_PREFIX_MAX: usize = 11;
+
+/// A request that its client may repeat.
+#[derive(Debug)]
+pub(crate) struct Retry<'a> {
+    check: &'a Check,
+    key: &'a str,
+    /// Distinguishes endpoints that take the same parameters.
+    kind: &'static str,
+    names_login: bool,
+}
+
+impl<'a> Retry<'a> {
+    /// Returns `None` if the request has no key.
+    pub(super) fn of(check: &'a Check, kind: &'static str) -> Option<Self> {
+        Some(Self { check, key: check.idempotency_key.as_deref()?, kind, names_login: false })
+    }
+
+    /// Like [`Self::of`], for an endpoint whose reply names the user or the token.
+    pub(super) fn with_names(check: &'a Check, kind: &'static str) -> Option<Self> {
+        Some(Self { names_login: true, ..Self::of(check, kind)? })
+    }
+}
 
 /// Returns an unambiguous encoding of everything the reply depends on, including secrets.
 pub(super) fn fingerprint(check: &Check, kind: &str) -> SecretText {
@@ -76,15 +99,14 @@ fn encode_parts(
     SecretText::new(text)
 }
 
-/// Runs a check, or returns the stored reply if this is a retry. `kind` distinguishes endpoints that take the same
-/// parameters.
+/// Runs a login, or returns the stored reply if this is a retry.
 pub(super) fn with_idempotency(
     cx: &mut Context<'_>,
-    check: &Check,
-    kind: &str,
-    decide: impl FnOnce(&mut Context<'_>) -> Result<Verdict, Stop>,
-) -> Result<Verdict, Stop> {
-    let Some(key) = check.idempotency_key.as_ref().filter(|_| client_objection(cx).is_none()) else {
+    retry: Option<&Retry<'_>>,
+    decide: impl FnOnce(&mut Context<'_>) -> Result<LoginOutcome, Stop>,
+) -> Result<LoginOutcome, Stop> {
+    let Some(&Retry { check, key, kind, names_login }) = retry.filter(|_| client_objection(cx).is_none())
+    else {
         return decide(cx);
     };
     // Requests with different Calling-Station-Ids are separate logins, even if the RADIUS client and key match. Nodes
@@ -101,12 +123,14 @@ pub(super) fn with_idempotency(
         cx.audit.success = stored.accepted;
         cx.login.step = Some(Step::Retry);
         cx.note("repeated request; returned the original reply");
-        return Ok(drop_undelivered(cx, from_record(&stored)));
+        let (verdict, names) = from_record(&stored);
+        let verdict = drop_undelivered(cx, verdict);
+        return names.unwrap_or_default().restore(cx, verdict);
     }
     let hash_request = |cx: &mut Context<'_>| {
         cx.facts.keyring.hash_pin(fingerprint(check, kind).expose(), cx.random.bytes())
     };
-    let verdict = match decide(cx) {
+    let outcome = match decide(cx) {
         Err(Stop::Ask(question)) if needs_reservation(cx, &question) => {
             let reservation = Box::new(Reservation { reply_id, request: hash_request(cx)? });
             let questions = cx.concurrent_questions.drain(..).chain([question]).collect();
@@ -116,10 +140,46 @@ pub(super) fn with_idempotency(
     };
     let request = hash_request(cx)?;
     let expires_at = cx.facts.now.plus_seconds(u64::from(REPLY_TTL_SECONDS));
-    if let Some(reply) = to_record(&verdict, request, expires_at) {
+    let names = names_login.then(|| LoginNames::of(&outcome));
+    // A request that names nobody has used up nothing.
+    if outcome.user.is_some()
+        && let Some(reply) = to_record(&outcome.verdict, names, request, expires_at)
+    {
         cx.view.put(key, Record::Reply(Arc::new(reply)));
     }
-    Ok(verdict)
+    Ok(outcome)
+}
+
+/// The user and the token of a stored reply.
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct LoginNames {
+    /// The login, realm and resolver of a user who was accepted.
+    user: Option<[String; 3]>,
+    token: Option<(Serial, TokenType)>,
+}
+
+impl LoginNames {
+    fn of(outcome: &LoginOutcome) -> Self {
+        let user = outcome.known_user().filter(|_| outcome.verdict.accepted());
+        Self {
+            user: user.map(|user| {
+                [user.login.clone(), user.realm.to_string(), user.owner.resolver.resolver().to_string()]
+            }),
+            token: outcome.token.clone().map(|used| (used.serial, used.token_type)),
+        }
+    }
+
+    /// Looks the user up again, because a reply may contain their attributes.
+    fn restore(self, cx: &mut Context<'_>, verdict: Verdict) -> Result<LoginOutcome, Stop> {
+        let mut outcome = LoginOutcome { verdict, ..LoginOutcome::default() };
+        outcome.token = self.token.map(|(serial, token_type)| UsedToken { serial, token_type });
+        if let Some([login, realm, resolver]) = self.user {
+            let params = UserParams { user: login, realm: Some(realm), res_conf: Some(resolver) };
+            let user = identify_user(cx, &params)?.into_known_user()?;
+            outcome.user = Some(LoginUser::known(user.ok_or(Refusal::UnknownUser(params.user))?));
+        }
+        Ok(outcome)
+    }
 }
 
 fn needs_reservation(cx: &Context<'_>, question: &Question) -> bool {
@@ -157,6 +217,7 @@ fn reply_id(client: &str, key: &str, station: Option<&CallingStation>) -> Arc<st
 
 fn to_record(
     verdict: &Verdict,
+    names: Option<LoginNames>,
     request: crate::secret::PinHash,
     expires_at: crate::time::UnixMillis,
 ) -> Option<ReplyV1> {
@@ -165,6 +226,10 @@ fn to_record(
         && text.contains("multi_challenge")
         && ["data:image/", "otpauth://"].iter().any(|prefix| text.contains(prefix))
     {
+        return None;
+    }
+    // Only the other server's whole reply tells a plugin how to continue, and that is never stored.
+    if verdict.relayed.is_some() && !verdict.accepted() {
         return None;
     }
     let root = match &verdict.challenge {
@@ -194,7 +259,7 @@ fn to_record(
             .map(|all| all.iter().map(|(name, length)| (name.as_str().into(), *length)).collect()),
         root,
         challenges: challenges?,
-        detail: ReplyExtras::from_verdict(verdict).into_text(),
+        detail: ReplyExtras::new(verdict, names).into_text(),
     })
 }
 
@@ -205,19 +270,24 @@ struct ReplyExtras {
     warning: Option<String>,
     offline: Option<(Serial, String, serde_json::Value)>,
     attributes: Vec<(String, String)>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    names: Option<LoginNames>,
 }
 
 impl ReplyExtras {
-    fn from_verdict(verdict: &Verdict) -> Self {
+    fn new(verdict: &Verdict, names: Option<LoginNames>) -> Self {
         let Verdict { detail, warning, offline, attributes, .. } = verdict.clone();
         let offline =
             offline.map(|OfflineData { serial, token_type, info }| (serial, token_type.to_owned(), info));
-        Self { detail, warning, offline, attributes }
+        Self { detail, warning, offline, attributes, names }
     }
 
     /// Serializes to JSON. If only `detail` is set, it is written on its own, which is the format older nodes expect.
     fn into_text(self) -> Option<Box<str>> {
-        let detail_only = self.warning.is_none() && self.offline.is_none() && self.attributes.is_empty();
+        let detail_only = self.warning.is_none()
+            && self.offline.is_none()
+            && self.attributes.is_empty()
+            && self.names.is_none();
         let text =
             if detail_only { serde_json::to_string(&self.detail?) } else { serde_json::to_string(&self) };
         text.ok().map(Box::from)
@@ -249,7 +319,7 @@ fn decode_attribute((name, attribute): &(Box<str>, ChallengeAttributeV1)) -> (St
     (name.to_string(), attribute)
 }
 
-fn from_record(stored: &ReplyV1) -> Verdict {
+fn from_record(stored: &ReplyV1) -> (Verdict, Option<LoginNames>) {
     let mut challenges = stored.challenges.iter().map(|token| ChallengedToken {
         transaction_id: token.transaction_id.clone(),
         message: token.message.to_string(),
@@ -264,10 +334,10 @@ fn from_record(stored: &ReplyV1) -> Verdict {
         }
         None => challenges.next().map(ChallengeReply::One),
     };
-    let ReplyExtras { detail, warning, offline, attributes } =
+    let ReplyExtras { detail, warning, offline, attributes, names } =
         stored.detail.as_deref().map(ReplyExtras::read).unwrap_or_default();
     let auth_info = stored.auth_info.as_ref();
-    Verdict {
+    let verdict = Verdict {
         status: Grant::stored_in(stored).map_or(LoginStatus::Rejected, LoginStatus::Granted),
         declined: false,
         warning,
@@ -283,7 +353,8 @@ fn from_record(stored: &ReplyV1) -> Verdict {
         challenge,
         detail,
         token: None,
-    }
+    };
+    (verdict, names)
 }
 
 #[cfg(test)]
@@ -347,8 +418,8 @@ mod tests {
             let detail = Some(LoginDetail::Failure("wrong otp value".to_owned()));
             let verdict = Verdict { auth_info: auth_info.clone(), challenge, detail, ..Verdict::default() };
             let hash = crate::secret::PinHash { key: crate::secret::KeyId(1), salt: [0; 16], mac: [0; 32] };
-            let record = to_record(&verdict, hash, crate::time::UnixMillis(1)).unwrap();
-            assert_eq!(from_record(&record), verdict);
+            let record = to_record(&verdict, None, hash, crate::time::UnixMillis(1)).unwrap();
+            assert_eq!(from_record(&record), (verdict, None));
         }
     }
 }

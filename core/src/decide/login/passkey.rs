@@ -5,18 +5,19 @@
 
 use serde_json::json;
 
-use super::application;
 use super::attempt::{LoginInput, check_tokens};
 use super::authorize::LoginUser;
-use super::detail::add_detail;
-use super::grant::Grant;
-use super::verdict::{Verdict, log_in};
+use super::check_request::Check;
+use super::idempotency::Retry;
+use super::pipeline::{Extras, Login};
+use super::verdict::{LoginOutcome, Verdict};
+use super::{admin_factors, application};
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
+use crate::decide::directory::user::{KnownUser, UserParams, tokens_of};
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
-use crate::decide::tokens::passkey_standing;
+use crate::decide::tokens::passkey_standing::{self, Standing};
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::{FIDO2_ORIGINS, FIDO2_RP_ID};
@@ -56,7 +57,7 @@ impl Request for BeginPasskey {
         if cx.facts.caller.application_key.is_some() {
             application::identify(cx, None);
         }
-        let default_realm = cx.login.application().map(|found| found.record.realm.clone());
+        let default_realm = cx.login_rules().realm.clone();
         let default_realm = default_realm.or_else(|| cx.view.configuration().settings.default_realm());
         let realm = requested.map(|name| cx.view.configuration().canonical_realm(name)).or(default_realm);
         let target = PolicyTarget { user: None, realm: realm.as_ref() };
@@ -144,6 +145,8 @@ pub struct CheckPasskey {
     pub serial: Option<String>,
     /// Whether the encoded challenge string was signed instead of its raw bytes, as privacyIDEA's plugins do.
     pub signed_as_text: bool,
+    /// See [`Check::idempotency_key`].
+    pub idempotency_key: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -168,78 +171,80 @@ impl Request for CheckPasskey {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<PasskeyVerdict, Stop> {
-        self.log_in(cx, EntryPoint::Validate).map(|(verdict, _)| verdict)
+        let outcome = self.log_in(cx, EntryPoint::Validate)?;
+        let user = outcome.known_user().zip(outcome.token.as_ref()).filter(|_| outcome.verdict.accepted());
+        let user = user.map(|(user, used)| PasskeyUser {
+            login: user.login.clone(),
+            realm: user.realm.clone(),
+            serial: used.serial.clone(),
+        });
+        Ok(PasskeyVerdict { verdict: outcome.verdict, user })
     }
 }
 
+/// Plugins read only the login name from the reply, so a user with the same name in another realm must be rejected.
+pub(super) fn with_default_realm(cx: &mut Context<'_>, params: &UserParams) -> UserParams {
+    let mut params = params.clone();
+    if params.user.is_empty() && params.realm().is_none() && cx.login_rules().realm.is_none() {
+        params.realm = cx.view.configuration().settings.default_realm().map(|realm| realm.to_string());
+    }
+    params
+}
+
 impl CheckPasskey {
-    /// Logs in with a passkey. Also returns the passkey's owner, looked up in the realm of the login.
-    pub(crate) fn log_in(
-        &self,
-        cx: &mut Context<'_>,
-        entry: EntryPoint,
-    ) -> Result<(PasskeyVerdict, Option<KnownUser>), Stop> {
-        application::identify(cx, None);
-        let transaction = self.transaction_id.as_deref().unwrap_or_default();
-        let Some(ticket) = self.validate_ticket(cx, transaction)? else {
-            return Ok((PasskeyVerdict::default(), None));
-        };
-        let Some((user, serial)) = self.find_owner(cx, entry)? else {
-            return Ok((PasskeyVerdict::default(), None));
-        };
-        // If the client specified a realm, the user must belong to it. The default is the application's or the owner's.
-        let realm = cx.login.application().map_or(&user.realm, |found| &found.record.realm);
-        let realm = Some(self.user.realm().unwrap_or(realm.as_str()).to_owned());
-        let owner = UserParams { user: user.login, realm, ..self.user.clone() };
-        let login_user = LoginUser::find(cx, if self.user.user.is_empty() { &owner } else { &self.user })?;
-        let serial_matches = self.serial.as_ref().is_none_or(|requested| requested == serial.as_str());
-        login_user.record_login(cx);
-        // A policy may have moved the login to another realm, where the name could belong to a different user.
-        let user = match &login_user.resolution {
-            UserResolution::Known(found) if serial_matches && tokens_of(cx, found).contains(&serial) => {
-                found.clone()
-            }
-            UserResolution::Known(_)
-            | UserResolution::NoUser
-            | UserResolution::Unknown(_)
-            | UserResolution::Ambiguous(_)
-            | UserResolution::Unavailable(..) => {
-                cx.record_failed_lookup(FailureReason::PasskeyOwnerUnknown);
-                return Ok((PasskeyVerdict::default(), None));
-            }
-        };
-        let verdict = self.log_in_owner(cx, entry, &ticket, &user, &serial)?;
-        let passkey_user = PasskeyUser { login: user.login.clone(), realm: user.realm.clone(), serial };
-        let verdict = add_detail(cx, &login_user, verdict)?;
-        Ok((PasskeyVerdict { user: verdict.accepted().then_some(passkey_user), verdict }, Some(user)))
+    pub(crate) fn log_in(&self, cx: &mut Context<'_>, entry: EntryPoint) -> Result<LoginOutcome, Stop> {
+        let Self { transaction_id, answer, user, serial, idempotency_key, .. } = self.clone();
+        let sent =
+            Check { transaction_id, pass: Some(answer), user, serial, idempotency_key, ..Check::default() };
+        let (source, extras) =
+            (entry.into(), if entry.rules().is_relayed { Extras::Detail } else { Extras::None });
+        Login { retry: Retry::with_names(&sent, "passkey"), ..Login::new(&source, extras) }.run(
+            cx,
+            |cx| {
+                let transaction = self.transaction_id.as_deref().unwrap_or_default();
+                let Some(ticket) = self.validate_ticket(cx, transaction)? else { return Ok(None) };
+                let Some((owner, serial)) = self.find_owner(cx, entry)? else { return Ok(None) };
+                let Some(user) = self.find_account(cx, entry, owner, &serial)? else {
+                    cx.record_failed_lookup(FailureReason::PasskeyOwnerUnknown);
+                    return Ok(None);
+                };
+                Ok(Some((LoginUser::known(user.clone()).into(), (ticket, user, serial))))
+            },
+            |cx, _, _, (ticket, user, serial)| self.check(cx, entry, &ticket, &user, &serial),
+        )
     }
 
-    /// Verifies the assertion and returns the passkey's owner and serial.
-    pub(crate) fn owner(
+    /// Returns the account in which the passkey's owner logs in at this entry point.
+    fn find_account(
         &self,
         cx: &mut Context<'_>,
         entry: EntryPoint,
-    ) -> Result<Option<(KnownUser, Serial, Grant)>, Stop> {
-        let Some(ticket) = self.validate_ticket(cx, self.transaction_id.as_deref().unwrap_or_default())?
-        else {
-            return Ok(None);
-        };
-        let Some((user, serial)) = self.find_owner(cx, entry)? else { return Ok(None) };
-        user.record_in(&mut cx.audit);
-        cx.record_login_token(&serial);
-        Ok(self.log_in_owner(cx, entry, &ticket, &user, &serial)?.grant().map(|grant| (user, serial, grant)))
-    }
-
-    fn log_in_owner(
-        &self,
-        cx: &mut Context<'_>,
-        entry: EntryPoint,
-        ticket: &Ticket,
-        user: &KnownUser,
+        owner: KnownUser,
         serial: &Serial,
-    ) -> Result<Verdict, Stop> {
-        let (auth, owner) = (AuthContext::direct(cx, entry, Some(user)), LoginUser::known(user.clone()));
-        log_in(cx, auth, (&owner).into(), |cx| self.check(cx, entry, ticket, user, serial))
+    ) -> Result<Option<KnownUser>, Stop> {
+        if !entry.is_login() {
+            let user = match entry {
+                EntryPoint::Admin => admin_factors::account_with_token(cx, &owner.login, serial)?,
+                _ => Some(owner),
+            };
+            cx.record_login_token(serial);
+            return Ok(user.inspect(|user| user.record_in(&mut cx.audit)));
+        }
+        let named =
+            if entry == EntryPoint::Plugin { with_default_realm(cx, &self.user) } else { self.user.clone() };
+        // If the client specified a realm, the user must belong to it. The default is the application's or the owner's.
+        let realm = cx.login_rules().realm.as_ref().unwrap_or(&owner.realm);
+        let realm = Some(named.realm().unwrap_or(realm.as_str()).to_owned());
+        let params =
+            if named.user.is_empty() { UserParams { user: owner.login, realm, ..named } } else { named };
+        let found = LoginUser::find(cx, &params)?;
+        found.record_login(cx);
+        let serial_matches = self.serial.as_ref().is_none_or(|requested| requested == serial.as_str());
+        // A policy may have moved the login to another realm, where the name could belong to a different user.
+        Ok(found
+            .as_known_user()
+            .filter(|user| serial_matches && tokens_of(cx, user).contains(serial))
+            .cloned())
     }
 
     fn check(
@@ -251,7 +256,7 @@ impl CheckPasskey {
         serial: &Serial,
     ) -> Result<Verdict, Stop> {
         // On our own pages, the passkey's user verification stands in for the application's password.
-        let is_own_page = entry == EntryPoint::Oidc;
+        let is_own_page = matches!(entry, EntryPoint::Oidc | EntryPoint::Admin);
         let Some(token) =
             cx.view.token(serial).filter(|_| is_own_page || application::may_skip_first_factor(cx))
         else {
@@ -270,6 +275,10 @@ impl CheckPasskey {
                 cx.note(&refusal.to_string());
                 return Ok(Verdict::default());
             }
+            // An application that is trusted with its users' passkeys must not be able to replay one here.
+            question if entry == EntryPoint::Admin => {
+                question?.only_at(cx.view.configuration().settings.selfservice_base_url())
+            }
             question => question?,
         };
         let data = question.to_challenge_data(&json!({}));
@@ -285,9 +294,13 @@ impl CheckPasskey {
         let serials = std::slice::from_ref(serial);
         // Where a token's PIN is all that a login needs, its issuer can log in anyway.
         let stands_for_password = !entry.rules().is_relayed
-            || cx.login.application().is_some()
+            || cx.login_rules().first_factor.is_some()
             || login.pin_mode(cx, serials)? == OtpPinMode::Password;
-        let lacks_password = stands_for_password && !passkey_standing::replaces_password(cx, user, serial)?;
+        let lacks_password = match entry {
+            EntryPoint::Admin => !passkey_standing::opens_administration(&token),
+            _ => stands_for_password && !passkey_standing::replaces_password(cx, user, serial)?,
+        };
+        let had_standing = passkey_standing::has_standing(cx.view.untracked_state(), serial, &token);
         let verdict = check_tokens(cx, login, serials)?;
         if !verdict.is_verified() {
             return Ok(verdict);
@@ -297,7 +310,9 @@ impl CheckPasskey {
             return Ok(verdict);
         }
         // This use must not count as the earlier sign-in that gives an older passkey its standing.
-        passkey_standing::record(cx, serial, false);
+        if !had_standing {
+            passkey_standing::record(cx, serial, Standing::None);
+        }
         (cx.audit.success, cx.audit.action_detail, cx.verified_subject) = (false, "".into(), None);
         cx.record_failure_reason(FailureReason::PasskeyNeedsPassword);
         cx.login.is_turned_away = true;

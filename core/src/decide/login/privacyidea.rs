@@ -11,12 +11,12 @@ use super::application;
 use super::attempt::append_audit_detail;
 use super::authorize::{LoginUser, implied_user};
 use super::check_request::Check;
-use super::detail::add_detail;
 use super::forward_relay;
 use super::forward_server::is_forwarded;
-use super::grant::admit;
-use super::passkey::CheckPasskey;
-use super::verdict::Verdict;
+use super::idempotency::Retry;
+use super::passkey::{CheckPasskey, with_default_realm};
+use super::pipeline::{Extras, Login};
+use super::verdict::{LoginOutcome, Verdict};
 use super::without_pin::{effective_token, is_usable_by};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
@@ -28,9 +28,7 @@ use crate::decide::policy_lookup::{resolve_owner, resolve_owner_or_fail};
 use crate::decide::rights::require_user;
 use crate::decide::rights::token_selection::audit_serials;
 use crate::decision::{Refusal, Stop};
-use crate::policy::Scope;
 use crate::policy::catalogue::admin::TRIGGER_CHALLENGE;
-use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
 use crate::token::LoginModes;
@@ -84,41 +82,21 @@ impl Request for PrivacyideaCheck {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<PrivacyideaVerdict, Stop> {
-        application::identify(cx, None);
-        let (verdict, serial, user, submitted) = match &self.credential {
-            Credential::UserOrSerial(check) => {
-                let mut privacyidea_check =
-                    Check { source: privacyidea_source(&check.source), ..check.clone() };
-                if let Some(user) = forwarded_user(cx, check)? {
-                    privacyidea_check.user = user;
-                } else if check.user.user.is_empty() && non_empty(check.serial.as_deref()).is_none() {
-                    // `PassOnUserNoToken` would otherwise accept this request.
-                    return Err(Refusal::NoSelection.into());
-                }
-                check.identify_source(cx);
-                let (verdict, login_user) = privacyidea_check.restrict_to_push(cx).check_and_authorize(cx)?;
-                let serial = verdict.token.as_ref().map(|used| used.serial.clone());
-                let verdict = add_detail(cx, &login_user, verdict)?;
-                (
-                    check.with_push_wait(cx, verdict)?,
-                    serial,
-                    login_user.as_known_user().cloned(),
-                    check.pass.as_ref(),
-                )
-            }
+        let (outcome, submitted) = match &self.credential {
+            Credential::UserOrSerial(check) => (log_in(cx, check)?, check.pass.as_ref()),
             Credential::OtpOnly(check) => {
-                check.identify_source(cx);
-                let check = Check { source: privacyidea_source(&check.source), ..check.clone() };
-                let (verdict, login_user) = otp_only::check(cx, &check)?;
-                let serial = verdict.token.as_ref().map(|used| used.serial.clone());
-                (add_detail(cx, &login_user, verdict)?, serial, login_user.as_known_user().cloned(), None)
+                let check = &Check { source: privacyidea_source(&check.source), ..check.clone() };
+                let outcome = check.to_login(Retry::with_names(check, "otponly")).run(
+                    cx,
+                    |cx| otp_only::find(cx, check).map(Some),
+                    |cx, auth, _, found| otp_only::check(cx, auth, check, found),
+                )?;
+                (outcome, None)
             }
-            Credential::Passkey(check) => {
-                let check = CheckPasskey { user: with_default_realm(cx, &check.user), ..check.clone() };
-                let (found, user) = check.log_in(cx, EntryPoint::Plugin)?;
-                (found.verdict, found.user.map(|user| user.serial), user, None)
-            }
+            Credential::Passkey(check) => (check.log_in(cx, EntryPoint::Plugin)?, None),
         };
+        let user = outcome.known_user().cloned();
+        let (verdict, serial) = (outcome.verdict, outcome.token.map(|used| used.serial));
         let mut reply = PrivacyideaVerdict { verdict, ..PrivacyideaVerdict::default() };
         let Some(grant) = reply.verdict.grant() else { return Ok(reply) };
         reply.user = user;
@@ -137,6 +115,28 @@ impl Request for PrivacyideaCheck {
         reply.token = Some(AcceptedToken { serial, token_type: token.token_type, digits: token.digits });
         Ok(reply)
     }
+}
+
+fn log_in(cx: &mut Context<'_>, sent: &Check) -> Result<LoginOutcome, Stop> {
+    let source = privacyidea_source(&sent.source);
+    let login = Login { retry: Retry::with_names(sent, "plugin"), ..Login::new(&source, Extras::Detail) };
+    let mut outcome = login.run(
+        cx,
+        |cx| {
+            let mut check = Check { source: source.clone(), ..sent.restrict_to_push(cx).into_owned() };
+            if let Some(user) = forwarded_user(cx, sent)? {
+                check.user = user;
+            } else if sent.user.user.is_empty() && non_empty(sent.serial.as_deref()).is_none() {
+                // `PassOnUserNoToken` would otherwise accept this request.
+                return Err(Refusal::NoSelection.into());
+            }
+            let (claim, serials) = check.find(cx)?;
+            Ok(Some((claim, (check, serials))))
+        },
+        |cx, _, user, (check, serials)| check.check_found(cx, user, &serials),
+    )?;
+    outcome.verdict = sent.with_push_wait(cx, outcome.verdict)?;
+    Ok(outcome)
 }
 
 /// Names the user of another server's transaction, if the plugin sends only a serial or a passkey.
@@ -158,11 +158,7 @@ fn forwarded_user(cx: &mut Context<'_>, check: &Check) -> Result<Option<UserPara
 
 /// Names the owner in a login by serial that the old server must decide, because it has the phones and the current PINs.
 fn forwarded_owner(cx: &mut Context<'_>, check: &Check) -> Result<Option<UserParams>, Stop> {
-    let configuration = cx.view.configuration();
-    if !check.user.user.is_empty()
-        || !configuration.settings.has_privacyidea_names()
-        || !configuration.policies.may_set(Scope::Authentication, FORWARD_SERVER.name)
-    {
+    if !check.user.user.is_empty() || !cx.login_rules().forwards_by_serial {
         return Ok(None);
     }
     let Some(token) = check.serial.as_deref().and_then(|serial| cx.view.token(&serial.into())) else {
@@ -173,15 +169,6 @@ fn forwarded_owner(cx: &mut Context<'_>, check: &Check) -> Result<Option<UserPar
         return Ok(None);
     }
     otp_only::named_or_owner(cx, &check.user, &token).map(Some)
-}
-
-/// Plugins read only the login name from the reply, so a user with the same name in another realm must be rejected.
-fn with_default_realm(cx: &mut Context<'_>, params: &UserParams) -> UserParams {
-    let mut params = params.clone();
-    if params.user.is_empty() && params.realm().is_none() && cx.login.application().is_none() {
-        params.realm = cx.view.configuration().settings.default_realm().map(|realm| realm.to_string());
-    }
-    params
 }
 
 /// `validate/triggerchallenge`: challenges the tokens of a user whose password the caller has already verified.
@@ -202,7 +189,18 @@ impl Request for TriggerChallenge {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        application::identify(cx, None);
+        let check = Check { source: privacyidea_source(&self.0.source), ..self.0.clone() };
+        let outcome = Login::new(&check.source, Extras::None).run(
+            cx,
+            |cx| self.find(cx).map(|user| Some((LoginUser::known(user.clone()).into(), user))),
+            |cx, auth, _, user| Self::challenge(cx, auth, &user, &check),
+        )?;
+        Ok(outcome.verdict)
+    }
+}
+
+impl TriggerChallenge {
+    fn find(&self, cx: &mut Context<'_>) -> Result<KnownUser, Stop> {
         let params = &match self.0.serial.as_deref().and_then(|serial| cx.view.token(&serial.into())) {
             Some(token) => otp_only::named_or_owner(cx, &self.0.user, &token)?,
             None => self.0.user.clone(),
@@ -214,15 +212,22 @@ impl Request for TriggerChallenge {
             "" => Refusal::MissingParameter("user"),
             login => Refusal::UnknownUser(login.to_owned()),
         })?;
-        let check = Check { source: privacyidea_source(&self.0.source), ..self.0.clone() };
-        let auth = AuthContext::new(cx, &check.source, Some(user));
-        if admit(cx, auth, (&login_user).into())?.is_none() || !application::may_skip_first_factor(cx) {
+        Ok(user.clone())
+    }
+
+    fn challenge(
+        cx: &mut Context<'_>,
+        auth: AuthContext<'_>,
+        user: &KnownUser,
+        check: &Check,
+    ) -> Result<Verdict, Stop> {
+        if !application::may_skip_first_factor(cx) {
             return Ok(Verdict::default());
         }
-        if let Some(verdict) = forward_relay::trigger(cx, user, &check)? {
+        if let Some(verdict) = forward_relay::trigger(cx, user, check)? {
             return Ok(verdict);
         }
-        let serials = self.0.tokens(cx, Some(user))?;
+        let serials = check.tokens(cx, Some(user))?;
         let Some(serials) = application::allowed_tokens(cx, &serials)? else { return Ok(Verdict::default()) };
         let tokens: Vec<TokenToChallenge> =
             serials.iter().filter_map(|serial| challenge_target(cx, user, serial.clone())).collect();

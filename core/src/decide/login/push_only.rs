@@ -12,14 +12,9 @@ use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::stored::message_quota::Quota;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::PUSH_CONFIRMATION;
-use crate::record::{FirstFactor, TokenType};
+use crate::record::TokenType;
 use crate::token::push::uses_privacyidea_app;
 use crate::user::Serial;
-
-/// Returns true if the login's application checks the password itself.
-pub(super) fn is_allowed(cx: &Context<'_>) -> bool {
-    cx.login.application().is_some_and(|found| found.record.first_factor == FirstFactor::Application)
-}
 
 /// Returns the tokens that one tap can approve, or `None` if there are none. The audit row then says why.
 ///

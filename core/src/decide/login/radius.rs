@@ -1,14 +1,15 @@
 //! RADIUS logins and their responses.
 
+use std::borrow::Cow;
 use std::net::IpAddr;
 
 use super::application;
 use super::authorize::LoginUser;
 use super::chap;
 use super::check_request::{Check, CredentialForm};
-use super::idempotency::with_idempotency;
-use super::push_only;
-use super::radius_attributes::attributes;
+use super::grant::Claim;
+use super::idempotency::Retry;
+use super::pipeline::{Extras, Login};
 use super::verdict::{LoginDetail, Verdict};
 use crate::algo::chap::{ChapResponse, MsChapSession};
 use crate::algo::radius::nas_identifier::NasKey;
@@ -23,7 +24,7 @@ use crate::decision::{Refusal, Stop};
 use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
 use crate::token::parse_push_prompt;
-use crate::user::TransactionId;
+use crate::user::{Serial, TransactionId};
 
 pub const ACTION: &str = "validate/radius";
 /// Maximum prompt length in bytes.
@@ -78,7 +79,7 @@ impl Request for RadiusLogin {
         cx.nas = self.nas_identifier.as_deref().map(NasKey::new).or(cx.nas);
         cx.login.nas_addresses = self.nas_addresses;
         application::identify(cx, Some(&self.radius_client));
-        let (kind, pass, form) = if self.is_push_only && push_only::is_allowed(cx) {
+        let (kind, pass, form) = if self.is_push_only && cx.login_rules().delegates_first_factor() {
             ("radius push", Some(SecretText::default()), CredentialForm::PushOnly)
         } else {
             let form = self.chap.clone().map_or(CredentialForm::Plain, CredentialForm::Chap);
@@ -100,12 +101,17 @@ impl Request for RadiusLogin {
             },
             ..Check::default()
         };
-        check.identify_source(cx);
-        if let Some(identifier) = &self.nas_identifier {
-            cx.note(&format!("NAS-Identifier {identifier}"));
-        }
-        let verdict = with_idempotency(cx, &check, kind, |cx| self.log_in(cx, &check))?;
-        let verdict = chap::rederive_session_keys(cx, &check, verdict)?;
+        let login = Login {
+            retry: Retry::of(&check, kind),
+            note: self.nas_identifier.as_ref().map(|identifier| format!("NAS-Identifier {identifier}")),
+            ..Login::new(&check.source, Extras::RadiusAttributes)
+        };
+        let outcome = login.run(
+            cx,
+            |cx| self.find(cx, &check),
+            |cx, _, user, (check, serials)| check.check_found(cx, user, &serials),
+        )?;
+        let verdict = chap::rederive_session_keys(cx, &check, outcome.verdict)?;
         check.with_push_wait(cx, verdict)
     }
 }
@@ -116,7 +122,7 @@ impl RadiusLogin {
             .record
             .realm
             .as_ref()
-            .filter(|_| cx.login.application().is_none())
+            .filter(|_| cx.login_rules().realm.is_none())
             .map(ToString::to_string);
         Ok(UserParams { realm, ..UserParams::login(&self.user) })
     }
@@ -145,7 +151,7 @@ impl RadiusLogin {
         }
     }
 
-    fn log_in(&self, cx: &mut Context<'_>, check: &Check) -> Result<Verdict, Stop> {
+    fn find<'c>(&self, cx: &mut Context<'_>, check: &'c Check) -> Result<Option<(Claim, Found<'c>)>, Stop> {
         // Reject a request without a user or password early, because some settings would otherwise cause it to be
         // accepted.
         if self.user.is_empty() || (check.pass.is_none() && self.chap.is_none()) {
@@ -155,25 +161,16 @@ impl RadiusLogin {
             } else {
                 FailureReason::RadiusPapRequired
             });
-            return Ok(Verdict::default());
+            return Ok(None);
         }
-        let (mut verdict, login_user) = check.restrict_to_push(cx).check_and_authorize(cx)?;
-        if !verdict.accepted() {
-            return Ok(verdict);
-        }
-        match attributes(cx, &login_user)? {
-            Ok(attributes) => verdict.attributes = attributes,
-            // The attributes may restrict the user's access, so never send an Access-Accept without them.
-            Err(problem) => {
-                cx.audit.success = false;
-                cx.audit.action_detail =
-                    FailureReason::RadiusReplyInvalid.message_with_value(&problem).into();
-                verdict = Verdict::default();
-            }
-        }
-        Ok(verdict)
+        let check = check.restrict_to_push(cx);
+        let (claim, serials) = check.find(cx)?;
+        Ok(Some((claim, (check, serials))))
     }
 }
+
+/// The request to check, and the tokens that it names.
+type Found<'c> = (Cow<'c, Check>, Vec<Serial>);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RadiusAnswer {

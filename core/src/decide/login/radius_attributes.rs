@@ -1,8 +1,10 @@
 //! Collects the attributes of an Access-Accept from the application and from `radius_reply` policies.
 
 use super::authorize::LoginUser;
+use super::verdict::Verdict;
 use crate::algo::radius::PACKET_MAX;
 use crate::algo::radius::reply_attribute::ReplyAttribute;
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decide::policy_lookup::all_values;
@@ -15,8 +17,27 @@ use crate::policy::radius_reply::RadiusReply;
 /// add.
 const ATTRIBUTE_BYTES_MAX: usize = PACKET_MAX - 512;
 
+/// Completes an Access-Accept. Its attributes may restrict the user's access, so it is never sent without them.
+pub(super) fn add_attributes(
+    cx: &mut Context<'_>,
+    user: &LoginUser,
+    verdict: Verdict,
+) -> Result<Verdict, Stop> {
+    if !verdict.accepted() {
+        return Ok(verdict);
+    }
+    Ok(match attributes(cx, user)? {
+        Ok(attributes) => Verdict { attributes, ..verdict },
+        Err(problem) => {
+            cx.audit.success = false;
+            cx.audit.action_detail = FailureReason::RadiusReplyInvalid.message_with_value(&problem).into();
+            Verdict::default()
+        }
+    })
+}
+
 /// Returns the attributes of an Access-Accept, or the reason they cannot be sent.
-pub(super) fn attributes(
+fn attributes(
     cx: &mut Context<'_>,
     login_user: &LoginUser,
 ) -> Result<Result<Vec<(String, String)>, String>, Stop> {

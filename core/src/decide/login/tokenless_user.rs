@@ -5,7 +5,7 @@ use super::check_request::Check;
 use super::forward_server::try_forward_without_token;
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::Verdict;
-use super::{application, autoassign, autoenroll};
+use super::{autoassign, autoenroll};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::context::assumption::{Assumption, TokenlessRule};
@@ -18,7 +18,6 @@ use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
 use crate::policy::catalogue::enrollment::AUTOASSIGNMENT;
-use crate::record::FirstFactor;
 use crate::resolver::resolver_name::name_of;
 
 /// Handles a login by a user who has no token in this realm. The first matching rule wins.
@@ -29,7 +28,7 @@ pub(crate) fn decide_login(
     enrollment: &Enrollment,
 ) -> Result<Verdict, Stop> {
     let ownership = enrollment.any;
-    let follows_policies = application::follows_tokenless_policies(cx);
+    let follows_policies = cx.login_rules().follows_tokenless_policies;
     if follows_policies
         && ownership.permits(cx, user, &AUTOASSIGNMENT)?
         && let Some(verdict) = autoassign::try_with_password(cx, user, check)?
@@ -100,9 +99,8 @@ pub(super) fn log_in_during_grace(
         cx.record_failure_reason(FailureReason::MissingPass);
         return Ok(Verdict::default());
     };
-    let is_checked =
-        cx.login.application().is_some_and(|found| found.record.first_factor == FirstFactor::Application);
-    if is_checked || password::verify(cx, user, entered.expose())?.is_correct() {
+    if cx.login_rules().delegates_first_factor() || password::verify(cx, user, entered.expose())?.is_correct()
+    {
         return Ok(exempt(cx, "accepted without a second factor during the grace period"));
     }
     record_password_failure(cx, user);
@@ -158,7 +156,7 @@ pub(super) fn has_local_rule(
     check: &Check,
     enrollment: &Enrollment,
 ) -> Result<bool, Stop> {
-    if cx.login.application().is_some() {
+    if !cx.login_rules().accepts_exemptions {
         return Ok(false);
     }
     let view = View::new(cx.view.untracked_state(), cx.view.configuration());

@@ -20,16 +20,18 @@ use super::check_request::Check;
 use super::detail::add_detail;
 use super::forward_relay;
 use super::grant::Claim;
+use super::idempotency::Retry;
 use super::offline;
+use super::pipeline::{Extras, Login};
 use super::polled_push;
 use super::validate::filter_by_type;
-use super::verdict::{LoginDetail, Verdict, log_in};
+use super::verdict::{LoginDetail, Verdict};
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge;
 use crate::decide::challenge::StoredChallenge;
 use crate::decide::challenge::origin::{self, Responder};
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution};
+use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
 use crate::decide::usage::lockout;
 use crate::policy::value::OtpPinMode;
@@ -51,6 +53,8 @@ pub struct CheckTransaction {
     /// All remaining parameters, which are passed to the token type.
     pub options: BTreeMap<String, String>,
     pub source: LoginSource,
+    /// See [`Check::idempotency_key`].
+    pub idempotency_key: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,62 +83,51 @@ impl Request for CheckTransaction {
     fn decide(&self, cx: &mut Context<'_>) -> Result<TransactionVerdict, Stop> {
         let requested = required(self.transaction_id.as_deref(), "transactionid")?;
         let submitted = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
-        let auth = AuthContext::new(cx, &self.source, None);
-        application::identify(cx, None);
-        let challenged = challenged_serials(cx, auth, requested);
-        if challenged.is_empty()
-            && let Some(user) = forward_relay::find_user(cx, requested, auth.entry)?
-        {
-            return self.forward(cx, &user);
+        let Self { transaction_id, pass, token_type, auth_info, options, source, idempotency_key } =
+            self.clone();
+        let check = Check {
+            transaction_id,
+            pass,
+            token_type,
+            auth_info,
+            options,
+            source,
+            idempotency_key,
+            ..Check::default()
+        };
+        let (mut unanswerable, mut last) = (None, None);
+        let outcome = check.to_login(Retry::with_names(&check, "check_t")).run(
+            cx,
+            |cx| {
+                let found = self.find(cx, requested)?.map_err(|verdict| unanswerable = Some(verdict)).ok();
+                last = found.as_ref().and_then(|(claim, _)| claim.token.clone());
+                Ok(found)
+            },
+            |cx, auth, _, serials| match (auth.user, serials.last()) {
+                (Some(opener), _) => forward_relay::forward_and_learn(cx, opener, &check),
+                (None, Some(last)) => {
+                    let login = LoginInput {
+                        auth_info: self.auth_info,
+                        transaction: Some(requested),
+                        options: &self.options,
+                        responder: Responder::ClientOrApp,
+                        ..LoginInput::new(auth, submitted)
+                    };
+                    super::autoenroll::continue_enrollment(cx, auth, last, requested, submitted)?
+                        .map_or_else(|| check_login_if_decodable(cx, login, &serials), Ok)
+                }
+                (None, None) => Ok(Verdict::default()),
+            },
+        )?;
+        if let Some(verdict) = unanswerable {
+            return Ok(verdict);
         }
-        let mut serials = challenged.clone();
-        filter_by_type(cx, &mut serials, self.token_type.as_deref());
-        let anonymous = LoginUser::anonymous(cx);
-        let Some(last) = serials.last().cloned() else {
-            if challenged.is_empty() {
-                cx.record_failure_with(FailureReason::UnknownTransaction, requested);
-                return Ok(TransactionVerdict::Unknown(
-                    add_detail(cx, &anonymous, Verdict::default())?.detail,
-                ));
-            }
-            cx.record_failure_reason(FailureReason::NoMatchingToken);
-            return Ok(TransactionVerdict::OtherType(add_detail(cx, &anonymous, Verdict::default())?.detail));
-        };
-        let login = LoginInput {
-            auth_info: self.auth_info,
-            transaction: Some(requested),
-            options: &self.options,
-            responder: Responder::ClientOrApp,
-            ..LoginInput::new(auth, submitted)
-        };
-        let realm = origin::realm(cx, &requested.into());
-        audit_realm(cx, realm.as_ref(), &last);
-        let is_out_of_band = serials.iter().any(|serial| {
-            cx.view.token(serial).is_some_and(|token| origin::is_answered_by_app(cx, &token, auth.entry))
-        });
-        // A phone has no key, so it answers under the rules of the application that opened the challenge.
-        if is_out_of_band && cx.login.client == Some(LoginClient::Other) {
-            let opener = origin::application(cx, &requested.into());
-            cx.login.client = Some(opener.map_or(LoginClient::Exempt, LoginClient::Application));
-        }
-        let claim = Claim { user: &anonymous, token: Some(&last), realm: realm.as_ref(), is_out_of_band };
-        let verdict = log_in(cx, auth, claim, |cx| {
-            match super::autoenroll::continue_enrollment(cx, auth, &last, requested, submitted)? {
-                Some(verdict) => Ok(verdict),
-                None => check_login_if_decodable(cx, login, &serials),
-            }
-        })?;
-        let used = verdict.token.as_ref().filter(|_| verdict.accepted());
-        let serial = used.map_or(last, |used| used.serial.clone());
-        let usage = cx.view.usage(&serial);
-        let (token_type, fail_count) = match cx.view.token(&serial) {
-            Some(token) => {
-                let failures = lockout::effective_fail_count(token.fail_count_max, &usage, cx.facts.now);
-                (token.token_type.stored_name(), failures)
-            }
-            None => ("", usage.fail_count),
-        };
-        let verdict = add_detail(cx, &anonymous, verdict)?;
+        let (verdict, used) = (outcome.verdict, outcome.token.map(|used| used.serial));
+        let local = if verdict.accepted() { used.or(last) } else { last.or(used) };
+        let fail_count = local.as_ref().map_or(0, |serial| fail_count(cx, serial));
+        let serial =
+            local.or_else(|| verdict.remote_serial()).unwrap_or_else(|| Serial::from(&*cx.audit.serial));
+        let token_type = cx.view.token(&serial).map_or("", |token| token.token_type.stored_name());
         Ok(TransactionVerdict::Checked {
             verdict: Box::new(verdict),
             token: (serial, token_type),
@@ -144,19 +137,52 @@ impl Request for CheckTransaction {
 }
 
 impl CheckTransaction {
-    fn forward(&self, cx: &mut Context<'_>, user: &KnownUser) -> Result<TransactionVerdict, Stop> {
-        let Self { transaction_id, pass, token_type, auth_info, options, source } = self.clone();
-        let check =
-            Check { transaction_id, pass, token_type, auth_info, options, source, ..Check::default() };
-        let verdict = forward_relay::answer(cx, user, &check)?;
-        let serial = verdict.remote_serial().unwrap_or_else(|| Serial::from(&*cx.audit.serial));
-        let token_type = cx.view.token(&serial).map_or("", |token| token.token_type.stored_name());
-        Ok(TransactionVerdict::Checked {
-            verdict: Box::new(verdict),
-            token: (serial, token_type),
-            fail_count: 0,
-        })
+    /// Finds the challenged tokens, or the user who opened the transaction on another server.
+    fn find(
+        &self,
+        cx: &mut Context<'_>,
+        requested: &str,
+    ) -> Result<Result<(Claim, Vec<Serial>), TransactionVerdict>, Stop> {
+        let auth = AuthContext::new(cx, &self.source, None);
+        let challenged = challenged_serials(cx, auth, requested);
+        if challenged.is_empty()
+            && let Some(user) = forward_relay::find_user(cx, requested, auth.entry)?
+        {
+            return Ok(Ok((forward_relay::claim(cx, &user), Vec::new())));
+        }
+        let mut serials = challenged.clone();
+        filter_by_type(cx, &mut serials, self.token_type.as_deref());
+        let anonymous = LoginUser::anonymous(cx);
+        let Some(last) = serials.last().cloned() else {
+            let verdict = if challenged.is_empty() {
+                cx.record_failure_with(FailureReason::UnknownTransaction, requested);
+                TransactionVerdict::Unknown
+            } else {
+                cx.record_failure_reason(FailureReason::NoMatchingToken);
+                TransactionVerdict::OtherType
+            };
+            return Ok(Err(verdict(add_detail(cx, &anonymous, Verdict::default())?.detail)));
+        };
+        let realm = origin::realm(cx, &requested.into());
+        audit_realm(cx, realm.as_ref(), &last);
+        let is_out_of_band = serials.iter().any(|serial| {
+            cx.view.token(serial).is_some_and(|token| origin::is_answered_by_app(cx, &token, auth.entry))
+        });
+        // A phone has no key, so it answers under the rules of the application that opened the challenge.
+        if is_out_of_band && cx.login.client() == Some(&LoginClient::Other) {
+            let opener = origin::application(cx, &requested.into());
+            cx.login.set_client(Some(opener.map_or(LoginClient::Exempt, LoginClient::Application)));
+        }
+        Ok(Ok((Claim { user: anonymous, token: Some(last), realm, is_out_of_band }, serials)))
     }
+}
+
+fn fail_count(cx: &mut Context<'_>, serial: &Serial) -> u32 {
+    let usage = cx.view.usage(serial);
+    let token = cx.view.token(serial);
+    token.map_or(usage.fail_count, |token| {
+        lockout::effective_fail_count(token.fail_count_max, &usage, cx.facts.now)
+    })
 }
 
 /// Records the realm of a login that names no user, so that the realm's statistics and help desk include it.
@@ -269,16 +295,17 @@ impl Request for CheckStatus {
         let mut verdict = Verdict::default();
         // The client lets the user in when it sees an answered challenge.
         if let Some(token) = token {
-            let auth = AuthContext::direct(cx, EntryPoint::Validate, login_user.as_known_user());
             let realm = origin::realm(cx, &requested.into());
             audit_realm(cx, realm.as_ref(), &token.serial);
             let claim = Claim {
-                user: &login_user,
-                token: Some(&token.serial),
-                realm: realm.as_ref(),
+                user: login_user.clone(),
+                token: Some(token.serial.clone()),
+                realm,
                 is_out_of_band: true,
             };
-            verdict = log_in(cx, auth, claim, |_| Ok(Verdict::verified_by(token.clone())))?;
+            verdict = Login::new(&EntryPoint::Validate.into(), Extras::None)
+                .run_for(cx, claim, |_, _| Ok(Verdict::verified_by(token)))?
+                .verdict;
         }
         if !verdict.accepted() {
             cx.audit.success = false;

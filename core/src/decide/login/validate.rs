@@ -6,7 +6,6 @@ mod by_serial;
 
 use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
-use crate::audit::source::SourceNote;
 use crate::context::assumption::TokenlessRule;
 use crate::decide::challenge::find_by_transaction;
 use crate::decide::directory::user::{
@@ -20,17 +19,17 @@ use super::attempt::{LoginInput, check_login_if_decodable, exempt, trigger_token
 use super::auth_cache::CacheSlot;
 use super::authorize::LoginUser;
 pub use super::check_request::{Check, CredentialForm};
-use super::detail::add_detail;
 use super::forward_server::{is_forwarded, transactions::challenged_here};
 use super::grant::Claim;
-use super::idempotency::with_idempotency;
+use super::idempotency::Retry;
+use super::pipeline::{Extras, Login};
 use super::token_ownership::{Enrollment, TokenOwnership};
-use super::verdict::log_in;
+use super::verdict::LoginOutcome;
 pub use super::verdict::{UsedToken, Verdict};
 use super::{application, autoassign, credential, forward_relay, push_only, tokenless_user, unknown_user};
 use crate::configuration::application::LoginClient;
 use crate::context::{Context, Request};
-use crate::decide::auth_context::{AuthContext, CallingStation};
+use crate::decide::auth_context::AuthContext;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::rights::token_selection::audit_realms;
 use crate::decide::tokens::verify_enrollment::is_unverified;
@@ -92,7 +91,7 @@ impl Request for TestPageCheck {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        cx.login.client = Some(LoginClient::Other);
+        cx.login.set_client(Some(LoginClient::Other));
         self.0.decide(cx)
     }
 }
@@ -109,33 +108,50 @@ impl Request for Check {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        self.identify_source(cx);
-        let verdict = with_idempotency(cx, self, "check", |cx| self.log_in(cx).map(|(verdict, _)| verdict))?;
+        let verdict = self.log_in(cx, self.to_login(Retry::of(self, "check")))?.verdict;
         self.with_push_wait(cx, verdict)
     }
 }
 
 impl Check {
-    fn log_in(&self, cx: &mut Context<'_>) -> Result<(Verdict, LoginUser), Stop> {
-        let (verdict, login_user) = self.check_and_authorize(cx)?;
-        Ok((add_detail(cx, &login_user, verdict)?, login_user))
+    pub(super) fn to_login<'a>(&'a self, retry: Option<Retry<'a>>) -> Login<'a> {
+        Login { retry, ..Login::new(&self.source, Extras::Detail) }
     }
 
-    /// Like [`Self::log_in`], but does not add the details for the client.
-    pub(super) fn check_and_authorize(&self, cx: &mut Context<'_>) -> Result<(Verdict, LoginUser), Stop> {
-        let login_user = LoginUser::find_for_transaction(
+    pub(super) fn log_in(&self, cx: &mut Context<'_>, login: Login<'_>) -> Result<LoginOutcome, Stop> {
+        login.run(
             cx,
-            &self.user,
-            &self.source,
-            non_empty(self.transaction_id.as_deref()),
-        )?;
-        login_user.record_login(cx);
-        let user = login_user.as_known_user();
-        let by_serial =
-            if login_user.resolution == UserResolution::NoUser { self.tokens(cx, None)? } else { Vec::new() };
-        let verdict = self.log_in_as(cx, &login_user, &by_serial, |cx, request| {
-            let check = |cx: &mut Context<'_>| match &login_user.resolution {
-                UserResolution::NoUser => request.check_selected(cx, None, &by_serial),
+            |cx| self.find(cx).map(Some),
+            |cx, _, user, serials| self.check_found(cx, user, &serials),
+        )
+    }
+
+    /// Finds the user, or else the tokens that the request names.
+    pub(super) fn find(&self, cx: &mut Context<'_>) -> Result<(Claim, Vec<Serial>), Stop> {
+        let transaction = non_empty(self.transaction_id.as_deref());
+        let user = LoginUser::find_for_transaction(cx, &self.user, &self.source, transaction)?;
+        user.record_login(cx);
+        let serials =
+            if user.resolution == UserResolution::NoUser { self.tokens(cx, None)? } else { Vec::new() };
+        Ok(self.claim(cx, user, serials))
+    }
+
+    /// Claims the login for the named user, or else for the owner of `serials`.
+    fn claim(&self, cx: &mut Context<'_>, user: LoginUser, serials: Vec<Serial>) -> (Claim, Vec<Serial>) {
+        let realm = serials.first().and_then(|_| self.user.named_realm(&cx.view.configuration()));
+        (Claim { token: serials.first().cloned(), realm, ..user.into() }, serials)
+    }
+
+    /// Checks the credential of what [`Self::find`] has returned.
+    pub(super) fn check_found(
+        &self,
+        cx: &mut Context<'_>,
+        user: &LoginUser,
+        serials: &[Serial],
+    ) -> Result<Verdict, Stop> {
+        self.check_decoded(cx, user, |cx, request| {
+            let check = |cx: &mut Context<'_>| match &user.resolution {
+                UserResolution::NoUser => request.check_selected(cx, None, serials),
                 UserResolution::Known(user) => request.check(cx, user),
                 UserResolution::Unknown(user) => handle_unknown_user(cx, &self.user, user),
                 // Such a login is not admitted.
@@ -148,47 +164,26 @@ impl Check {
                     Ok(Verdict::default())
                 }
             };
-            match CacheSlot::find(cx, request, user)? {
+            match CacheSlot::find(cx, request, user.as_known_user())? {
                 Some(cached) => cached.get_or_check(cx, check),
                 None => check(cx),
             }
-        })?;
-        Ok((verdict, login_user))
-    }
-
-    /// Logs in the named user, or else the owner of `serials`. `check` receives the decoded request.
-    fn log_in_as(
-        &self,
-        cx: &mut Context<'_>,
-        login_user: &LoginUser,
-        serials: &[Serial],
-        check: impl FnOnce(&mut Context<'_>, &Self) -> Result<Verdict, Stop>,
-    ) -> Result<Verdict, Stop> {
-        let auth = AuthContext::new(cx, &self.source, login_user.as_known_user());
-        let realm = serials.first().and_then(|_| self.user.named_realm(&cx.view.configuration()));
-        let claim = Claim { token: serials.first(), realm: realm.as_ref(), ..login_user.into() };
-        log_in(cx, auth, claim, |cx| {
-            let Some(request) = credential::decode(cx, self, auth.user)? else {
-                return Ok(Verdict::default());
-            };
-            let mut verdict = check(cx, &request)?;
-            verdict.ms_chap = request.form.session().filter(|_| verdict.is_verified());
-            Ok(verdict)
         })
     }
 
-    /// Determines the application, and adds the RADIUS client and the Calling-Station-Id to the audit row.
-    pub(super) fn identify_source(&self, cx: &mut Context<'_>) {
-        application::identify(cx, self.source.radius_client.as_deref());
-        let station = self.source.calling_station.as_ref().map(CallingStation::as_str);
-        let source = SourceNote {
-            radius_client: self.source.radius_client.as_deref(),
-            station,
-            ..SourceNote::default()
+    /// Passes the decoded request to `check`.
+    fn check_decoded(
+        &self,
+        cx: &mut Context<'_>,
+        user: &LoginUser,
+        check: impl FnOnce(&mut Context<'_>, &Self) -> Result<Verdict, Stop>,
+    ) -> Result<Verdict, Stop> {
+        let Some(request) = credential::decode(cx, self, user.as_known_user())? else {
+            return Ok(Verdict::default());
         };
-        if let Some(note) = source.text() {
-            cx.note(&note);
-        }
+        let mut verdict = check(cx, &request)?;
+        verdict.ms_chap = request.form.session().filter(|_| verdict.is_verified());
+        Ok(verdict)
     }
 
     fn login_input<'a>(
@@ -279,15 +274,13 @@ impl Check {
             cx.record_rule(TokenlessRule::GracePeriod);
             return tokenless_user::log_in_during_grace(cx, user, self);
         }
-        if application::follows_tokenless_policies(cx)
+        if cx.login_rules().follows_tokenless_policies
             && let Some(verdict) = autoassign::try_with_otp(cx, user, self)?
         {
             return Ok(verdict);
         }
         let mut serials = self.tokens(cx, Some(user))?;
-        // privacyIDEA checks an answer only against the tokens that it has challenged.
-        if self.source.entry == EntryPoint::Plugin && cx.view.configuration().settings.has_privacyidea_names()
-        {
+        if self.source.entry == EntryPoint::Plugin && cx.login_rules().checks_only_challenged {
             let challenged = challenged_here(cx, user, self);
             if serials.iter().any(|serial| challenged.contains(serial)) {
                 serials.retain(|serial| challenged.contains(serial));
@@ -371,15 +364,15 @@ impl Request for CheckSaml {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SamlVerdict, Stop> {
-        self.0.identify_source(cx);
-        let (verdict, login_user) = self.0.log_in(cx)?;
+        let LoginOutcome { verdict, user, .. } =
+            self.0.log_in(cx, self.0.to_login(Retry::with_names(&self.0, "samlcheck")))?;
         let verdict = self.0.with_push_wait(cx, verdict)?;
         // LinOTP compares this value case-sensitively.
         let returns_attributes = cx.view.configuration().settings.returns_saml_attributes();
         let mut attributes = BTreeMap::new();
         if verdict.accepted()
             && returns_attributes
-            && let UserResolution::Known(user) = login_user.resolution
+            && let Some(user) = user.as_ref().and_then(LoginUser::as_known_user)
         {
             let attribute = |name| user.entry.attributes.get(name).cloned();
             attributes.extend(SAML_ATTRIBUTES.map(|name| (name, attribute(name))));
@@ -401,16 +394,19 @@ impl Request for CheckSerial {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        self.0.identify_source(cx);
-        let verdict = with_idempotency(cx, &self.0, "check_s", |cx| {
-            let login_user = LoginUser::find(cx, &self.0.user)?;
-            let serials = self.tokens(cx, &login_user.resolution)?;
-            let verdict = self
-                .0
-                .log_in_as(cx, &login_user, &serials, |cx, request| Self::check(cx, request, &serials))?;
-            add_detail(cx, &login_user, verdict)
-        })?;
-        self.0.with_push_wait(cx, verdict)
+        let Self(check) = self;
+        let outcome = check.to_login(Retry::of(check, "check_s")).run(
+            cx,
+            |cx| {
+                let user = LoginUser::find(cx, &check.user)?;
+                let serials = self.tokens(cx, &user.resolution)?;
+                Ok(Some(check.claim(cx, user, serials)))
+            },
+            |cx, _, user, serials| {
+                check.check_decoded(cx, user, |cx, request| Self::check(cx, request, &serials))
+            },
+        )?;
+        check.with_push_wait(cx, outcome.verdict)
     }
 }
 

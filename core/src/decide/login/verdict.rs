@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::grant::{Admission, Claim, Evidence, Grant, admit};
+use super::authorize::LoginUser;
+use super::grant::{Evidence, Grant};
 use super::offline::OfflineData;
 use crate::algo::chap::MsChapSession;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
-use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
+use crate::decide::directory::user::KnownUser;
 use crate::decide::messages::compose::NOT_SENT;
-use crate::decision::Stop;
 use crate::record::TokenType;
 use crate::secret::SecretText;
 use crate::token::parse_push_prompt;
@@ -27,16 +27,27 @@ pub enum LoginStatus {
     Granted(Grant),
 }
 
-/// Runs a credential check between the checks that every login must pass.
-pub(crate) fn log_in(
-    cx: &mut Context<'_>,
-    auth: AuthContext<'_>,
-    claim: Claim<'_>,
-    check: impl FnOnce(&mut Context<'_>) -> Result<Verdict, Stop>,
-) -> Result<Verdict, Stop> {
-    match admit(cx, auth, claim)? {
-        Some(admission) => check(cx)?.conclude(cx, &admission),
-        None => Ok(Verdict::default()),
+/// What the pipeline tells an endpoint about a login.
+#[derive(Debug, Default)]
+pub(crate) struct LoginOutcome {
+    pub(crate) verdict: Verdict,
+    /// Whom the request named, unless it named nobody.
+    pub(crate) user: Option<LoginUser>,
+    /// The token involved, if there is exactly one.
+    pub(crate) token: Option<UsedToken>,
+    /// Whether the credential was checked.
+    pub(crate) is_admitted: bool,
+    pub(super) evidence: Option<Evidence>,
+}
+
+impl LoginOutcome {
+    pub(crate) fn known_user(&self) -> Option<&KnownUser> {
+        self.user.as_ref()?.as_known_user()
+    }
+
+    /// Returns the grant, and what it was given for.
+    pub(crate) fn granted(&self) -> Option<(Grant, Evidence)> {
+        self.verdict.grant().zip(self.evidence.clone())
     }
 }
 
@@ -92,15 +103,6 @@ impl Verdict {
 
     pub(crate) const fn grant(&self) -> Option<Grant> {
         if let LoginStatus::Granted(grant) = self.status { Some(grant) } else { None }
-    }
-
-    /// Asks for a grant if the credential is correct. Without one, drops everything that is meant for a success.
-    pub(crate) fn conclude(self, cx: &mut Context<'_>, admission: &Admission<'_>) -> Result<Self, Stop> {
-        let LoginStatus::Verified(evidence) = &self.status else { return Ok(self) };
-        Ok(match admission.grant(cx, evidence)? {
-            Some(grant) => Self { status: LoginStatus::Granted(grant), ..self },
-            None => Self { token: self.token, ..Self::default() },
-        })
     }
 
     #[must_use]

@@ -1,4 +1,4 @@
-//! Checks a second factor without a PIN, for a user whose password has already been verified.
+//! Checks a second factor after the password, which makes the PIN unnecessary except for administrators.
 
 use std::sync::Arc;
 
@@ -52,7 +52,8 @@ pub(crate) fn check(
         cx.record_failure_reason(FailureReason::NoMatchingToken);
         return Ok(Verdict::default());
     };
-    let submitted = &strip_pin(cx, &token, response);
+    let needs_pin = auth.entry.rules().needs_pin_after_password;
+    let submitted = &if needs_pin { response.clone() } else { strip_pin(cx, &token, response) };
     let is_first_use = is_unverified(&token.info);
     if is_first_use {
         change_token(cx, serial, |token| token.active = true);

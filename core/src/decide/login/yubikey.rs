@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use super::application;
 use super::attempt::{LoginInput, check_login_if_decodable};
 use super::authorize::LoginUser;
-use super::detail::add_detail;
-use super::grant::{Claim, admit};
+use super::check_request::Check;
+use super::grant::Claim;
+use super::idempotency::Retry;
 use super::transaction::audit_realm;
-use super::verdict::{LoginDetail, Verdict, log_in};
+use super::verdict::{LoginDetail, Verdict};
+use super::without_pin;
 use crate::algo::yubikey::{OTP_CHARS, decode_modhex};
 use crate::audit::reason::FailureReason;
+use crate::context::view::View;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{UserLookup, user_by_id};
@@ -27,6 +29,8 @@ pub struct CheckYubikey {
     pub pass: Option<SecretText>,
     /// All remaining parameters, which are passed to the token type.
     pub options: BTreeMap<String, String>,
+    /// See [`Check::idempotency_key`].
+    pub idempotency_key: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -42,34 +46,30 @@ impl Request for CheckYubikey {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<YubikeyVerdict, Stop> {
         let submitted = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
-        let mut serials = candidate_serials(strip_whitespace(submitted.expose()).expose());
-        serials.retain(|serial| cx.view.token(serial).is_some());
-        let anonymous = LoginUser::anonymous(cx);
-        let auth = AuthContext::direct(cx, EntryPoint::Validate, None);
-        application::identify(cx, None);
-        let verdict = if !application::admits_client(cx) || !keep_admitted_slots(cx, auth, &mut serials)? {
-            Verdict::default()
-        } else if serials.is_empty() {
-            cx.record_failure_reason(FailureReason::NoMatchingToken);
-            Verdict::default()
-        } else {
-            let login = LoginInput { options: &self.options, ..LoginInput::new(auth, submitted) };
-            let verdict = check_login_if_decodable(cx, login, &serials)?;
-            // The slots of one key may have different owners, so only the OTP shows who is logging in.
-            match verdict.token.clone().filter(|_| verdict.is_verified()) {
-                Some(used) => {
-                    let claim = Claim { token: Some(&used.serial), ..Claim::from(&anonymous) };
-                    cx.audit.success = false;
-                    log_in(cx, auth, claim, |_| Ok(verdict))?
+        let Self { pass, options, idempotency_key } = self.clone();
+        let check = Check { pass, options, idempotency_key, ..Check::default() };
+        let outcome = check.to_login(Retry::with_names(&check, "check_yubikey")).run(
+            cx,
+            |cx| {
+                let serials = find_slots(cx, submitted)?;
+                Ok(Some((
+                    Claim { token: serials.first().cloned(), ..LoginUser::anonymous(cx).into() },
+                    serials,
+                )))
+            },
+            |cx, auth, _, serials| {
+                if serials.is_empty() {
+                    cx.record_failure_reason(FailureReason::NoMatchingToken);
+                    return Ok(Verdict::default());
                 }
-                None => verdict,
-            }
-        };
-        let used = verdict.token.clone();
+                let login = LoginInput { options: &self.options, ..LoginInput::new(auth, submitted) };
+                check_login_if_decodable(cx, login, &serials)
+            },
+        )?;
+        let (used, accepted, detail) = (outcome.token, outcome.verdict.accepted(), outcome.verdict.detail);
         if let Some(used) = &used {
             audit_realm(cx, None, &used.serial);
         }
-        let (accepted, detail) = (verdict.accepted(), add_detail(cx, &anonymous, verdict)?.detail);
         if !accepted {
             return Ok(YubikeyVerdict { accepted, owner: None, detail });
         }
@@ -81,32 +81,33 @@ impl Request for CheckYubikey {
             },
             None => None,
         };
-        let realm = cx.login.application().map(|found| &found.record.realm);
+        let realm = cx.login_rules().realm.as_ref();
         let realm =
             realm.or_else(|| token.as_ref()?.realms.first()).map(ToString::to_string).unwrap_or_default();
         Ok(YubikeyVerdict { accepted, owner: Some((owner.unwrap_or_default(), realm)), detail })
     }
 }
 
-/// At an application, keeps the slots of the first owner whom it admits. Returns false if it admits none of them.
-fn keep_admitted_slots(
-    cx: &mut Context<'_>,
-    auth: AuthContext<'_>,
-    serials: &mut Vec<Serial>,
-) -> Result<bool, Stop> {
-    if cx.login.application().is_none() || serials.is_empty() {
-        return Ok(true);
-    }
-    let anonymous = LoginUser::anonymous(cx);
-    for serial in serials.clone() {
-        (cx.audit.action_detail, cx.login.failure) = ("".into(), None);
-        if admit(cx, auth, Claim { token: Some(&serial), ..Claim::from(&anonymous) })?.is_some() {
-            let mut owner_of = |serial: &Serial| cx.view.token(serial).and_then(|token| token.owner.clone());
-            serials.retain(|other| owner_of(other) == owner_of(&serial));
-            return Ok(true);
+/// Returns the slots of the key that belong to whoever is logging in.
+fn find_slots(cx: &mut Context<'_>, submitted: &SecretText) -> Result<Vec<Serial>, Stop> {
+    let serials = candidate_serials(strip_whitespace(submitted.expose()).expose());
+    let slots: Vec<_> = serials
+        .into_iter()
+        .filter_map(|serial| Some((cx.view.token(&serial)?.owner.clone(), serial)))
+        .collect();
+    let mut chosen = slots.first().and_then(|(owner, _)| owner.clone());
+    // The slots may have different owners. Only the OTP then shows who is logging in, and trying it uses nothing up.
+    if slots.iter().any(|(owner, _)| *owner != chosen) {
+        for (owner, serial) in &slots {
+            let trial =
+                &mut Context::new(View::new(cx.view.untracked_state(), cx.view.configuration()), cx.facts);
+            let auth = AuthContext::direct(trial, EntryPoint::Validate, None);
+            if without_pin::check(trial, auth, std::slice::from_ref(serial), submitted, None)?.is_verified() {
+                chosen.clone_from(owner);
+            }
         }
     }
-    Ok(false)
+    Ok(slots.into_iter().filter(|(owner, _)| *owner == chosen).map(|(_, serial)| serial).collect())
 }
 
 /// Returns the possible serials for a Yubikey OTP. All but its last 32 characters encode the serial number in modhex.

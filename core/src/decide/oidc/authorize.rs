@@ -7,9 +7,9 @@ use super::session::{OidcSession, hash};
 use crate::audit::reason::FailureReason;
 use crate::configuration::application::Application;
 use crate::context::{Context, Request};
-use crate::decide::auth_context::AuthContext;
-use crate::decide::login::authorize::LoginUser;
-use crate::decide::login::grant::{Grant, admit};
+use crate::decide::login::grant::Grant;
+use crate::decide::login::pipeline::log_in_user;
+use crate::decide::login::verdict::Verdict;
 use crate::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
 use crate::decide::selfservice::session::is_verified_upstream;
 use crate::decide::stored::sessions::SessionKind;
@@ -140,10 +140,9 @@ fn grant(
     if matches!(session.proof.factor, ProvenFactor::Upstream(_)) && !is_verified_upstream(cx, &user)? {
         return Ok(None);
     }
-    let (auth, login_user) =
-        (AuthContext::direct(cx, EntryPoint::Oidc, Some(&user)), LoginUser::known(user.clone()));
-    let Some(admission) = admit(cx, auth, (&login_user).into())? else { return Ok(None) };
-    admission.grant(cx, &session.evidence())
+    Ok(log_in_user(cx, EntryPoint::Oidc, &user, |_, _| Ok(Verdict::verified(session.evidence())))?
+        .verdict
+        .grant())
 }
 
 /// The only source of codes. The grant must have been obtained at the request's application.

@@ -167,7 +167,7 @@ impl BrowserRequest {
         if let Some((error, description)) = request.objection(client) {
             return Err(request.error(error, description));
         }
-        cx.login.client = Some(LoginClient::Application(application.clone()));
+        cx.login.set_client(Some(LoginClient::Application(application.clone())));
         Ok(request)
     }
 

@@ -12,7 +12,8 @@ use crate::context::Context;
 use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::grant::{self, Evidence};
-use crate::decide::stored::{session_check, sessions};
+use crate::decide::stored::session_check::{self, StoredSession};
+use crate::decide::stored::sessions;
 use crate::decision::{Refusal, Stop};
 use crate::record::{AuthorizationV1, Key, OidcSessionV1, ProofV1, ProvenFactor, UserSession};
 use crate::secret::SecretText;
@@ -90,9 +91,11 @@ impl OidcSession {
         cx: &mut Context<'_>,
         application: &Arc<Application>,
     ) -> Result<Option<KnownUser>, Stop> {
-        cx.login.client = Some(LoginClient::Application(application.clone()));
+        cx.login.set_client(Some(LoginClient::Application(application.clone())));
         let key = Key::Session(self.id.clone());
-        let Some(user) = session_check::check(cx, &key, &self.record.base)? else { return Ok(None) };
+        let Some(user) = session_check::check(cx, &StoredSession(&key, &self.record.base))? else {
+            return Ok(None);
+        };
         if subject::current(cx, &user) != Some(self.proof.subject) {
             return Ok(None);
         }

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use super::authorize::{ShowSignIn, SignInPage, issue_code};
+use super::authorize::issue_code;
 use super::request::{BrowserRequest, Exit, ValidRequest};
 use super::session::{self, OidcSession};
 use crate::audit::detail::Step;
@@ -14,7 +14,6 @@ use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::grant::{Evidence, Grant};
 use crate::decide::login::without_pin::effective_token;
-use crate::decide::selfservice::account::{Account, ShowAccount};
 use crate::decide::selfservice::proof::{of_passkey, of_password};
 use crate::decide::selfservice::session::{SelfServiceAction, Session, SessionCredential};
 use crate::decide::selfservice::sign_in::{Credentials, SignInFailure};
@@ -24,6 +23,7 @@ use crate::record::{
     EntryPoint, Key, OidcSessionV1, ProofV1, ProvenFactor, SessionProofV1, SessionStage, SessionV1,
     UserSession,
 };
+use crate::time::UnixMillis;
 use crate::user::TransactionId;
 
 /// How long the second factor may follow the password.
@@ -61,12 +61,13 @@ impl Request for OidcSignIn {
                 }
             }
             Credentials::Passkey(passkey) => {
-                let (result, user) = passkey.log_in(cx, EntryPoint::Oidc)?;
-                if let (Some(grant), Some(used), Some(user)) = (result.verdict.grant(), result.user, user) {
-                    let shown = of_passkey(cx, &user, &used.serial)?;
-                    let proof =
-                        ProofV1 { has_password: false, ..proof(cx, &user, Evidence::Token(used.serial))? };
-                    return complete(cx, &request, &user, (proof, shown), grant).map(Ok);
+                let outcome = passkey.log_in(cx, EntryPoint::Oidc)?;
+                if let (Some((grant, Evidence::Token(serial))), Some(user)) =
+                    (outcome.granted(), outcome.known_user())
+                {
+                    let shown = of_passkey(cx, user, &serial)?;
+                    let proof = ProofV1 { has_password: false, ..proof(cx, user, Evidence::Token(serial))? };
+                    return complete(cx, &request, user, (proof, shown), grant).map(Ok);
                 }
                 // A passkey that the application excludes is no guess at a name or password.
                 cx.login.failure.take_if(|reason| {
@@ -80,23 +81,6 @@ impl Request for OidcSignIn {
             }
         }
         SignInFailure::explain(cx).map(Err)
-    }
-}
-
-/// Describes the page that asks for the second factor. Fails like [`InSignIn`].
-#[derive(Clone, Debug)]
-pub struct ShowSecondStep(pub BrowserRequest);
-
-impl Request for ShowSecondStep {
-    type Reply = Result<(Box<SignInPage>, Box<Account>), Exit>;
-    const AUDITED: bool = false;
-    const NEEDS_READ_BARRIER: bool = true;
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        Ok(match ShowSignIn(self.0.clone()).decide(cx)? {
-            Ok(page) => Ok((page, InSignIn(self.0.clone(), ShowAccount).decide(cx)?.0)),
-            Err(exit) => Err(exit),
-        })
     }
 }
 
@@ -115,10 +99,11 @@ impl<E: SelfServiceAction> Request for InSignIn<E> {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let Some((request, credential)) = self.pending(cx) else {
+        let (request, credential, _) = pending(cx, &self.0, PENDING_SECONDS)?;
+        if !self.1.is_allowed_at(SessionStage::Password) {
             cx.skip_commit();
             return Err(Refusal::NoSession.into());
-        };
+        }
         let mut session = Session::resume(cx, &credential)?;
         let reply = self.1.run(cx, &mut session)?;
         let Some((grant, evidence)) = session.granted.take() else {
@@ -130,20 +115,27 @@ impl<E: SelfServiceAction> Request for InSignIn<E> {
     }
 }
 
-impl<E: SelfServiceAction> InSignIn<E> {
-    fn pending(&self, cx: &mut Context<'_>) -> Option<(ValidRequest<'_>, SessionCredential)> {
-        let (request, secret) = (self.0.validate(cx).ok()?, self.0.cookie.clone()?);
-        let record = session::load(cx, &SessionKind::Oidc.id(&secret))?;
+/// Returns the browser's unfinished sign-in if its password is at most `seconds` old, and when that time ends.
+pub(super) fn pending<'r>(
+    cx: &mut Context<'_>,
+    browser: &'r BrowserRequest,
+    seconds: u64,
+) -> Result<(ValidRequest<'r>, SessionCredential, UnixMillis), Refusal> {
+    if let (Ok(request), Some(secret)) = (browser.validate(cx), browser.cookie.clone())
+        && let Some(record) = session::load(cx, &SessionKind::Oidc.id(&secret))
+        && let deadline = record.created_at.plus_seconds(seconds)
         // A complete session must not renew itself without the password.
-        let is_pending = record.proof.is_none()
-            && cx.facts.now < record.created_at.plus_seconds(PENDING_SECONDS)
-            && record.base.realm == request.application.record.realm;
-        (is_pending && self.1.is_allowed_at(SessionStage::Password))
-            .then_some((request, SessionCredential { kind: SessionKind::Oidc, secret }))
+        && record.proof.is_none()
+        && cx.facts.now < deadline
+        && record.base.realm == request.application.record.realm
+    {
+        return Ok((request, SessionCredential { kind: SessionKind::Oidc, secret }, deadline));
     }
+    cx.skip_commit();
+    Err(Refusal::NoSession)
 }
 
-fn proof(cx: &mut Context<'_>, user: &KnownUser, evidence: Evidence) -> Result<ProofV1, Refusal> {
+pub(super) fn proof(cx: &mut Context<'_>, user: &KnownUser, evidence: Evidence) -> Result<ProofV1, Refusal> {
     let factor = match evidence {
         Evidence::Token(serial) => {
             let token = cx.existing_token(&serial)?;
@@ -155,7 +147,7 @@ fn proof(cx: &mut Context<'_>, user: &KnownUser, evidence: Evidence) -> Result<P
     Ok(ProofV1 { at: cx.facts.now, has_password: true, factor, subject: subject::assign(cx, user) })
 }
 
-fn complete(
+pub(super) fn complete(
     cx: &mut Context<'_>,
     request: &ValidRequest<'_>,
     user: &KnownUser,

@@ -72,7 +72,7 @@ impl OidcSignOut {
         }
         let find = |id| configuration.oidc_application(id).ok_or(RequestError::UnknownClient);
         let application = client_id.map(find).transpose()?;
-        cx.login.client = application.cloned().map(LoginClient::Application);
+        cx.login.set_client(application.cloned().map(LoginClient::Application));
         let Some(uri) = params.get("post_logout_redirect_uri") else { return Ok(None) };
         let client = application.and_then(|found| found.oidc()).ok_or(RequestError::UnknownClient)?;
         if client.logout_uris.iter().all(|known| **known != *uri) {

@@ -11,14 +11,14 @@ use crate::audit::account::{Accounts, Reader};
 use crate::audit::search::{Column, Filter, Pattern};
 use crate::context::Context;
 use crate::decide::admins::audit_access::rows_of_user;
-use crate::decide::directory::user::KnownUser;
+use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::policy_lookup::{named_value, value};
 use crate::decide::selfservice::login_page::LoginPageInfo;
 use crate::decide::selfservice::pin_rule::{PinRule, can_choose_pin, passkeys_need_pin};
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream};
 use crate::decide::stored::sessions::SessionKind;
-use crate::decide::tokens::pending::is_pending;
+use crate::decide::tokens::pending::{is_pending, open_invitation, replaced_tokens};
 use crate::decide::tokens::show::{TokenRow, row_without_owner};
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
@@ -71,6 +71,8 @@ pub struct Account {
     /// Whether another server checks the user's codes.
     pub is_verified_upstream: bool,
     pub tracks_last_login: bool,
+    /// Whether an administrator's link can still set up a token.
+    pub has_invitation: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -88,6 +90,10 @@ pub struct OwnToken {
     /// The reason the token cannot be used to sign in, if any.
     pub unusable_reason: Option<UnusableReason>,
     pub has_pin: bool,
+    /// Whether this sign-in needs the PIN despite the password.
+    pub needs_pin: bool,
+    /// Whether finishing this pending token removes another.
+    pub is_replacement: bool,
     /// Whether the token, or its forward target, is paired with the privacyIDEA Authenticator.
     pub uses_privacyidea_app: bool,
     pub codes_left: Option<usize>,
@@ -159,6 +165,40 @@ impl SelfServiceAction for ShowAccount {
     }
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Box<Account>, Stop> {
+        let second_factors = session.second_factors(cx)?;
+        let mut account = Box::new(Account {
+            login_page: LoginPageInfo::default(),
+            user: session.user.clone(),
+            stage: session.record.stage,
+            tokens: Vec::new(),
+            second_factors: to_own_tokens(cx, session, second_factors)?,
+            actions: BTreeSet::new(),
+            advertised_actions: Vec::new(),
+            values: BTreeMap::new(),
+            tokens_max: None,
+            type_limits: BTreeMap::new(),
+            types: Vec::new(),
+            pin_rule: None,
+            passkeys_need_pin: false,
+            needs_step_up: false,
+            is_verified_upstream: is_verified_upstream(cx, &session.user)?
+                && (session.kind != SessionKind::Oidc
+                    || offer::forwarding_obstacle(cx, &session.user)?.is_none()),
+            tracks_last_login: cx.view.configuration().settings.last_access() != LastAccess::Off,
+            has_invitation: tokens_of(cx, &session.user)
+                .iter()
+                .any(|serial| open_invitation(cx, serial).is_some()),
+        });
+        // A faulty self-service policy must not keep out the administrators who could fix it.
+        if session.kind != SessionKind::Admin {
+            account.add_self_service(cx, session)?;
+        }
+        Ok(account)
+    }
+}
+
+impl Account {
+    fn add_self_service(&mut self, cx: &mut Context<'_>, session: &Session) -> Result<(), Stop> {
         let target = session.policy_subject();
         let (mut actions, mut values) = (BTreeSet::new(), BTreeMap::new());
         for definition in definitions(Scope::Selfservice) {
@@ -174,7 +214,6 @@ impl SelfServiceAction for ShowAccount {
                 }
             }
         }
-        let mut type_limits = BTreeMap::new();
         for token_type in TokenType::ALL {
             let limit = named_value::<i64>(
                 cx,
@@ -182,7 +221,7 @@ impl SelfServiceAction for ShowAccount {
                 &max_token_action_for_type(token_type.name()),
                 target,
             )?;
-            type_limits.extend(limit.filter(|limit| *limit >= 0).map(|limit| (*token_type, limit)));
+            self.type_limits.extend(limit.filter(|limit| *limit >= 0).map(|limit| (*token_type, limit)));
         }
         let has_rp_id = value(cx, &FIDO2_RP_ID, target)?.is_some();
         let may_add_codes = session.may_add_recovery_codes(cx);
@@ -191,32 +230,21 @@ impl SelfServiceAction for ShowAccount {
                 && rights::activate_action(*token_type).is_none_or(|right| actions.contains(right))
                 && (has_rp_id || *token_type != TokenType::Fido2)
                 && (may_add_codes || *token_type != TokenType::Tan)
+                && (session.application.as_ref())
+                    .is_none_or(|found| found.allows_method(*token_type) && *token_type != TokenType::Tan)
         };
         let most_specific = rights::most_specific_actions(cx, target)?;
-        Ok(Box::new(Account {
-            login_page: LoginPageInfo::load(cx)?,
-            user: session.user.clone(),
-            stage: session.record.stage,
-            tokens: own_tokens(cx, session)?,
-            second_factors: session.second_factors(cx).map(|tokens| to_own_tokens(cx, session, tokens))?,
-            types: TokenType::ALL.iter().copied().filter(is_offered).collect(),
-            advertised_actions: actions
-                .iter()
-                .copied()
-                .filter(|name| most_specific.contains(*name))
-                .collect(),
-            actions,
-            values,
-            tokens_max: value(cx, &MAXTOKEN, target)?.filter(|limit| *limit >= 0),
-            type_limits,
-            passkeys_need_pin: passkeys_need_pin(cx, session)?,
-            pin_rule: if can_choose_pin(cx, session)? { Some(PinRule::load(cx, target)?) } else { None },
-            needs_step_up: session.needs_step_up(cx)?,
-            is_verified_upstream: is_verified_upstream(cx, &session.user)?
-                && (session.kind != SessionKind::Oidc
-                    || offer::forwarding_obstacle(cx, &session.user)?.is_none()),
-            tracks_last_login: cx.view.configuration().settings.last_access() != LastAccess::Off,
-        }))
+        self.types = TokenType::ALL.iter().copied().filter(is_offered).collect();
+        self.advertised_actions =
+            actions.iter().copied().filter(|name| most_specific.contains(*name)).collect();
+        (self.actions, self.values) = (actions, values);
+        self.login_page = LoginPageInfo::load(cx)?;
+        self.tokens = own_tokens(cx, session)?;
+        self.tokens_max = value(cx, &MAXTOKEN, target)?.filter(|limit| *limit >= 0);
+        self.passkeys_need_pin = passkeys_need_pin(cx, session)?;
+        self.pin_rule = if can_choose_pin(cx, session)? { Some(PinRule::load(cx, target)?) } else { None };
+        self.needs_step_up = session.needs_step_up(cx)?;
+        Ok(())
     }
 }
 
@@ -260,7 +288,7 @@ impl SelfServiceAction for AuthorizeActivityView {
 /// Returns the user's tokens. Unpaired devices are hidden until the user has verified a second factor.
 fn own_tokens(cx: &mut Context<'_>, session: &Session) -> Result<Vec<OwnToken>, Stop> {
     let tokens = session.tokens(cx)?;
-    let mut all = to_own_tokens(cx, session, tokens);
+    let mut all = to_own_tokens(cx, session, tokens)?;
     if session.confirmed_at(cx).is_none() && session.needs_step_up(cx)? {
         all.retain(|token| token.pairing_state.is_none() || token.is_pending);
     }
@@ -271,7 +299,7 @@ fn to_own_tokens(
     cx: &mut Context<'_>,
     session: &Session,
     tokens: Vec<(Serial, Arc<TokenV1>)>,
-) -> Vec<OwnToken> {
+) -> Result<Vec<OwnToken>, Stop> {
     let mut all = Vec::new();
     for (serial, token) in tokens {
         let Some(mut row) = row_without_owner(cx, &serial) else { continue };
@@ -291,10 +319,12 @@ fn to_own_tokens(
             is_pending: is_pending(&token),
             unusable_reason: unusable_reason(cx, session, &serial, &token),
             has_pin: token.pin != Pin::Unset,
+            needs_pin: session.needs_pin(cx, (&serial, &token))?,
+            is_replacement: !replaced_tokens(&token).is_empty(),
             codes_left: rules.codes_left(&cx.view.usage(&serial)),
         });
     }
-    all
+    Ok(all)
 }
 
 /// Returns the reason a token cannot be used in this session. A token with invalid limits is treated as disabled.

@@ -35,8 +35,8 @@ pub enum EnrollmentStep {
     /// Portal enrollment: the token becomes active on its first valid response and inherits the owner's existing PIN.
     Begin {
         params: Box<Init>,
-        /// The token to delete once enrollment completes.
-        replaces: Option<String>,
+        /// The tokens to delete once enrollment completes. The new one succeeds the first.
+        replaces: Vec<String>,
     },
     /// Reissues the setup data for a pending token. Used by `userservice/fido2_activate_begin`, and when the user
     /// restarts an enrollment in the portal.
@@ -70,7 +70,7 @@ impl SelfServiceAction for EnrollmentStep {
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<EnrolledToken, Stop> {
         let enrolled = match self {
             Self::Enroll(params) => enroll(cx, session, params)?,
-            Self::Begin { params, replaces } => begin(cx, session, params, replaces.as_deref())?,
+            Self::Begin { params, replaces } => begin(cx, session, params, replaces)?,
             Self::Renew(serial) => {
                 let (serial, _) = pending_token(cx, session, serial.as_deref())?;
                 if session.record.stage != SessionStage::Invited {
@@ -182,7 +182,7 @@ fn begin(
     cx: &mut Context<'_>,
     session: &mut Session,
     params: &Init,
-    replaces: Option<&str>,
+    replaces: &[String],
 ) -> Result<EnrolledToken, Stop> {
     let init = sanitize_params(cx, session, params)?;
     let token_type = init.requested_type()?;
@@ -194,25 +194,30 @@ fn begin(
     if is_recovery_codes && !session.may_add_recovery_codes(cx) {
         return Err(Refusal::NoSession.into());
     }
-    let old = match replaces {
-        _ if is_recovery_codes => {
-            others.iter().find(|(_, token)| token.token_type == TokenType::Tan).cloned()
-        }
-        Some(serial) => {
+    let mut old = Vec::new();
+    if is_recovery_codes {
+        old.extend(others.iter().find(|(_, token)| token.token_type == TokenType::Tan).cloned());
+    } else {
+        for serial in replaces {
             session.require_permission(cx, DELETE.name)?;
-            Some(session.token(cx, Some(serial))?)
+            old.push(session.token(cx, Some(serial))?);
         }
-        None => None,
-    };
-    // Check the limits as if the old token had already been deleted.
-    if let Some((serial, _)) = &old {
-        cx.intent = TokenIntent::Replacement(serial.clone());
+    }
+    let old_serials: Vec<Serial> = old.iter().map(|(serial, _)| serial.clone()).collect();
+    // Check the limits and the session's authority as if the old tokens had already been deleted.
+    for serial in &old_serials {
         cx.view.delete(Key::Token(serial.clone()));
+    }
+    if let Some(first) = old_serials.first() {
+        cx.intent = TokenIntent::Replacement(first.clone());
+        session.authorize_writes(cx, session.proof.clone())?;
     }
     let enrolled = init.enroll_for_user(cx, &session.user)?;
     let serial = &enrolled.serial;
-    if let Some((previous, token)) = &old {
+    for (previous, token) in &old {
         cx.view.put(Key::Token(previous.clone()), Record::Token(token.clone()));
+    }
+    if let Some((_, token)) = old.first() {
         change_token(cx, serial, |new| new.realms.clone_from(&token.realms));
     }
     others.sort_by_key(|(_, token)| !token.active);
@@ -223,7 +228,7 @@ fn begin(
         None if can_choose_pin(cx, session)? => change_token(cx, serial, |token| token.pin = Pin::Unset),
         None => {}
     }
-    pending::mark_pending(cx, serial, EnrollmentOrigin::Portal, old.as_ref().map(|(previous, _)| previous));
+    pending::mark_pending(cx, serial, EnrollmentOrigin::Portal, &old_serials);
     if is_recovery_codes {
         pending::finish(cx, &session.user, serial)?;
     } else {

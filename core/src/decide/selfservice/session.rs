@@ -3,23 +3,31 @@
 use std::sync::Arc;
 
 use crate::audit::account::account_of;
+use crate::configuration::application::Application;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, tokens_of};
+use crate::decide::login::admin_factors::Requirement;
+use crate::decide::login::application::has_pin;
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::forward_server::is_forwarded;
 use crate::decide::login::grant::{Evidence, Grant, sign_in_objection};
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership, has_factor_in_realm};
+use crate::decide::login::without_pin::effective_token;
+use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::rights::allows;
 use crate::decide::selfservice::{authority, proof};
+use crate::decide::stored::session_check::{self, StoredSession};
+use crate::decide::stored::sessions;
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
-use crate::decide::stored::{session_check, sessions};
+use crate::decide::tokens::link_issuer::has_lost_its_issuer;
 use crate::decide::tokens::pending::{EnrollmentOrigin, is_first_factor_only, is_pending};
+use crate::decide::tokens::revocation::is_enrolled;
 use crate::decision::{LoginSubject, Refusal, Stop, required};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_LOGIN, MFA_PASS_ON_NO_TOKEN};
-use crate::policy::value::IntOrDuration;
+use crate::policy::value::{IntOrDuration, OtpPinMode};
 use crate::record::{Key, SessionProofV1, SessionStage, SessionV1, ShownFactorV1, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
@@ -76,29 +84,13 @@ impl<E: SelfServiceAction> Request for InSession<E> {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<E::Reply, Stop> {
         let Self(credential, action) = self;
-        let mut session = Session::resume(cx, credential)?;
-        let is_allowed = if session.is_finished_invitation() {
-            action.is_allowed_after_invitation()
-        } else {
-            session.record.stage == SessionStage::Complete || action.is_allowed_at(session.record.stage)
-        };
-        if !is_allowed || session.kind == SessionKind::Oidc {
+        let session = Session::resume(cx, credential)?;
+        let is_self_service =
+            matches!(session.kind, SessionKind::Userservice | SessionKind::Portal | SessionKind::Link);
+        if !is_self_service || !session.allows(action) {
             return Err(Refusal::NoSession.into());
         }
-        let proof = session.proof.clone();
-        let is_unused_link =
-            session.record.stage == SessionStage::Invited && !session.is_finished_invitation();
-        let reply = action.run(cx, &mut session)?;
-        // A link can only set up the token that an administrator has prepared.
-        if !is_unused_link
-            && !session.is_login
-            && cx.view.written_keys().any(|key| matches!(key, Key::Token(_)))
-            && let Some(factor) = session.limiting_factor(cx, proof)?
-        {
-            authority::check_writes(cx, &session.user, &factor)?;
-        }
-        session.save(cx);
-        Ok(reply)
+        session.run(cx, action)
     }
 }
 
@@ -113,6 +105,8 @@ pub struct Session {
     pub(super) is_login: bool,
     /// Set once this request has verified a second factor.
     pub(crate) granted: Option<(Grant, Evidence)>,
+    /// The application for which a session of the kind [`SessionKind::Setup`] enrolls.
+    pub(super) application: Option<Arc<Application>>,
     key: Key,
 }
 
@@ -130,11 +124,11 @@ impl Session {
         if *kind == SessionKind::Userservice && *record.client != cx.facts.caller.client {
             return Err(Refusal::NoSession.into());
         }
-        let user = session_check::check(cx, &key, &record)?.ok_or(Refusal::NoSession)?;
+        let user = session_check::check(cx, &StoredSession(&key, &record))?.ok_or(Refusal::NoSession)?;
         if record.stage == SessionStage::Invited
             && let Some(token) = record.enrolling_token.as_ref().and_then(|serial| cx.view.token(serial))
-            && is_first_factor_only(&token)
-            && has_factor_in_realm(cx, &user)?
+            && ((is_first_factor_only(&token) && has_factor_in_realm(cx, &user)?)
+                || has_lost_its_issuer(cx, &token)?)
         {
             return Err(Refusal::NoSession.into());
         }
@@ -144,10 +138,86 @@ impl Session {
         let has_password = record.stage != SessionStage::Invited
             && (record.confirmed_at.is_none() || *kind == SessionKind::Userservice);
         let proof = proof.unwrap_or_else(|| SessionProofV1 { has_password, ..SessionProofV1::default() });
-        Ok(Self { user, kind: *kind, record, proof, is_login: false, granted: None, key })
+        Ok(Self { user, kind: *kind, record, proof, is_login: false, granted: None, application: None, key })
     }
 
-    pub(crate) fn save(self, cx: &mut Context<'_>) {
+    /// Returns the state of an administrator's sign-in after the password.
+    pub(crate) fn of_administrator(cx: &Context<'_>, user: KnownUser, transaction: Option<&str>) -> Self {
+        let record = sessions::new(cx, &user, SessionStage::Password, 0);
+        Self {
+            user,
+            kind: SessionKind::Admin,
+            record: SessionV1 { pending_challenge: transaction.map(TransactionId::from), ..record },
+            proof: SessionProofV1 { has_password: true, ..SessionProofV1::default() },
+            is_login: false,
+            granted: None,
+            application: None,
+            key: SessionKind::Admin.key(&SecretText::default()),
+        }
+    }
+
+    /// Gives an unfinished sign-in to an application the stage that it would have reached in the portal.
+    pub(crate) fn act_as_portal(
+        &mut self,
+        cx: &mut Context<'_>,
+        application: Arc<Application>,
+    ) -> Result<(), Stop> {
+        (self.kind, self.application) = (SessionKind::Setup, Some(application));
+        if self.record.confirmed_at.is_some() || password_suffices(cx, &self.user)? {
+            self.record.stage = SessionStage::Complete;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn extend_until(&mut self, end: UnixMillis) {
+        self.record.expires_at = self.record.expires_at.max(end);
+    }
+
+    /// Returns the token that this session has set up and used.
+    pub(crate) fn new_token(&self, cx: &mut Context<'_>) -> Option<(Serial, Arc<TokenV1>)> {
+        let serial = self.record.enrolling_token.clone().filter(|_| self.record.confirmed_at.is_some())?;
+        cx.view.token(&serial).filter(|token| is_enrolled(token)).map(|token| (serial, token))
+    }
+
+    /// Returns true if the session has got far enough for the action.
+    pub(crate) fn allows(&self, action: &impl SelfServiceAction) -> bool {
+        if self.is_finished_invitation() {
+            return action.is_allowed_after_invitation();
+        }
+        self.record.stage == SessionStage::Complete || action.is_allowed_at(self.record.stage)
+    }
+
+    /// Runs an action, checks its writes against the proof, and saves the session.
+    pub(crate) fn run<E: SelfServiceAction>(
+        mut self,
+        cx: &mut Context<'_>,
+        action: &E,
+    ) -> Result<E::Reply, Stop> {
+        let proof = self.proof.clone();
+        // A link can only set up the token that an administrator has prepared.
+        let is_unused_link = self.record.stage == SessionStage::Invited && !self.is_finished_invitation();
+        let reply = action.run(cx, &mut self)?;
+        if !is_unused_link && !self.is_login {
+            self.authorize_writes(cx, proof)?;
+        }
+        self.save(cx);
+        Ok(reply)
+    }
+
+    /// Fails if the request's token writes so far go beyond what the proof opens.
+    pub(super) fn authorize_writes(&self, cx: &mut Context<'_>, proof: SessionProofV1) -> Result<(), Stop> {
+        if cx.view.written_keys().any(|key| matches!(key, Key::Token(_)))
+            && let Some(factor) = self.limiting_factor(cx, proof)?
+        {
+            authority::check_writes(cx, &self.user, &factor)?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn save(mut self, cx: &mut Context<'_>) {
+        if self.kind == SessionKind::Setup {
+            self.record.stage = SessionStage::Password;
+        }
         let proof = self.proof_to_store();
         sessions::update(cx, self.key, |record, stored| {
             // Reading a session of an earlier version must not rewrite it.
@@ -242,6 +312,12 @@ impl Session {
         if self.record.stage == SessionStage::Invited {
             return Ok(Vec::new());
         }
+        if self.kind == SessionKind::Admin {
+            let serials = Requirement::load(cx, &self.user)?.into_tokens().into_iter();
+            return Ok(serials
+                .filter_map(|serial| cx.view.token(&serial).map(|token| (serial, token)))
+                .collect());
+        }
         let mut accepted = Vec::new();
         for (serial, token) in second_factors(cx, &self.user, self.record.stage)? {
             if self.kind != SessionKind::Oidc
@@ -251,6 +327,21 @@ impl Session {
             }
         }
         Ok(accepted)
+    }
+
+    /// Returns true if the token's PIN is needed despite the password. A passkey's never is.
+    pub(super) fn needs_pin(
+        &self,
+        cx: &mut Context<'_>,
+        (serial, token): (&Serial, &Arc<TokenV1>),
+    ) -> Result<bool, Stop> {
+        if !self.kind.entry().rules().needs_pin_after_password {
+            return Ok(false);
+        }
+        let (auth, source) = (self.auth_context(cx), effective_token(cx, token));
+        Ok(source.token_type != TokenType::Fido2
+            && otp_pin_mode(cx, auth, std::slice::from_ref(serial))? == OtpPinMode::TokenPin
+            && has_pin(cx, serial, token)?)
     }
 
     /// Returns one accessible token and records it in the audit row. Other users' tokens are reported as nonexistent.
@@ -383,6 +474,14 @@ pub(super) fn select_token(
     Ok((serial, token))
 }
 
+/// Returns true if the portal lets this user in with the password alone.
+pub(super) fn password_suffices(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    // The login page must know whether MFA is required before the user is known, so this cannot vary by user.
+    let requires_mfa = allows(cx, PolicyTarget::default(), MFA_LOGIN.name)?;
+    Ok(!requires_mfa
+        || (!has_factor(cx, user)? && allows(cx, PolicyTarget::user(user), MFA_PASS_ON_NO_TOKEN.name)?))
+}
+
 /// Returns true if the user has, had or might have a second factor in any realm.
 pub(super) fn has_factor(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     Ok(Enrollment::load(cx, user)?.needs_factor())
@@ -412,7 +511,8 @@ pub(super) fn second_factors(
 
 /// Returns true if another server verifies the user's second factor.
 pub(crate) fn is_verified_upstream(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    let has_server = value(cx, &FORWARD_SERVER, PolicyTarget::user(user))?.is_some();
+    let has_server =
+        !user.is_administrator() && value(cx, &FORWARD_SERVER, PolicyTarget::user(user))?.is_some();
     Ok(has_server
         && (is_forwarded(cx, user)?
             || Enrollment::load(cx, user)?.completed.permits(cx, user, &FORWARD_SERVER)?))

@@ -9,21 +9,19 @@ use crate::decide::directory::{account_status, outage};
 use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::authorize::{LoginUser, may_log_in};
 use crate::decide::login::forward_server::require_second_factor;
-use crate::decide::login::grant::{Evidence, Grant, admit};
+use crate::decide::login::grant::{Evidence, Grant};
 use crate::decide::login::passkey::CheckPasskey;
+use crate::decide::login::pipeline::{Extras, Login};
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
-use crate::decide::login::validate::Check;
+use crate::decide::login::validate::{Check, Verdict};
 use crate::decide::login::without_pin;
 use crate::decide::password;
-use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
-use crate::decide::selfservice::rights::allows;
-use crate::decide::selfservice::session::{is_verified_upstream, second_factors};
+use crate::decide::selfservice::session::{is_verified_upstream, password_suffices, second_factors};
 use crate::decide::selfservice::{offer, proof};
 use crate::decide::stored::sessions;
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decision::Stop;
-use crate::policy::catalogue::selfservice::{MFA_LOGIN, MFA_PASS_ON_NO_TOKEN};
 use crate::record::{EntryPoint, SessionStage, SessionV1};
 use crate::secret::SecretText;
 use crate::user::account::AccountRestriction;
@@ -64,10 +62,15 @@ impl Request for SignIn {
         let outcome = match &self.credentials {
             Credentials::Password(fields) => fields.authenticate(cx, entry, false)?,
             Credentials::SingleStep(fields) => fields.authenticate(cx, entry, true)?,
-            Credentials::Passkey(passkey) => passkey
-                .owner(cx, entry)?
-                .filter(|(user, ..)| is_regular_user(user))
-                .map(|(user, serial, grant)| (user, AuthLevel::Passkey(grant, serial))),
+            Credentials::Passkey(passkey) => {
+                let outcome = passkey.log_in(cx, entry)?;
+                match (outcome.known_user().filter(|user| is_regular_user(user)), outcome.granted()) {
+                    (Some(user), Some((grant, Evidence::Token(serial)))) => {
+                        Some((user.clone(), AuthLevel::Passkey(grant, serial)))
+                    }
+                    _ => None,
+                }
+            }
         };
         cx.audit.success = outcome.as_ref().is_some_and(|(_, level)| *level != AuthLevel::AwaitingFactor);
         let Some((user, level)) = outcome else { return Ok(None) };
@@ -149,7 +152,7 @@ fn turn_away(cx: &mut Context<'_>, reason: FailureReason) {
 impl SignInFields {
     /// Returns the user if the login's application admits them and the password is correct.
     pub(crate) fn check_at_application(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
-        let realm = cx.login.application().map(|found| found.record.realm.to_string());
+        let realm = cx.login_rules().realm.as_ref().map(ToString::to_string);
         Ok(Self { realm, ..self.clone() }.authenticate(cx, EntryPoint::Oidc, false)?.map(|(user, _)| user))
     }
 
@@ -159,85 +162,100 @@ impl SignInFields {
         entry: EntryPoint,
         single_step: bool,
     ) -> Result<Option<(KnownUser, AuthLevel)>, Stop> {
-        let user = self.user(cx)?.filter(is_regular_user);
-        let auth = AuthContext::direct(cx, entry, None);
-        let Some(user) = user else {
-            if protection::admit(cx, auth, None) {
-                cx.record_failed_lookup(FailureReason::UnknownUser);
-            }
-            return Ok(None);
-        };
-        let login_user = LoginUser::known(user.clone());
-        let detail = cx.audit.action_detail.clone();
-        let Some(admission) = admit(cx, auth, (&login_user).into())? else {
-            // A link that a whole company follows must not look like spraying, and only the password tells them apart.
-            if entry == EntryPoint::Oidc
-                && let Some(reason @ (FailureReason::NotInGroup | FailureReason::UnstableUserId)) =
-                    cx.login.failure
-            {
-                (cx.audit.action_detail, cx.login.failure) = (detail, None);
-                if may_log_in(cx, &login_user)? && self.has_correct_password(cx, &user)? {
-                    turn_away(cx, reason);
+        let (mut detail, mut awaits_factor) = (None, false);
+        let outcome = Login::new(&entry.into(), Extras::None).run(
+            cx,
+            |cx| {
+                let user = self.user(cx)?.filter(is_regular_user);
+                if user.is_none() && protection::admit(cx, AuthContext::direct(cx, entry, None), None) {
+                    cx.record_failed_lookup(FailureReason::UnknownUser);
                 }
-            }
-            if cx.login.failure == Some(FailureReason::AccountExpired)
-                && matches!(entry, EntryPoint::Portal | EntryPoint::Oidc)
-            {
-                // The sign-in fails regardless of the password. The result of the password check only determines
-                // whether the portal shows the reason.
-                password::verify(cx, &user, self.password.expose())?;
-                cx.verified_subject = None;
-            }
-            return Ok(None);
+                detail = Some(cx.audit.action_detail.clone());
+                Ok(user.map(|user| (LoginUser::known(user.clone()).into(), user)))
+            },
+            |cx, auth, _, user| {
+                // Guesses are rate limited by the submitted name, not by the resolved user. Otherwise the limit would
+                // reveal which names exist, and anyone who can reach the portal could block the user's other logins.
+                if !self.has_correct_password(cx, &user)? {
+                    return Ok(Verdict::default());
+                }
+                // No self-service policy can waive an application's second factor or supply one.
+                if entry.is_self_service() && password_suffices(cx, &user)? {
+                    return Ok(Verdict::verified(Evidence::Password));
+                }
+                if entry.is_self_service() && (single_step || !self.otp.expose().is_empty()) {
+                    return self.check_otp(cx, auth, &user, single_step);
+                }
+                awaits_factor = true;
+                match if entry.is_self_service() { None } else { offer::obstacle(cx, &user)? } {
+                    // The sign-in stays open, so that it can continue once the user has a working token.
+                    Some(reason) => turn_away(cx, reason),
+                    None => append_audit_detail(cx, SECOND_FACTOR_NEEDED),
+                }
+                Ok(Verdict::default())
+            },
+        )?;
+        let Some(user) = outcome.known_user() else { return Ok(None) };
+        if !outcome.is_admitted {
+            self.explain_refusal(cx, entry, user, &detail.unwrap_or_default())?;
+        }
+        let level = match outcome.granted() {
+            Some((grant, Evidence::Password)) => Some(AuthLevel::PasswordOnly(grant)),
+            Some((grant, evidence)) => Some(AuthLevel::SecondFactor(grant, evidence)),
+            None => awaits_factor.then_some(AuthLevel::AwaitingFactor),
         };
-        // Guesses are rate limited by the submitted name, not by the resolved user. Otherwise the limit would reveal
-        // which names exist, and anyone who can reach the portal could block the user's other logins.
-        if !self.has_correct_password(cx, &user)? {
-            return Ok(None);
-        }
-        // No self-service policy can waive an application's second factor or supply one.
-        if !entry.is_self_service() {
-            match offer::obstacle(cx, &user)? {
-                // The sign-in stays open, so that it can continue once the user has a working token.
-                Some(reason) => turn_away(cx, reason),
-                None => append_audit_detail(cx, SECOND_FACTOR_NEEDED),
-            }
-            return Ok(Some((user, AuthLevel::AwaitingFactor)));
-        }
-        // The login page must know whether MFA is required before the user is known, so this cannot vary by user.
-        let requires_mfa = allows(cx, PolicyTarget::default(), MFA_LOGIN.name)?;
-        let enrollment = Enrollment::load(cx, &user)?;
-        let (ownership, has_factor) = (enrollment.completed, enrollment.needs_factor());
-        if !requires_mfa || (!has_factor && allows(cx, PolicyTarget::user(&user), MFA_PASS_ON_NO_TOKEN.name)?)
+        Ok(level.map(|level| (user.clone(), level)))
+    }
+
+    /// Checks the password of a user who was not admitted. That only decides whether the page may show the reason.
+    fn explain_refusal(
+        &self,
+        cx: &mut Context<'_>,
+        entry: EntryPoint,
+        user: &KnownUser,
+        earlier_detail: &str,
+    ) -> Result<(), Stop> {
+        // A link that a whole company follows must not look like spraying, and only the password tells them apart.
+        if entry == EntryPoint::Oidc
+            && let Some(reason @ (FailureReason::NotInGroup | FailureReason::UnstableUserId)) =
+                cx.login.failure
         {
-            let grant = admission.grant(cx, &Evidence::Password)?;
-            return Ok(grant.map(|grant| (user, AuthLevel::PasswordOnly(grant))));
+            (cx.audit.action_detail, cx.login.failure) = (earlier_detail.into(), None);
+            if may_log_in(cx, &LoginUser::known(user.clone()))? && self.has_correct_password(cx, user)? {
+                turn_away(cx, reason);
+            }
         }
-        if self.otp.expose().is_empty() && !single_step {
-            append_audit_detail(cx, SECOND_FACTOR_NEEDED);
-            return Ok(Some((user, AuthLevel::AwaitingFactor)));
+        if cx.login.failure == Some(FailureReason::AccountExpired)
+            && matches!(entry, EntryPoint::Portal | EntryPoint::Oidc)
+        {
+            password::verify(cx, user, self.password.expose())?;
+            cx.verified_subject = None;
         }
-        let is_upstream = is_verified_upstream(cx, &user)?;
-        let mut tokens = second_factors(cx, &user, SessionStage::Password)?;
+        Ok(())
+    }
+
+    /// Checks an OTP that came with the password.
+    fn check_otp(
+        &self,
+        cx: &mut Context<'_>,
+        auth: AuthContext<'_>,
+        user: &KnownUser,
+        single_step: bool,
+    ) -> Result<Verdict, Stop> {
+        let (ownership, is_upstream) =
+            (Enrollment::load(cx, user)?.completed, is_verified_upstream(cx, user)?);
+        let mut tokens = second_factors(cx, user, SessionStage::Password)?;
         tokens.retain(|(_, token)| token.active);
-        let verdict = if !tokens.is_empty()
-            && !is_upstream
-            && (!single_step || ownership == TokenOwnership::OtherRealms)
-        {
+        if !tokens.is_empty() && !is_upstream && (!single_step || ownership == TokenOwnership::OtherRealms) {
             let serials: Vec<Serial> = tokens.into_iter().map(|(serial, _)| serial).collect();
-            let auth = AuthContext::direct(cx, entry, Some(&user));
-            without_pin::check(cx, auth, &serials, &self.otp, None)?
-        } else {
-            // If the user has no token, pass the password along, since auto-assignment or auto-enrollment may need it.
-            let has_own_pin = if is_upstream { single_step } else { ownership == TokenOwnership::ThisRealm };
-            let password = if has_own_pin { "" } else { self.password.expose() };
-            let pass = Some(SecretText::new(format!("{password}{}", self.otp.expose())));
-            let verdict = Check { pass, source: entry.into(), ..Check::default() }.check(cx, &user)?;
-            require_second_factor(cx, &user, &self.otp, verdict)?
-        };
-        let evidence = verdict.evidence().cloned();
-        let granted = verdict.conclude(cx, &admission)?.grant().zip(evidence);
-        Ok(granted.map(|(grant, evidence)| (user, AuthLevel::SecondFactor(grant, evidence))))
+            return without_pin::check(cx, auth, &serials, &self.otp, None);
+        }
+        // If the user has no token, pass the password along, since auto-assignment or auto-enrollment may need it.
+        let has_own_pin = if is_upstream { single_step } else { ownership == TokenOwnership::ThisRealm };
+        let password = if has_own_pin { "" } else { self.password.expose() };
+        let pass = Some(SecretText::new(format!("{password}{}", self.otp.expose())));
+        let verdict = Check { pass, source: auth.entry.into(), ..Check::default() }.check(cx, user)?;
+        require_second_factor(cx, user, &self.otp, verdict)
     }
 
     fn has_correct_password(&self, cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {

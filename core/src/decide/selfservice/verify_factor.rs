@@ -12,10 +12,10 @@ use crate::decide::challenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::challenge::{ChallengeReply, StoredChallenge, TokenToChallenge};
 use crate::decide::login::attempt::append_audit_detail;
-use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::forward_learn;
 use crate::decide::login::forward_server::{is_forwarded, require_second_factor, try_forward_without_token};
-use crate::decide::login::grant::{Evidence, admit};
+use crate::decide::login::grant::Evidence;
+use crate::decide::login::pipeline::log_in_user;
 use crate::decide::login::transaction::{ChallengeStatus, status};
 use crate::decide::login::validate::{Check, UsedToken, Verdict};
 use crate::decide::login::without_pin;
@@ -23,13 +23,14 @@ use crate::decide::selfservice::account::unusable_reason;
 use crate::decide::selfservice::pin_rule::set_first_pin;
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream, select_token};
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
+use crate::decide::tokens::passkey_standing::{self, Standing};
+use crate::decide::tokens::pending;
 use crate::decide::tokens::revocation::is_enrolled;
 use crate::decide::tokens::verify_enrollment::is_unverified;
-use crate::decide::tokens::{passkey_standing, pending};
 use crate::decide::usage::lockout::effective_fail_count;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::selfservice::VERIFY;
-use crate::record::{SessionStage, TokenType, TokenV1};
+use crate::record::{Key, SessionStage, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::token::LoginModes;
 use crate::user::{Serial, TransactionId};
@@ -127,40 +128,35 @@ impl SelfServiceAction for VerifyFactor {
         if is_userservice_login && session.record.stage == SessionStage::Complete {
             return Err(Refusal::Conflict("the session is already signed in".to_owned()).into());
         }
-        let (auth, login_user) = (session.auth_context(cx), LoginUser::known(session.user.clone()));
-        let Some(admission) = admit(cx, auth, (&login_user).into())? else {
-            return Ok(VerifyOutcome::default());
-        };
-        let session_transaction = session.record.pending_challenge.as_ref().map(ToString::to_string);
-        let transaction = match self.step {
-            VerifyStep::Challenge => None,
-            VerifyStep::Answer(_) if self.purpose != VerifyPurpose::SignIn => self.transaction.clone(),
-            VerifyStep::Answer(_) if !is_userservice_login && self.transaction.is_none() => None,
-            // Accept only this session's transaction, because any other belongs to a different login.
-            VerifyStep::Answer(_) | VerifyStep::CollectPhoneResponse => session_transaction,
-        };
-        let transaction = transaction.as_deref();
-        let tokens = self.tokens(cx, session, transaction)?;
+        let (mut tokens, mut types, mut is_prompt) = (Vec::new(), Vec::new(), false);
+        let login = log_in_user(cx, session.kind.entry(), &session.user, |cx, _| {
+            let own_transaction = session.record.pending_challenge.as_ref().map(TransactionId::as_str);
+            let transaction = match self.step {
+                VerifyStep::Challenge => None,
+                VerifyStep::Answer(_) if self.purpose != VerifyPurpose::SignIn => self.transaction.as_deref(),
+                VerifyStep::Answer(_) if !is_userservice_login && self.transaction.is_none() => None,
+                // Accept only this session's transaction, because any other belongs to a different login.
+                VerifyStep::Answer(_) | VerifyStep::CollectPhoneResponse => own_transaction,
+            };
+            tokens = self.tokens(cx, session, transaction)?;
+            types.extend(tokens.iter().map(|(_, token)| without_pin::effective_token(cx, token).token_type));
+            let needs_challenge = is_userservice_login
+                || types.iter().any(|known| known.rules().profile().modes == LoginModes::Challenge);
+            match &self.step {
+                VerifyStep::Challenge if !needs_challenge => {
+                    (cx.login.step, is_prompt) = (Some(Step::Intermediate), true);
+                    Ok(Verdict::default())
+                }
+                VerifyStep::Challenge => self.issue_challenge(cx, session, &tokens),
+                VerifyStep::Answer(submitted) => {
+                    self.check_response(cx, session, &tokens, submitted, transaction)
+                }
+                VerifyStep::CollectPhoneResponse => collect_phone_response(cx, session, &tokens, transaction),
+            }
+        })?;
         session.is_login = tokens.iter().all(|(_, token)| is_enrolled(token));
-        let types: Vec<TokenType> =
-            tokens.iter().map(|(_, token)| without_pin::effective_token(cx, token).token_type).collect();
-        let needs_challenge = is_userservice_login
-            || types.iter().any(|known| known.rules().profile().modes == LoginModes::Challenge);
-        let verdict = match &self.step {
-            VerifyStep::Challenge if !needs_challenge => {
-                cx.login.step = Some(Step::Intermediate);
-                let factor_prompt = Some(FactorPrompt { challenge: None, prompt: PROMPT, types });
-                return Ok(VerifyOutcome { prompt: factor_prompt, ..VerifyOutcome::default() });
-            }
-            VerifyStep::Challenge => self.issue_challenge(cx, session, &tokens)?,
-            VerifyStep::Answer(submitted) => {
-                self.check_response(cx, session, &tokens, submitted, transaction)?
-            }
-            VerifyStep::CollectPhoneResponse => collect_phone_response(cx, session, &tokens, transaction)?,
-        };
-        let evidence = verdict.evidence().cloned();
-        let verdict = verdict.conclude(cx, &admission)?;
-        session.granted = verdict.grant().zip(evidence);
+        session.granted = login.granted();
+        let verdict = login.verdict;
         let mut outcome = VerifyOutcome {
             accepted: verdict.accepted(),
             is_outage: cx.login.is_outage(),
@@ -171,16 +167,9 @@ impl SelfServiceAction for VerifyFactor {
                 effective_fail_count(token.fail_count_max, &cx.view.usage(serial), cx.facts.now);
         }
         if let Some((_, evidence)) = session.granted.clone() {
-            session.confirm(cx, &evidence);
-            if let Evidence::Token(serial) = &evidence
-                && session.proof.has_password
-            {
-                passkey_standing::record(cx, serial, true);
-            }
-            if session.record.stage == SessionStage::Password && session.kind != SessionKind::Oidc {
-                session.record.stage = SessionStage::Complete;
-                outcome.new_session = Some(session.reissue(cx)?);
-            }
+            outcome.new_session = accept(cx, session, &evidence)?;
+        } else if is_prompt {
+            outcome.prompt = Some(FactorPrompt { challenge: None, prompt: PROMPT, types });
         } else if let Some(challenge) = verdict.challenge {
             let id = challenge.transaction_id();
             if session.record.pending_challenge.as_ref() != Some(id) {
@@ -191,6 +180,29 @@ impl SelfServiceAction for VerifyFactor {
         }
         Ok(outcome)
     }
+}
+
+/// Records a verified factor. Returns the session's new secret if that has completed a sign-in to self-service.
+fn accept(
+    cx: &mut Context<'_>,
+    session: &mut Session,
+    evidence: &Evidence,
+) -> Result<Option<IssuedSession>, Stop> {
+    session.confirm(cx, evidence);
+    if let Evidence::Token(serial) = evidence
+        && session.proof.has_password
+    {
+        let standing =
+            if session.kind == SessionKind::Admin { Standing::Administrator } else { Standing::User };
+        passkey_standing::raise(cx, serial, standing);
+    }
+    if session.record.stage != SessionStage::Password
+        || !matches!(session.kind, SessionKind::Portal | SessionKind::Userservice)
+    {
+        return Ok(None);
+    }
+    session.record.stage = SessionStage::Complete;
+    Ok(Some(session.reissue(cx)?))
 }
 
 impl VerifyFactor {
@@ -281,8 +293,14 @@ impl VerifyFactor {
     ) -> Result<Verdict, Stop> {
         let (mut to_challenge, mut options) = (Vec::new(), BTreeMap::new());
         let login = &session.user.login;
-        let place = cx.login.application().map_or("Selfservice", |found| found.name.as_str()).to_owned();
+        let own_page = if session.kind == SessionKind::Admin { "Administration" } else { "Selfservice" };
+        let place = cx.login.application().map_or(own_page, |found| found.name.as_str()).to_owned();
         for (serial, token) in tokens {
+            // Such a token is challenged by an answer that consists of its PIN.
+            if session.needs_pin(cx, (serial, token))? {
+                cx.record_failure_reason(FailureReason::MissingPass);
+                continue;
+            }
             let active_token =
                 TokenV1 { active: token.active || is_unverified(&token.info), ..TokenV1::clone(token) };
             if let Some(reason) = unusable_reason(cx, session, serial, &active_token) {
@@ -396,6 +414,10 @@ fn collect_phone_response(
                 &SecretText::default(),
                 transaction,
             );
+        }
+        // An administrator's sign-in has no record that could forget its transaction.
+        if session.kind == SessionKind::Admin {
+            found.into_iter().for_each(|found| cx.view.delete(Key::Challenge(found.id)));
         }
         let used = UsedToken::record(cx, serial, token.token_type);
         if is_unverified(&token.info) {

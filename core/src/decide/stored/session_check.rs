@@ -1,13 +1,12 @@
-//! The check that every user session and link passes on each use: it ends when its proof does.
+//! The check that every session passes, whether a user's, a link's or an administrator's: it ends when its proof does.
 //!
 //! Revoking a token or blocking a user ends their sessions at once, in `tokens::revocation`. This module notices what
 //! happens in the directory.
 
-use std::sync::Arc;
-
 use super::sessions;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
+use crate::decide::admins::end_all_sessions::sign_out;
 use crate::decide::directory::account_status::account_status_allows;
 use crate::decide::directory::user::{KnownUser, UserParams, identify_user, resolver_ref};
 use crate::decision::availability::Availability;
@@ -17,26 +16,100 @@ use crate::record::{Key, SessionStage, SessionV1};
 use crate::secret::{PinHash, SecretText};
 use crate::user::Owner;
 
-/// Returns the session's user if the session still holds. Fails if an outage leaves that unknown.
-pub(crate) fn check(cx: &mut Context<'_>, key: &Key, record: &SessionV1) -> Result<Option<KnownUser>, Stop> {
-    let ended = match find_user(cx, record)? {
-        Some(user) if !account_status_allows(cx, &user)? => match cx.login.failure {
-            Some(FailureReason::AccountDisabled | FailureReason::AccountExpired) => {
-                sessions::list_by_owner(cx, &record.owner)
-            }
-            // An outage only suspends the session.
-            _ => Vec::new(),
-        },
-        Some(user) if has_same_password(cx, key, &user)? => return Ok(Some(user)),
-        Some(_) | None => vec![(key.clone(), Arc::new(record.clone()))],
-    };
-    // An invitation may be opened before the new account is enabled.
-    let ended = ended.into_iter().filter(|(_, session)| session.stage != SessionStage::Invited);
-    cx.ended_sessions.extend(ended.map(|(key, _)| key));
-    Ok(None)
+/// What the check needs to know of a kind of session.
+pub(crate) trait CheckedSession {
+    /// Looks up the user again. Returns `None` if the login is gone or belongs to someone else.
+    fn find_user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop>;
+
+    /// Returns the recorded password's account, unless no password was recorded.
+    fn password_account(&self, cx: &mut Context<'_>, user: &KnownUser) -> Option<Owner>;
+
+    fn has_password_version(
+        &self,
+        cx: &mut Context<'_>,
+        account: &Owner,
+        current: &SecretText,
+    ) -> Result<bool, Stop>;
+
+    /// Ends the session for good.
+    fn end(&self, cx: &mut Context<'_>);
 }
 
-/// Looks up a session's user again. Returns `None` if the login is gone or belongs to someone else.
+/// Returns the session's user if the session still holds. Fails if an outage leaves that unknown.
+pub(crate) fn check(cx: &mut Context<'_>, session: &impl CheckedSession) -> Result<Option<KnownUser>, Stop> {
+    let Some(user) = session.find_user(cx)? else {
+        if cx.resolver_unavailable {
+            return Err(outage());
+        }
+        session.end(cx);
+        return Ok(None);
+    };
+    if !account_status_allows(cx, &user)? {
+        // Any other reason, such as an outage, only suspends the session.
+        if matches!(cx.login.failure, Some(FailureReason::AccountDisabled | FailureReason::AccountExpired)) {
+            session.end(cx);
+            cx.disabled_accounts.extend(user.owners().cloned());
+        }
+        return Ok(None);
+    }
+    if let Some(account) = session.password_account(cx, &user) {
+        let current = ask_password_version(cx, &account)?.ok_or_else(outage)?;
+        if !session.has_password_version(cx, &account, &current)? {
+            session.end(cx);
+            return Ok(None);
+        }
+    }
+    Ok(Some(user))
+}
+
+/// Ends the sessions that this request has found to be over, and all others of a disabled account.
+pub(crate) fn end_sessions(cx: &mut Context<'_>) {
+    let accounts = std::mem::take(&mut cx.disabled_accounts);
+    for (key, session) in
+        accounts.iter().flat_map(|owner| sessions::list_by_owner(cx, owner)).collect::<Vec<_>>()
+    {
+        StoredSession(&key, &session).end(cx);
+    }
+    sign_out(cx, &accounts);
+    for key in std::mem::take(&mut cx.ended_sessions) {
+        cx.view.delete(key);
+    }
+}
+
+/// A session of the portal, `/userservice`, single sign-on or a link.
+#[derive(Clone, Copy)]
+pub(crate) struct StoredSession<'a>(pub(crate) &'a Key, pub(crate) &'a SessionV1);
+
+impl CheckedSession for StoredSession<'_> {
+    fn find_user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
+        find_user(cx, self.1)
+    }
+
+    fn password_account(&self, cx: &mut Context<'_>, _: &KnownUser) -> Option<Owner> {
+        sessions::proof(cx, self.0)?.password_version.map(|_| self.1.owner.clone())
+    }
+
+    fn has_password_version(
+        &self,
+        cx: &mut Context<'_>,
+        _: &Owner,
+        current: &SecretText,
+    ) -> Result<bool, Stop> {
+        let recorded = sessions::proof(cx, self.0).and_then(|proof| proof.password_version);
+        // A hash whose key has been retired proves nothing.
+        Ok(recorded.is_some_and(|recorded| {
+            cx.facts.keyring.verify_pin(&recorded, current.expose()).unwrap_or(false)
+        }))
+    }
+
+    fn end(&self, cx: &mut Context<'_>) {
+        // An invitation may be opened before the new account is enabled.
+        if self.1.stage != SessionStage::Invited {
+            cx.ended_sessions.push(self.0.clone());
+        }
+    }
+}
+
 fn find_user(cx: &mut Context<'_>, record: &SessionV1) -> Result<Option<KnownUser>, Stop> {
     let params =
         UserParams { user: record.login.to_string(), realm: Some(record.realm.to_string()), res_conf: None };
@@ -50,20 +123,7 @@ fn find_user(cx: &mut Context<'_>, record: &SessionV1) -> Result<Option<KnownUse
             identify_user(cx, &UserParams { res_conf, ..params })?.into_known_user().ok().flatten()
         }
     };
-    let user = found.filter(owns_session);
-    if user.is_none() && cx.resolver_unavailable {
-        return Err(outage());
-    }
-    Ok(user)
-}
-
-fn has_same_password(cx: &mut Context<'_>, key: &Key, user: &KnownUser) -> Result<bool, Stop> {
-    let Some((session, Some(proof))) = sessions::get(cx, key) else { return Ok(true) };
-    let Some(recorded) = proof.password_version else { return Ok(true) };
-    let owner = user.owners().find(|owner| **owner == session.base().owner).unwrap_or(&user.owner);
-    let current = ask_password_version(cx, owner)?.ok_or_else(outage)?;
-    // A hash whose key has been retired proves nothing.
-    Ok(cx.facts.keyring.verify_pin(&recorded, current.expose()).unwrap_or(false))
+    Ok(found.filter(owns_session))
 }
 
 fn outage() -> Stop {
@@ -82,7 +142,7 @@ pub(crate) fn password_version(cx: &mut Context<'_>, owner: &Owner) -> Result<Op
     Ok(Some(cx.facts.keyring.hash_pin(version.expose(), cx.random.bytes())?))
 }
 
-fn ask_password_version(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>, Stop> {
+pub(crate) fn ask_password_version(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>, Stop> {
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
     let question = Question::PasswordFingerprint { resolver, user_id: owner.user_id.clone() };
     Ok(match cx.ask(question)?.hash()? {

@@ -30,13 +30,18 @@ pub enum SessionKind {
     Link,
     /// Single sign-on to applications. It allows no self-service.
     Oidc,
+    /// An unfinished sign-in to an application while it sets up a second factor, under the portal's rules.
+    Setup,
+    /// An administrator's sign-in between its steps. It is never stored.
+    Admin,
 }
 
 impl SessionKind {
     pub(crate) const fn entry(self) -> EntryPoint {
         match self {
             Self::Userservice => EntryPoint::Userservice,
-            Self::Portal | Self::Link => EntryPoint::Portal,
+            Self::Portal | Self::Link | Self::Setup => EntryPoint::Portal,
+            Self::Admin => EntryPoint::Admin,
             Self::Oidc => EntryPoint::Oidc,
         }
     }
@@ -50,7 +55,8 @@ impl SessionKind {
             Self::Userservice => "calls ",
             Self::Portal => "pages ",
             Self::Link => "link ",
-            Self::Oidc => "oidc ",
+            Self::Oidc | Self::Setup => "oidc ",
+            Self::Admin => "admin ",
         };
         let hash = Sha256::new().chain_update(prefix).chain_update(secret.expose()).finalize();
         HEXLOWER.encode(&hash).into()

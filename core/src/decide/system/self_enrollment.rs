@@ -1,5 +1,5 @@
-//! The self-enrollment switch, which lets users enroll their first token in the portal. It works by writing ordinary
-//! policies.
+//! The portal's two switches: whether enrolled users manage their tokens there, and whether others may enroll their
+//! first. They work by writing ordinary policies.
 
 use std::net::IpAddr;
 
@@ -32,6 +32,8 @@ const URL_BYTES_MAX: usize = 255;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SelfEnrollment {
     pub is_enabled: bool,
+    /// Whether enrolled users can manage their tokens.
+    pub has_portal: bool,
     /// The cluster's public URL.
     pub url: Option<String>,
     /// The passkey domain, or `None` if passkeys cannot be enrolled at the public URL.
@@ -50,6 +52,7 @@ impl SelfEnrollment {
         Self {
             is_enabled: active_policies(policies)
                 .any(|policy| policy.name.as_str() == FIRST_TOKEN_POLICY && waives_mfa(policy)),
+            has_portal: active_policies(policies).any(|policy| policy.name.as_str() == PORTAL_POLICY),
             url: url.map(str::to_owned),
             passkey_domain: url
                 .and_then(|url| active_policies(policies).find_map(|policy| passkey_domain_for(policy, url))),
@@ -108,6 +111,8 @@ impl Request for GetSelfEnrollment {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetSelfEnrollment {
     pub enabled: bool,
+    /// Whether to open the portal to enrolled users, which `enabled` implies. `false` never closes it.
+    pub portal: bool,
     /// The new public URL. `None` keeps the current one.
     pub url: Option<String>,
 }
@@ -134,12 +139,14 @@ impl Request for SetSelfEnrollment {
         }
         if self.enabled {
             write_policy(cx, FIRST_TOKEN_POLICY, Scope::Selfservice, FIRST_TOKEN_ACTIONS)?;
+        } else if SelfEnrollment::from_config(&configuration).is_enabled {
+            DelPolicy { name: Some(FIRST_TOKEN_POLICY.to_owned()), enforce: false }.decide(cx)?;
+        }
+        if self.enabled || self.portal {
             write_policy(cx, PORTAL_POLICY, Scope::Selfservice, &portal_actions(policies))?;
             if let Some(url) = new_url.or_else(|| configuration.settings.selfservice_base_url()) {
                 set_passkey_domain(cx, policies, url)?;
             }
-        } else if SelfEnrollment::from_config(&configuration).is_enabled {
-            DelPolicy { name: Some(FIRST_TOKEN_POLICY.to_owned()), enforce: false }.decide(cx)?;
         }
         mark_modified(cx);
         cx.audit.success = true;
@@ -237,7 +244,7 @@ mod tests {
     use crate::decide::test_state::TestState;
 
     fn switch(state: &mut TestState, enabled: bool, url: &str) -> Result<SelfEnrollment, Refusal> {
-        state.run(&SetSelfEnrollment { enabled, url: Some(url.to_owned()) })?;
+        state.run(&SetSelfEnrollment { enabled, portal: false, url: Some(url.to_owned()) })?;
         state.run(&GetSelfEnrollment)
     }
 

@@ -1,5 +1,6 @@
 //! One-time links that let users set up a token prepared for them.
 
+use super::link_issuer;
 use super::pending;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
@@ -65,6 +66,7 @@ impl Request for Invite {
         }
         let user = identified.into_new_owner()?.ok_or(Refusal::MissingParameter("user"))?;
         let serial = prepare_token(cx, &token, &user)?;
+        link_issuer::record(cx, &serial);
         let mut invitation = create_link(cx, &user, serial, LIFETIME_HOURS)?;
         let id = fresh_id(cx, 0)?;
         if self.send_email
@@ -86,7 +88,7 @@ pub(crate) fn prepare_token(cx: &mut Context<'_>, token: &Init, user: &KnownUser
         &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login],
     )?;
     let serial = token.enroll_for_user(cx, user)?.serial;
-    pending::mark_pending(cx, &serial, EnrollmentOrigin::Administrator, None);
+    pending::mark_pending(cx, &serial, EnrollmentOrigin::Administrator, &[]);
     Ok(serial)
 }
 

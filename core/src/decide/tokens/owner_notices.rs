@@ -38,7 +38,7 @@ pub(crate) fn notify_owners(cx: &mut Context<'_>) -> Result<(), Stop> {
         return Ok(());
     }
     let mut notices = group(cx, occurrences);
-    let is_job = cx.facts.caller.client.is_empty();
+    let is_job = cx.facts.caller.is_internal();
     notices.retain(|notice| is_job || is_within_quota(cx, notice));
     let priority = if notices.is_empty() {
         return Ok(());

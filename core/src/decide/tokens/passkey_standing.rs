@@ -15,8 +15,26 @@ use crate::state::StateRead;
 use crate::token::fido2;
 use crate::user::Serial;
 
-/// The token info key: 1 or 0. It is absent from passkeys that were migrated, or registered by 0.3.0 or earlier.
+/// The token info key of the [`Standing`]. It is absent from passkeys that were migrated, or registered by 0.3.0 or earlier.
 pub(crate) const PASSWORD_SHOWN_KEY: &str = "password_shown";
+
+/// Where a passkey replaces the password. The values are stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Standing {
+    None = 0,
+    User = 1,
+    /// Also in the admin UI. That takes a sign-in there with both, so a passkey that was planted before its owner became
+    /// an administrator gains nothing.
+    Administrator = 2,
+}
+
+fn reaches(token: &TokenV1, standing: Standing) -> bool {
+    matches!(token.info.get(PASSWORD_SHOWN_KEY), Some(InfoValue::Integer(stored)) if *stored >= standing as i64)
+}
+
+pub(crate) fn opens_administration(token: &TokenV1) -> bool {
+    reaches(token, Standing::Administrator)
+}
 
 /// Returns true if the passkey is enough to sign its owner in.
 pub(crate) fn replaces_password(
@@ -38,7 +56,7 @@ pub(crate) fn works_alone(cx: &mut Context<'_>, user: &KnownUser, serial: &Seria
 /// A passkey from an earlier version keeps its standing once it has signed in, so that an upgrade locks nobody out.
 pub(crate) fn has_standing(state: &dyn StateRead, serial: &Serial, token: &TokenV1) -> bool {
     match token.info.get(PASSWORD_SHOWN_KEY) {
-        Some(shown) => *shown == InfoValue::Integer(1),
+        Some(_) => reaches(token, Standing::User),
         None => !was_issued(state, serial) || fido2::has_signed_in(&state.usage(serial)),
     }
 }
@@ -57,9 +75,15 @@ fn was_issued(state: &dyn StateRead, serial: &Serial) -> bool {
         && state.record(&Key::MigratedToken(serial.clone())).is_none()
 }
 
-/// Records whether the owner's password was shown with this token, if it is a passkey.
-pub(crate) fn record(cx: &mut Context<'_>, serial: &Serial, is_shown: bool) {
-    let value = InfoValue::Integer(is_shown.into());
+/// Records that the owner's password was shown with this token, if it is a passkey.
+pub(crate) fn raise(cx: &mut Context<'_>, serial: &Serial, standing: Standing) {
+    if cx.view.token(serial).is_some_and(|token| !reaches(&token, standing)) {
+        record(cx, serial, standing);
+    }
+}
+
+pub(crate) fn record(cx: &mut Context<'_>, serial: &Serial, standing: Standing) {
+    let value = InfoValue::Integer(standing as i64);
     let is_due = cx.view.token(serial).is_some_and(|token| {
         token.token_type == TokenType::Fido2 && token.info.get(PASSWORD_SHOWN_KEY) != Some(&value)
     });
@@ -82,9 +106,9 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
                 Some(key) => sessions::has_password(cx, &key),
                 None => before.is_some_and(|token| EnrollmentOrigin::Login.is_origin_of(token)),
             };
-            record(cx, &serial, is_shown);
+            record(cx, &serial, if is_shown { Standing::User } else { Standing::None });
         } else if before.is_some_and(|token| token.owner != after.owner) && cx.intent != TokenIntent::Move {
-            record(cx, &serial, false);
+            record(cx, &serial, Standing::None);
         }
     }
 }

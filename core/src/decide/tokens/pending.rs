@@ -23,6 +23,10 @@ use crate::user::{Owner, Serial};
 /// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.
 const ORIGIN_KEY: &str = "begun_by";
 const REPLACES_KEY: &str = "replaces";
+/// The other tokens on the replaced device, one per line.
+const ALSO_REPLACES_KEY: &str = "also_replaces";
+/// Token info keys with this prefix are dropped when the enrollment is complete.
+pub(super) const INVITED_BY_PREFIX: &str = "enrollment_invited_by";
 /// Marks a pending token whose setup can only be completed while its owner has no other token.
 const FIRST_FACTOR_KEY: &str = "first_factor_only";
 /// LinOTP's token info key for the challenge lifetime.
@@ -111,14 +115,25 @@ pub(crate) fn mark_pending(
     cx: &mut Context<'_>,
     serial: &Serial,
     origin: EnrollmentOrigin,
-    replaces: Option<&Serial>,
+    replaces: &[Serial],
 ) {
     change_token(cx, serial, |token| {
         verify_enrollment::require_verification(token);
         token.info.insert(ORIGIN_KEY.into(), InfoValue::Text(origin.name().into()));
         token.info.insert(VALIDITY_KEY.into(), InfoValue::Integer(SETUP_TIMEOUT_SECONDS));
-        token.info.extend(replaces.map(|old| (REPLACES_KEY.into(), InfoValue::Text(old.as_str().into()))));
+        let Some((first, others)) = replaces.split_first() else { return };
+        token.info.insert(REPLACES_KEY.into(), InfoValue::Text(first.as_str().into()));
+        if !others.is_empty() {
+            let lines = others.iter().map(Serial::as_str).collect::<Vec<_>>().join("\n");
+            token.info.insert(ALSO_REPLACES_KEY.into(), InfoValue::Text(lines.into()));
+        }
     });
+}
+
+/// Returns the tokens that are removed when this one is finished.
+pub(crate) fn replaced_tokens(token: &TokenV1) -> Vec<Serial> {
+    let others = token_info::text(&token.info, ALSO_REPLACES_KEY).unwrap_or_default().lines();
+    token_info::text(&token.info, REPLACES_KEY).into_iter().chain(others).map(Serial::from).collect()
 }
 
 /// Lets a pending token be activated only if it is its owner's first token. A bulk invitation can sit in a mailbox for
@@ -133,14 +148,14 @@ pub(crate) fn is_first_factor_only(token: &TokenV1) -> bool {
     is_pending(token) && token.info.contains_key(FIRST_FACTOR_KEY)
 }
 
-/// Activates a token whose device has been verified, and removes the token that it replaces.
+/// Activates a token whose device has been verified, and removes the tokens that it replaces.
 pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> Result<(), Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(()) };
-    if let Some(old) = token_info::text(&token.info, REPLACES_KEY).map(Serial::from)
-        && tokens_of(cx, user).contains(&old)
-    {
-        remove_token(cx, &old);
-        cx.note(&format!("replaces token {old}"));
+    for old in replaced_tokens(&token) {
+        if tokens_of(cx, user).contains(&old) {
+            remove_token(cx, &old);
+            cx.note(&format!("replaces token {old}"));
+        }
     }
     let policy_scope = EnrollmentScope::new(cx, Some(user), &UserParams::default());
     check_realm_limits(cx, &policy_scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
@@ -150,7 +165,9 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
     change_token(cx, serial, |token| {
         if is_pending(token) {
             token.info.retain(|key, _| {
-                ![ORIGIN_KEY, REPLACES_KEY, FIRST_FACTOR_KEY, VALIDITY_KEY].contains(&&**key)
+                ![ORIGIN_KEY, REPLACES_KEY, ALSO_REPLACES_KEY, FIRST_FACTOR_KEY, VALIDITY_KEY]
+                    .contains(&&**key)
+                    && !key.starts_with(INVITED_BY_PREFIX)
             });
         }
         verify_enrollment::activate(token);

@@ -66,6 +66,12 @@ impl Fido2Challenge {
         })
     }
 
+    /// Accepts an answer only from a page at this URL.
+    pub(crate) fn only_at(self, url: Option<&str>) -> Self {
+        let origins = url.and_then(crate::algo::webauthn::origin::from_url).into_iter().collect();
+        Self { origins, refuses_subdomains: true, ..self }
+    }
+
     pub(super) fn read(text: &str) -> Option<Self> {
         serde_json::from_str(text).ok()
     }

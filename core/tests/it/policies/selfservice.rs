@@ -86,7 +86,10 @@ impl Site {
         replaces: Option<&str>,
     ) -> Result<EnrolledToken, Refusal> {
         let params = Box::new(Init { token_type: Some(token_type.to_owned()), ..Init::default() });
-        self.run_action(session, EnrollmentStep::Begin { params, replaces: replaces.map(str::to_owned) })
+        self.run_action(
+            session,
+            EnrollmentStep::Begin { params, replaces: Vec::from_iter(replaces.map(str::to_owned)) },
+        )
     }
 
     /// Completes an authenticator app enrollment by submitting its first code.

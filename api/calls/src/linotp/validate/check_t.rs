@@ -15,6 +15,7 @@ use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerd
 use super::check::options;
 use super::detail::{Member, fields, merge_fields, verdict_fields};
 use super::detail_schema::DetailSchema;
+use super::idempotency::reused_key;
 use super::login_source::{CALLING_STATION_ID, source};
 use super::response::{QrOptions, login_failed, render};
 
@@ -45,6 +46,7 @@ pub(crate) const CHECK_T: Doc = Doc::new(
     QR_PARAMS,
 ])
 .extra_params("an option specific to the token type")
+.idempotent()
 .differs_from_linotp("If a transaction has several challenges, a wrong answer counts against all of them.");
 
 pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
@@ -57,6 +59,7 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
         auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
         options: options(&call),
         source: source(&call),
+        idempotency_key: call.idempotency_key.clone(),
     };
     let transaction = request.transaction_id.clone().unwrap_or_default();
     let qr = QrOptions::read(&call.params);
@@ -87,7 +90,7 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
             let reply = reply::success(CheckResult { value, failcount }, 1, Some(detail));
             Ok(reply.outcome(if value { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
         }
-        Err(Failure::Refused { .. }) => Ok(login_failed()),
+        Err(Failure::Refused { refusal, .. }) => Ok(reused_key(&refusal).unwrap_or_else(login_failed)),
         Err(other) => Err(other),
     }
 }

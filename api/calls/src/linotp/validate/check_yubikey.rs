@@ -10,6 +10,7 @@ use tessera_core::decide::login::yubikey::CheckYubikey;
 use super::check::options;
 use super::detail::{fields, merge_fields};
 use super::detail_schema::DetailSchema;
+use super::idempotency::reused_key;
 use super::response::login_failed;
 
 pub(crate) const CHECK_YUBIKEY: Doc =
@@ -20,6 +21,7 @@ pub(crate) const CHECK_YUBIKEY: Doc =
             "PIN followed by the YubiKey OTP, which identifies the token",
         )]])
         .extra_params("an option specific to the token type")
+        .idempotent()
         .notes(
             "The digits before the OTP select the token `UBAM<digits>`, with an optional suffix `_0`, `_1` \
              or `_2`.",
@@ -27,7 +29,8 @@ pub(crate) const CHECK_YUBIKEY: Doc =
 
 pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");
-    let request = CheckYubikey { pass, options: options(&call) };
+    let request =
+        CheckYubikey { pass, options: options(&call), idempotency_key: call.idempotency_key.clone() };
     match call.run(request).await {
         Ok(verdict) => {
             let owner = verdict.owner.as_ref();
@@ -37,7 +40,7 @@ pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {
             let outcome = if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
             Ok(reply::success(verdict.accepted, 0, detail).outcome(outcome))
         }
-        Err(Failure::Refused { .. }) => Ok(login_failed()),
+        Err(Failure::Refused { refusal, .. }) => Ok(reused_key(&refusal).unwrap_or_else(login_failed)),
         Err(other) => Err(other),
     }
 }

@@ -37,11 +37,16 @@ where
 {
     match call.run(request).await {
         Ok(verdict) => Ok(CheckOutcome::Verdict(Box::new(verdict))),
-        Err(Failure::Refused { refusal: refusal @ Refusal::IdempotencyKeyReused(_), .. }) => {
-            // This status is specified by the IETF draft "The Idempotency-Key HTTP Header Field".
-            Ok(CheckOutcome::Reply(plain_page(StatusCode::UNPROCESSABLE_ENTITY, &format!("{refusal}."))))
+        Err(Failure::Refused { refusal, .. }) => {
+            Ok(reused_key(&refusal).map_or(CheckOutcome::Refused, CheckOutcome::Reply))
         }
-        Err(Failure::Refused { .. }) => Ok(CheckOutcome::Refused),
         Err(other) => Err(other),
     }
+}
+
+/// Returns the reply to a key that came with another request, with the status that the IETF draft "The Idempotency-Key
+/// HTTP Header Field" specifies.
+pub(crate) fn reused_key(refusal: &Refusal) -> Option<Reply> {
+    matches!(refusal, Refusal::IdempotencyKeyReused(_))
+        .then(|| plain_page(StatusCode::UNPROCESSABLE_ENTITY, &format!("{refusal}.")))
 }

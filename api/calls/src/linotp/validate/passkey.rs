@@ -17,6 +17,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
 use super::detail::{fields, from_verdict, merge_fields};
+use super::idempotency::reused_key;
 use super::response::login_failed;
 
 /// The prompt shown to the user.
@@ -129,6 +130,7 @@ pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {
         user: call.user(),
         serial: call.params.get_owned("serial"),
         signed_as_text: false,
+        idempotency_key: call.idempotency_key.clone(),
     };
     match call.run(request).await {
         Ok(PasskeyVerdict { verdict, user: Some(user) }) => {
@@ -143,7 +145,7 @@ pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {
         Ok(PasskeyVerdict { verdict, user: None }) => {
             Ok(reply::success(false, 1, from_verdict(&verdict)).outcome(ReplyOutcome::Rejected))
         }
-        Err(Failure::Refused { .. }) => Ok(login_failed()),
+        Err(Failure::Refused { refusal, .. }) => Ok(reused_key(&refusal).unwrap_or_else(login_failed)),
         Err(other) => Err(other),
     }
 }

@@ -8,10 +8,11 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, USER, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::login::validate::{CheckSaml, SamlVerdict};
+use tessera_core::decide::login::validate::{Check, CheckSaml, SamlVerdict};
 
 use super::check::{self, OPTIONS};
 use super::detail_schema::DetailSchema;
+use super::idempotency::reused_key;
 use super::push_wait;
 use super::response::{login_failed, render_as};
 
@@ -32,19 +33,21 @@ pub(crate) const SAMLCHECK: Doc = Doc::new(
 )
 .with_params(&[USER, OPTIONS])
 .extra_params("an option specific to the token type")
+.idempotent()
 .differs_from_linotp(
     "If an `authorization` policy rejects a correct OTP, the OTP is consumed and `value` is still an \
      object.",
 );
 
 pub(crate) async fn samlcheck(mut call: Call) -> Result<Reply, Failure> {
-    let request = CheckSaml(check::read(&mut call));
+    let request =
+        CheckSaml(Check { idempotency_key: call.idempotency_key.clone(), ..check::read(&mut call) });
     match run(&call, request).await {
         Ok(result) => {
             let value = SamlCheckValue { auth: result.verdict.accepted(), attributes: result.attributes };
             Ok(render_as(&value, &result.verdict))
         }
-        Err(Failure::Refused { .. }) => Ok(login_failed()),
+        Err(Failure::Refused { refusal, .. }) => Ok(reused_key(&refusal).unwrap_or_else(login_failed)),
         Err(other) => Err(other),
     }
 }

@@ -125,41 +125,18 @@ fn revalidation_fills_in_missing_claims() {
             lowercase_login: Some("eve".to_owned()),
             ..admin()
         },
-        credential: password.map(SecretText::from),
+        credential: password.map(Into::into),
         user_id: "eve".into(),
         at: NOW,
     };
     let upper_case = Administrator { login: "EVE".to_owned(), ..admin() };
     let issued = issue(&upper_case, identity(), KEY, NOW, LIFETIME).unwrap();
     let mut claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
-    assert!(claims.update_from(KEY, &stored(None)) && claims.credential.is_empty());
-    assert_eq!(claims.administrator(), stored(None).administrator);
-    assert!(claims.update_from(KEY, &stored(Some("first"))));
-    assert!(claims.update_from(KEY, &stored(Some("first"))) && claims.update_from(KEY, &stored(None)));
-    assert!(!claims.update_from(KEY, &stored(Some("second"))));
-}
-
-#[test]
-fn a_session_ends_when_its_login_passes_to_another_user() {
-    let administrator =
-        Administrator { resolver: "useridresolver.PasswdIdResolver.IdResolver.staff".into(), ..admin() };
-    let issued = issue(
-        &administrator,
-        SessionIdentity { user_id: "1001".to_owned(), ..identity() },
-        KEY,
-        NOW,
-        LIFETIME,
-    )
-    .unwrap();
-    let mut claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
-    for (id, continues) in [("1001", true), ("1002", false)] {
-        let current = AuthenticatedAdmin {
-            administrator: administrator.clone(),
-            credential: None,
-            user_id: id.into(),
-            at: NOW,
-        };
-        assert_eq!(claims.update_from(KEY, &current), continues);
+    claims.fill_from(KEY, &stored(None));
+    assert_eq!((claims.administrator(), claims.credential.as_str()), (stored(None).administrator, ""));
+    for password in ["first", "second"] {
+        claims.fill_from(KEY, &stored(Some(password)));
+        assert_eq!(claims.credential, credential_fingerprint(KEY, &"first".into()));
     }
 }
 

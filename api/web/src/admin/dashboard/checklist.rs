@@ -97,8 +97,8 @@ impl Checklist<'_> {
                 Section::SelfService.url(),
                 language.say("Turn on self-service", "Self-Service einschalten"),
                 language.say(
-                    "Users set up their own app or passkey.",
-                    "Benutzer richten App oder Passkey selbst ein.",
+                    "Users manage their own app and passkeys.",
+                    "Benutzer verwalten App und Passkeys selbst.",
                 ),
             ),
             self.admin_mfa_step(language),

@@ -1,4 +1,4 @@
-//! `/manage/self-service`: sets the public URL and turns self-enrollment on or off.
+//! `/manage/self-service`: sets the public URL, opens the portal, and turns self-enrollment on or off.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -17,8 +17,11 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let title = Section::SelfService.name(ctx.language);
     let mut rejected = None;
     if call.params.has("action") {
-        let request =
-            SetSelfEnrollment { enabled: call.params.is_set("enabled"), url: call.params.get_owned("url") };
+        let request = SetSelfEnrollment {
+            enabled: call.params.is_set("enabled"),
+            portal: call.params.is_set("portal"),
+            url: call.params.get_owned("url"),
+        };
         match call.run_as_action("system/setSelfEnrollment", request.clone()).await {
             Ok(()) => {
                 return Ok(Flash { action: "save", subject: title, count: 1 }
@@ -30,8 +33,11 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let status = call.run_as_action("system/getSelfEnrollment", GetSelfEnrollment).await?;
     let (form, problem) = rejected.unzip();
     let page = SelfServicePage {
-        form: form
-            .unwrap_or_else(|| SetSelfEnrollment { enabled: status.is_enabled, url: status.url.clone() }),
+        form: form.unwrap_or_else(|| SetSelfEnrollment {
+            enabled: status.is_enabled,
+            portal: status.has_portal,
+            url: status.url.clone(),
+        }),
         status,
         problem,
         may_write: ctx.has_right("system/write"),

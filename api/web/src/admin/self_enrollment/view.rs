@@ -70,6 +70,18 @@ impl SelfServicePage<'_> {
                      fido2_rp_id, muss die URL in dieser Domain liegen."
                 ),
             ),
+            (false, _) if self.status.has_portal => (
+                Tone::Success,
+                language.say(
+                    "The portal is open to enrolled users",
+                    "Das Portal steht registrierten Benutzern offen",
+                ),
+                say!(
+                    language,
+                    "Self-enrollment is off. Users need an invitation or the help desk to get their first token.",
+                    "Die Selbstregistrierung ist ausgeschaltet. Für ihr erstes Token brauchen Benutzer eine Einladung oder den Helpdesk."
+                ),
+            ),
             (false, _) if !self.status.other_policies.is_empty() => (
                 Tone::Info,
                 language
@@ -113,6 +125,10 @@ impl SelfServicePage<'_> {
         let content = html! {
             (field("url", language.say("Public URL", "Öffentliche URL"), help, url_problem, &input))
             label.tick.label {
+                input.toggle type="checkbox" name="portal" value="true" checked[self.form.portal || self.status.has_portal] disabled[self.status.has_portal];
+                span { (language.say("Let enrolled users manage their sign-in methods", "Registrierte Benutzer dürfen ihre Anmeldemethoden verwalten")) }
+            }
+            label.tick.label {
                 input.toggle type="checkbox" name="enabled" value="true" checked[self.form.enabled];
                 span { (language.say("Let users enroll themselves", "Benutzer dürfen sich selbst registrieren")) }
             }
@@ -126,19 +142,19 @@ impl SelfServicePage<'_> {
 fn explanation(language: Language) -> Markup {
     html! {
         section.question {
-            h2 { (language.say("How self-enrollment works", "So funktioniert die Selbstregistrierung")) }
+            h2 { (language.say("How self-service works", "So funktioniert der Self-Service")) }
             p { (language.say(
-                "Users in all realms can set up an authenticator app, a passkey and recovery codes. Once a user has a \
-                 token, the portal asks for it at every sign-in.",
-                "Benutzer aller Realms können eine Authenticator-App, einen Passkey und Notfallcodes einrichten. Sobald \
-                 ein Token existiert, verlangt das Portal es bei jeder Anmeldung.")) }
+                "The portal asks for a second factor. Users in all realms can then move to a new phone, and add a passkey \
+                 and recovery codes. To change or close it, edit the policy self_enrollment_portal.",
+                "Das Portal verlangt einen zweiten Faktor. Danach können Benutzer aller Realms auf ein neues Handy wechseln \
+                 sowie Passkeys und Notfallcodes einrichten. Die Richtlinie self_enrollment_portal legt das fest.")) }
             p { (language.say(
-                "Enrolling the first token requires only the password, so anyone who has stolen that password could \
-                 enroll first. Turn self-enrollment off after the rollout: new users then need an invitation, and \
-                 enrolled users can still manage their tokens.",
-                "Für das erste Token genügt das Passwort, auch ein gestohlenes. Schalten Sie die Selbstregistrierung \
-                 daher nach dem Rollout aus: Neue Benutzer brauchen dann eine Einladung, alle anderen verwalten ihre \
-                 Token weiterhin selbst.")) }
+                "With self-enrollment, the password alone is enough to set up the first token, in the portal or while \
+                 signing in to a web application. Anyone who has stolen that password could enroll first. Invitations are \
+                 safer, so turn it off after the rollout at the latest.",
+                "Mit der Selbstregistrierung genügt für das erste Token das Passwort, auch ein gestohlenes: im Portal oder \
+                 bei der Anmeldung an einer Webanwendung. Einladungen sind sicherer. Schalten Sie sie daher spätestens \
+                 nach dem Rollout aus.")) }
         }
     }
 }

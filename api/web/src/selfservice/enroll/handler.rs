@@ -15,8 +15,9 @@ use tessera_core::token::init::{Init, SeedSource};
 use super::view::{self, ENROLLABLE_TYPES, EnrollForm};
 use crate::components::form::url_encode;
 use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
-use crate::selfservice::layout::FormError;
+use crate::selfservice::form_error::FormError;
 use crate::selfservice::verify_token::setup_page;
+use crate::sign_in::flow::{Flow, oidc_url, with_query};
 
 /// Length of the public ID at the start of a YubiKey OTP.
 const YUBICO_ID_LEN: usize = 12;
@@ -48,7 +49,10 @@ pub(crate) async fn enroll_type(mut call: Call) -> Result<Reply, Failure> {
     require_allowed(ENROLLABLE_TYPES.contains(&code.as_str()))?;
     match (form_action(&call).as_str(), code.as_str()) {
         ("begin", "stock") => claim_token(call).await,
-        ("begin", _) => begin(&mut call, &code).await,
+        ("begin", _) => {
+            let replaces = Vec::from_iter(call.params.get_owned("replaces"));
+            begin(&mut call, &code, replaces).await
+        }
         _ => form(&call, &code, None).await,
     }
 }
@@ -71,8 +75,9 @@ async fn form(call: &Call, code: &str, error: Option<FormError>) -> Result<Reply
     Ok(portal.page(call, &page.render(portal.viewer())))
 }
 
-pub(crate) async fn begin(call: &mut Call, code: &str) -> Result<Reply, Failure> {
-    let (submitted, replaces) = (call.params.get_owned("typed"), call.params.get_owned("replaces"));
+/// Starts an enrollment. The tokens in `replaces` are deleted when it is complete.
+pub(crate) async fn begin(call: &mut Call, code: &str, replaces: Vec<String>) -> Result<Reply, Failure> {
+    let (flow, submitted) = (Flow::of(call).await?, call.params.get_owned("typed"));
     let provided = call.params.take_secret("otpkey").filter(|_| !view::needs_no_input(code));
     let options = Box::new(Init {
         token_type: Some(code.to_owned()),
@@ -83,16 +88,12 @@ pub(crate) async fn begin(call: &mut Call, code: &str) -> Result<Reply, Failure>
         email_address: submitted,
         ..Init::default()
     });
-    match call
-        .run_in_session("enroll", EnrollmentStep::Begin { params: options, replaces: replaces.clone() })
-        .await
-    {
-        Ok(enrolled) => setup_page(call, &enrolled, None).await,
-        Err(Failure::Refused { refusal: Refusal::StepUpRequired, .. }) if view::needs_no_input(code) => {
-            Ok(see_other(&format!(
-                "/selfservice/confirm?then={code}&replaces={}",
-                url_encode(&replaces.unwrap_or_default())
-            )))
+    let first = replaces.first().map(|serial| url_encode(serial)).unwrap_or_default();
+    let may_resume = view::needs_no_input(code) && replaces.len() <= 1;
+    match flow.run(call, "enroll", EnrollmentStep::Begin { params: options, replaces }).await {
+        Ok((enrolled, _)) => setup_page(call, &enrolled, None).await,
+        Err(Failure::Refused { refusal: Refusal::StepUpRequired, .. }) if may_resume => {
+            Ok(see_other(&with_query(&flow.url("confirm"), &format!("then={code}&replaces={first}"))))
         }
         Err(failure) => form(call, code, Some(form_error(failure)?)).await,
     }
@@ -103,17 +104,22 @@ async fn claim_token(mut call: Call) -> Result<Reply, Failure> {
     let (submitted, pin) =
         (call.params.get_owned("typed").unwrap_or_default(), call.params.take_secret("pin"));
     let mut serial = None;
-    if PortalContext::open(&call).await?.account.is_permitted(&GET_SERIAL) {
-        serial = call
-            .run_in_session(
-                "getSerialByOtp",
-                FindUnassignedToken { otp: Some(SecretText::from(submitted.as_str())), token_type: None },
-            )
-            .await?;
+    let PortalContext { account, flow, .. } = PortalContext::open(&call).await?;
+    if account.is_permitted(&GET_SERIAL) {
+        let search =
+            FindUnassignedToken { otp: Some(SecretText::from(submitted.as_str())), token_type: None };
+        (serial, _) = flow.run(&call, "getSerialByOtp", search).await?;
     }
     let serial = Some(serial.map_or(submitted, |serial| serial.to_string()));
-    let problem = match call.run_in_session("assign", ClaimToken { serial, description: None, pin }).await {
-        Ok(()) => return Ok(redirect_home("add")),
+    let problem = match flow.run(&call, "assign", ClaimToken { serial, description: None, pin }).await {
+        // Claiming shows no code, so an application still asks for one.
+        Ok(_) => {
+            return Ok(if let Flow::Setup(request) = &flow {
+                see_other(&oidc_url("confirm", request))
+            } else {
+                redirect_home("add")
+            });
+        }
         Err(Failure::Refused {
             refusal: Refusal::UnknownSerial(_) | Refusal::TokenInOtherRealm | Refusal::TokenAlreadyAssigned,
             ..

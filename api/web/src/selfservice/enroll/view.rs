@@ -4,7 +4,8 @@ use maud::{Markup, html};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
 use crate::components::{Icon, field};
-use crate::selfservice::layout::{FormError, Layout, PortalPage, Viewer, error_note};
+use crate::selfservice::form_error::{FormError, error_note};
+use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 use crate::selfservice::pin;
 
 /// The enrollable token types, in display order. `stock` means claiming an existing token.
@@ -83,7 +84,7 @@ pub(crate) fn type_list(viewer: Viewer<'_>, codes: &[&str]) -> Markup {
             ul.offers.block {
                 @for code in codes {
                     @let (icon, label) = type_label(viewer, code);
-                    (viewer.menu_item(&format!("/selfservice/new/{code}"), needs_no_input(code).then_some("begin"), icon, label))
+                    (viewer.menu_item(&viewer.flow.url(&format!("new/{code}")), needs_no_input(code).then_some("begin"), icon, label))
                 }
             }
         }
@@ -167,7 +168,7 @@ impl EnrollForm<'_> {
             Layout::Narrow,
             name,
             &format!("{hint}."),
-            viewer.form(&format!("/selfservice/new/{}", self.code), "begin", "card form-card", &content),
+            viewer.form(&viewer.flow.url(&format!("new/{}", self.code)), "begin", "card form-card", &content),
         )
     }
 }

@@ -2,10 +2,11 @@
 
 use maud::{Markup, html};
 use tessera_api_http::say;
+use tessera_core::record::TokenType;
 
 use crate::components::token::State;
 use crate::components::{Icon, Note, Tone};
-use crate::selfservice::layout::{Layout, PortalPage, Viewer};
+use crate::selfservice::layout::{Layout, PortalPage, Viewer, invitation_note};
 use crate::selfservice::token::view::TokenCard;
 use crate::selfservice::{enroll, troubleshooting};
 
@@ -21,6 +22,7 @@ pub(crate) struct Home<'a> {
     pub(crate) may_block: bool,
     /// The user's phone tokens, which can be replaced when switching to a new phone.
     pub(crate) phones: &'a [TokenCard],
+    pub(crate) has_invitation: bool,
     pub(crate) may_resync: bool,
     pub(crate) may_set_pin: bool,
     pub(crate) shows_activity: bool,
@@ -32,6 +34,7 @@ impl Home<'_> {
         let links = self.help_links(viewer);
         let body = html! {
             (self.few_codes_left_warning(viewer))
+            @if self.methods.is_empty() && self.has_invitation { div.block { (invitation_note(viewer)) } }
             @if self.methods.is_empty() { (enroll::view::type_list(viewer, self.enrollable_types)) } @else {
                 section.block {
                     div.head {
@@ -126,7 +129,7 @@ impl Home<'_> {
             @if self.may_block { (viewer.menu_item("/selfservice/lost", None, Icon::Phone, lost)) }
             @match self.phones {
                 [] => {}
-                [only] => (viewer.menu_item(&troubleshooting::view::replacement_url(only), Some("begin"), Icon::Swap, moved)),
+                [only] if self.methods.iter().all(|method| method.token_type != TokenType::Fido2.name()) => (viewer.menu_item(&troubleshooting::view::replacement_url(only), Some("begin"), Icon::Swap, moved)),
                 _ => (viewer.menu_item("/selfservice/moved", None, Icon::Swap, moved)),
             }
             @if self.may_resync { (viewer.menu_item("/selfservice/refused", None, Icon::Warning, refused)) }
@@ -144,7 +147,7 @@ fn buttons(viewer: Viewer<'_>, method: &TokenCard) -> Markup {
         viewer.say("Test", "Testen")
     };
     html! {
-        @if method.may_verify { (viewer.form(&method.verify_url(), "ask", "", &html! { button.button.bare aria-label={ (verb) ": " (name) } { (verb) } })) }
+        @if method.may_verify { (viewer.form(&method.verify_url(viewer.flow), "ask", "", &html! { button.button.bare aria-label={ (verb) ": " (name) } { (verb) } })) }
         a.button.round href=(method.url()) aria-label=(say!(viewer.language, "Manage {name}", "{name} verwalten")) { (Icon::More) }
     }
 }

@@ -5,22 +5,24 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::svg_uri;
 use tessera_core::decide::challenge::ChallengeReply;
-use tessera_core::decide::oidc::request::BrowserRequest;
-use tessera_core::decide::oidc::sign_in::{InSignIn, Progress};
+use tessera_core::decide::oidc::sign_in::Progress;
 use tessera_core::decide::selfservice::account::OwnToken;
-use tessera_core::decide::selfservice::session::SelfServiceAction;
 use tessera_core::decide::selfservice::verify_factor::{
     PollChallenges, VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep, responds_out_of_band,
 };
 use tessera_core::record::TokenType;
+use tessera_core::secret::SecretText;
 use tessera_core::token::Attribute;
 
 use super::view::{FactorForm, FactorInput};
 use crate::selfservice::context::{PortalContext, form_error};
-use crate::selfservice::layout::FormError;
+use crate::selfservice::form_error::FormError;
+use crate::sign_in::flow::Flow;
 
 pub(crate) struct OpenChallenge {
     transaction: String,
+    /// The first of the challenged tokens.
+    pub(crate) serial: Option<String>,
     message: String,
     /// The passkey assertion request.
     request: Option<String>,
@@ -33,53 +35,32 @@ pub(crate) enum Step {
     Prompt(Option<OpenChallenge>, Option<FormError>),
 }
 
-/// What a factor is verified for.
-#[derive(Clone, Copy)]
-pub(crate) enum Flow<'a> {
-    PortalSignIn,
-    TokenTest,
-    Oidc(&'a BrowserRequest),
-}
-
-impl Flow<'_> {
-    pub(crate) async fn run<E: SelfServiceAction + 'static>(
-        self,
-        call: &Call,
-        action: E,
-    ) -> Result<(E::Reply, Progress), Failure> {
-        let name = match self {
-            Self::PortalSignIn => "login",
-            Self::TokenTest => "verify",
-            Self::Oidc(request) => {
-                return call.run_as_action("oidc/login", InSignIn(request.clone(), action)).await;
-            }
-        };
-        Ok((call.run_in_session(name, action).await?, Progress::default()))
-    }
-
-    pub(crate) async fn has_open_challenge(self, call: &Call) -> Result<bool, Failure> {
-        let (poll, _) =
-            self.run(call, PollChallenges { is_sign_in: true, ..PollChallenges::default() }).await?;
-        Ok(poll.challenges.iter().any(|status| status.open))
-    }
+pub(crate) async fn has_open_challenge(call: &Call, flow: &Flow) -> Result<bool, Failure> {
+    let (poll, _) =
+        flow.run(call, "login", PollChallenges { is_sign_in: true, ..PollChallenges::default() }).await?;
+    Ok(poll.challenges.iter().any(|status| status.open))
 }
 
 /// Runs the submitted action against `token`, or against any token if it is `None`.
 pub(crate) async fn run_step(
     call: &mut Call,
-    flow: Flow<'_>,
-    action: &str,
+    flow: &Flow,
+    (purpose, action, otp): (VerifyPurpose, &str, Option<SecretText>),
     token: Option<&OwnToken>,
 ) -> Result<Step, Failure> {
-    let purpose = if matches!(flow, Flow::TokenTest) { VerifyPurpose::Test } else { VerifyPurpose::SignIn };
-    let otp = call.params.take_secret("otp").filter(|otp| !otp.expose().is_empty());
+    let name = if purpose == VerifyPurpose::SignIn { "login" } else { "verify" };
+    let otp = otp.filter(|otp| !otp.expose().is_empty());
     let (pin, transaction) = (call.params.take_secret("pin"), call.params.get_owned("transaction"));
     let is_passkey = token.is_some_and(|token| token.effective_type == TokenType::Fido2);
     let poll = || {
-        flow.run(call, PollChallenges { transaction: transaction.clone(), offline: false, is_sign_in: true })
+        flow.run(
+            call,
+            name,
+            PollChallenges { transaction: transaction.clone(), offline: false, is_sign_in: true },
+        )
     };
     let (step, mut error) = match (action, otp) {
-        ("ask", _) if token.is_some_and(OwnToken::needs_challenge) => {
+        ("ask", _) if token.is_some_and(|token| token.needs_challenge() && !token.needs_pin) => {
             (Some(VerifyStep::Challenge), FormError::ChallengeFailed)
         }
         ("answer", Some(otp)) => (
@@ -101,7 +82,7 @@ pub(crate) async fn run_step(
         } else {
             verification.serial = token.map(|token| token.row.serial.to_string());
         }
-        match flow.run(call, verification).await {
+        match flow.run(call, name, verification).await {
             Ok((VerifyOutcome { accepted: true, new_session, .. }, Progress { session, exit })) => {
                 return Ok(Step::Accepted(Progress { session: session.or(new_session), exit }));
             }
@@ -121,6 +102,7 @@ pub(crate) async fn run_step(
         Some(status) => Step::Prompt(
             Some(OpenChallenge {
                 transaction: status.transaction_id.to_string(),
+                serial: Some(status.serial.to_string()),
                 message: status.message,
                 request: None,
             }),
@@ -147,10 +129,16 @@ impl OpenChallenge {
         });
         Self {
             transaction: challenge.transaction_id().to_string(),
+            serial: challenge.tokens().first().map(|token| token.serial.to_string()),
             message: challenge.tokens().first().map(|token| token.message.clone()).unwrap_or_default(),
             request: request.map(|request| request.to_string()),
         }
     }
+}
+
+/// Returns true if the token has a clock or counter that can get out of sync.
+pub(crate) const fn can_drift(token: &OwnToken) -> bool {
+    matches!(token.token_type, TokenType::Hmac | TokenType::Totp)
 }
 
 pub(crate) const fn uses_numeric_codes(token: &OwnToken) -> bool {
@@ -187,6 +175,8 @@ impl PortalContext {
         let method = self.token_card(call, token);
         let input = match &open {
             None if is_unpaired(token) => FactorInput::Pairing(method.serial.clone()),
+            None if token.needs_pin && token.needs_challenge() => FactorInput::Pin,
+            None if token.needs_pin => FactorInput::with_pin(call),
             None if token.needs_challenge() => FactorInput::Challenge,
             Some(OpenChallenge { request: Some(request), .. }) => FactorInput::Passkey(request.clone()),
             Some(OpenChallenge { message, .. }) if token.effective_type == TokenType::Push => {
@@ -215,8 +205,7 @@ impl PortalContext {
             && !responds_out_of_band(token.token_type)
             && token.token_type != TokenType::Fido2;
         FactorForm {
-            address: method.verify_url(),
-            poll_url: "/selfservice/waiting".to_owned(),
+            address: method.verify_url(&self.flow),
             name: method.name(self.language).to_owned(),
             serial: method.serial,
             transaction: open.map(|open| open.transaction).unwrap_or_default(),

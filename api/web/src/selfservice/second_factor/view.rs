@@ -1,12 +1,15 @@
 //! Renders the second-factor form: a code, a passkey or approval on a phone.
 
 use maud::{Markup, html};
+use tessera_api_http::call::Call;
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
 use crate::components::form::url_encode;
 use crate::components::{authenticator, field, hidden_input, token};
-use crate::selfservice::layout::{FormError, Viewer, error_note};
+use crate::selfservice::form_error::{FormError, error_note};
+use crate::selfservice::layout::Viewer;
 use crate::selfservice::pin;
+use crate::sign_in::flow::{Flow, with_query};
 
 #[derive(Clone, Debug)]
 pub(crate) enum FactorInput {
@@ -14,6 +17,10 @@ pub(crate) enum FactorInput {
     Code(u32),
     /// Free text, such as a password or a YubiKey OTP.
     Text,
+    /// An administrator's PIN and code, in one field.
+    PinAndCode { is_pin_first: bool },
+    /// An administrator's PIN, which opens the challenge.
+    Pin,
     /// The user approves the login on their phone, which sends the response directly to the server.
     Phone {
         prompt: String,
@@ -33,11 +40,19 @@ pub(crate) enum FactorInput {
     Challenge,
 }
 
+impl FactorInput {
+    pub(crate) fn with_pin(call: &Call) -> Self {
+        Self::PinAndCode { is_pin_first: call.shared.node.configuration().settings.prepends_pin() }
+    }
+
+    pub(crate) const fn asks_for_pin(&self) -> bool {
+        matches!(self, Self::PinAndCode { .. } | Self::Pin)
+    }
+}
+
 #[derive(Clone, Debug)]
 pub(crate) struct FactorForm {
     pub(crate) address: String,
-    /// The URL that reports whether the phone has responded.
-    pub(crate) poll_url: String,
     /// Serial of the token to verify; empty to accept any of the user's tokens.
     pub(crate) serial: String,
     pub(crate) transaction: String,
@@ -53,15 +68,19 @@ pub(crate) struct FactorForm {
 impl FactorForm {
     pub(crate) fn render(&self, viewer: Viewer<'_>, button: &str) -> Markup {
         let (mut wait, mut get_options, mut create_options, mut action) = (None, None, None, "answer");
+        // An administrator's proof must stay out of URLs, so the script posts the form to ask.
+        let is_admin = matches!(viewer.flow, Flow::Admin { .. });
+        let poll_url = if is_admin { "/manage/waiting".to_owned() } else { viewer.flow.url("waiting") };
         match &self.input {
-            FactorInput::Phone { .. } => wait = Some(self.poll_url.clone()),
+            FactorInput::Phone { .. } => wait = Some(poll_url),
             FactorInput::Pairing(serial) => {
-                (wait, action) = (Some(format!("{}?serial={}", self.poll_url, url_encode(serial))), "ask");
+                (wait, action) =
+                    (Some(with_query(&poll_url, &format!("serial={}", url_encode(serial)))), "ask");
             }
             FactorInput::Passkey(request) => get_options = Some(request),
             FactorInput::NewPasskey(options) => (create_options, action) = (Some(options), "register"),
             FactorInput::Challenge => action = "ask",
-            FactorInput::Code(_) | FactorInput::Text => {}
+            FactorInput::Code(_) | FactorInput::Text | FactorInput::PinAndCode { .. } | FactorInput::Pin => {}
         }
         let updates_in_place = self.completes_enrollment && matches!(self.input, FactorInput::Code(_));
         let is_first_step =
@@ -69,7 +88,7 @@ impl FactorForm {
         html! {
             form.question #confirm method="post" action=(self.address) data-part=[updates_in_place.then_some("confirm")]
                 data-wait=[wait] data-sign=[get_options] data-passkey=[create_options] data-at-once[is_first_step] {
-                (hidden_input("csrf_token", viewer.csrf)) (hidden_input("do", action))
+                (hidden_input("csrf_token", viewer.csrf)) (hidden_input("do", action)) (viewer.flow.hidden_fields())
                 (hidden_input("serial", &self.serial)) (hidden_input("transaction", &self.transaction))
                 (error_note(viewer, self.error.as_ref()))
                 @if let Some(rule) = &self.pin { (pin::pin_input_field(rule, viewer, viewer.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
@@ -87,6 +106,18 @@ impl FactorForm {
                     (field("otp", if self.name.is_empty() { "Code" } else { &self.name }, "", None,
                         &html! { input.input #otp type="password" name="otp" autocomplete="off" required autofocus; }))
                     (wide_button(viewer.say("Confirm", "Bestätigen")))
+                }
+                FactorInput::PinAndCode { is_pin_first } => {
+                    @let hint = match is_pin_first {
+                        true => viewer.say("Enter your token’s PIN and then its code, without a space.", "Geben Sie die PIN Ihres Tokens und direkt dahinter den Code ein."),
+                        false => viewer.say("Enter the code and then your token’s PIN, without a space.", "Geben Sie den Code und direkt dahinter die PIN Ihres Tokens ein."),
+                    };
+                    (secret_field(viewer.say("PIN and code", "PIN und Code"), hint))
+                    (wide_button(viewer.say("Confirm", "Bestätigen")))
+                }
+                FactorInput::Pin => {
+                    (secret_field(&format!("PIN · {}", self.name), viewer.say("Enter only your token’s PIN.", "Geben Sie nur die PIN Ihres Tokens ein.")))
+                    (wide_button(viewer.say("Send request", "Anfrage senden")))
                 }
                 FactorInput::Phone { prompt, image, takes_code, needs_refresh } => {
                     @if let Some(image) = image {
@@ -133,6 +164,11 @@ impl FactorForm {
             }
         }
     }
+}
+
+fn secret_field(label: &str, hint: &str) -> Markup {
+    let input = html! { input.input #otp type="password" name="otp" autocomplete="off" aria-describedby="otp-help" required autofocus; };
+    field("otp", label, hint, None, &input)
 }
 
 pub(crate) fn passkey_errors(viewer: Viewer<'_>) -> Markup {

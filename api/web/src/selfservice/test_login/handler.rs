@@ -15,6 +15,7 @@ use tessera_core::state::StateRead as _;
 use super::view::TestLoginPage;
 use crate::brand::Brand;
 use crate::selfservice::layout::{Navigation, PortalLayout, Viewer};
+use crate::sign_in::flow::Flow;
 
 /// LinOTP's test pages. All but the first three ask for the PIN and issue a challenge.
 pub(crate) const PATHS: [&str; 8] = [
@@ -82,7 +83,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
         poll_url: wait.as_deref(),
         ticket: &ticket,
     };
-    let viewer = Viewer { language: call.page_request.language, csrf: "" };
+    let viewer = Viewer::anonymous(&call, &Flow::Portal);
     Ok(web_page(
         PortalLayout {
             brand: Brand::load(&call.shared.node.configuration()),

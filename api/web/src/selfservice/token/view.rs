@@ -7,8 +7,10 @@ use tessera_api_http::say;
 use crate::components::form::url_encode;
 use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Timestamp, field};
-use crate::selfservice::layout::{FormError, Layout, PortalPage, Viewer, error_note};
+use crate::selfservice::form_error::{FormError, error_note};
+use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 use crate::selfservice::second_factor::view::FactorForm;
+use crate::sign_in::flow::Flow;
 
 /// A token as its owner sees it.
 #[derive(Clone, Debug)]
@@ -39,8 +41,8 @@ impl TokenCard {
         format!("/selfservice/tokens/{}", url_encode(&self.serial))
     }
 
-    pub(crate) fn verify_url(&self) -> String {
-        format!("/selfservice/try/{}", url_encode(&self.serial))
+    pub(crate) fn verify_url(&self, flow: &Flow) -> String {
+        flow.url(&format!("try/{}", url_encode(&self.serial)))
     }
 
     pub(crate) fn button_label(&self, viewer: Viewer<'_>) -> String {
@@ -84,7 +86,7 @@ impl TokenCard {
         let body = html! {
             div.card.form-card { (prompt.render(viewer, "main")) }
             @if may_renew {
-                div.else { (viewer.form(&self.verify_url(), "renew", "", &html! { button.plain.link { (viewer.say("Start over", "Von vorn beginnen")) } })) }
+                div.else { (viewer.form(&prompt.address, "renew", "", &html! { button.plain.link { (viewer.say("Start over", "Von vorn beginnen")) } })) }
             }
         };
         let title = if prompt.completes_enrollment {

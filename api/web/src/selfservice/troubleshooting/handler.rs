@@ -12,14 +12,10 @@ use tessera_core::record::{SessionStage, TokenType};
 use super::view;
 use crate::components::Icon;
 use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
-use crate::selfservice::layout::FormError;
-use crate::selfservice::second_factor;
+use crate::selfservice::form_error::FormError;
+use crate::selfservice::second_factor::handler::can_drift;
 use crate::selfservice::token::view::TokenCard;
-
-/// Returns true if the token has a clock or counter that can get out of sync.
-pub(crate) const fn can_drift(token: &OwnToken) -> bool {
-    matches!(token.token_type, TokenType::Hmac | TokenType::Totp)
-}
+use crate::selfservice::{enroll, second_factor};
 
 impl PortalContext {
     pub(crate) fn may_resync(&self) -> bool {
@@ -27,12 +23,14 @@ impl PortalContext {
             && self.account.tokens.iter().any(|token| token.is_finished() && can_drift(token))
     }
 
-    /// Returns the authenticator app tokens that the user can replace when switching to a new phone.
-    pub(crate) fn replaceable_app_tokens(&self, call: &Call) -> Vec<TokenCard> {
-        let mut methods = self.token_cards(call, &|token| {
-            self.account.may_replace(token) && (can_drift(token) || responds_out_of_band(token.token_type))
-        });
+    /// Returns the methods that may be on the user's old phone and that they can replace: apps, then passkeys.
+    pub(crate) fn phone_methods(&self, call: &Call) -> Vec<TokenCard> {
+        let is_app = |token: &OwnToken| can_drift(token) || responds_out_of_band(token.token_type);
+        let mut methods = self.token_cards(call, &|token| self.account.may_replace(token) && is_app(token));
         methods.retain(|method| method.kind().icon == Icon::Phone);
+        let is_passkey =
+            |token: &OwnToken| self.account.may_replace(token) && token.token_type == TokenType::Fido2;
+        methods.extend(self.token_cards(call, &is_passkey));
         methods
     }
 }
@@ -46,12 +44,23 @@ pub(crate) async fn handle_lost_token(call: Call) -> Result<Reply, Failure> {
     Ok(portal.page(&call, &view::lost_phone_page(portal.viewer(), &methods)))
 }
 
-/// `GET /selfservice/moved`: the help page for users who have a new phone.
-pub(crate) async fn new_phone(call: Call) -> Result<Reply, Failure> {
+/// `ANY /selfservice/moved`: asks what was on the old phone, and replaces it.
+pub(crate) async fn new_phone(mut call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
-    let phones = portal.replaceable_app_tokens(&call);
-    require_allowed(!phones.is_empty())?;
-    Ok(portal.page(&call, &view::new_phone_page(portal.viewer(), &phones)))
+    let methods = portal.phone_methods(&call);
+    require_allowed(!methods.is_empty())?;
+    portal.require_recent_mfa()?;
+    let is_submitted = form_action(&call) == "begin";
+    let chosen: Vec<&TokenCard> = methods
+        .iter()
+        .filter(|method| is_submitted && call.params.has(&view::checkbox_name(method)))
+        .collect();
+    if let Some(first) = chosen.first() {
+        let serials = chosen.iter().map(|method| method.serial.clone()).collect();
+        return enroll::handler::begin(&mut call, first.token_type, serials).await;
+    }
+    let error = is_submitted.then_some(&FormError::NothingSelected);
+    Ok(portal.page(&call, &view::new_phone_page(portal.viewer(), &methods, error)))
 }
 
 /// `ANY /selfservice/refused`.

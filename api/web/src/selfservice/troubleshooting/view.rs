@@ -1,11 +1,13 @@
 //! Renders the pages for a lost phone, a new phone and resync.
 
 use maud::html;
+use tessera_core::record::TokenType;
 
 use crate::components::field;
 use crate::components::form::url_encode;
 use crate::components::token::State;
-use crate::selfservice::layout::{FormError, Layout, PortalPage, Viewer, error_note};
+use crate::selfservice::form_error::{FormError, error_note};
+use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 use crate::selfservice::token::view::TokenCard;
 
 pub(crate) fn replacement_url(method: &TokenCard) -> String {
@@ -37,26 +39,41 @@ pub(crate) fn lost_phone_page(viewer: Viewer<'_>, methods: &[TokenCard]) -> Port
     )
 }
 
-pub(crate) fn new_phone_page(viewer: Viewer<'_>, phones: &[TokenCard]) -> PortalPage {
-    let verb = viewer.say("Replace", "Ersetzen");
-    let replace = |method: &TokenCard| {
-        viewer.form(
-            &replacement_url(method),
-            "begin",
-            "",
-            &html! { button.button aria-label={ (verb) ": " (method.name(viewer.language)) } { (verb) } },
-        )
+pub(super) fn checkbox_name(method: &TokenCard) -> String {
+    format!("old-{}", method.serial)
+}
+
+pub(super) fn new_phone_page(
+    viewer: Viewer<'_>,
+    methods: &[TokenCard],
+    error: Option<&FormError>,
+) -> PortalPage {
+    let is_passkey = |method: &&TokenCard| method.token_type == TokenType::Fido2.name();
+    let apps = methods.iter().filter(|method| !is_passkey(method)).count();
+    let checkbox = |method: &TokenCard| {
+        let is_checked = error.is_none() && apps == 1 && !is_passkey(&method);
+        html! { input.toggle type="checkbox" name=(checkbox_name(method)) value="true" checked[is_checked] aria-label=(method.name(viewer.language)); }
     };
-    let body = html! { @if !phones.is_empty() { ul.card.block { @for method in phones { (method.list_item(viewer, &replace(method))) } } } };
+    let content = html! {
+        (error_note(viewer, error))
+        ul.card { @for method in methods { (method.list_item(viewer, &checkbox(method))) } }
+        @if apps < methods.len() {
+            p.soft.small { (viewer.say(
+                "Select a passkey unless it is on another device. You can add a new one afterwards.",
+                "Wählen Sie einen Passkey aus, sofern er nicht auf einem anderen Gerät liegt. Danach können Sie einen neuen anlegen.",
+            )) }
+        }
+        div.buttons { button.button.main { (viewer.say("Set up the new phone", "Neues Handy einrichten")) } }
+    };
     let lead = viewer.say(
-        "Your old phone keeps working until the new one is set up.",
-        "Ihr altes Handy funktioniert, bis das neue eingerichtet ist.",
+        "What you select keeps working until the new phone is set up, and is then deleted.",
+        "Was Sie auswählen, funktioniert, bis das neue Handy eingerichtet ist, und wird dann gelöscht.",
     );
     PortalPage::new(
         Layout::Task,
-        viewer.say("Select your old phone", "Welches ist das alte Handy?"),
+        viewer.say("What was on your old phone?", "Was war auf Ihrem alten Handy?"),
         lead,
-        body,
+        viewer.form("/selfservice/moved", "begin", "block question", &content),
     )
 }
 

@@ -54,12 +54,15 @@ impl<'a> LoginInput<'a> {
         self.responder == Responder::Phone
     }
 
-    /// Returns the PIN mode. Once the password is verified, only administrators still need a PIN.
+    /// Returns the PIN mode. Once the password is verified, only administrators still need a PIN, and nobody the password.
     pub(crate) fn pin_mode(&self, cx: &mut Context<'_>, serials: &[Serial]) -> Result<OtpPinMode, Stop> {
         if self.is_second_step && !self.auth.entry.rules().needs_pin_after_password {
             return Ok(OtpPinMode::OnlyOtp);
         }
-        otp_pin_mode(cx, self.auth, serials)
+        Ok(match otp_pin_mode(cx, self.auth, serials)? {
+            OtpPinMode::Password if self.is_second_step => OtpPinMode::IgnorePin,
+            mode => mode,
+        })
     }
 
     /// Returns the challenges of a token that this login may answer, newest first.

@@ -79,7 +79,7 @@ impl TokenChecker<'_> {
                 rollout_tokens::purge(cx, self.login.auth.user, &used.token)?;
             }
             if self.follows_password(cx) {
-                passkey_standing::record(cx, &used.serial, true);
+                passkey_standing::raise(cx, &used.serial, passkey_standing::Standing::User);
             }
             // Clients vary in how they capitalize "true".
             let wants_offline = self.login.options.get("use_offline");
@@ -97,9 +97,9 @@ impl TokenChecker<'_> {
     }
 
     /// Returns true if this login's challenge was issued for the password. Sessions record that in their proof instead.
-    fn follows_password(&self, cx: &Context<'_>) -> bool {
-        let is_checked = match cx.login.application() {
-            Some(found) => found.record.first_factor != FirstFactor::Pin,
+    fn follows_password(&self, cx: &mut Context<'_>) -> bool {
+        let is_checked = match cx.login_rules().first_factor {
+            Some(first_factor) => first_factor != FirstFactor::Pin,
             // An administrator can trigger a plugin's challenge without the password.
             None => self.uses_password() && self.login.auth.entry != EntryPoint::Plugin,
         };

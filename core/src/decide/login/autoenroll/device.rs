@@ -52,7 +52,7 @@ pub(super) fn begin(
     }
     pending::discard(cx, user, &[EnrollmentOrigin::Login, EnrollmentOrigin::Portal])?;
     let serial = super::enroll(cx, user, init, password)?.serial;
-    pending::mark_pending(cx, &serial, EnrollmentOrigin::Login, None);
+    pending::mark_pending(cx, &serial, EnrollmentOrigin::Login, &[]);
     if !use_link {
         let EnrolledToken { otpauth_url, detail, .. } = pending::renew(cx, user, &serial)?;
         let message = if otpauth_url.is_some() { SCAN_PROMPT } else { REGISTER_PROMPT };

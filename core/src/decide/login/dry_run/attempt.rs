@@ -14,6 +14,7 @@ use crate::context::{Context, Request as _};
 use crate::decide::directory::user::UserResolution;
 use crate::decide::login::application;
 use crate::decide::login::authorize::LoginUser;
+use crate::decide::login::pipeline::{Extras, Login};
 use crate::decide::login::radius::{RadiusLogin, find_radius_client};
 use crate::decide::login::validate::{Check, filter_by_type};
 use crate::decide::tokens::losttoken::replaced_methods;
@@ -106,7 +107,7 @@ impl<'a> SimulatedLogin<'a> {
         cx.simulated_client =
             (self.caller.client_kind != ClientKind::Reported).then(|| self.caller.client.clone());
         cx.nas = self.nas;
-        cx.login.client.clone_from(&self.client);
+        cx.login.set_client(self.client.clone());
         application::identify(&mut cx, self.radius.as_ref().map(|login| login.radius_client.as_str()));
         cx
     }
@@ -148,7 +149,9 @@ impl<'a> SimulatedLogin<'a> {
         let cx = &mut self.context(token);
         let result = match &self.radius {
             Some(login) => login.decide(cx),
-            None => self.check.check_and_authorize(cx).map(|(verdict, _)| verdict),
+            None => {
+                self.check.log_in(cx, Login::new(&self.check.source, Extras::None)).map(|found| found.verdict)
+            }
         };
         let seen = cx.assumption().map(std::mem::take).unwrap_or_default();
         let outcome = match result {
@@ -183,7 +186,7 @@ fn acceptance(cx: &mut Context<'_>, seen: &Assumption, serial: Option<Serial>) -
     let method = token.as_ref().map(|token| token.token_type);
     let replaces_factor = token.iter().flat_map(|token| replaced_methods(token)).any(is_second_factor);
     let target = token.and_then(|token| forward::find(cx, &token).ok().flatten());
-    let delegated = cx.login.application().map(|found| found.record.first_factor);
+    let delegated = cx.login_rules().first_factor;
     let first_factor = seen.first_factor.or(delegated.filter(|factor| *factor == FirstFactor::Application));
     let rule = seen.rules.last().copied();
     let adds_factor = match target.map(|target| target.token.token_type).or(method) {

@@ -8,14 +8,14 @@ use sha2::{Digest as _, Sha256};
 
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
-use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::check_request::Check;
 use crate::decide::login::forward_server::is_forwarded;
 use crate::decide::login::grant::{Evidence, Grant};
 use crate::decide::login::offline::is_allowed;
-use crate::decide::login::verdict::{UsedToken, Verdict, log_in};
+use crate::decide::login::pipeline::log_in_user;
+use crate::decide::login::verdict::{UsedToken, Verdict};
 use crate::decide::login::without_pin::is_usable_by;
 use crate::decide::login::{application, forward_relay};
 use crate::decide::pin::PinOtpSplit;
@@ -135,17 +135,12 @@ fn grant_to_owner(
     serial: &Serial,
     owner: KnownUser,
 ) -> Result<Option<(KnownUser, Grant)>, Stop> {
-    let login_user = match cx.login.application() {
+    let login_user = match cx.login_rules().realm {
         Some(_) => LoginUser::for_token(cx, serial, None)?,
         None => Some(LoginUser::known(owner)),
     };
-    let Some((login_user, owner)) =
-        login_user.as_ref().and_then(|found| Some((found, found.as_known_user()?)))
-    else {
-        return Ok(None);
-    };
-    let auth = AuthContext::direct(cx, EntryPoint::Plugin, Some(owner));
-    let verdict = log_in(cx, auth, login_user.into(), |cx| {
+    let Some(owner) = login_user.as_ref().and_then(LoginUser::as_known_user) else { return Ok(None) };
+    let outcome = log_in_user(cx, EntryPoint::Plugin, owner, |cx, _| {
         if is_usable_by(cx, owner, serial) {
             return Ok(Verdict::verified(Evidence::Token(serial.clone())));
         }
@@ -157,7 +152,7 @@ fn grant_to_owner(
         Some(reason) if reason.is_outage() || reason == FailureReason::SourceBlocked => {
             Err(Refusal::Unavailable(reason.sentence().to_owned()).into())
         }
-        _ => Ok(verdict.grant().map(|grant| (owner.clone(), grant))),
+        _ => Ok(outcome.verdict.grant().map(|grant| (owner.clone(), grant))),
     }
 }
 

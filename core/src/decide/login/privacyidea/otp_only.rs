@@ -5,11 +5,11 @@
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::user::UserParams;
+use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::login::application::may_skip_first_factor;
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::check_request::Check;
-use crate::decide::login::grant::admit;
+use crate::decide::login::grant::Claim;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::login::without_pin::{self, effective_token, is_usable_by};
 use crate::decide::policy_lookup::resolve_owner;
@@ -30,32 +30,40 @@ const SUPPORTED_TYPES: [TokenType; 6] = [
     TokenType::Yubico,
 ];
 
-pub(super) fn check(cx: &mut Context<'_>, check: &Check) -> Result<(Verdict, LoginUser), Stop> {
+pub(super) fn find(cx: &mut Context<'_>, check: &Check) -> Result<(Claim, (KnownUser, Serial)), Stop> {
     if cx.facts.caller.administrator.is_none() {
         return Err(Refusal::invalid("otponly", "requires a service account").into());
     }
     let serial = Serial::from(check.serial.as_deref().ok_or(Refusal::MissingParameter("serial"))?);
-    let otp = check.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
+    check.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
     let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
     let params = named_or_owner(cx, &check.user, &token)?;
     let login_user = LoginUser::find(cx, &params)?;
     require_user(cx, &TRIGGER_CHALLENGE, &params, &login_user.resolution)?;
-    let user = login_user.as_known_user().ok_or(Refusal::UnknownUser(params.user))?;
+    let user = login_user.as_known_user().ok_or(Refusal::UnknownUser(params.user))?.clone();
     login_user.record_login(cx);
     cx.note("otponly");
-    let auth = AuthContext::new(cx, &check.source, Some(user));
-    let Some(admission) = admit(cx, auth, (&login_user).into())?.filter(|_| may_skip_first_factor(cx)) else {
-        return Ok((Verdict::default(), login_user));
+    Ok((login_user.into(), (user, serial)))
+}
+
+pub(super) fn check(
+    cx: &mut Context<'_>,
+    auth: AuthContext<'_>,
+    check: &Check,
+    (user, serial): (KnownUser, Serial),
+) -> Result<Verdict, Stop> {
+    let (Some(otp), Some(token), true) = (&check.pass, cx.view.token(&serial), may_skip_first_factor(cx))
+    else {
+        return Ok(Verdict::default());
     };
     let is_eligible = SUPPORTED_TYPES.contains(&effective_token(cx, &token).token_type)
-        && check.tokens(cx, Some(user))?.contains(&serial)
-        && is_usable_by(cx, user, &serial);
+        && check.tokens(cx, Some(&user))?.contains(&serial)
+        && is_usable_by(cx, &user, &serial);
     if !is_eligible {
         cx.record_failure_reason(FailureReason::NoMatchingToken);
-        return Ok((Verdict::default(), login_user));
+        return Ok(Verdict::default());
     }
-    let verdict = without_pin::check(cx, auth, &[serial], otp, None)?;
-    Ok((verdict.conclude(cx, &admission)?, login_user))
+    without_pin::check(cx, auth, &[serial], otp, None)
 }
 
 /// Returns the user whom a service account has named, or else the token's owner.
@@ -71,7 +79,7 @@ pub(super) fn named_or_owner(
         true => Refusal::Unavailable("the resolver is unavailable".to_owned()),
         false => Refusal::MissingParameter("user"),
     })?;
-    let realm = cx.login.application().map_or(&owner.realm, |found| &found.record.realm);
+    let realm = cx.login_rules().realm.as_ref().unwrap_or(&owner.realm);
     let realm = params.realm().unwrap_or(realm.as_str()).to_owned();
     Ok(UserParams { user: owner.login, realm: Some(realm), ..params.clone() })
 }

@@ -61,7 +61,7 @@ impl Request for TestApplication {
         let source = application.http_entry_point().into();
         let address = application.networks.first().map(|network| network.addr().to_string());
         cx.simulated_client = Some(address.unwrap_or_else(|| cx.facts.caller.client.as_str().to_owned()));
-        cx.login.client = Some(LoginClient::Application(application));
+        cx.login.set_client(Some(LoginClient::Application(application)));
         let check = Check {
             user: UserParams::login(&self.user),
             pass: Some(self.pass.clone()),

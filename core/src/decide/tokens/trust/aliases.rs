@@ -33,8 +33,5 @@ pub(super) fn is_same_person(one: &UserEntry, other: &UserEntry) -> bool {
 
 /// Looks up an account in a resolver whose outage is not an outage of the request's realm.
 pub(crate) fn look_up_elsewhere(cx: &mut Context<'_>, account: &Owner) -> Result<UserLookup, Stop> {
-    let was_unavailable = cx.resolver_unavailable;
-    let found = user_by_id(cx, account)?;
-    cx.resolver_unavailable = was_unavailable;
-    Ok(found)
+    Ok(cx.isolating_outages(|cx| user_by_id(cx, account))?.0)
 }

@@ -15,7 +15,9 @@ use crate::decide::tokens::revocation::has_new_credential;
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::selfservice::MFA_LOGIN;
-use crate::record::{IndexKey, Key, Record, SessionStage, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel};
+use crate::record::{
+    IndexKey, Key, Record, SessionStage, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel, UsageV1,
+};
 use crate::time::UnixMillis;
 use crate::user::user_input::to_nfc;
 use crate::user::{Owner, RealmName, Serial};
@@ -115,9 +117,9 @@ fn group_by_owner(cx: &mut Context<'_>, changes: &[TokenChange]) -> BTreeMap<Own
 
 /// Returns the token with only the realms that it leaves as a side effect, for example of an import.
 fn in_left_realms(cx: &mut Context<'_>, before: &TokenV1, after: &TokenV1) -> Option<Arc<TokenV1>> {
-    // Requests without a client convert the data of earlier versions.
+    // Internal requests convert the data of earlier versions.
     let is_side_effect = matches!(cx.intent, TokenIntent::Unstated | TokenIntent::Replacement(_))
-        && !cx.facts.caller.client.is_empty();
+        && !cx.facts.caller.is_internal();
     if !is_side_effect || after.realms.is_empty() || before.realms == after.realms {
         return None;
     }
@@ -184,7 +186,7 @@ fn issuer(cx: &mut Context<'_>, token: &TokenV1) -> Result<TokenIssuer, Stop> {
     }
     let caller = cx.facts.caller;
     // A service account that relays a login does not vouch for the user.
-    if !cx.subjects.is_empty() || (caller.administrator.is_none() && !caller.client.is_empty()) {
+    if !cx.subjects.is_empty() || (caller.administrator.is_none() && !caller.is_internal()) {
         return Ok(TokenIssuer::Password);
     }
     // An invitation job has authority over its own realm.
@@ -231,7 +233,15 @@ fn record_losses(
     login: Option<&str>,
     may_look_up: bool,
 ) -> Result<(), Stop> {
-    if lost.is_empty() || cx.intent == TokenIntent::Undo {
+    if lost.is_empty() {
+        return Ok(());
+    }
+    if cx.intent == TokenIntent::Undo {
+        // An assignment that was a mistake leaves no trace, but a grace period must not return to a token's user.
+        if lost.iter().any(|(serial, _)| has_been_used(&cx.view.untracked_state().usage(serial))) {
+            let recorded = || lost.iter().find_map(|(serial, _)| factors.trust(serial)?.login.as_deref());
+            required::remember(cx, owner, login.or_else(recorded).unwrap_or_default());
+        }
         return Ok(());
     }
     let serials: BTreeSet<&Serial> = lost.iter().map(|(serial, _)| serial).collect();
@@ -269,6 +279,10 @@ fn record_losses(
         required::update(cx, owner, login, |required| required.removed_in.extend(realms));
     }
     Ok(())
+}
+
+fn has_been_used(usage: &UsageV1) -> bool {
+    usage.count_auth_success.is_some_and(|count| count > 0) || usage.last_success_at.is_some()
 }
 
 /// Keeps the record of a removed or unassigned token for as long as the change can be undone.

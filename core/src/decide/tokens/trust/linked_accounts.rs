@@ -120,9 +120,9 @@ impl Search<'_> {
     /// Reports no outage, because taking a failed directory out of a realm must end the realm's outage.
     fn look_up(&self, cx: &mut Context<'_>, resolvers: &[&ResolverSpec]) -> Result<LinkedAccounts, Stop> {
         prefetch_login(cx, resolvers, &self.user.login)?;
-        let (was_unavailable, mut found) = (cx.resolver_unavailable, LinkedAccounts::default());
+        let mut found = LinkedAccounts::default();
         for &resolver in resolvers {
-            match match_login(cx, resolver, &self.user.login)? {
+            match cx.isolating_outages(|cx| match_login(cx, resolver, &self.user.login))?.0 {
                 LoginMatch::One(UserLookup::Entry(entry)) => {
                     found
                         .accounts
@@ -134,7 +134,6 @@ impl Search<'_> {
                 }
             }
         }
-        cx.resolver_unavailable = was_unavailable;
         Ok(found)
     }
 

@@ -10,6 +10,7 @@ use tessera_core::decide::login::privacyidea::offline_refill::Refill;
 use tessera_core::decide::login::validate::TestPageCheck;
 use tessera_core::decide::login::yubikey::CheckYubikey;
 use tessera_core::decide::system::settings::SetConfig;
+use tessera_core::decide::tokens::lifecycle::Assign;
 use tessera_core::decide::tokens::lost_device::ReportLost;
 use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decision::facts::{Answer, Question, RemoteReply};
@@ -359,6 +360,23 @@ fn removing_the_last_token_opens_no_grace_period() {
         assert_reason(site.check("hans", PASSWORD, false), Reason::UserHasNoToken);
         site.rename_resolver("res1", "people").check("hans", PASSWORD, false).check("eva", "pw-eva", true);
         send_key(&mut site, None).check("hans", PASSWORD, true);
+    }
+}
+
+#[test]
+fn undoing_an_assignment_reopens_the_grace_period_only_if_the_token_was_never_used() {
+    for is_used in [false, true] {
+        let mut site = site();
+        site.as_admin("superadmin").init(&init_request("STOCK", PIN, "", "r1")).unwrap();
+        let assign = Assign { serials: vec!["STOCK".to_owned()], user: UserParams::login("eva"), pin: None };
+        site.run_in("mistake", &assign);
+        if is_used {
+            site.check("eva", &pin_and_otp(0), true);
+        }
+        assert_eq!(site.as_admin("superadmin").undo("mistake"), ["restored"]);
+        let end = site.state.now.plus_seconds(60);
+        application(&mut site, "vpn", |vpn| vpn.grace_until = Some(end));
+        site.check("eva", "pw-eva", !is_used);
     }
 }
 

@@ -2,8 +2,11 @@
 
 use serde_json::{Value, json};
 use tessera_core::context::Request;
+use tessera_core::decide::admins::browser_sign_in::{AdminPasskeySignIn, InAdminSignIn};
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyChallenge};
 use tessera_core::decide::oidc::authorize::ShowSignIn;
+use tessera_core::decide::oidc::request::BrowserRequest;
+use tessera_core::decide::oidc::setup::InSetup;
 use tessera_core::decide::oidc::sign_in::{InSignIn, OidcSignIn};
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::selfservice::enroll::{EnrollmentStep, FollowLink};
@@ -45,6 +48,11 @@ pub(super) fn two_realms() -> Site {
     site
 }
 
+pub(super) fn hans_as_administrator() -> Administrator {
+    let (login, realm) = ("hans".to_owned(), ADMIN_REALM.to_owned());
+    Administrator { login, lowercase_login: None, realm, resolver: TestState::spec("res1") }
+}
+
 fn creation_options(enrolled: &EnrolledToken) -> Option<Value> {
     let [("registerrequest", EnrollmentDetail::Json(text))] = enrolled.detail.as_slice() else { return None };
     serde_json::from_str(text).ok()
@@ -68,6 +76,19 @@ impl Held {
                 ))
             }
         }
+    }
+
+    /// Opens a challenge and answers it, with `run` deciding both steps.
+    fn show(
+        &mut self,
+        site: &mut Site,
+        mut run: impl FnMut(&mut Site, VerifyFactor) -> VerifyOutcome,
+    ) -> bool {
+        let serial = self.serial.clone();
+        let verify = |step| VerifyFactor::new(VerifyPurpose::SignIn, step, Some(serial.clone()));
+        let asked = run(site, verify(VerifyStep::Challenge));
+        let Some((answer, transaction)) = self.answer(site, asked) else { return false };
+        run(site, VerifyFactor { transaction, ..verify(VerifyStep::Answer(answer.as_str().into())) }).accepted
     }
 
     fn alone(&mut self, challenge: PasskeyChallenge) -> Option<Credentials> {
@@ -111,7 +132,11 @@ impl Site {
     ) -> Result<Held, Refusal> {
         let mut init = Init {
             token_type: Some(method.name().to_owned()),
-            user: UserParams::login(&format!("{login}@{realm}")),
+            user: UserParams::login(&if realm == "*" {
+                login.to_owned()
+            } else {
+                format!("{login}@{realm}")
+            }),
             seed: SeedSource { provided: None, generate: method == TokenType::Totp },
             ..Init::default()
         };
@@ -168,6 +193,69 @@ impl Site {
         Ok(Held { serial, device: Device::Passkey(key) })
     }
 
+    /// Returns the request of an application's sign-in that has got past the password.
+    pub(super) fn password_at(&mut self, application: &str) -> Option<BrowserRequest> {
+        let fields =
+            SignInFields { login: "hans".to_owned(), password: PASSWORD.into(), ..SignInFields::default() };
+        let first = OidcSignIn(browser_request(application, None), Credentials::Password(fields));
+        let progress = self.state.run(&first).ok()?.ok()?;
+        Some(browser_request(application, progress.session.map(|issued| issued.secret)))
+    }
+
+    pub(super) fn set_up_on_the_way(
+        &mut self,
+        request: &BrowserRequest,
+        method: TokenType,
+    ) -> Result<Held, Refusal> {
+        let params = Box::new(Init { token_type: Some(method.name().to_owned()), ..Init::default() });
+        let begin = EnrollmentStep::Begin { params, replaces: Vec::new() };
+        let enrolled = self.state.run(&InSetup(request.clone(), begin))?;
+        let serial = enrolled.serial.to_string();
+        let Some(options) = creation_options(&enrolled) else {
+            let url = enrolled.otpauth_url.unwrap().expose().to_owned();
+            let step = VerifyStep::Answer(self.code(&url).as_str().into());
+            let first_use = VerifyFactor::new(VerifyPurpose::Test, step, Some(serial.clone()));
+            assert!(self.state.run(&InSetup(request.clone(), first_use))?.accepted);
+            return Ok(Held { serial, device: Device::App(url) });
+        };
+        let mut key = self.new_authenticator();
+        let attestation = Some(key.create(&options));
+        let register = EnrollmentStep::Register { serial: Some(serial.clone()), attestation, pin: None };
+        self.state.run(&InSetup(request.clone(), register))?;
+        Ok(Held { serial, device: Device::Passkey(key) })
+    }
+
+    /// Shows a token to the setup, which accepts what the portal accepts.
+    pub(super) fn confirm_on_the_way(&mut self, request: &BrowserRequest, held: &mut Held) -> bool {
+        held.show(self, |site, verify| site.state.run(&InSetup(request.clone(), verify)).unwrap_or_default())
+    }
+
+    pub(super) fn admin_step(
+        &mut self,
+        step: VerifyStep,
+        serial: &str,
+        transaction: Option<String>,
+    ) -> VerifyOutcome {
+        let verify = VerifyFactor::new(VerifyPurpose::SignIn, step, Some(serial.to_owned()));
+        let action = VerifyFactor { transaction: transaction.clone(), ..verify };
+        self.state
+            .run(&InAdminSignIn { administrator: hans_as_administrator(), transaction, action })
+            .unwrap_or_default()
+    }
+
+    /// Runs the second step of the administrators' page.
+    pub(super) fn opens_admin_page(&mut self, held: &mut Held) -> bool {
+        held.show(self, |site, verify| {
+            site.admin_step(verify.step, &verify.serial.unwrap(), verify.transaction)
+        })
+    }
+
+    pub(super) fn opens_admin_ui_by_passkey(&mut self, held: &mut Held) -> bool {
+        let challenge = self.state.run(&BeginPasskey::default()).unwrap();
+        let Some(Credentials::Passkey(passkey)) = held.alone(challenge) else { return false };
+        matches!(self.state.run(&AdminPasskeySignIn(passkey)), Ok(Ok(_)))
+    }
+
     pub(super) fn change_in(
         &mut self,
         session: &SessionCredential,
@@ -200,19 +288,14 @@ impl Site {
     }
 
     pub(super) fn opens_by_password(&mut self, application: &str, held: &mut Held) -> bool {
-        let fields =
-            SignInFields { login: "hans".to_owned(), password: PASSWORD.into(), ..SignInFields::default() };
-        let first = OidcSignIn(browser_request(application, None), Credentials::Password(fields));
-        let Ok(Ok(progress)) = self.state.run(&first) else { return false };
-        let (cookie, serial) = (progress.session.map(|issued| issued.secret), held.serial.clone());
-        let step = |site: &mut Self, step, transaction| {
-            let verify = VerifyFactor::new(VerifyPurpose::SignIn, step, Some(serial.clone()));
-            let request = browser_request(application, cookie.clone());
-            site.state.run(&InSignIn(request, VerifyFactor { transaction, ..verify })).unwrap_or_default()
-        };
-        let (asked, _) = step(self, VerifyStep::Challenge, None);
-        let Some((answer, id)) = held.answer(self, asked) else { return false };
-        has_code(step(self, VerifyStep::Answer(answer.as_str().into()), id).1.exit.as_ref())
+        let Some(request) = self.password_at(application) else { return false };
+        let mut exit = None;
+        held.show(self, |site, verify| {
+            let (outcome, progress) = site.state.run(&InSignIn(request.clone(), verify)).unwrap_or_default();
+            exit = progress.exit;
+            outcome
+        });
+        has_code(exit.as_ref())
     }
 
     /// Answers the challenges of a client's login with a passkey.

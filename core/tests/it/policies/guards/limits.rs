@@ -56,7 +56,7 @@ fn new_tokens_do_not_reset_the_limit_on_messages() {
             ..Init::default()
         });
         let serial =
-            site.run_action(&session, EnrollmentStep::Begin { params, replaces: None }).unwrap().serial;
+            site.run_action(&session, EnrollmentStep::Begin { params, replaces: Vec::new() }).unwrap().serial;
         let result = site.run_action(
             &session,
             VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Challenge, Some(serial.to_string())),

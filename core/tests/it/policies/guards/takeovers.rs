@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use tessera_core::decide::oidc::setup::FinishSetup;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::change_token::Change;
 use tessera_core::decide::tokens::lifecycle::{Remove, SetActive};
@@ -12,6 +13,7 @@ use tessera_core::record::TokenType;
 use tessera_core::secret::random::Random;
 
 use super::browser_user::{Held, PORTAL_POLICY, two_realms};
+use super::single_sign_on::has_code;
 use super::*;
 
 const WORLDS: u8 = 60;
@@ -56,6 +58,8 @@ struct World {
     held: Vec<Held>,
     session: Option<SessionCredential>,
     history: Vec<String>,
+    /// The applications that a setup during the sign-in has opened.
+    opened_by_setup: Vec<&'static str>,
 }
 
 impl World {
@@ -82,7 +86,15 @@ impl World {
             site.by_desk("*", &SetActive { selection, active: false }).unwrap();
         }
         let history = vec![format!("{attacker:?} in world {seed}")];
-        Self { site, attacker, random: Random::new(&[seed; 32]), held, session: None, history }
+        Self {
+            site,
+            attacker,
+            random: Random::new(&[seed; 32]),
+            held,
+            session: None,
+            history,
+            opened_by_setup: Vec::new(),
+        }
     }
 
     fn below(&mut self, bound: usize) -> usize {
@@ -97,7 +109,7 @@ impl World {
 
     fn act(&mut self) {
         let method = [TokenType::Fido2, TokenType::Totp][self.below(2)];
-        let (serial, action, attacker) = (self.serial(), self.below(10), self.attacker);
+        let (serial, action, attacker) = (self.serial(), self.below(11), self.attacker);
         self.history.push(format!("action {action} with {method:?} and {serial}"));
         let gained = match (action, self.session.clone()) {
             (0, _) if attacker == Attacker::MailReader => self.site.accept_invitation("r1", method).ok(),
@@ -116,12 +128,25 @@ impl World {
                 drop(self.site.change_in(&session, &serial, change));
                 None
             }
+            (10, _) if attacker.has_password() => self.set_up_on_the_way(&serial, method),
             _ => {
                 self.sign_in(&serial);
                 None
             }
         };
         self.held.extend(gained);
+    }
+
+    fn set_up_on_the_way(&mut self, serial: &str, method: TokenType) -> Option<Held> {
+        let application = ["r1", "lab"][self.below(2)];
+        let request = self.site.password_at(application)?;
+        if let Some(held) = self.held.iter_mut().find(|held| held.serial == serial) {
+            self.site.confirm_on_the_way(&request, held);
+        }
+        let gained = self.site.set_up_on_the_way(&request, method).ok();
+        let progress = self.site.state.run(&FinishSetup(request)).unwrap_or_default();
+        self.opened_by_setup.extend(has_code(progress.exit.as_ref()).then_some(application));
+        gained
     }
 
     fn sign_in(&mut self, serial: &str) {
@@ -142,7 +167,9 @@ impl World {
         opened.retain(|name| {
             site.opens_by_passkey(name, held) || (has_password && site.opens_by_password(name, held))
         });
-        opened.extend((has_password && site.opens_admin_ui(held)).then_some("the admin UI"));
+        let opens_admin_ui = site.opens_admin_ui_by_passkey(held)
+            || (has_password && (site.opens_admin_ui(held) || site.opens_admin_page(held)));
+        opened.extend(opens_admin_ui.then_some("the admin UI"));
         opened
     }
 }
@@ -157,9 +184,10 @@ fn explore(attacker: Attacker) {
             if world.held.len() > before {
                 gained += 1;
                 reached.extend(world.opened());
-                let is_entitled = reached.iter().all(|name| attacker.entitlements().contains(name));
-                assert!(is_entitled, "{reached:?} is open after:\n{}", world.history.join("\n"));
             }
+            reached.extend(world.opened_by_setup.drain(..));
+            let is_entitled = reached.iter().all(|name| attacker.entitlements().contains(name));
+            assert!(is_entitled, "{reached:?} is open after:\n{}", world.history.join("\n"));
         }
     }
     // Guard against a vacuous pass in which every request is rejected.

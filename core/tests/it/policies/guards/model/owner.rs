@@ -130,7 +130,8 @@ impl Owner {
                         Some(challenge.transaction_id().as_str()),
                     );
                     let entry = match session.kind {
-                        SessionKind::Portal | SessionKind::Link => EntryPoint::Portal,
+                        SessionKind::Portal | SessionKind::Link | SessionKind::Setup => EntryPoint::Portal,
+                        SessionKind::Admin => EntryPoint::Admin,
                         SessionKind::Userservice => EntryPoint::Userservice,
                         SessionKind::Oidc => EntryPoint::Oidc,
                     };

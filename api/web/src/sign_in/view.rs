@@ -1,4 +1,4 @@
-//! Renders the sign-in steps, the enrollment link pages and the help page.
+//! Renders the two steps of a sign-in.
 
 use maud::{Markup, html};
 use serde_json::json;
@@ -7,25 +7,26 @@ use tessera_core::decide::login::passkey::PasskeyChallenge;
 
 use crate::components::form::dropdown;
 use crate::components::{Icon, field, hidden_input};
-use crate::selfservice::layout::{FormError, HOME, Layout, PortalPage, Viewer, error_note};
+use crate::selfservice::form_error::{FormError, error_note};
+use crate::selfservice::layout::{Layout, PortalPage, Viewer, invitation_note};
 use crate::selfservice::second_factor::view::{FactorForm, passkey_errors};
 use crate::selfservice::token::view::TokenCard;
 
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct PasswordStep<'a> {
-    pub(crate) address: &'a str,
-    pub(crate) login: &'a str,
-    pub(crate) next: &'a str,
+pub(super) struct PasswordStep<'a> {
+    pub(super) login: &'a str,
+    pub(super) next: &'a str,
     /// Selectable realms; empty to hide the selector.
-    pub(crate) realms: &'a [&'a str],
-    pub(crate) realm: &'a str,
-    pub(crate) has_code_field: bool,
-    pub(crate) passkey: Option<&'a PasskeyChallenge>,
-    pub(crate) error: Option<&'a FormError>,
+    pub(super) realms: &'a [&'a str],
+    pub(super) realm: &'a str,
+    pub(super) has_code_field: bool,
+    pub(super) passkey: Option<&'a PasskeyChallenge>,
+    pub(super) error: Option<&'a FormError>,
 }
 
 impl PasswordStep<'_> {
-    pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
+    pub(super) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
+        let address = viewer.flow.url("login");
         let realms: Vec<(&str, &str)> = self.realms.iter().map(|realm| (*realm, *realm)).collect();
         let passkey = self.passkey.map(|PasskeyChallenge { challenge, rp_id, user_verification, .. }| {
             let request =
@@ -34,7 +35,7 @@ impl PasswordStep<'_> {
         });
         let body = html! {
             div.card.form-card {
-                form.question method="post" action=(self.address) {
+                form.question method="post" action=(address) {
                     (error_note(viewer, self.error)) (hidden_input("next", self.next))
                     (field("username", viewer.say("Username", "Benutzername"), "", None, &html! {
                         input.input #username type="text" name="username" value=(self.login) autocomplete="username webauthn"
@@ -52,7 +53,7 @@ impl PasswordStep<'_> {
                 }
                 @if let Some((request, transaction)) = passkey {
                     p.or { span { (viewer.say("or", "oder")) } }
-                    form.question method="post" action=(self.address) data-sign=(request) data-anybody {
+                    form.question method="post" action=(address) data-sign=(request) data-anybody {
                         (hidden_input("next", self.next)) (hidden_input("transaction", transaction)) (hidden_input("otp", "")) (passkey_errors(viewer))
                         button.button.wide { (Icon::Fingerprint) (viewer.say("Use my passkey", "Passkey verwenden")) }
                     }
@@ -68,24 +69,25 @@ impl PasswordStep<'_> {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct MfaStep<'a> {
-    pub(crate) name: &'a str,
+pub(super) struct MfaStep<'a> {
+    pub(super) name: &'a str,
     /// Whether a signed-in user is confirming a change.
-    pub(crate) is_step_up: bool,
-    pub(crate) address: &'a str,
+    pub(super) is_step_up: bool,
+    pub(super) address: &'a str,
     /// The user's preferred sign-in method. Only set if that method requires a challenge.
-    pub(crate) preferred_token: Option<TokenCard>,
-    pub(crate) factor_form: Option<FactorForm>,
-    pub(crate) other_tokens: Vec<TokenCard>,
-    pub(crate) error: Option<FormError>,
+    pub(super) preferred_token: Option<TokenCard>,
+    pub(super) factor_form: Option<FactorForm>,
+    pub(super) has_invitation: bool,
+    pub(super) other_tokens: Vec<TokenCard>,
+    pub(super) error: Option<FormError>,
 }
 
 impl MfaStep<'_> {
-    pub(crate) const fn has_method(&self) -> bool {
+    pub(super) const fn has_method(&self) -> bool {
         self.preferred_token.is_some() || self.factor_form.is_some()
     }
 
-    pub(crate) fn portal_links(&self, viewer: Viewer<'_>, may_resync: bool) -> Markup {
+    pub(super) fn portal_links(&self, viewer: Viewer<'_>, may_resync: bool) -> Markup {
         html! {
             @if may_resync { li { a href="/selfservice/refused" { (viewer.say("My codes don’t work", "Meine Codes werden abgelehnt")) } } }
             li { a href="/selfservice/help" {
@@ -96,7 +98,7 @@ impl MfaStep<'_> {
     }
 
     /// `links` are the list items that follow the other methods.
-    pub(crate) fn render(&self, viewer: Viewer<'_>, links: &Markup) -> PortalPage {
+    pub(super) fn render(&self, viewer: Viewer<'_>, links: &Markup) -> PortalPage {
         let name = self.name;
         let lead = match self.is_step_up {
             true => viewer
@@ -127,6 +129,7 @@ impl MfaStep<'_> {
                     (Some(_), Some(prompt)) => { p.or { span { (viewer.say("or", "oder")) } } (prompt.render(viewer, "")) }
                     (None, Some(prompt)) => (prompt.render(viewer, "main")),
                     (Some(_), None) => {}
+                    (None, None) if self.has_invitation => (invitation_note(viewer)),
                     (None, None) => p { (viewer.say("None of your sign-in methods is available.", "Keine Ihrer Anmeldemethoden ist verfügbar.")) },
                 }
             }
@@ -142,62 +145,4 @@ impl MfaStep<'_> {
             body,
         )
     }
-}
-
-pub(crate) fn help(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
-    let lead = viewer.say(
-        "After verifying your identity, the help desk can give you a temporary password or a link to set up a new \
-         phone.",
-        "Der Helpdesk prüft Ihre Identität. Danach erhalten Sie ein vorläufiges Passwort oder einen Link für ein \
-         neues Handy.",
-    );
-    let body = html! {
-        @if let Some(contact) = contact { p.card.form-card { (contact) } }
-        p.block { a.button href=(HOME) { (viewer.say("Back", "Zurück")) } }
-    };
-    PortalPage::new(
-        Layout::Narrow,
-        viewer.say("Your help desk can help", "Ihr Helpdesk hilft weiter"),
-        lead,
-        body,
-    )
-}
-
-/// Renders the landing page of an enrollment link. The user must click to redeem the link, because mail scanners open
-/// links automatically.
-pub(crate) fn enrollment_link_page(viewer: Viewer<'_>, login: &str, key: &str) -> PortalPage {
-    let lead = say!(
-        viewer.language,
-        "This link is for the account {login} and sets up one sign-in method. Have your phone or security key ready.",
-        "Mit diesem Link richten Sie eine Anmeldemethode für das Konto {login} ein. Halten Sie Ihr Handy oder Ihren Sicherheitsschlüssel bereit."
-    );
-    let content = html! { (hidden_input("key", key)) button.button.main.wide { (viewer.say("Get started", "Beginnen")) } };
-    let title = viewer.say("Set up your sign-in method", "Richten Sie Ihre Anmeldung ein");
-    PortalPage::new(
-        Layout::Narrow,
-        title,
-        &lead,
-        viewer.form("/selfservice/link", "follow", "card form-card", &content),
-    )
-}
-
-/// Renders the page for a used, expired or invalid link.
-pub(crate) fn invalid_link_page(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
-    let lead = viewer.say(
-        "The link has expired or has already been used. Ask your help desk for a new one, and let them know if you \
-         did not use it yourself.",
-        "Der Link ist abgelaufen oder wurde bereits verwendet. Bitten Sie Ihren Helpdesk um einen neuen. Falls Sie den Link nicht selbst verwendet haben, weisen Sie darauf hin.",
-    );
-    let body = html! { @if let Some(contact) = contact { p.card.form-card { (contact) } } };
-    PortalPage::new(
-        Layout::Narrow,
-        viewer.say("This link is no longer valid", "Dieser Link gilt nicht mehr"),
-        lead,
-        body,
-    )
-}
-
-pub(crate) fn ready_page(viewer: Viewer<'_>, next_steps: Markup) -> PortalPage {
-    let lead = viewer.say("Your sign-in method is ready to use.", "Ihre Anmeldemethode ist einsatzbereit.");
-    PortalPage::new(Layout::Narrow, viewer.say("You are all set", "Alles ist eingerichtet"), lead, next_steps)
 }

@@ -1,4 +1,0 @@
-//! `/selfservice/login`: sign-in, sign-out and help.
-
-pub(crate) mod handler;
-pub(crate) mod view;

@@ -1,0 +1,96 @@
+//! An administrator's sign-in in the browser, with the portal's steps under the rules for administrators.
+//!
+//! Nothing is stored between the steps. The page carries a signed proof of the password, and the open challenge.
+
+use super::local_accounts::audit_name;
+use super::session::{AuthenticatedAdmin, admit_without_password};
+use crate::configuration::Configuration;
+use crate::context::{Context, Request};
+use crate::decide::login::admin_mfa::find_administrator;
+use crate::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyChallenge};
+use crate::decide::selfservice::session::{SelfServiceAction, Session};
+use crate::decide::selfservice::sign_in::SignInFailure;
+use crate::decision::facts::Administrator;
+use crate::decision::{LoginSubject, Refusal, Stop};
+use crate::policy::catalogue::authentication::MFA_LOGIN;
+use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
+use crate::record::{EntryPoint, SessionStage};
+use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::user::TransactionId;
+
+/// Returns the request for the sign-in page's challenge, if an administrator could have a passkey that works alone.
+#[must_use]
+pub fn passkey_challenge(
+    Configuration { settings, policies, .. }: &Configuration,
+) -> Option<AdminPasskeyChallenge> {
+    let asks_for_tokens = settings.admins_need_token() || policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name);
+    let has_passkeys =
+        settings.selfservice_base_url().is_some() && policies.mentions(FIDO2_RP_ID.scope, FIDO2_RP_ID.name);
+    (asks_for_tokens && has_passkeys).then_some(AdminPasskeyChallenge(()))
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct AdminPasskeyChallenge(());
+
+impl Request for AdminPasskeyChallenge {
+    type Reply = PasskeyChallenge;
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<PasskeyChallenge, Stop> {
+        BeginPasskey { realm: Some(ADMIN_REALM.to_owned()) }.decide(cx)
+    }
+}
+
+/// A sign-in with a passkey alone.
+#[derive(Clone, Debug)]
+pub struct AdminPasskeySignIn(pub CheckPasskey);
+
+impl Request for AdminPasskeySignIn {
+    type Reply = Result<AuthenticatedAdmin, SignInFailure>;
+
+    fn queue_key(&self) -> Option<String> {
+        self.0.queue_key()
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let outcome = self.0.log_in(cx, EntryPoint::Admin)?;
+        let (Some(grant), Some(user)) = (outcome.verdict.grant(), outcome.known_user()) else {
+            return SignInFailure::explain(cx).map(Err);
+        };
+        let admin = admit_without_password(cx, user, grant)?;
+        cx.audit.administrator = audit_name(&admin.administrator).into();
+        Ok(Ok(admin))
+    }
+}
+
+/// A step after the password, which the caller must have verified.
+#[derive(Clone, Debug)]
+pub struct InAdminSignIn<E> {
+    pub administrator: Administrator,
+    /// The challenge that an earlier step has opened.
+    pub transaction: Option<String>,
+    pub action: E,
+}
+
+impl<E: SelfServiceAction> Request for InAdminSignIn<E> {
+    type Reply = E::Reply;
+    const AUDITED: bool = E::AUDITED;
+    const NEEDS_READ_BARRIER: bool = !E::AUDITED;
+
+    fn on_delivery_failure(reply: E::Reply, challenge: &TransactionId) -> E::Reply {
+        E::on_delivery_failure(reply, challenge)
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<E::Reply, Stop> {
+        let user = find_administrator(cx, &self.administrator)?;
+        if user.is_none() && cx.resolver_unavailable {
+            return Err(Refusal::Unavailable("the resolver is unavailable".to_owned()).into());
+        }
+        let user =
+            user.filter(|_| self.action.is_allowed_at(SessionStage::Password)).ok_or(Refusal::NoSession)?;
+        cx.subjects.insert(LoginSubject::User(user.owner.clone()));
+        let mut session = Session::of_administrator(cx, user, self.transaction.as_deref());
+        self.action.run(cx, &mut session)
+    }
+}

@@ -1,0 +1,81 @@
+//! Which second factor an administrator needs. Only their own tokens count, and the rules for regular users do not apply.
+
+use super::token_ownership::{Enrollment, TokenOwnership};
+use crate::context::Context;
+use crate::decide::admins::recovery::is_in_grace_period;
+use crate::decide::admins::token_requirement::{is_self_enrolled, needs_token};
+use crate::decide::directory::user::{KnownUser, UserLookup, tokens_of, user_by_login};
+use crate::decide::policy_lookup::{PolicyTarget, is_on};
+use crate::decide::rights::grants::lacks_role;
+use crate::decide::tokens::trust::is_factor;
+use crate::decision::Stop;
+use crate::policy::catalogue::authentication::MFA_LOGIN;
+use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::user::{Owner, ResolverSpec, Serial};
+
+#[derive(Debug)]
+pub(crate) enum Requirement {
+    Password,
+    /// Administrators need a token, and this one has none that counts.
+    NoToken,
+    OneOf(Vec<Serial>),
+}
+
+impl Requirement {
+    pub(crate) fn load(cx: &mut Context<'_>, user: &KnownUser) -> Result<Self, Stop> {
+        if is_in_grace_period(cx, &user.owner) && !has_own_factor(cx, user) {
+            return Ok(Self::Password);
+        }
+        // Fail closed: a policy whose condition could not be evaluated might apply.
+        let is_required = cx.view.configuration().policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name)
+            && (is_on(cx, &MFA_LOGIN, PolicyTarget::user(user))? || cx.resolver_unavailable);
+        let needs_token = needs_token(cx, user)?;
+        if !is_required && !needs_token {
+            return Ok(Self::Password);
+        }
+        let enrollment = Enrollment::load(cx, user)?;
+        let mut tokens = enrollment.trusted_tokens();
+        tokens.retain(|serial| !needs_token || !is_self_enrolled(cx, serial));
+        Ok(match enrollment.any {
+            _ if needs_token && tokens.is_empty() => Self::NoToken,
+            TokenOwnership::NoTokens => Self::Password,
+            _ => Self::OneOf(tokens),
+        })
+    }
+
+    pub(crate) fn into_tokens(self) -> Vec<Serial> {
+        if let Self::OneOf(tokens) = self { tokens } else { Vec::new() }
+    }
+}
+
+fn has_own_factor(cx: &mut Context<'_>, user: &KnownUser) -> bool {
+    tokens_of(cx, user).iter().filter_map(|serial| cx.view.token(serial)).any(|token| is_factor(&token))
+}
+
+/// Looks up an administrator in one resolver. Others may have a different user of the same name.
+pub(crate) fn account(
+    cx: &mut Context<'_>,
+    resolver: &ResolverSpec,
+    login: &str,
+) -> Result<Option<KnownUser>, Stop> {
+    let UserLookup::Entry(entry) = user_by_login(cx, resolver, login)? else { return Ok(None) };
+    let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+    Ok(Some(KnownUser::new(entry, owner, ADMIN_REALM.into(), login)))
+}
+
+/// Returns the administrator of this name for whom the token is a second factor.
+pub(super) fn account_with_token(
+    cx: &mut Context<'_>,
+    login: &str,
+    serial: &Serial,
+) -> Result<Option<KnownUser>, Stop> {
+    for resolver in cx.view.configuration().admin_resolvers() {
+        if let Some(user) = account(cx, resolver, login)?
+            && !lacks_role(cx, user.identity())?
+            && Requirement::load(cx, &user)?.into_tokens().contains(serial)
+        {
+            return Ok(Some(user));
+        }
+    }
+    Ok(None)
+}
