@@ -11,6 +11,9 @@ use crate::error::ClientError;
 pub struct SelfEnrollment {
     /// Whether self-enrollment is enabled.
     pub enabled: bool,
+    /// Whether enrolled users can manage their tokens in the portal. Servers up to 0.3.0 do not say.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub portal: Option<bool>,
     /// The cluster's public URL.
     pub url: Option<String>,
     /// The passkey domain, or `None` if passkeys cannot be enrolled at the public URL.
@@ -34,6 +37,15 @@ impl Client {
     /// Transport errors, an invalid URL, or no permission to change the configuration.
     pub async fn set_self_enrollment(&self, enabled: bool, url: Option<&str>) -> Result<(), ClientError> {
         let params = [("enabled", if enabled { "true" } else { "false" }), ("url", url.unwrap_or_default())];
+        self.post("/system/setSelfEnrollment", &params).await?.into_value::<bool>().map(drop)
+    }
+
+    /// Lets enrolled users manage their tokens, and turns self-enrollment off (`/system/setSelfEnrollment`, Tessera only).
+    ///
+    /// # Errors
+    /// Transport errors, an invalid URL, or no permission to change the configuration.
+    pub async fn set_invite_only(&self, url: Option<&str>) -> Result<(), ClientError> {
+        let params = [("enabled", "false"), ("portal", "true"), ("url", url.unwrap_or_default())];
         self.post("/system/setSelfEnrollment", &params).await?.into_value::<bool>().map(drop)
     }
 }

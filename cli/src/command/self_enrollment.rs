@@ -24,7 +24,19 @@ pub(crate) enum SelfEnrollment {
         #[arg(long, value_name = "URL")]
         public_url: Option<String>,
     },
-    /// Require an invitation for the first token. Enrolled users can still manage their tokens.
+    /// Require an invitation for the first token, and let enrolled users manage their tokens in the portal.
+    ///
+    /// This is `enable` without the policy `self_enrollment`: the portal asks for a second factor, and offers a new
+    /// phone, passkeys and recovery codes.
+    #[command(
+        after_help = "Example:\n  tessera self-enrollment invite-only --public-url https://otp.example.com"
+    )]
+    InviteOnly {
+        /// URL at which users reach the cluster; its host becomes the domain of passkeys [default: selfservice.url]
+        #[arg(long, value_name = "URL")]
+        public_url: Option<String>,
+    },
+    /// Turn self-enrollment off, and leave the rest of the portal as it is.
     ///
     /// This deletes only the policy `self_enrollment`. Open sessions last until they expire.
     Disable,
@@ -32,27 +44,41 @@ pub(crate) enum SelfEnrollment {
 
 impl SelfEnrollment {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let change = match &self {
-            Self::Status => None,
-            Self::Enable { public_url } => Some(client.set_self_enrollment(true, public_url.as_deref())),
-            Self::Disable => Some(client.set_self_enrollment(false, None)),
+        let change = async {
+            match &self {
+                Self::Enable { public_url } => client.set_self_enrollment(true, public_url.as_deref()).await,
+                Self::InviteOnly { public_url } => client.set_invite_only(public_url.as_deref()).await,
+                Self::Status | Self::Disable => client.set_self_enrollment(false, None).await,
+            }
         };
-        if let Some(change) = change {
+        if !matches!(self, Self::Status) {
             what_changed::in_config(client, &["settings.selfservice.*", "policies.self_enrollment*"], change)
                 .await?;
         }
         let status = client.self_enrollment().await?;
+        if matches!(self, Self::InviteOnly { .. }) && status.portal != Some(true) {
+            anyhow::bail!(
+                "self-enrollment is off, but the server is too old to open the portal this way; upgrade it"
+            );
+        }
         if matches!(format, Format::Json) {
             output::json(&status)?;
             return Ok(());
         }
         output::line(if status.enabled { "self-enrollment is on" } else { "self-enrollment is off" });
+        if status.portal == Some(true) {
+            output::line("enrolled users can manage their tokens");
+        } else if status.portal.is_some() && status.other_policies.is_empty() {
+            output::line(
+                "to let enrolled users manage their tokens, run: tessera self-enrollment invite-only",
+            );
+        }
         if let Some(url) = &status.url {
             output::line(&format!("portal: {url}/selfservice/"));
         }
         if let Some(domain) = &status.passkey_domain {
             output::line(&format!("passkey domain: {domain}"));
-        } else if status.enabled {
+        } else if status.enabled || status.portal == Some(true) {
             output::line(
                 "passkeys are unavailable: --public-url must use HTTPS and a domain name that matches fido2_rp_id",
             );
