@@ -125,7 +125,7 @@ pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, Stop>
 
 fn lacks_one_tap_push(configuration: &Configuration, Application { record, .. }: &Application) -> bool {
     // LinOTP's app always takes one tap.
-    if !configuration.policies.mentions(PUSH_APP.scope, PUSH_APP.name)
+    if !configuration.policies.may_set(PUSH_APP.scope, PUSH_APP.name)
         && !configuration.providers_of(Channel::Push).names.is_empty()
     {
         return false;
