@@ -4,6 +4,7 @@
 //! (a request for external data), a `Decision` or a `Defect` (an internal error). Each group of requests has its own
 //! file, where one function applies the rules in order.
 
+pub mod admin_sign_in;
 pub mod admins;
 pub mod auth_context;
 pub mod challenge;
@@ -115,7 +116,8 @@ pub fn decide_dyn(
             Err(refusal)
         }
     };
-    stored::session_check::end_sessions(&mut cx);
+    let disabled = stored::session_check::end_sessions(&mut cx);
+    admins::end_all_sessions::sign_out(&mut cx, &disabled);
     // For administrators, a non-UTF-8 request is rejected with an error instead.
     if facts.caller.latin1 && facts.caller.administrator.is_none() {
         cx.note("the request was not UTF-8 and was read as Latin-1");

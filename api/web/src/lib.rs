@@ -18,6 +18,7 @@ mod assets;
 mod brand;
 pub mod components;
 mod error_page;
+mod flow;
 mod language;
 mod layout;
 mod local_time;

@@ -4,11 +4,10 @@
 //! name and password, or a passkey → second factor → (set one up) → where the user was going
 //! ```
 //!
-//! [`flow::Flow`] holds what differs: the addresses, and the session in which a step is decided.
+//! [`crate::flow::Flow`] holds what differs: the addresses, and the session in which a step is decided.
 
 mod finish;
 pub(crate) mod first_step;
-pub(crate) mod flow;
 mod methods;
 pub(crate) mod second_step;
 pub(crate) mod setup;

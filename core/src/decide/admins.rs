@@ -2,7 +2,6 @@
 
 pub mod api_key;
 pub mod audit_access;
-pub mod browser_sign_in;
 pub mod common_passwords;
 pub mod end_all_sessions;
 pub mod local_accounts;

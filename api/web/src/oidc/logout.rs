@@ -8,11 +8,11 @@ use tessera_core::decide::oidc::request::Exit;
 use tessera_core::decide::oidc::sign_out::{OidcSignOut, SignOutStep};
 use tessera_core::decide::stored::sessions::SessionKind;
 
-use super::exit::leave;
 use super::view;
+use crate::flow::{oidc_url, read_request};
+use crate::selfservice::application_exit::leave;
 use crate::selfservice::context::public_page;
 use crate::selfservice::layout::Viewer;
-use crate::sign_in::flow::{oidc_url, read_request};
 
 /// `ANY /oidc/logout`.
 pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {

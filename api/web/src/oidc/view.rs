@@ -3,11 +3,9 @@
 use maud::{Markup, html};
 use tessera_api_http::say;
 use tessera_core::decide::oidc::authorize::SignInPage;
-use tessera_core::decide::oidc::request::RequestError;
-use tessera_core::decide::selfservice::login_page::LoginPageInfo;
 
 use crate::components::token::type_label;
-use crate::selfservice::layout::{HOME, Layout, PortalPage, Viewer, invitation_note};
+use crate::selfservice::layout::{HOME, Layout, PortalPage, Viewer, helpdesk, invitation_note};
 
 pub(crate) struct SignInView<'a> {
     pub(crate) viewer: Viewer<'a>,
@@ -69,7 +67,7 @@ impl SignInView<'_> {
         let methods = application.record.methods.iter().flatten();
         let methods: Vec<&str> = methods.map(|method| type_label(viewer.language, *method)).collect();
         let body = html! {
-            @if page.has_invitation { (invitation_note(viewer)) }
+            @if page.has_invitation { div.block { (invitation_note(viewer)) } }
             @if !methods.is_empty() { p.after { (viewer.say("Accepted: ", "Akzeptiert: ")) (methods.join(", ")) } }
             (helpdesk(&self.sign_in.login_page))
             @if page.links_to_portal { (main_link(HOME, viewer.say("Manage my sign-in methods", "Anmeldemethoden verwalten"))) }
@@ -100,43 +98,8 @@ impl SignInView<'_> {
     }
 }
 
-fn helpdesk(info: &LoginPageInfo) -> Markup {
-    html! { @if let Some(contact) = info.helpdesk.as_deref() { p.card.form-card { (contact) } } }
-}
-
 fn main_link(address: &str, label: &str) -> Markup {
     html! { p.block { a.button.main.wide href=(address) { (label) } } }
-}
-
-/// Repeats nothing from the request, because anyone can write its text.
-pub(super) fn invalid_request(viewer: Viewer<'_>, error: RequestError, info: &LoginPageInfo) -> PortalPage {
-    let cause = match error {
-        RequestError::UnknownClient => viewer.say(
-            "The client ID is missing, or no application has it.",
-            "Die Client-ID fehlt oder gehört zu keiner Anwendung.",
-        ),
-        RequestError::Disabled => viewer.say("The application is disabled.", "Die Anwendung ist deaktiviert."),
-        RequestError::NoIssuer => viewer.say(
-            "The public URL (selfservice.url) is missing or not valid for OpenID Connect.",
-            "Die öffentliche URL (selfservice.url) fehlt oder ist für OpenID Connect ungültig.",
-        ),
-        RequestError::RedirectUri => viewer.say(
-            "The redirect URI is missing, or is not registered for the application. It must match exactly.",
-            "Die Redirect-URI fehlt oder ist für die Anwendung nicht eingetragen. Sie muss exakt übereinstimmen.",
-        ),
-        RequestError::Malformed => viewer.say("A parameter is repeated or too long.", "Ein Parameter ist doppelt oder zu lang."),
-        RequestError::InvalidHint => viewer.say(
-            "The ID token in id_token_hint is not valid for the application.",
-            "Das ID-Token in id_token_hint gilt nicht für die Anwendung.",
-        ),
-    };
-    let lead = viewer.say(
-        "Go back to the application and try again. If that fails, give your help desk this message:",
-        "Kehren Sie zur Anwendung zurück und versuchen Sie es erneut. Hilft das nicht, nennen Sie Ihrem Helpdesk diese Meldung:",
-    );
-    let title =
-        viewer.say("The application’s request was rejected", "Die Anfrage der Anwendung wurde abgelehnt");
-    PortalPage::new(Layout::Narrow, title, lead, html! { p.problem.after { (cause) } (helpdesk(info)) })
 }
 
 pub(crate) fn not_pending(viewer: Viewer<'_>, restart_url: &str) -> PortalPage {

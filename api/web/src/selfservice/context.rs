@@ -14,7 +14,7 @@ use tessera_core::record::SessionStage;
 use super::form_error::FormError;
 use super::layout::{HOME, Navigation, PortalLayout, PortalPage, Viewer};
 use crate::brand::Brand;
-use crate::sign_in::flow::Flow;
+use crate::flow::Flow;
 
 pub(crate) struct PortalContext {
     pub(crate) account: Box<Account>,

@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use tessera_core::user::account::AccountRestriction;
 
 use super::layout::Viewer;
-use crate::sign_in::flow::Flow;
+use crate::flow::Flow;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum FormError {

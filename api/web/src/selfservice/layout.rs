@@ -3,12 +3,13 @@
 use maud::{Markup, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
+use tessera_core::decide::selfservice::login_page::LoginPageInfo;
 
 use crate::brand::Brand;
 use crate::components::timestamp::zone_note;
 use crate::components::{Form, Icon, hidden_input};
+use crate::flow::Flow;
 use crate::layout::document;
-use crate::sign_in::flow::Flow;
 
 pub(crate) const HOME: &str = "/selfservice/";
 
@@ -188,4 +189,8 @@ pub(crate) fn invitation_note(viewer: Viewer<'_>) -> Markup {
          an. Falls Sie die E-Mail nicht finden, bitten Sie Ihren Helpdesk um eine neue.",
     );
     html! { p.note role="status" { (Icon::Envelope) span { (text) } } }
+}
+
+pub(crate) fn helpdesk(info: &LoginPageInfo) -> Markup {
+    html! { @if let Some(contact) = info.helpdesk.as_deref() { p.card.form-card { (contact) } } }
 }

@@ -19,8 +19,8 @@ use super::second_factor::handler::{Step, can_drift, is_unpaired, run_step};
 use super::second_factor::view::FactorInput;
 use super::setup_view::{ScanPage, recovery_codes};
 use crate::components::token;
-use crate::oidc::exit::proceed;
-use crate::sign_in::flow::{Flow, OIDC_AUDIT_ACTION};
+use crate::flow::{Flow, OIDC_AUDIT_ACTION};
+use crate::selfservice::application_exit::proceed;
 
 const READY: &str = "/selfservice/ready";
 

@@ -7,7 +7,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, web_page};
 use tessera_api_http::say;
-use tessera_core::decide::admins::browser_sign_in::{AdminPasskeySignIn, passkey_challenge};
+use tessera_core::decide::admin_sign_in::{AdminPasskeySignIn, passkey_challenge};
 use tessera_core::decide::admins::session::{AdminLogin, AdminLoginResult, ExplainedAdminLogin};
 use tessera_core::decide::login::admin_mfa::{FirstFactor, SecondFactor, SecondFactorResult};
 use tessera_core::decide::login::passkey::CheckPasskey;
@@ -22,12 +22,12 @@ use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::user::RealmName;
 
 use super::finish::start_admin_session;
-use super::flow::{ADMIN_AUDIT_ACTION, Flow, OIDC_AUDIT_ACTION, PasswordProof, read_request};
 use super::second_step;
 use super::view::PasswordStep;
 use crate::components::form::url_encode;
-use crate::oidc::exit::{leave, proceed};
+use crate::flow::{ADMIN_AUDIT_ACTION, Flow, OIDC_AUDIT_ACTION, PasswordProof, read_request};
 use crate::oidc::view::SignInView;
+use crate::selfservice::application_exit::{leave, proceed};
 use crate::selfservice::context::{PortalContext, next_url, portal_layout};
 use crate::selfservice::enroll;
 use crate::selfservice::form_error::FormError;
@@ -219,7 +219,7 @@ async fn form(call: &Call, flow: &Flow, error: Option<&FormError>) -> Result<Rep
         Flow::Admin { next, .. } => {
             // The password must work even if the challenge cannot be issued.
             let passkey = match passkey_challenge(&call.shared.node.configuration()) {
-                Some(request) => call.run(request).await.ok(),
+                Some(request) => call.run_as_action(ADMIN_AUDIT_ACTION, request).await.ok(),
                 None => None,
             };
             let title = language.say("Administration", "Verwaltung").to_owned();

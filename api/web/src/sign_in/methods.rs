@@ -4,8 +4,8 @@ use tessera_api_http::call::Call;
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::record::{SessionStage, TokenType};
 
-use super::flow::Flow;
 use super::view::MfaStep;
+use crate::flow::Flow;
 use crate::selfservice::context::PortalContext;
 use crate::selfservice::form_error::FormError;
 use crate::selfservice::second_factor;

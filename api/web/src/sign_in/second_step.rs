@@ -13,12 +13,12 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
 
 use super::finish::promote_proof;
-use super::flow::{Flow, oidc_url, with_query};
 use super::methods::{has_method, mfa_step};
 use super::view::MfaStep;
 use crate::components::form::url_encode;
-use crate::oidc::exit::{leave, proceed};
+use crate::flow::{Flow, NO_SESSION, oidc_url, with_query};
 use crate::oidc::view::{self as oidc_view, NoMethod, SignInView};
+use crate::selfservice::application_exit::{leave, proceed};
 use crate::selfservice::context::{PortalContext, find_token, form_action, next_url, public_page};
 use crate::selfservice::enroll;
 use crate::selfservice::form_error::FormError;
@@ -84,7 +84,7 @@ async fn go_on(call: &mut Call, flow: &Flow, progress: Progress) -> Result<Reply
         call.params.get_owned("then").filter(|code| enroll::view::ENROLLABLE_TYPES.contains(&code.as_str()));
     match (flow, &progress.session, then) {
         (Flow::Admin { next, password }, ..) => {
-            Ok(promote_proof(call, &password.as_ref().ok_or(Refusal::NoSession)?.claims, next))
+            Ok(promote_proof(call, &password.as_ref().ok_or(NO_SESSION)?.claims, next))
         }
         (Flow::Oidc(request), ..) => proceed(call, request, progress).await,
         (_, None, Some(code)) if enroll::view::needs_no_input(&code) => {

@@ -7,9 +7,9 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decision::Refusal;
 
-use super::flow::{Flow, oidc_url, read_request, with_query};
 use super::second_step;
 use crate::components::form::url_encode;
+use crate::flow::{Flow, oidc_url, read_request, with_query};
 use crate::selfservice::{enroll, verify_token};
 
 /// Tells the script that updates a page in place where to go instead. It cannot follow a redirect to another site.

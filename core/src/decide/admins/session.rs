@@ -17,8 +17,6 @@ use crate::decide::directory::account_status::{BlockReason, reported_restriction
 use crate::decide::directory::user::{KnownUser, UserLookup, resolver_ref, split_login, user_by_login};
 use crate::decide::directory::{outage, prefetch_login};
 use crate::decide::foreign_pin;
-use crate::decide::login::admin_factors;
-use crate::decide::login::grant::Grant;
 use crate::decide::password::{self, has_encoding_errors};
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
@@ -27,7 +25,9 @@ use crate::decide::stored::session_check::{self, CheckedSession, ask_password_ve
 use crate::decision::facts::{AdminSession, Administrator, Question};
 use crate::decision::{Defect, LoginSubject, Refusal, Stop};
 use crate::record::{EntryPoint, Key, Record, ResolverKind, RevocationV1};
-use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, spec};
+use crate::resolver::resolver_name::{
+    ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, spec,
+};
 use crate::secret::{Keyring, Purpose, SealError, SecretText, constant_time_eq, hmac_sha256};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -119,7 +119,7 @@ fn is_admitted(cx: &mut Context<'_>, owner: &Owner) -> bool {
 
 impl AdminLogin {
     fn authenticate(&self, cx: &mut Context<'_>) -> Result<Option<AuthenticatedAdmin>, Stop> {
-        let realm = RealmName::from(crate::resolver::resolver_name::ADMIN_REALM);
+        let realm = RealmName::from(ADMIN_REALM);
         cx.audit.user = self.login.as_str().into();
         cx.audit.realm = realm.as_str().into();
         let configuration = cx.view.configuration();
@@ -206,7 +206,7 @@ impl AdminLogin {
             let administrator = Administrator {
                 login: self.login.clone(),
                 lowercase_login: None,
-                realm: crate::resolver::resolver_name::ADMIN_REALM.to_owned(),
+                realm: ADMIN_REALM.to_owned(),
                 resolver: spec.clone(),
             };
             return Ok(self.local_password_matches(cx)?.then_some(AuthenticatedAdmin {
@@ -299,7 +299,7 @@ pub(crate) fn administrator_from_entry(
     Administrator {
         lowercase_login: entry.ignores_case.then(|| login.to_lowercase()),
         login,
-        realm: crate::resolver::resolver_name::ADMIN_REALM.to_owned(),
+        realm: ADMIN_REALM.to_owned(),
         resolver: resolver.clone(),
     }
 }
@@ -334,7 +334,7 @@ pub fn session_fingerprint(
     key: &[u8],
     administrator: &Administrator,
 ) -> Option<String> {
-    let realm = state.record(&Key::Realm(RealmName::from(crate::resolver::resolver_name::ADMIN_REALM)))?;
+    let realm = state.record(&Key::Realm(RealmName::from(ADMIN_REALM)))?;
     let Record::Realm(realm) = realm.record else { return None };
     if !realm.resolvers.contains(&administrator.resolver) {
         return None;
@@ -383,7 +383,7 @@ impl Request for RevalidateAdmin {
 impl CheckedSession for RevalidateAdmin {
     fn find_user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
         let Administrator { login, resolver, .. } = &self.administrator;
-        let user = match admin_factors::account(cx, resolver, login) {
+        let user = match find_account(cx, resolver, login) {
             // Nobody can log in with an ambiguous name.
             Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => None,
             found => found?,
@@ -412,11 +412,21 @@ impl CheckedSession for RevalidateAdmin {
     }
 }
 
-/// Describes an administrator whose passkey stands for the password.
-pub(super) fn admit_without_password(
+/// Looks up an administrator in one resolver. Others may have a different user of the same name.
+pub(crate) fn find_account(
+    cx: &mut Context<'_>,
+    resolver: &ResolverSpec,
+    login: &str,
+) -> Result<Option<KnownUser>, Stop> {
+    let UserLookup::Entry(entry) = user_by_login(cx, resolver, login)? else { return Ok(None) };
+    let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+    Ok(Some(KnownUser::new(entry, owner, ADMIN_REALM.into(), login)))
+}
+
+/// Describes an administrator whose passkey has been granted a login in place of the password.
+pub(crate) fn admit_without_password(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    _: Grant,
 ) -> Result<AuthenticatedAdmin, Stop> {
     // As after a password, the session is bound to this record.
     cx.view.read(&Key::Admin(user.login.as_str().into()));

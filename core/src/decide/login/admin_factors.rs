@@ -3,15 +3,15 @@
 use super::token_ownership::{Enrollment, TokenOwnership};
 use crate::context::Context;
 use crate::decide::admins::recovery::is_in_grace_period;
+use crate::decide::admins::session::find_account;
 use crate::decide::admins::token_requirement::{is_self_enrolled, needs_token};
-use crate::decide::directory::user::{KnownUser, UserLookup, tokens_of, user_by_login};
+use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::policy_lookup::{PolicyTarget, is_on};
 use crate::decide::rights::grants::lacks_role;
 use crate::decide::tokens::trust::is_factor;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
-use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::user::{Owner, ResolverSpec, Serial};
+use crate::user::Serial;
 
 #[derive(Debug)]
 pub(crate) enum Requirement {
@@ -52,17 +52,6 @@ fn has_own_factor(cx: &mut Context<'_>, user: &KnownUser) -> bool {
     tokens_of(cx, user).iter().filter_map(|serial| cx.view.token(serial)).any(|token| is_factor(&token))
 }
 
-/// Looks up an administrator in one resolver. Others may have a different user of the same name.
-pub(crate) fn account(
-    cx: &mut Context<'_>,
-    resolver: &ResolverSpec,
-    login: &str,
-) -> Result<Option<KnownUser>, Stop> {
-    let UserLookup::Entry(entry) = user_by_login(cx, resolver, login)? else { return Ok(None) };
-    let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
-    Ok(Some(KnownUser::new(entry, owner, ADMIN_REALM.into(), login)))
-}
-
 /// Returns the administrator of this name for whom the token is a second factor.
 pub(super) fn account_with_token(
     cx: &mut Context<'_>,
@@ -70,7 +59,7 @@ pub(super) fn account_with_token(
     serial: &Serial,
 ) -> Result<Option<KnownUser>, Stop> {
     for resolver in cx.view.configuration().admin_resolvers() {
-        if let Some(user) = account(cx, resolver, login)?
+        if let Some(user) = find_account(cx, resolver, login)?
             && !lacks_role(cx, user.identity())?
             && Requirement::load(cx, &user)?.into_tokens().contains(serial)
         {

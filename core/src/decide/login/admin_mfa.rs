@@ -1,6 +1,6 @@
 //! The two steps of an administrator's sign-in through the API. The browser shares the first.
 
-use super::admin_factors::{self, Requirement};
+use super::admin_factors::Requirement;
 use super::attempt::{LoginInput, check_login_if_decodable};
 use super::authorize::LoginUser;
 use super::grant::{Evidence, Grant};
@@ -11,7 +11,7 @@ use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
-use crate::decide::admins::session::AdminLoginResult;
+use crate::decide::admins::session::{AdminLoginResult, find_account};
 use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
 use crate::decision::Stop;
 use crate::decision::facts::Administrator;
@@ -82,7 +82,7 @@ pub(crate) fn find_administrator(
     // The session is bound to the password hash, which the first step may have replaced. Reading the record makes
     // the commit conflict until this node has applied that change.
     cx.view.read(&Key::Admin(admin.login.as_str().into()));
-    let user = admin_factors::account(cx, &admin.resolver, &admin.login)?;
+    let user = find_account(cx, &admin.resolver, &admin.login)?;
     if user.is_none() {
         cx.record_failed_lookup(FailureReason::UnknownUser);
     }

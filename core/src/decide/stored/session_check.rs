@@ -3,10 +3,11 @@
 //! Revoking a token or blocking a user ends their sessions at once, in `tokens::revocation`. This module notices what
 //! happens in the directory.
 
+use std::collections::BTreeSet;
+
 use super::sessions;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
-use crate::decide::admins::end_all_sessions::sign_out;
 use crate::decide::directory::account_status::account_status_allows;
 use crate::decide::directory::user::{KnownUser, UserParams, identify_user, resolver_ref};
 use crate::decision::availability::Availability;
@@ -62,18 +63,19 @@ pub(crate) fn check(cx: &mut Context<'_>, session: &impl CheckedSession) -> Resu
     Ok(Some(user))
 }
 
-/// Ends the sessions that this request has found to be over, and all others of a disabled account.
-pub(crate) fn end_sessions(cx: &mut Context<'_>) {
+/// Ends the stored sessions that this request has found to be over, and all others of a disabled account. Returns
+/// those accounts.
+pub(crate) fn end_sessions(cx: &mut Context<'_>) -> BTreeSet<Owner> {
     let accounts = std::mem::take(&mut cx.disabled_accounts);
     for (key, session) in
         accounts.iter().flat_map(|owner| sessions::list_by_owner(cx, owner)).collect::<Vec<_>>()
     {
         StoredSession(&key, &session).end(cx);
     }
-    sign_out(cx, &accounts);
     for key in std::mem::take(&mut cx.ended_sessions) {
         cx.view.delete(key);
     }
+    accounts
 }
 
 /// A session of the portal, `/userservice`, single sign-on or a link.

@@ -5,7 +5,8 @@ use super::doctor::tokens::is_second_factor;
 use super::self_enrollment::allows_enrollment;
 use crate::configuration::Configuration;
 use crate::decide::system::policy::SetPolicy;
-use crate::policy::catalogue::authentication::MFA_LOGIN;
+use crate::policy::catalogue::authentication::{MFA_LOGIN, OTPPIN};
+use crate::policy::condition::Specificity;
 use crate::record::{Channel, IndexKey, Key, Record};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::state::StateRead;
@@ -50,13 +51,19 @@ impl SetupProgress {
     }
 }
 
-/// Builds a new policy that makes administrators who have a token use it to sign in.
+/// Builds a new policy that makes administrators who have a token use it to sign in. Their password takes the place of
+/// the PIN, unless the site has already chosen their PIN mode.
 #[must_use]
 pub fn admin_mfa_policy(configuration: &Configuration) -> SetPolicy {
+    let has_pin_mode = active_policies(&configuration.policies).any(|policy| {
+        value(policy, &OTPPIN).is_some()
+            && policy.realm().specificity(ADMIN_REALM) == Some(Specificity::Exact)
+    });
+    let action = if has_pin_mode { "mfa_login" } else { "mfa_login, otppin=password" };
     SetPolicy {
         name: Some(unused_name(&configuration.policies, "admin_mfa").to_string()),
         scope: Some(MFA_LOGIN.scope.name().to_owned()),
-        action: Some(MFA_LOGIN.name.to_owned()),
+        action: Some(action.to_owned()),
         realm: Some(ADMIN_REALM.to_owned()),
         ..SetPolicy::default()
     }

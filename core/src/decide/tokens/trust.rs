@@ -47,7 +47,7 @@ fn is_supported(cx: &Context<'_>) -> bool {
     matches!(level, Some(Record::FormatLevel(TRUST_LEVEL..)))
 }
 
-fn stored(cx: &Context<'_>, serial: &Serial) -> Option<TokenTrustV1> {
+pub(crate) fn stored(cx: &Context<'_>, serial: &Serial) -> Option<TokenTrustV1> {
     cx.view.stored_trust(serial).map(Arc::unwrap_or_clone)
 }
 

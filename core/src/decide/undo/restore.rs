@@ -15,6 +15,7 @@ use crate::decide::directory::users_by_id;
 use crate::decide::rights::token_selection::audit_realms;
 use crate::decide::tokens::pending::is_pending;
 use crate::decide::tokens::revocation::{allow_pairing, has_new_credential, is_enrolled};
+use crate::decide::tokens::trust;
 use crate::decide::tokens::undo_journal::{
     BYTES_PER_TRANSACTION_MAX, entries_of, estimated_bytes, key_of, put_with_current_key,
 };
@@ -169,9 +170,24 @@ fn undo(
     } else {
         restore_failures(cx, entry);
     }
+    if let Some(holder) = current.as_ref().and_then(|token| token.owner.as_ref()) {
+        remember_use(cx, entry, holder);
+    }
     put_with_current_key(cx, Key::Token(entry.serial.clone()), Record::Token(Arc::new(restored)));
     cx.view.delete(key_of(entry));
     Ok(None)
+}
+
+/// An assignment that was a mistake leaves no trace, but a grace period must not return to someone who used the token.
+fn remember_use(cx: &mut Context<'_>, entry: &UndoEntryV1, holder: &Owner) {
+    if entry.action != UndoAction::Reassign {
+        return;
+    }
+    let (before, now) = (&entry.usage, cx.view.usage(&entry.serial));
+    if now.next_counter > before.next_counter || now.last_success_at > before.last_success_at {
+        let login = trust::stored(cx, &entry.serial).and_then(|record| record.login);
+        trust::required::remember(cx, holder, login.as_deref().unwrap_or_default());
+    }
 }
 
 /// Reverts only the fields that the action changed.

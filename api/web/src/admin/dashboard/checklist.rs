@@ -143,8 +143,8 @@ impl Checklist<'_> {
                     .form()
                     .wrap("", &html! { button.plain name="action" value="require-mfa" { (title) } }),
                 hint: language.say(
-                    "Administrators who have a token then need its PIN and code to sign in.",
-                    "Administratoren mit Token brauchen dann dessen PIN und Code zur Anmeldung.",
+                    "Administrators who have a token then need it to sign in.",
+                    "Administratoren mit Token brauchen es dann zur Anmeldung.",
                 ),
             };
         }

@@ -14,10 +14,10 @@ use tessera_core::token::init::{Init, SeedSource};
 
 use super::view::{self, ENROLLABLE_TYPES, EnrollForm};
 use crate::components::form::url_encode;
+use crate::flow::{Flow, oidc_url, with_query};
 use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
 use crate::selfservice::form_error::FormError;
 use crate::selfservice::verify_token::setup_page;
-use crate::sign_in::flow::{Flow, oidc_url, with_query};
 
 /// Length of the public ID at the start of a YubiKey OTP.
 const YUBICO_ID_LEN: usize = 12;

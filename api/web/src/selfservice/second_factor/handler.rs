@@ -15,9 +15,9 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::Attribute;
 
 use super::view::{FactorForm, FactorInput};
+use crate::flow::Flow;
 use crate::selfservice::context::{PortalContext, form_error};
 use crate::selfservice::form_error::FormError;
-use crate::sign_in::flow::Flow;
 
 pub(crate) struct OpenChallenge {
     transaction: String,

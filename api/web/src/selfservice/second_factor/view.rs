@@ -6,10 +6,10 @@ use tessera_core::decide::selfservice::pin_rule::PinRule;
 
 use crate::components::form::url_encode;
 use crate::components::{authenticator, field, hidden_input, token};
+use crate::flow::{Flow, with_query};
 use crate::selfservice::form_error::{FormError, error_note};
 use crate::selfservice::layout::Viewer;
 use crate::selfservice::pin;
-use crate::sign_in::flow::{Flow, with_query};
 
 #[derive(Clone, Debug)]
 pub(crate) enum FactorInput {

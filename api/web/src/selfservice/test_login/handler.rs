@@ -14,8 +14,8 @@ use tessera_core::state::StateRead as _;
 
 use super::view::TestLoginPage;
 use crate::brand::Brand;
+use crate::flow::Flow;
 use crate::selfservice::layout::{Navigation, PortalLayout, Viewer};
-use crate::sign_in::flow::Flow;
 
 /// LinOTP's test pages. All but the first three ask for the PIN and issue a challenge.
 pub(crate) const PATHS: [&str; 8] = [

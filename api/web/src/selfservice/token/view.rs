@@ -7,10 +7,10 @@ use tessera_api_http::say;
 use crate::components::form::url_encode;
 use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Timestamp, field};
+use crate::flow::Flow;
 use crate::selfservice::form_error::{FormError, error_note};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 use crate::selfservice::second_factor::view::FactorForm;
-use crate::sign_in::flow::Flow;
 
 /// A token as its owner sees it.
 #[derive(Clone, Debug)]

@@ -14,7 +14,7 @@ fn login(login: &str, password: &str) -> AdminLogin {
 fn state() -> TestState {
     let mut state = state_with_admins();
     let resolvers = vec![root_admin().resolver, TestState::spec("staff")];
-    let realm = RealmName::from(crate::resolver::resolver_name::ADMIN_REALM);
+    let realm = RealmName::from(ADMIN_REALM);
     state.put(Key::Realm(realm), Record::Realm(Arc::new(RealmV1 { resolvers })));
     state
 }
@@ -60,7 +60,7 @@ fn wrong_password_falls_through_to_next_resolver() {
 #[test]
 fn admin_resolvers_are_queried_concurrently() {
     let mut state = state();
-    let realm = Key::Realm(RealmName::from(crate::resolver::resolver_name::ADMIN_REALM));
+    let realm = Key::Realm(RealmName::from(ADMIN_REALM));
     let resolvers = vec![TestState::spec("staff"), root_admin().resolver, TestState::spec("guests")];
     state.put(realm, Record::Realm(Arc::new(RealmV1 { resolvers })));
     state.run(&login("alice", "alice-password")).unwrap().unwrap();

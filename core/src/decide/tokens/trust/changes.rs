@@ -15,9 +15,7 @@ use crate::decide::tokens::revocation::has_new_credential;
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::selfservice::MFA_LOGIN;
-use crate::record::{
-    IndexKey, Key, Record, SessionStage, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel, UsageV1,
-};
+use crate::record::{IndexKey, Key, Record, SessionStage, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel};
 use crate::time::UnixMillis;
 use crate::user::user_input::to_nfc;
 use crate::user::{Owner, RealmName, Serial};
@@ -233,15 +231,7 @@ fn record_losses(
     login: Option<&str>,
     may_look_up: bool,
 ) -> Result<(), Stop> {
-    if lost.is_empty() {
-        return Ok(());
-    }
-    if cx.intent == TokenIntent::Undo {
-        // An assignment that was a mistake leaves no trace, but a grace period must not return to a token's user.
-        if lost.iter().any(|(serial, _)| has_been_used(&cx.view.untracked_state().usage(serial))) {
-            let recorded = || lost.iter().find_map(|(serial, _)| factors.trust(serial)?.login.as_deref());
-            required::remember(cx, owner, login.or_else(recorded).unwrap_or_default());
-        }
+    if lost.is_empty() || cx.intent == TokenIntent::Undo {
         return Ok(());
     }
     let serials: BTreeSet<&Serial> = lost.iter().map(|(serial, _)| serial).collect();
@@ -279,10 +269,6 @@ fn record_losses(
         required::update(cx, owner, login, |required| required.removed_in.extend(realms));
     }
     Ok(())
-}
-
-fn has_been_used(usage: &UsageV1) -> bool {
-    usage.count_auth_success.is_some_and(|count| count > 0) || usage.last_success_at.is_some()
 }
 
 /// Keeps the record of a removed or unassigned token for as long as the change can be undone.

@@ -68,7 +68,7 @@ pub(super) fn store(cx: &mut Context<'_>, mut required: RequiredFactorV1, login:
 }
 
 /// Records that a user has had a second factor, without requiring one.
-pub(super) fn remember(cx: &mut Context<'_>, owner: &Owner, login: &str) {
+pub(crate) fn remember(cx: &mut Context<'_>, owner: &Owner, login: &str) {
     if stored(cx, owner).is_none() && !is_local_admin_resolver(&owner.resolver) {
         let required = read(cx, owner);
         store(cx, required, login);

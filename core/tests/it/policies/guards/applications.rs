@@ -367,7 +367,7 @@ fn removing_the_last_token_opens_no_grace_period() {
 fn undoing_an_assignment_reopens_the_grace_period_only_if_the_token_was_never_used() {
     for is_used in [false, true] {
         let mut site = site();
-        site.as_admin("superadmin").init(&init_request("STOCK", PIN, "", "r1")).unwrap();
+        site.as_admin("superadmin").init(&init_request("STOCK", PIN, "hans", "r1")).unwrap();
         let assign = Assign { serials: vec!["STOCK".to_owned()], user: UserParams::login("eva"), pin: None };
         site.run_in("mistake", &assign);
         if is_used {

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tessera_core::context::Request;
-use tessera_core::decide::admins::browser_sign_in::{AdminPasskeySignIn, InAdminSignIn};
+use tessera_core::decide::admin_sign_in::{AdminPasskeySignIn, InAdminSignIn};
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyChallenge};
 use tessera_core::decide::oidc::authorize::ShowSignIn;
 use tessera_core::decide::oidc::request::BrowserRequest;

@@ -1,11 +1,13 @@
 //! Applications and administrators share the portal's steps, and gain nothing by it that their own rules forbid.
 
 use tessera_core::audit::reason::FailureReason as Reason;
-use tessera_core::decide::admins::browser_sign_in::InAdminSignIn;
+use tessera_core::configuration::Configuration;
+use tessera_core::decide::admin_sign_in::InAdminSignIn;
 use tessera_core::decide::oidc::authorize::Authorize;
 use tessera_core::decide::oidc::setup::{FinishSetup, InSetup};
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::enroll::{EnrollmentStep, FollowLink};
+use tessera_core::decide::system::setup_checklist::admin_mfa_policy;
 use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_core::decide::tokens::lifecycle::Remove;
 use tessera_core::decision::facts::AdminSession;
@@ -167,6 +169,21 @@ fn the_admin_page_asks_for_the_pin_only_of_tokens_that_need_it() {
     site.policy(policy_with_action("otppin=password").name("pin").realm(ADMIN_REALM));
     assert!(methods(&mut site).iter().all(|(_, needs_pin)| !needs_pin));
     assert!(site.admin_step(answer(HOTP_CODES[1]), "H1", None).accepted);
+}
+
+#[test]
+fn the_checklists_policy_lets_the_code_suffice_unless_the_site_has_chosen_a_pin_mode() {
+    for (existing, is_accepted) in [(None, true), (Some("otppin=token_pin"), false)] {
+        let mut site = with_administrator();
+        if let Some(action) = existing {
+            site.policy(policy_with_action(action).name("pin").realm(ADMIN_REALM));
+        }
+        let policy = admin_mfa_policy(&Configuration::load(&site.state));
+        site.by_desk("*", &policy).unwrap();
+        let answer = |text: &str| VerifyStep::Answer(text.into());
+        assert_eq!(site.admin_step(answer(HOTP_CODES[0]), "H1", None).accepted, is_accepted);
+        assert!(site.admin_step(answer(&format!("{PIN}{}", HOTP_CODES[1])), "H1", None).accepted);
+    }
 }
 
 #[test]

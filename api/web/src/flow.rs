@@ -8,7 +8,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::{Area, local_redirect};
 use tessera_api_http::path_prefixes::SETUP_PREFIX;
-use tessera_core::decide::admins::browser_sign_in::InAdminSignIn;
+use tessera_core::decide::admin_sign_in::InAdminSignIn;
 use tessera_core::decide::oidc::request::{BrowserRequest, IdTokenHint, Params};
 use tessera_core::decide::oidc::setup::InSetup;
 use tessera_core::decide::oidc::sign_in::{InSignIn, Progress};
@@ -20,6 +20,9 @@ use crate::components::hidden_input;
 /// The names of sign-ins in the audit log.
 pub(crate) const ADMIN_AUDIT_ACTION: &str = "admin/login";
 pub(crate) const OIDC_AUDIT_ACTION: &str = "oidc/login";
+
+/// The failure after which a sign-in starts over, the same as the node's own.
+pub(crate) const NO_SESSION: Failure = Failure::Refused { refusal: Refusal::NoSession, id: 1 };
 
 #[derive(Clone)]
 pub(crate) enum Flow {
@@ -40,11 +43,11 @@ pub(crate) enum Flow {
 #[derive(Clone)]
 pub(crate) struct PasswordProof {
     token: String,
-    pub(super) claims: Claims,
+    pub(crate) claims: Claims,
 }
 
 impl PasswordProof {
-    pub(super) fn check(call: &Call, token: String) -> Option<Box<Self>> {
+    pub(crate) fn check(call: &Call, token: String) -> Option<Box<Self>> {
         let (store, keyring) = (call.shared.node.store(), call.shared.node.keyring());
         let claims = ScopedToken::FIRST_STEP.check(&*store.view(), &keyring, &token, store.now()).ok()?;
         Some(Box::new(Self { token, claims }))
@@ -95,11 +98,11 @@ impl Flow {
                 return call.run_as_action(OIDC_AUDIT_ACTION, InSignIn(request.clone(), action)).await;
             }
             Self::Setup(request) => {
-                call.user_session().ok_or(Refusal::NoSession)?;
+                call.user_session().ok_or(NO_SESSION)?;
                 call.run_as_action(&format!("userservice/{name}"), InSetup(request.clone(), action)).await?
             }
             Self::Admin { password, .. } => {
-                let administrator = password.as_ref().ok_or(Refusal::NoSession)?.claims.administrator();
+                let administrator = password.as_ref().ok_or(NO_SESSION)?.claims.administrator();
                 let transaction = call.params.get_owned("transaction");
                 call.run_as_action(ADMIN_AUDIT_ACTION, InAdminSignIn { administrator, transaction, action })
                     .await?

@@ -2,8 +2,8 @@
 //!
 //! Nothing is stored between the steps. The page carries a signed proof of the password, and the open challenge.
 
-use super::local_accounts::audit_name;
-use super::session::{AuthenticatedAdmin, admit_without_password};
+use super::admins::local_accounts::audit_name;
+use super::admins::session::{AuthenticatedAdmin, admit_without_password};
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::login::admin_mfa::find_administrator;
@@ -25,7 +25,7 @@ pub fn passkey_challenge(
 ) -> Option<AdminPasskeyChallenge> {
     let asks_for_tokens = settings.admins_need_token() || policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name);
     let has_passkeys =
-        settings.selfservice_base_url().is_some() && policies.mentions(FIDO2_RP_ID.scope, FIDO2_RP_ID.name);
+        settings.selfservice_base_url().is_some() && policies.may_set(FIDO2_RP_ID.scope, FIDO2_RP_ID.name);
     (asks_for_tokens && has_passkeys).then_some(AdminPasskeyChallenge(()))
 }
 
@@ -55,10 +55,10 @@ impl Request for AdminPasskeySignIn {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let outcome = self.0.log_in(cx, EntryPoint::Admin)?;
-        let (Some(grant), Some(user)) = (outcome.verdict.grant(), outcome.known_user()) else {
+        let (Some(_), Some(user)) = (outcome.verdict.grant(), outcome.known_user()) else {
             return SignInFailure::explain(cx).map(Err);
         };
-        let admin = admit_without_password(cx, user, grant)?;
+        let admin = admit_without_password(cx, user)?;
         cx.audit.administrator = audit_name(&admin.administrator).into();
         Ok(Ok(admin))
     }

@@ -1,0 +1,74 @@
+//! Leaves a step of an application's sign-in: for the next one, or for the client.
+
+use http::StatusCode;
+use maud::html;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
+use tessera_core::decide::oidc::request::{BrowserRequest, Exit, RequestError};
+use tessera_core::decide::oidc::sign_in::Progress;
+use tessera_core::decide::selfservice::login_page::LoginPageInfo;
+use tessera_core::decide::stored::sessions::SessionKind;
+
+use super::context::public_page;
+use super::layout::{Layout, PortalPage, Viewer, helpdesk};
+use crate::flow::oidc_url;
+
+/// Returns to the client, or explains why its request cannot be trusted with a redirect.
+pub(crate) async fn leave(call: &Call, exit: Exit) -> Result<Reply, Failure> {
+    match exit {
+        Exit::Redirect(location) => Ok(see_other(location.expose())),
+        Exit::Page(error) => {
+            let page = public_page(call, &|viewer, info| invalid_request(viewer, error, info)).await?;
+            Ok(page.status(StatusCode::BAD_REQUEST).outcome(ReplyOutcome::Refused))
+        }
+    }
+}
+
+/// Continues after an accepted credential.
+pub(crate) async fn proceed(
+    call: &Call,
+    request: &BrowserRequest,
+    progress: Progress,
+) -> Result<Reply, Failure> {
+    let reply = match progress.exit {
+        Some(exit) => leave(call, exit).await?,
+        // Only the second factor counts as a success.
+        None => see_other(&oidc_url("confirm", request)).outcome(ReplyOutcome::Rejected),
+    };
+    Ok(match &progress.session {
+        Some(issued) => call.with_page_cookie(reply, SessionKind::Oidc, Some(issued)),
+        None => reply,
+    })
+}
+
+/// Repeats nothing from the request, because anyone can write its text.
+fn invalid_request(viewer: Viewer<'_>, error: RequestError, info: &LoginPageInfo) -> PortalPage {
+    let cause = match error {
+        RequestError::UnknownClient => viewer.say(
+            "The client ID is missing, or no application has it.",
+            "Die Client-ID fehlt oder gehört zu keiner Anwendung.",
+        ),
+        RequestError::Disabled => viewer.say("The application is disabled.", "Die Anwendung ist deaktiviert."),
+        RequestError::NoIssuer => viewer.say(
+            "The public URL (selfservice.url) is missing or not valid for OpenID Connect.",
+            "Die öffentliche URL (selfservice.url) fehlt oder ist für OpenID Connect ungültig.",
+        ),
+        RequestError::RedirectUri => viewer.say(
+            "The redirect URI is missing, or is not registered for the application. It must match exactly.",
+            "Die Redirect-URI fehlt oder ist für die Anwendung nicht eingetragen. Sie muss exakt übereinstimmen.",
+        ),
+        RequestError::Malformed => viewer.say("A parameter is repeated or too long.", "Ein Parameter ist doppelt oder zu lang."),
+        RequestError::InvalidHint => viewer.say(
+            "The ID token in id_token_hint is not valid for the application.",
+            "Das ID-Token in id_token_hint gilt nicht für die Anwendung.",
+        ),
+    };
+    let lead = viewer.say(
+        "Go back to the application and try again. If that fails, give your help desk this message:",
+        "Kehren Sie zur Anwendung zurück und versuchen Sie es erneut. Hilft das nicht, nennen Sie Ihrem Helpdesk diese Meldung:",
+    );
+    let title =
+        viewer.say("The application’s request was rejected", "Die Anfrage der Anwendung wurde abgelehnt");
+    PortalPage::new(Layout::Narrow, title, lead, html! { p.problem.after { (cause) } (helpdesk(info)) })
+}
