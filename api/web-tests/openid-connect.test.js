@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { after, afterEach, test } from "node:test";
+import { after, afterEach, mock, test } from "node:test";
 
 import { openBrowser, openPage, plugInKey, createContext } from "./harness/browser.js";
 import { ADMINISTRATOR, Cluster } from "./harness/cluster.js";
@@ -16,7 +16,7 @@ import { Stepper } from "./harness/stepper.js";
 import { User } from "./harness/user.js";
 
 const GUIDE = "docs/guides/openid-connect.md";
-const staff = Array.from({ length: 12 }, (_, number) => `user${number}`);
+const staff = Array.from({ length: 14 }, (_, number) => `user${number}`);
 
 const cluster = await Cluster.start();
 await cluster.useTls();
@@ -170,6 +170,29 @@ test("a passkey works alone or after the password", async () => {
     },
   });
 });
+
+for (const [name, { amr }, setUp] of [
+  ["Authenticator", TOTP, (user) => user.fill("Choose a PIN", "4711").then(() => user.setUpPhone())],
+  ["Passkey", PASSKEY, async () => {}],
+]) {
+  test(`a new user gets from Apache's page back to it in seven steps, with the password once: ${name}`, async () => {
+    const user = await ApplicationUser.enroll({ enroll: ({ page }) => plugInKey(page) });
+    await fixtures.setPolicy(user.login, "selfservice", "enrollTOTP, enrollFIDO2, setOTPPIN", user.login);
+    const fill = mock.method(user, "fill");
+    await user.signInTo(wiki, {
+      amr: [...new Set([...amr, "pwd"])].sort(),
+      async prove() {
+        await user.enterPassword();
+        await user.press(name);
+        await setUp(user);
+      },
+    });
+    const typed = fill.mock.calls.map((call) => call.arguments[1]);
+    assert.equal(user.page.url(), `${wiki.site}/page`);
+    assert.equal(typed.filter((text) => text === `${user.login}-password`).length, 1);
+    assert.ok(typed.length + user.clicks <= 7, `${typed.length} fields and ${user.clicks} clicks`);
+  });
+}
 
 test("a sign-in needs no scripts, and does not open another group's application", async () => {
   const user = await ApplicationUser.enroll(TOTP, { login: "guest", javaScriptEnabled: false });

@@ -186,6 +186,19 @@ const RARER_TASKS = [
     },
   },
   {
+    name: "moving to a new phone that had a passkey too",
+    async run(user, { login, midway }) {
+      await addPasskey(user);
+      await user.press("I have a new phone");
+      await user.expectText("What was on your old phone?");
+      await user.press("Passkey");
+      await user.press("Set up the new phone");
+      const seed = await user.setUpPhone(midway);
+      await user.expectText("Setup complete");
+      await assertOnlyToken(login, seed);
+    },
+  },
+  {
     name: "recovery codes",
     async run(user, { login, midway }) {
       await user.press("Add another");
