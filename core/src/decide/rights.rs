@@ -30,6 +30,7 @@ use crate::resolver::resolver_name::name_of;
 use crate::user::{RealmName, Serial};
 
 pub(crate) use event_sinks::require_sink_rights;
+pub(crate) use protected_accounts::require_unprotected_users;
 pub(crate) use protected_accounts::{
     has_all_rights, limiting_grants, protected_owners, require_all_rights, require_unprotected_tokens,
 };
@@ -303,7 +304,7 @@ pub(crate) fn require_user(
     if let UserResolution::Known(user) = user
         && GUARDED_ACTIONS.contains(&action.name)
     {
-        protected_accounts::require_unprotected_users(cx, &user.owners().cloned().collect())?;
+        require_unprotected_users(cx, &user.owners().cloned().collect())?;
     }
     Ok(())
 }

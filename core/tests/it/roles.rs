@@ -1,6 +1,7 @@
 //! Tests for assigning roles and for the resulting permissions.
 
 mod holders;
+mod links;
 mod recovery;
 mod setup_tokens;
 mod strict_accounts;

@@ -113,13 +113,15 @@ fn page(
 ) -> Reply {
     let is_oidc = page_request.area == Area::Oidc;
     // Anyone can reach these pages, and the detail may name internal servers.
-    let (kind, detail) = if is_oidc { (ErrorKind::Interrupted, "") } else { (kind, detail) };
+    let (kind, detail) = match (is_oidc, kind) {
+        (true, ErrorKind::OtherFactor) => (ErrorKind::NotOffered, ""),
+        (true, _) => (ErrorKind::Interrupted, ""),
+        (false, _) => (kind, detail),
+    };
     // Do not link back to a rejected GET request, because following the link would fail again.
     let back = if kind == ErrorKind::OtherFactor {
         "/selfservice/confirm"
-    } else if page_request.is_post
-        || matches!(kind, ErrorKind::Timeout | ErrorKind::Busy | ErrorKind::Interrupted)
-    {
+    } else if page_request.is_post || is_oidc || matches!(kind, ErrorKind::Timeout | ErrorKind::Busy) {
         page_request.safe_redirect_target(&page_request.address)
     } else {
         page_request.home()

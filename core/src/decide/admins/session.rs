@@ -225,7 +225,7 @@ impl AdminLogin {
         }
         checked_accounts.extend(entry.account.guid);
         if let Some(block_reason) = BlockReason::from_entry(cx, &entry) {
-            block_reason.record(cx);
+            block_reason.record_for(cx, [owner]);
             return Ok(None);
         }
         let at = next_timestamp(cx, &owner);

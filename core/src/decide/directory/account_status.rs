@@ -102,6 +102,15 @@ impl BlockReason {
             cx.record_failure_reason(reason);
         }
     }
+
+    /// Like [`Self::record`]. The sessions of a disabled or expired account end with the request, so that they do not
+    /// return with the account.
+    pub(crate) fn record_for(self, cx: &mut Context<'_>, accounts: impl IntoIterator<Item = Owner>) {
+        self.record(cx);
+        if matches!(self, Self::Disabled | Self::Expired) {
+            cx.disabled_accounts.extend(accounts);
+        }
+    }
 }
 
 /// Returns the restriction that the directory reported when it checked a password for this request.
@@ -141,7 +150,9 @@ fn reports_account_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
 
 /// Returns true if the directory allows a user to log in. If not, the audit row says why.
 pub(crate) fn account_status_allows(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    Ok(BlockReason::check_user(cx, user)?.inspect(|block_reason| block_reason.record(cx)).is_none())
+    let Some(block_reason) = BlockReason::check_user(cx, user)? else { return Ok(true) };
+    block_reason.record_for(cx, user.owners().cloned());
+    Ok(false)
 }
 
 /// Like [`account_status_allows`], for the owner of a token. A token without an owner is allowed.
@@ -149,7 +160,7 @@ pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool
     let Some(token) = cx.view.token(serial) else { return Ok(true) };
     let Some(owner) = &token.owner else { return Ok(true) };
     let Some(block_reason) = BlockReason::check_owner(cx, owner)? else { return Ok(true) };
-    block_reason.record(cx);
+    block_reason.record_for(cx, [owner.clone()]);
     if cx.audit.serial.is_empty() {
         cx.audit.serial = serial.as_str().into();
         cx.audit.token_type = token.token_type.stored_name().into();

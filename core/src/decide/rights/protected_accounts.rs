@@ -198,7 +198,7 @@ pub(super) fn protected_account_error() -> Stop {
 }
 
 /// Fails if one of the users is protected from the caller.
-pub(super) fn require_unprotected_users(cx: &mut Context<'_>, owners: &BTreeSet<Owner>) -> Result<(), Stop> {
+pub(crate) fn require_unprotected_users(cx: &mut Context<'_>, owners: &BTreeSet<Owner>) -> Result<(), Stop> {
     let Some(actor) = &cx.facts.caller.administrator else { return Ok(()) };
     if protected_owners(cx, Some(actor), owners)?.is_empty() {
         Ok(())

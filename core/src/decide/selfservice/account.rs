@@ -18,6 +18,7 @@ use crate::decide::selfservice::login_page::LoginPageInfo;
 use crate::decide::selfservice::pin_rule::{PinRule, can_choose_pin, passkeys_need_pin};
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream};
 use crate::decide::stored::sessions::SessionKind;
+use crate::decide::tokens::link_issuer::has_lost_its_issuer;
 use crate::decide::tokens::pending::{is_pending, open_invitation, replaced_tokens};
 use crate::decide::tokens::show::{TokenRow, row_without_owner};
 use crate::decide::tokens::verify_enrollment::is_unverified;
@@ -185,9 +186,7 @@ impl SelfServiceAction for ShowAccount {
                 && (session.kind != SessionKind::Oidc
                     || offer::forwarding_obstacle(cx, &session.user)?.is_none()),
             tracks_last_login: cx.view.configuration().settings.last_access() != LastAccess::Off,
-            has_invitation: tokens_of(cx, &session.user)
-                .iter()
-                .any(|serial| open_invitation(cx, serial).is_some()),
+            has_invitation: has_invitation(cx, &session.user)?,
         });
         // A faulty self-service policy must not keep out the administrators who could fix it.
         if session.kind != SessionKind::Admin {
@@ -195,6 +194,19 @@ impl SelfServiceAction for ShowAccount {
         }
         Ok(account)
     }
+}
+
+fn has_invitation(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    for serial in tokens_of(cx, user) {
+        let Some(token) = open_invitation(cx, &serial) else { continue };
+        // An outage of the administrators' directory must not stop a sign-in.
+        match cx.isolating_outages(|cx| has_lost_its_issuer(cx, user, (&serial, &token))) {
+            Ok((true, _)) => {}
+            Ok((false, _)) | Err(Stop::Refuse(_)) => return Ok(true),
+            Err(stop) => return Err(stop),
+        }
+    }
+    Ok(false)
 }
 
 impl Account {
@@ -230,8 +242,7 @@ impl Account {
                 && rights::activate_action(*token_type).is_none_or(|right| actions.contains(right))
                 && (has_rp_id || *token_type != TokenType::Fido2)
                 && (may_add_codes || *token_type != TokenType::Tan)
-                && (session.application.as_ref())
-                    .is_none_or(|found| found.allows_method(*token_type) && *token_type != TokenType::Tan)
+                && (session.application.as_ref()).is_none_or(|found| found.allows_method(*token_type))
         };
         let most_specific = rights::most_specific_actions(cx, target)?;
         self.types = TokenType::ALL.iter().copied().filter(is_offered).collect();

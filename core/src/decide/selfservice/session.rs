@@ -126,9 +126,10 @@ impl Session {
         }
         let user = session_check::check(cx, &StoredSession(&key, &record))?.ok_or(Refusal::NoSession)?;
         if record.stage == SessionStage::Invited
-            && let Some(token) = record.enrolling_token.as_ref().and_then(|serial| cx.view.token(serial))
+            && let Some(serial) = &record.enrolling_token
+            && let Some(token) = cx.view.token(serial)
             && ((is_first_factor_only(&token) && has_factor_in_realm(cx, &user)?)
-                || has_lost_its_issuer(cx, &token)?)
+                || has_lost_its_issuer(cx, &user, (serial, &token))?)
         {
             return Err(Refusal::NoSession.into());
         }
@@ -372,10 +373,11 @@ impl Session {
 
     /// Returns true if this session may add recovery codes. A link must not replace or duplicate existing ones.
     pub(super) fn may_add_recovery_codes(&self, cx: &mut Context<'_>) -> bool {
-        self.record.stage != SessionStage::Invited
-            || !tokens_of(cx, &self.user)
-                .iter()
-                .any(|serial| cx.view.token(serial).is_some_and(|token| token.token_type == TokenType::Tan))
+        let has_codes = tokens_of(cx, &self.user)
+            .iter()
+            .any(|serial| cx.view.token(serial).is_some_and(|token| token.token_type == TokenType::Tan));
+        // An application's sign-in has no page that shows them.
+        self.application.is_none() && (self.record.stage != SessionStage::Invited || !has_codes)
     }
 
     /// Returns when a second factor was last verified. A session that does not say which one has to ask again.

@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 
 use super::sessions;
-use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::account_status::account_status_allows;
 use crate::decide::directory::user::{KnownUser, UserParams, identify_user, resolver_ref};
@@ -47,9 +46,8 @@ pub(crate) fn check(cx: &mut Context<'_>, session: &impl CheckedSession) -> Resu
     };
     if !account_status_allows(cx, &user)? {
         // Any other reason, such as an outage, only suspends the session.
-        if matches!(cx.login.failure, Some(FailureReason::AccountDisabled | FailureReason::AccountExpired)) {
+        if cx.disabled_accounts.contains(&user.owner) {
             session.end(cx);
-            cx.disabled_accounts.extend(user.owners().cloned());
         }
         return Ok(None);
     }

@@ -52,7 +52,7 @@ pub(super) fn new_phone_page(
     let apps = methods.iter().filter(|method| !is_passkey(method)).count();
     let checkbox = |method: &TokenCard| {
         let is_checked = error.is_none() && apps == 1 && !is_passkey(&method);
-        html! { input.toggle type="checkbox" name=(checkbox_name(method)) value="true" checked[is_checked] aria-label=(method.name(viewer.language)); }
+        html! { label.tick { input.toggle type="checkbox" name=(checkbox_name(method)) value="true" checked[is_checked] aria-label=(method.name(viewer.language)); } }
     };
     let content = html! {
         (error_note(viewer, error))

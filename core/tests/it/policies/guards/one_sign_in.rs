@@ -6,13 +6,11 @@ use tessera_core::decide::admin_sign_in::InAdminSignIn;
 use tessera_core::decide::oidc::authorize::Authorize;
 use tessera_core::decide::oidc::setup::{FinishSetup, InSetup};
 use tessera_core::decide::selfservice::account::ShowAccount;
-use tessera_core::decide::selfservice::enroll::{EnrollmentStep, FollowLink};
+use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decide::system::setup_checklist::admin_mfa_policy;
 use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_core::decide::tokens::lifecycle::Remove;
-use tessera_core::decision::facts::AdminSession;
 use tessera_core::record::TokenType;
-use tessera_core::user::Owner;
 
 use super::applications::assert_reason;
 use super::browser_user::{Held, PORTAL_POLICY, hans_as_administrator, two_realms};
@@ -208,30 +206,12 @@ fn a_new_phone_replaces_everything_that_was_on_the_old_one() {
 }
 
 #[test]
-fn a_link_ends_with_the_administrator_who_created_it() {
+fn the_sign_in_mentions_an_open_invitation() {
     let mut site = unenrolled("");
-    site.add_user("res2", "desk", &[]);
-    site.state.add_realm(ADMIN_REALM, &["res2"]);
-    let index = site.state.directory.len() - 1;
-    let owner = Owner {
-        resolver: TestState::spec("res2"),
-        user_id: site.state.directory[index].entry.user_id.clone(),
-    };
-    site.state.caller.session = Some(AdminSession { id: "1".to_owned(), owner, started_at: site.state.now });
+    let request = site.password_at("r1").unwrap();
+    assert!(!site.state.run(&InSetup(request, ShowAccount)).unwrap().has_invitation);
     let token = Init { user: UserParams::login("hans@r1"), ..Init::default() };
-    let link = site.by_desk("r1", &Invite { token, send_email: false }).unwrap().link;
-    site.state.caller.session = None;
-    let link = SessionCredential {
-        kind: SessionKind::Link,
-        secret: link.expose().split_once("key=").unwrap().1.into(),
-    };
-    assert!(site.run_action(&link, FollowLink).is_ok());
+    site.by_desk("r1", &Invite { token, send_email: false }).unwrap();
     let request = site.password_at("r1").unwrap();
     assert!(site.state.run(&InSetup(request, ShowAccount)).unwrap().has_invitation);
-
-    site.state.unavailable_resolvers.insert(TestState::spec("res2"));
-    assert!(matches!(site.run_action(&link, FollowLink), Err(Refusal::Unavailable(_))));
-    site.state.unavailable_resolvers.clear();
-    site.state.directory.remove(index);
-    assert_eq!(site.run_action(&link, FollowLink).err(), Some(Refusal::NoSession));
 }

@@ -322,3 +322,13 @@ fn a_disabled_account_loses_its_idle_sessions_too() {
         assert!(!is_open(&mut site, &session));
     }
 }
+
+#[test]
+fn a_refused_login_ends_the_sessions_of_a_disabled_account() {
+    let mut site = two_realms();
+    let idle = site.start_sign_in(SessionKind::Portal, "hans", HOTP_CODES[0], false).unwrap().0;
+    Arc::make_mut(&mut site.state.directory[0].entry).account.is_disabled = true;
+    site.check("hans", "anything", false);
+    Arc::make_mut(&mut site.state.directory[0].entry).account.is_disabled = false;
+    assert!(!is_open(&mut site, &idle));
+}

@@ -1,0 +1,72 @@
+//! An enrollment link works only while its administrator could still create it.
+
+use tessera_core::decide::selfservice::enroll::FollowLink;
+use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
+use tessera_core::decide::stored::sessions::SessionKind;
+use tessera_core::decide::tokens::enrollment_link::Invite;
+use tessera_core::decision::facts::AdminSession;
+use tessera_core::user::Owner;
+
+use super::*;
+
+/// Invites `invited` as the administrator who has just signed in, whose ID is `id`.
+fn invite(state: &mut TestState, id: &str, invited: &str) -> SessionCredential {
+    state.set("selfservice.url", "https://otp.example.com");
+    let resolver = state.caller.administrator.clone().unwrap().resolver;
+    let owner = Owner { resolver, user_id: id.into() };
+    state.caller.session = Some(AdminSession { id: "1".to_owned(), owner, started_at: state.now });
+    let token = Init { user: UserParams::login(invited), ..Init::default() };
+    let link = state.run(&Invite { token, send_email: false }).unwrap().link;
+    state.caller.session = None;
+    SessionCredential { kind: SessionKind::Link, secret: link.expose().split_once("key=").unwrap().1.into() }
+}
+
+fn follow(state: &mut TestState, link: &SessionCredential) -> Result<(), Refusal> {
+    let administrator = state.caller.administrator.take();
+    let result = state.run(&InSession(link.clone(), FollowLink)).map(drop);
+    state.caller.administrator = administrator;
+    result
+}
+
+#[test]
+fn a_link_ends_when_a_local_administrator_could_no_longer_create_it() {
+    fn holder() -> Holder {
+        Holder::Local("helen".into())
+    }
+    let changes: [(&str, &str, fn(&mut TestState)); 5] = [
+        ("helpdesk", "alice", |state| drop(assign(state, &holder(), "auditor", "*").unwrap())),
+        ("helpdesk", "alice", |state| drop(assign(state, &holder(), "helpdesk", "lab").unwrap())),
+        ("helpdesk", "alice", |state| remove_admin(state, "helen").unwrap()),
+        ("helpdesk", "alice", |state| {
+            remove_admin(state, "helen").unwrap();
+            add(state, "helen", role("helpdesk", "*")).unwrap();
+        }),
+        ("owner", "admin@linotp_admins", |state| {
+            drop(assign(state, &holder(), "administrator", "*").unwrap())
+        }),
+    ];
+    for (number, (name, invited, change)) in changes.into_iter().enumerate() {
+        let mut state = current_cluster();
+        add(&mut state, "helen", role(name, "*")).unwrap();
+        as_local(&mut state, "helen");
+        let link = invite(&mut state, "helen", invited);
+        as_local(&mut state, "admin");
+        assert_eq!(follow(&mut state, &link), Ok(()), "{number}");
+        change(&mut state);
+        assert_eq!(follow(&mut state, &link), Err(Refusal::NoSession), "{number}");
+    }
+}
+
+#[test]
+fn a_link_follows_its_administrators_directory_account() {
+    let mut state = current_cluster();
+    assign(&mut state, &user("bob"), "helpdesk", "*").unwrap();
+    sign_in(&mut state, "bob", "bob-password").unwrap();
+    let link = invite(&mut state, "u2", "carol@lab");
+    assert_eq!(follow(&mut state, &link), Ok(()));
+    state.unavailable_resolvers.insert(TestState::spec("staff"));
+    assert!(matches!(follow(&mut state, &link), Err(Refusal::Unavailable(_))));
+    state.unavailable_resolvers.clear();
+    replace_user(&mut state, "bob", "bob", "u9");
+    assert_eq!(follow(&mut state, &link), Err(Refusal::NoSession));
+}
