@@ -31,7 +31,7 @@ pub(crate) fn refusal_page(
             return page_request.redirect_via("confirm").outcome(ReplyOutcome::Refused);
         }
         Refusal::OtherFactorRequired(_) => (ErrorKind::OtherFactor, StatusCode::FORBIDDEN),
-        Refusal::NotAllowed(_) if page_request.area == Area::Portal => {
+        Refusal::NotAllowed(_) if page_request.area == Area::Portal || page_request.is_setup => {
             (ErrorKind::NotOffered, StatusCode::FORBIDDEN)
         }
         Refusal::NotAllowed(_) => (ErrorKind::Forbidden, StatusCode::FORBIDDEN),
@@ -114,7 +114,7 @@ fn page(
     let is_oidc = page_request.area == Area::Oidc;
     // Anyone can reach these pages, and the detail may name internal servers.
     let (kind, detail) = match (is_oidc, kind) {
-        (true, ErrorKind::OtherFactor) => (ErrorKind::NotOffered, ""),
+        (true, ErrorKind::OtherFactor | ErrorKind::NotOffered) => (ErrorKind::NotOffered, ""),
         (true, _) => (ErrorKind::Interrupted, ""),
         (false, _) => (kind, detail),
     };
