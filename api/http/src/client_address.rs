@@ -6,7 +6,7 @@ use std::str::FromStr;
 use http::HeaderMap;
 use http::header::{FORWARDED, HeaderName};
 use ipnet::IpNet;
-use tessera_core::decision::facts::ClientKind;
+use tessera_core::decision::facts::{ClientKind, NO_ADDRESS};
 use tessera_core::settings::{Settings, parse_address};
 
 static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
@@ -63,7 +63,7 @@ pub struct AddressSources<'a> {
 }
 
 impl<'a> AddressSources<'a> {
-    /// Returns the client's IP address, ignoring values that cannot be parsed.
+    /// Returns the client's IP address, or that of its proxy or gateway if it is unreadable.
     pub fn address(self) -> IpAddr {
         self.address_and_kind().0
     }
@@ -71,18 +71,31 @@ impl<'a> AddressSources<'a> {
     pub(crate) fn address_and_kind(self) -> (IpAddr, ClientKind) {
         let (address, kind) = self.behind_proxies();
         // privacyIDEA's Java client encodes parameters twice, including the colons of an IPv6 address.
-        let parameter = self.parameter.filter(|_| self.may_override_address(address));
-        match parameter.and_then(|parameter| parse_address(&parameter.replace("%3A", ":"))) {
-            Some(reported) if reported != address => (reported, ClientKind::Reported),
-            Some(_) | None => (address, kind),
+        let parameter = self.parameter.filter(|text| {
+            !text.is_empty() && kind != ClientKind::Unreadable && self.may_override_address(address)
+        });
+        match parameter.map(|parameter| parse_address(&parameter.replace("%3A", ":"))) {
+            Some(Some(reported)) if reported != address => (reported, ClientKind::Reported),
+            Some(None) => (address, ClientKind::Unreadable),
+            Some(Some(_)) | None => (address, kind),
+        }
+    }
+
+    /// Returns the address that selects an application. No parameter changes it.
+    pub(crate) fn connection(self) -> IpAddr {
+        match self.behind_proxies() {
+            (_, ClientKind::Unreadable) => NO_ADDRESS,
+            (address, _) => address,
         }
     }
 
     pub(crate) fn behind_proxies(self) -> (IpAddr, ClientKind) {
         let peer = self.peer.to_canonical();
         let is_in = |proxies: &[Network], address| proxies.iter().any(|network| network.contains(address));
-        let classify = |proxies: &[Network], forwarded: Option<IpAddr>| {
-            let address = forwarded.unwrap_or(peer);
+        let classify = |proxies: &[Network], forwarded: Option<Hop>| {
+            let Hop::Address(address) = forwarded.unwrap_or(Hop::Address(peer)) else {
+                return (peer, ClientKind::Unreadable);
+            };
             (address, if is_in(proxies, address) { ClientKind::Proxy } else { ClientKind::Forwarded })
         };
         if is_in(self.trusted_networks, peer) {
@@ -100,7 +113,7 @@ impl<'a> AddressSources<'a> {
         }
     }
 
-    fn via_configured_proxies(self, proxies: &[Network]) -> Option<IpAddr> {
+    fn via_configured_proxies(self, proxies: &[Network]) -> Option<Hop> {
         let x_forwarded_for = self.settings.trusts_x_forwarded_for();
         let from_forwarded =
             if self.settings.trusts_forwarded_header() { self.forwarded_address(proxies) } else { None };
@@ -108,24 +121,29 @@ impl<'a> AddressSources<'a> {
     }
 
     fn header_values(self, name: &HeaderName) -> Vec<&'a str> {
-        self.headers.get_all(name).iter().filter_map(|line| line.to_str().ok()).collect()
+        self.headers.get_all(name).iter().map(|line| line.to_str().unwrap_or("for=unknown")).collect()
     }
 
     /// Returns the client address from `X-Forwarded-For`.
-    fn forwarded_for(self, proxies: &[Network]) -> Option<IpAddr> {
+    fn forwarded_for(self, proxies: &[Network]) -> Option<Hop> {
         let lines = self.header_values(&X_FORWARDED_FOR);
         last_untrusted_hop(
-            lines.iter().flat_map(|line| line.split(',')).map(parse_address).collect(),
+            lines
+                .iter()
+                .filter(|line| !line.trim().is_empty())
+                .flat_map(|line| line.split(','))
+                .map(Hop::parse)
+                .collect(),
             proxies,
         )
     }
 
     /// Returns the client address from the `for=` pairs of `Forwarded` (RFC 7239 section 5.2).
-    fn forwarded_address(self, proxies: &[Network]) -> Option<IpAddr> {
+    fn forwarded_address(self, proxies: &[Network]) -> Option<Hop> {
         let lines = self.header_values(&FORWARDED);
         let pairs = lines.iter().flat_map(|line| line.split([',', ';'])).filter_map(|pair| {
             let (name, value) = pair.split_once('=')?;
-            name.trim().eq_ignore_ascii_case("for").then(|| parse_address(value))
+            name.trim().eq_ignore_ascii_case("for").then(|| Hop::parse(value))
         });
         last_untrusted_hop(pairs.collect(), proxies)
     }
@@ -155,12 +173,24 @@ pub(crate) fn format_address(address: IpAddr) -> String {
 
 /// Returns the last hop in a proxy chain that is not a trusted proxy.
 ///
-/// The client may have forged any earlier hop. If all hops are trusted, returns the first. Returns `None` if the hop is
-/// not an address.
-fn last_untrusted_hop(hops: Vec<Option<IpAddr>>, proxies: &[Network]) -> Option<IpAddr> {
-    let is_proxy = |hop: &IpAddr| proxies.iter().any(|network| network.contains(*hop));
-    let first = hops.first().copied().flatten();
-    hops.into_iter().rev().find(|hop| !hop.as_ref().is_some_and(is_proxy)).unwrap_or(first)
+/// The client may have forged any earlier hop. If all hops are trusted, returns the first.
+fn last_untrusted_hop(hops: Vec<Hop>, proxies: &[Network]) -> Option<Hop> {
+    let is_proxy = |hop: &Hop| matches!(hop, Hop::Address(address) if proxies.iter().any(|proxy| proxy.contains(*address)));
+    let first = hops.first().copied();
+    hops.into_iter().rev().find(|hop| !is_proxy(hop)).or(first)
+}
+
+/// An entry of a forwarding header.
+#[derive(Clone, Copy)]
+enum Hop {
+    Address(IpAddr),
+    Unreadable,
+}
+
+impl Hop {
+    fn parse(text: &str) -> Self {
+        parse_address(text).map_or(Self::Unreadable, Self::Address)
+    }
 }
 
 #[cfg(test)]
@@ -257,6 +287,38 @@ mod tests {
         let settings: &[_] = &[("client.FORWARDED_PROXY", "10.0.0.0/24"), ("client.FORWARDED", "true")];
         let headers: &[_] = &[("forwarded", "for=127.0.0.1, for=198.51.100.7;proto=http, for=10.0.0.2")];
         check(&Case { peer: "10.0.0.1", headers, settings, ..Case::default() }, "198.51.100.7");
+    }
+
+    #[test]
+    fn an_address_that_cannot_be_parsed_is_not_the_gateways() {
+        let mut settings = Settings::default();
+        let entry = SettingV1 {
+            value: SettingValue::Plain("10.0.0.1".into()),
+            kind: "".into(),
+            description: "".into(),
+        };
+        settings.insert(SettingKey::from("mayOverwriteClient"), Arc::new(entry));
+        let trusted: [Network; 1] = ["10.0.0.2".parse().unwrap()];
+        for (peer, header, parameter, is_unreadable) in [
+            ("10.0.0.1", "", "laptop.example", true),
+            ("10.0.0.1", "", " ", true),
+            ("10.0.0.1", "", "", false),
+            ("10.0.0.3", "unknown", "unknown", false),
+            ("10.0.0.2", "10.0.0.9, unknown", "", true),
+            ("10.0.0.2", "unknown, 10.0.0.9", "", false),
+        ] {
+            let headers =
+                HeaderMap::from_iter([(X_FORWARDED_FOR.clone(), http::HeaderValue::from_static(header))]);
+            let sources = AddressSources {
+                peer: peer.parse().unwrap(),
+                headers: &headers,
+                parameter: Some(parameter),
+                trusted_networks: &trusted,
+                settings: &settings,
+            };
+            let kind = sources.address_and_kind().1;
+            assert_eq!(kind == ClientKind::Unreadable, is_unreadable, "{peer} {header} {parameter}");
+        }
     }
 
     #[test]

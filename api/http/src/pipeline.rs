@@ -256,8 +256,8 @@ fn caller(
     Caller {
         client: format_address(client),
         client_kind,
-        connection: Some(if client_kind == ClientKind::Reported {
-            sources.behind_proxies().0
+        connection: Some(if matches!(client_kind, ClientKind::Reported | ClientKind::Unreadable) {
+            sources.connection()
         } else {
             client
         }),

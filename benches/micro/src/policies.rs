@@ -106,6 +106,7 @@ pub(crate) fn run() {
         realm: Some("branch42"),
         client: Some(IpAddr::V4(Ipv4Addr::new(10, 2, 3, 4))),
         nas: None,
+        is_client_unreadable: false,
         time: Some(WallTime::from_unix(UnixMillis(1_795_293_000_000))),
     };
     print_header(&["With 1,000 policies", "Time"]);

@@ -63,7 +63,7 @@ fn is_end_user(client: IpAddr, kind: ClientKind, entry: EntryPoint) -> bool {
         ClientKind::Forwarded => is_sign_in,
         // A peer in a private network may be a load balancer that the node has not been told about.
         ClientKind::Peer => is_sign_in && !is_private(client),
-        ClientKind::Proxy => false,
+        ClientKind::Proxy | ClientKind::Unreadable => false,
     }
 }
 

@@ -10,10 +10,10 @@ use crate::context::Context;
 use crate::context::entry_rules::Authorization;
 use crate::decide::directory::is_deleted;
 use crate::decide::directory::user::{KnownUser, realms_of};
-use crate::decision::facts::Administrator;
+use crate::decision::facts::{Administrator, ClientKind};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
-use crate::policy::combination::is_in_wildcard;
+use crate::policy::combination::{is_in_wildcard, is_restriction};
 use crate::policy::condition::Specificity;
 use crate::policy::condition::client::RequestClient;
 use crate::policy::query::{Lookup, PolicyValue};
@@ -175,10 +175,17 @@ fn has_taken_callers_login(cx: &Context<'_>, resolver: &str, entry: &UserEntry) 
 
 /// Builds the subject of a lookup from the user and the request's client and time.
 pub(crate) fn subject<'a>(cx: &mut Context<'_>, target: PolicyTarget<'a>) -> Result<Subject<'a>, Stop> {
+    let caller = cx.facts.caller;
+    let is_client_unreadable = caller.client_kind == ClientKind::Unreadable
+        && cx.simulated_client.as_ref().is_none_or(|client| *client == caller.client);
     Ok(Subject {
         user: target.user,
         realm: target.realm.map(RealmName::as_str),
-        client: parse_client(cx.simulated_client.as_deref().unwrap_or(&cx.facts.caller.client))?,
+        client: match caller.connection.filter(|_| is_client_unreadable) {
+            None => parse_client(cx.simulated_client.as_deref().unwrap_or(&caller.client))?,
+            connection => connection,
+        },
+        is_client_unreadable,
         nas: cx.nas,
         time: Some(local_time(cx)),
     })
@@ -232,12 +239,18 @@ pub(crate) fn named_value<T: ActionValue>(
     }
     let subject = subject(cx, target)?;
     let found = configuration.policies.named_value::<T>(scope, name, &subject, cx)?;
-    Ok(found.map(|PolicyValue { value, policy, contradicted_by }| {
-        if let Some(other) = contradicted_by {
-            cx.note(&format!("policies {policy} and {other} conflict on {name}; using {policy}"));
+    let Some(PolicyValue { value, policy, contradicted_by }) = found else { return Ok(None) };
+    if let Some(other) = contradicted_by {
+        let conflict = format!("policies {policy} and {other} conflict on {name}");
+        // Either restriction may be the one for this client.
+        if subject.is_client_unreadable && is_restriction(scope, name) {
+            return Err(
+                Refusal::Conflict(format!("{conflict}, and the client's address is unreadable")).into()
+            );
         }
-        value
-    }))
+        cx.note(&format!("{conflict}; using {policy}"));
+    }
+    Ok(Some(value))
 }
 
 /// Concatenates the list values of all matching policies, regardless of specificity.

@@ -40,6 +40,9 @@ pub struct AdminSession {
     pub started_at: UnixMillis,
 }
 
+/// Stands for an unreadable address, and is in nobody's network.
+pub const NO_ADDRESS: IpAddr = IpAddr::V4(std::net::Ipv4Addr::UNSPECIFIED);
+
 /// How the client's address was determined.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ClientKind {
@@ -52,6 +55,8 @@ pub enum ClientKind {
     Forwarded,
     /// An end user, whose address a trusted application sent in the `client` parameter.
     Reported,
+    /// A trusted proxy or application has named its client, but not by an address. The caller's is its own.
+    Unreadable,
 }
 
 /// The origin of a request and the node that handles it.
@@ -89,6 +94,11 @@ impl Caller {
     /// Returns the client's address, or `None` for the node's own requests.
     pub(crate) fn address(&self) -> Option<IpAddr> {
         self.client.parse().ok().map(|address: IpAddr| address.to_canonical())
+    }
+
+    /// Returns the address to name to another server. Without one, that server would take the node for the client.
+    pub(crate) fn upstream_address(&self) -> Option<IpAddr> {
+        if self.client_kind == ClientKind::Unreadable { Some(NO_ADDRESS) } else { self.address() }
     }
 }
 

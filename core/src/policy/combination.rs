@@ -60,6 +60,22 @@ pub(super) fn is_admission(scope: Scope, name: &str) -> bool {
     )
 }
 
+/// Returns true for an action that can make a login harder than it is without a policy.
+pub(crate) fn is_restriction(scope: Scope, name: &str) -> bool {
+    is_one_of!(
+        scope,
+        name,
+        [
+            authorization::TOKENTYPE,
+            authorization::SERIAL,
+            authentication::OTPPIN,
+            authentication::MFA_LOGIN,
+            authentication::FIDO2_USER_VERIFICATION,
+            selfservice::MFA_LOGIN,
+        ]
+    )
+}
+
 /// Returns what joins the values of an action that adds up among policies with a priority.
 #[must_use]
 pub fn list_separator(scope: Scope, name: &str) -> Option<&'static str> {

@@ -10,14 +10,15 @@ pub use self::admission::Authorization;
 use super::action_syntax::RawValue;
 use super::catalogue::Action;
 use super::catalogue::admin::INIT_ETNG;
-use super::combination::is_admission;
+use super::catalogue::authentication::OTPPIN;
+use super::combination::{is_admission, is_restriction};
 use super::condition::Specificity;
 use super::condition::client::RequestClient;
 use super::condition::user::{UserCoverage, WhenUnknown};
 pub use super::identity::{Directory, Identity};
 use super::scope::Scope;
 use super::set::{ColumnError, Policy, PolicySet};
-use super::value::ActionValue;
+use super::value::{ActionValue, OtpPinMode};
 use crate::algo::radius::nas_identifier::NasKey;
 use crate::decision::{Refusal, Stop};
 use crate::record::BoundAccount;
@@ -31,6 +32,9 @@ pub struct Subject<'a> {
     /// The realm, in lower case.
     pub realm: Option<&'a str>,
     pub client: Option<IpAddr>,
+    /// Whether the client could be anywhere. A policy for some networks then applies only if it is a restriction.
+    /// Administrators' permissions still follow `client`, because their calls have a `client` parameter of their own.
+    pub is_client_unreadable: bool,
     /// The NAS-Identifier of a RADIUS login. Client conditions are ignored only if both this field and `client` are
     /// `None`.
     pub nas: Option<NasKey>,
@@ -397,6 +401,31 @@ impl Policy {
         identity.with_entry(Some(role.holder.resolver()), directory, |entry| role.holder.is_user(id, entry))
     }
 
+    fn match_client(
+        &self,
+        lookup: &Lookup<'_>,
+        subject: &Subject<'_>,
+        client: RequestClient,
+    ) -> Result<Option<Specificity>, Stop> {
+        let condition = self.client.as_ref().map_err(|error| invalid_policy_error(self, error))?;
+        if !subject.is_client_unreadable || lookup.scope.applies_to_administrators() {
+            return Ok(condition.specificity(client));
+        }
+        let anywhere = condition.specificity(RequestClient { address: None, ..client });
+        let restricts = lookup.action.is_some_and(|action| self.restricts(lookup.scope, action));
+        Ok(anywhere.filter(|class| *class == Specificity::Wildcard || restricts))
+    }
+
+    /// Returns true if the policy's value of an action can only make a login harder.
+    fn restricts(&self, scope: Scope, action: &str) -> bool {
+        let Some(raw) = self.items.as_ref().ok().and_then(|items| items.get(action)) else { return false };
+        let is_waiver = match action == OTPPIN.name {
+            true => matches!(OtpPinMode::read(raw), Some(OtpPinMode::OnlyOtp | OtpPinMode::IgnorePin)),
+            false => raw.is_false(),
+        };
+        self.prohibits(action) || (is_restriction(scope, action) && !is_waiver)
+    }
+
     fn matches(
         &self,
         lookup: &Lookup<'_>,
@@ -420,12 +449,7 @@ impl Policy {
         let client = match subject.request_client().filter(|_| lookup.check_all_conditions || !ignored.client)
         {
             None => None,
-            Some(client) => match self
-                .client
-                .as_ref()
-                .map_err(|error| invalid_policy_error(self, error))?
-                .specificity(client)
-            {
+            Some(client) => match self.match_client(lookup, subject, client)? {
                 None => return Ok(Err(Column::Client)),
                 class => class,
             },

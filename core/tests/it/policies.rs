@@ -39,6 +39,7 @@ mod sign_out;
 pub(crate) mod site;
 mod tokenless_user;
 mod undo;
+mod unreadable_client;
 mod user_lookup;
 
 /// Defines one test per entry; each starts with a fresh [`site::Site`].

@@ -27,7 +27,7 @@ fn policy_set(scope: &str, rows: &[Row<'_>]) -> PolicySet {
 }
 
 fn subject<'a>(account: Identity<'a>, client: &str) -> Subject<'a> {
-    Subject { user: Some(account), realm: account.realm, client: client.parse().ok(), nas: None, time: None }
+    Subject { user: Some(account), realm: account.realm, client: client.parse().ok(), ..Subject::default() }
 }
 
 fn names(

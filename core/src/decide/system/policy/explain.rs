@@ -130,6 +130,7 @@ impl Request for ExplainPolicy {
             realm: known.realm().or(realm.as_deref()),
             client: client.address,
             nas: client.nas,
+            is_client_unreadable: false,
             time: Some(local_time(cx)),
         };
         let explained = explain_action(cx, scope, action, &subject)?;

@@ -251,6 +251,7 @@ impl PreviewUser {
             realm,
             client: self.client.address,
             nas: self.client.nas,
+            is_client_unreadable: false,
             time: Some(local_time(cx)),
         }
     }

@@ -215,8 +215,14 @@ impl Request for CheckPolicy {
         known.require_available()?;
         let subject_user = identity(&params.user, realm, SubjectUser::new(cx, &known, &params.user));
         let wall_time = (!is_permission_scope).then(|| local_time(cx));
-        let subject =
-            Subject { user: subject_user, realm, client: client.address, nas: client.nas, time: wall_time };
+        let subject = Subject {
+            user: subject_user,
+            realm,
+            client: client.address,
+            is_client_unreadable: false,
+            nas: client.nas,
+            time: wall_time,
+        };
         let found = configuration.policies.select(&lookup, &subject, cx)?;
         let allowing = found.iter().filter(|found| !found.policy.prohibits(action_name));
         let names: Vec<_> = allowing.map(|found| found.policy.name.clone()).collect();
