@@ -7,19 +7,19 @@
 use std::sync::Arc;
 
 use super::check_request::Check;
+use super::forward_server::{ends_with_otp, local_copy, policy};
 use super::token_ownership::{Enrollment, TokenOwnership};
-use super::tokenless_user::has_local_rule;
+use super::tokenless_user::{has_local_rule, is_explained_by_exemption};
 use super::verdict::{UsedToken, Verdict};
 use crate::context::{Context, MIGRATION_LEVEL, format_level};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::pin::{PinCheck, PinOtpSplit, otp_pin_mode};
-use crate::decide::policy_lookup::{PolicyTarget, is_on};
+use crate::decide::tokens::trust::required::record_upstream_factor;
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
 use crate::decision::facts::Question;
 use crate::decision::{Defect, Stop};
-use crate::policy::catalogue::authentication::FORWARD_LEARN;
 use crate::policy::value::OtpPinMode;
 use crate::record::{Key, LearnedLoginsV1, Record, TokenType, TokenV1};
 use crate::token::{Attempt, LoginModes, Proof, ResponseMode, Verification, forward, pw};
@@ -44,8 +44,15 @@ pub(crate) fn learn(
     check: &Check,
     verdict: &Verdict,
 ) -> Result<(), Stop> {
-    if !verdict.is_verified() || cx.is_dry_run() || !is_on(cx, &FORWARD_LEARN, PolicyTarget::user(user))? {
+    if !verdict.is_verified() || cx.is_dry_run() || !policy::find(cx, user)?.is_some_and(|found| found.learns)
+    {
         return Ok(());
+    }
+    // Any text works under some exemptions, so a stranger could otherwise make a user need a token after the switch.
+    if let Some(pass) = check.pass.as_ref().filter(|pass| ends_with_otp(pass))
+        && !is_explained_by_exemption(cx, user, pass)?
+    {
+        record_upstream_factor(cx, user);
     }
     let outcome = match check_locally(cx, user, check, verdict) {
         Ok(outcome) => outcome,
@@ -57,6 +64,8 @@ pub(crate) fn learn(
         Err(Stop::Defect(Defect::Seal(_))) => Outcome::Rejected("a secret could not be decrypted"),
         Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
     };
+    // The old server may have named another token, or the user may have this one in another realm.
+    local_copy::consume(cx, user, check.pass.as_ref().map_or("", |pass| pass.expose()));
     match outcome {
         Outcome::Accepted => cx.note("forward_learn: would be accepted"),
         Outcome::Rejected(reason) => cx.note(&format!("forward_learn: would be rejected because {reason}")),
@@ -90,7 +99,6 @@ fn check_locally(
         check,
         submitted: check.pass.as_ref().map_or("", |pass| pass.expose()),
         is_response: non_empty(check.transaction_id.as_deref()).is_some(),
-        is_token_known: used.is_some(),
         pins: PinCheck::new(mode, Some(user)),
     };
     let mut candidates: Vec<Candidate> =
@@ -139,8 +147,6 @@ struct Learner<'a> {
     submitted: &'a str,
     /// Whether the request answers a challenge issued by the old server.
     is_response: bool,
-    /// Whether the old server has named the token that was used.
-    is_token_known: bool,
     pins: PinCheck<'a>,
 }
 
@@ -172,10 +178,11 @@ impl<'a> Learner<'a> {
         })
     }
 
-    /// Searches the resync window, for a token that was used directly at the old server. One in a thousand OTPs of
-    /// any other token matches by chance, which would move the counter past the device for good. So the counter moves only
-    /// if the old server has named the token.
+    /// Searches the resync window, for a token that was used directly at the old server. One in a thousand OTPs of any
+    /// other token matches by chance, which would move the counter past the device for good. So this comes last, when no
+    /// other token explains the login, and the match must be the only one.
     fn catch_up(&mut self, cx: &mut Context<'_>, candidates: &[Candidate]) -> Result<Outcome, Stop> {
+        let mut matches = Vec::new();
         for candidate in candidates {
             let token = &candidate.otp_token;
             if !matches!(token.token_type, TokenType::Hmac | TokenType::Totp | TokenType::Sms) {
@@ -185,14 +192,17 @@ impl<'a> Learner<'a> {
             if let OtpCheck::Valid(proof) = self.check_otp(cx, candidate, &widened)?
                 && self.accepts_pin(cx, candidate)?
             {
-                if !self.is_token_known {
-                    return Ok(Outcome::Rejected("the token appears to be out of sync"));
-                }
-                self.consume_otp(cx, candidate, proof)?;
-                return Ok(Outcome::Rejected("the token was out of sync, and has now caught up"));
+                matches.push((candidate, proof));
             }
         }
-        Ok(Outcome::Rejected("no token matches this OTP"))
+        let Some((candidate, proof)) = matches.pop() else {
+            return Ok(Outcome::Rejected("no token matches this OTP"));
+        };
+        if !matches.is_empty() {
+            return Ok(Outcome::Rejected("several tokens appear to be out of sync"));
+        }
+        self.consume_otp(cx, candidate, proof)?;
+        Ok(Outcome::Rejected("the token was out of sync, and has now caught up"))
     }
 
     /// Consumes the OTP, even if Tessera would have rejected the login for another reason.

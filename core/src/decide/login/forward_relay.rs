@@ -7,7 +7,7 @@ use super::authorize::LoginUser;
 use super::check_request::Check;
 use super::forward_learn;
 use super::forward_server::servers::{find_service_account, usable_servers};
-use super::forward_server::{is_forwarded, query_servers, request, transactions};
+use super::forward_server::{is_forwarded, policy, query_servers, request, transactions};
 use super::grant::{Claim, Evidence};
 use super::pipeline::{Extras, Login};
 use super::verdict::{LoginDetail, Verdict};
@@ -16,14 +16,12 @@ use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::challenge::{forwarded, origin};
 use crate::decide::directory::user::{KnownUser, UserResolution, tokens_of};
-use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::tokens::trust::required::record_upstream_factor;
 use crate::decision::availability::Availability;
 use crate::decision::facts::{ForwardedLogin, Question, RemoteReply, RemoteServer};
 use crate::decision::upstream_reply::{is_success, reports_outage};
 use crate::decision::upstream_request::Endpoint;
 use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::record::EntryPoint;
 use crate::secret::SecretText;
 use crate::user::Serial;
@@ -181,7 +179,7 @@ pub(super) fn refill(
 }
 
 fn server_urls(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Box<str>>, Stop> {
-    let urls = value(cx, &FORWARD_SERVER, PolicyTarget::user(user))?;
+    let urls = policy::find(cx, user)?.map(|found| found.urls);
     let applies = urls.is_some() && (is_forwarded(cx, user)? || tokens_of(cx, user).is_empty());
     Ok(urls.filter(|_| applies))
 }

@@ -1,6 +1,7 @@
 //! The `forward_server` policy: forwards logins to another server.
 
-mod local_copy;
+pub(super) mod local_copy;
+pub(crate) mod policy;
 mod reply;
 pub(super) mod request;
 pub(super) mod servers;
@@ -17,32 +18,29 @@ use crate::context::Context;
 use crate::context::assumption::TokenlessRule;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::password::{self, PasswordResult, has_encoding_errors};
-use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
+use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::tokens::passkey_standing;
 use crate::decide::tokens::trust::required::record_upstream_factor;
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::decision::facts::Question;
 use crate::decision::upstream_request::Endpoint;
-use crate::policy::catalogue::authentication::{
-    AUTH_CACHE, FORWARD_LEARN, FORWARD_ON_NO_TOKEN, FORWARD_SERVER,
-};
+use crate::policy::catalogue::authentication::AUTH_CACHE;
 use crate::record::EntryPoint;
 use crate::record::token_info::LOST;
 use crate::secret::SecretText;
 
 /// Returns true if the policy forwards this user's logins regardless of local tokens.
 pub(crate) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    let target = PolicyTarget::user(user);
-    if is_on(cx, &FORWARD_ON_NO_TOKEN, target)? || value(cx, &FORWARD_SERVER, target)?.is_none() {
+    let Some(forwarding) = policy::find(cx, user)?.filter(|found| !found.is_only_without_token) else {
         return Ok(false);
-    }
+    };
     // During a migration, the old server still accepts a lost device and does not know its replacement.
     let has_lost_token = tokens_of(cx, user)
         .iter()
         .filter_map(|serial| cx.view.token(serial))
         .any(|token| token.info.contains_key(LOST));
-    Ok(!(has_lost_token && is_on(cx, &FORWARD_LEARN, target)?))
+    Ok(!(has_lost_token && forwarding.learns))
 }
 
 /// Forwards the login of a user without tokens, if the policy applies.
@@ -60,7 +58,7 @@ pub(super) fn query_servers(
     user: &KnownUser,
     check: &Check,
 ) -> Result<Option<Verdict>, Stop> {
-    let Some(urls) = value(cx, &FORWARD_SERVER, PolicyTarget::user(user))? else { return Ok(None) };
+    let Some(policy::Forwarding { urls, learns, .. }) = policy::find(cx, user)? else { return Ok(None) };
     let Some(pass) = &check.pass else {
         cx.record_failure_reason(FailureReason::MissingPass);
         return Ok(Some(Verdict::default()));
@@ -114,9 +112,11 @@ pub(super) fn query_servers(
     let mut verdict = verdict_from_reply(cx, reply, check);
     transactions::bind(cx, user, check, &verdict);
     if verdict.is_verified() {
+        // Learning then looks at the input itself, and has to see the OTP unused.
+        let is_learned = learns && is_forwarded(cx, user)?;
         if verdict.remote_serial().is_some()
             || (non_empty(check.transaction_id.as_deref()).is_some() && !check.cancels_enrollment())
-            || ends_with_otp(pass)
+            || (ends_with_otp(pass) && !is_learned)
         {
             record_upstream_factor(cx, user);
         }
@@ -124,6 +124,9 @@ pub(super) fn query_servers(
         let matched = local.map(|(LocalCopy::Used(serial) | LocalCopy::Unused(serial))| serial);
         verdict.status = LoginStatus::Verified(Evidence::Upstream(named.or(matched)));
         cx.verified_subject = Some(crate::decision::LoginSubject::User(user.owner.clone()));
+        if !is_learned {
+            local_copy::consume(cx, user, pass.expose());
+        }
     }
     Ok(Some(verdict))
 }
@@ -164,7 +167,7 @@ pub(crate) fn require_second_factor(
 }
 
 /// Most servers do not say whether they checked a token or only a password, so the input has to tell.
-fn ends_with_otp(pass: &SecretText) -> bool {
+pub(super) fn ends_with_otp(pass: &SecretText) -> bool {
     let (pass, is_modhex) =
         (pass.expose().as_bytes(), |byte: &u8| b"cbdefghijklnrtuv".contains(&byte.to_ascii_lowercase()));
     pass.last_chunk::<6>().is_some_and(|end| end.iter().all(u8::is_ascii_digit))

@@ -19,6 +19,7 @@ use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
 use crate::policy::catalogue::enrollment::AUTOASSIGNMENT;
 use crate::resolver::resolver_name::name_of;
+use crate::secret::SecretText;
 
 /// Handles a login by a user who has no token in this realm. The first matching rule wins.
 pub(crate) fn decide_login(
@@ -147,6 +148,21 @@ fn find_bypass(
     let is_enabled =
         is_on(cx, &PASS_ON_NO_TOKEN, target)? && ownership.permits(cx, user, &PASS_ON_NO_TOKEN)?;
     Ok(is_enabled.then_some(OtpBypass::PassOnNoToken))
+}
+
+/// Returns true if the user has no token, and an exemption would accept this input once nothing is forwarded.
+pub(super) fn is_explained_by_exemption(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    pass: &SecretText,
+) -> Result<bool, Stop> {
+    let mut enrollment = Enrollment::load(cx, user)?;
+    enrollment.forwarded = TokenOwnership::NoTokens;
+    Ok(match find_bypass(cx, user, enrollment.anywhere())? {
+        Some(OtpBypass::Setting | OtpBypass::PassOnNoToken) => true,
+        Some(OtpBypass::Passthru) => password::verify(cx, user, pass.expose())?.is_correct(),
+        None => false,
+    })
 }
 
 /// Returns true if a rule other than forwarding applies to a user without a token. A dry run tries them.

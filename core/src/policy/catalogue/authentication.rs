@@ -74,6 +74,11 @@ actions! { DEFINITIONS in Authentication;
     FORWARD_ON_NO_TOKEN: bool = "forward_on_no_token";
     /// When `forward_server` accepts a login, the user's token in Tessera is updated to match, so that Tessera can take
     /// over later.
+    ///
+    /// # Details
+    ///
+    /// A policy with both actions outranks every other policy's `forward_server`. It also outranks the
+    /// `forward_on_no_token` of a policy that was migrated or has its own server.
     FORWARD_LEARN: bool = "forward_learn";
     /// How many seconds to wait for `forward_server`. The default is 3.6.
     ///

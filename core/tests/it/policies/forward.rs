@@ -154,16 +154,17 @@ cases! {
     }
 
     /// Sends exactly one upstream request and leaves the local token untouched.
-    a_forwarded_login_leaves_the_local_token_alone(site) {
+    a_forwarded_login_counts_no_failure_on_the_local_token(site) {
         site.policy(policy_with_action("forward_server=https://remote.example/validate/check").realm("r1"));
         let question = http_forward_question("https://remote.example/validate/check", login("hans", "1234755224"));
         answer(&mut site, &question, http_reply(ACCEPTED));
         site.check("hans", "1234755224", true);
         assert_eq!(site.state.questions.iter().filter(|asked| **asked == question).count(), 1);
-        assert_eq!((site.failures("H1"), site.state.usage("H1").next_counter), (0, 0));
+        assert_eq!((site.failures("H1"), site.state.usage("H1").next_counter), (0, 1));
+        let question = http_forward_question("https://remote.example/validate/check", login("hans", "1234287082"));
         answer(&mut site, &question, http_reply(r#"{"result":{"status":true,"value":false}}"#));
-        site.check("hans", "1234755224", false);
-        assert_eq!((site.failures("H1"), site.state.usage("H1").next_counter), (0, 0));
+        site.check("hans", "1234287082", false);
+        assert_eq!((site.failures("H1"), site.state.usage("H1").next_counter), (0, 1));
         assert_eq!(site.reason(), "Forwarded, result False");
     }
 

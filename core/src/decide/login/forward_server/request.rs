@@ -3,11 +3,9 @@
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::check_request::Check;
-use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decision::Stop;
 use crate::decision::facts::ForwardedLogin;
 use crate::decision::upstream_request::{Endpoint, HttpOptions};
-use crate::policy::catalogue::authentication::FORWARD_TIMEOUT;
 
 /// The options that are never forwarded.
 const WITHHELD: [&str; 6] = [
@@ -30,15 +28,15 @@ pub(crate) fn build(
 ) -> Result<ForwardedLogin, Stop> {
     let headers = check.plugin.as_ref().map(|plugin| plugin.headers.clone()).unwrap_or_default();
     Ok(ForwardedLogin {
-        client: cx.facts.caller.address(),
+        client: cx.facts.caller.upstream_address(),
         // The upstream server resolves users itself, so send the login name as submitted.
         // If a cancellation names the user, privacyIDEA offers the enrollment again.
         user: if check.cancels_enrollment() { "" } else { user.upstream_login() }.to_owned(),
         pass: check.pass.clone().filter(|_| !check.relies_on_transaction()).unwrap_or_default(),
         transaction: check.transaction_id.clone(),
         parameters: parameters(user, check),
-        timeout_seconds: value(cx, &FORWARD_TIMEOUT, PolicyTarget::user(user))?
-            .and_then(|seconds| seconds.try_into().ok()),
+        timeout_seconds: super::policy::find(cx, user)?
+            .and_then(|found| found.timeout_seconds?.try_into().ok()),
         http: HttpOptions { endpoint, headers },
     })
 }

@@ -1,6 +1,7 @@
 //! The `forward_learn` policy.
 
 use serde_json::json;
+use tessera_core::context::TRUST_LEVEL;
 use tessera_core::decide::selfservice::verify_factor::{VerifyFactor, VerifyPurpose, VerifyStep};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::facts::RemoteReply;
@@ -37,9 +38,24 @@ cases! {
         }
     }
 
-    only_accepted_logins_are_learned_and_only_with_the_policy(site) {
+    a_code_that_any_server_accepted_is_used_up(site) {
         site.policy(policy_with_action("forward_server=https://old.example.org/"));
         forward(&mut site, "hans", &pin_and_otp(0));
+        assert_eq!((site.check_s("H1", &pin_and_otp(0)), site.migration_status().users), (Ok(false), 0));
+        site.state.delete(Key::Policy("P".into()));
+        site.check("hans", &pin_and_otp(0), false).check("hans", &pin_and_otp(1), true);
+    }
+
+    side_by_side_outranks_the_old_servers_own_forwarding(site) {
+        let relay = "forward_server=https://third.example.org/, forward_on_no_token";
+        site.policy(policy_with_action(relay).name("migrated").realm("r1").user("hans, eva"));
+        site.policy(policy_with_action(FORWARD_AND_LEARN).realm("*"));
+        assert!(forward(&mut site, "hans", &pin_and_otp(0)).contains("would be accepted"));
+        forward(&mut site, "eva", "a code of the third server");
+        assert!(!format!("{:?}", site.state.questions).contains("third.example.org"));
+    }
+
+    only_accepted_logins_are_learned(site) {
         site.policy(policy_with_action(FORWARD_AND_LEARN));
         site.mock_old_server(("hans", "r1"), &pin_and_otp(1), RemoteReply::Rejected);
         site.check("hans", &pin_and_otp(1), false).check("hans", &pin_and_otp(2), false);
@@ -63,15 +79,30 @@ cases! {
         assert_eq!(status.unmatched_examples, ["eva@r1"]);
     }
 
-    token_beyond_the_window_catches_up_only_if_the_old_server_names_it(site) {
+    token_beyond_the_window_catches_up_unless_the_code_may_be_anothers(site) {
         site.policy(policy_with_action(FORWARD_AND_LEARN)).migrate(json!({ "seed": SEED }));
         let otp = OTPS_FROM_COUNTER_35[0];
-        assert!(forward(&mut site, "eva", &format!("1234{otp}")).contains("out of sync"));
-        for (pin, serial, expected) in [("1234", "", 0), ("1234", "OTHER", 0), ("4321", "M1", 0), ("1234", "M1", 36)] {
+        for (pin, serial, expected) in [("1234", "OTHER", 0), ("4321", "M1", 0), ("1234", "", 36)] {
             let pass = format!("{pin}{otp}");
             let reply = json!({ "result": { "status": true, "value": true }, "detail": { "serial": serial } });
             site.mock_old_server(("eva", "r1"), &pass, RemoteReply::Http(reply.to_string()));
             assert_eq!(site.check("eva", &pass, true).state.usage("M1").next_counter, expected, "{pin} {serial}");
+        }
+    }
+
+    an_exemption_survives_input_that_looks_like_an_otp(site) {
+        site.state.set_format_level(TRUST_LEVEL);
+        site.policy(policy_with_action(FORWARD_AND_LEARN));
+        for (user, action, pass, keeps_exemption) in [
+            ("a140385", "passthru", "pw-a140385", true),
+            ("lotte", "passOnNoToken", "x123456", true),
+            ("enrolled-there", "passthru", "1234755224", false),
+        ] {
+            site.add_user("res1", user, &[]);
+            site.policy(policy_with_action(action).name("exemption")).policy(policy_with_action(FORWARD_AND_LEARN));
+            forward(&mut site, user, pass);
+            site.state.delete(Key::Policy("P".into()));
+            site.check(user, &format!("pw-{user}"), keeps_exemption);
         }
     }
 
