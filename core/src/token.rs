@@ -313,8 +313,9 @@ pub trait TokenRules: Sync {
         token: &TokenV1,
         seed: &SecretText,
         names: UriNames<'_>,
+        next_counter: u64,
     ) -> Result<Option<SecretText>, Refusal> {
-        let _ = (token, seed, names);
+        let _ = (token, seed, names, next_counter);
         Ok(None)
     }
 }

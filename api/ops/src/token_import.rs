@@ -11,7 +11,7 @@ use tessera_core::decide::tokens::import::{ImportOutcome, RowReport};
 use tessera_core::decision::{ErrorKind, Refusal};
 use tessera_core::import::duo_csv::TokenModel;
 use tessera_core::import::format::{Format, Options};
-use tessera_core::import::notes::{ImportNotes, UnlistedRows};
+use tessera_core::import::notes::{ImportNotes, ImportWarning, UnlistedRows};
 use tessera_core::import::owner_mode::OwnerMode;
 use tessera_core::import::pskc::KeyProtection;
 use tessera_core::import::{ImportError, ParsedTokens, SkippedRow, etoken, push_or_count};
@@ -49,6 +49,7 @@ pub struct ImportOptions {
     pub realm: Option<RealmName>,
     pub owner_mode: OwnerMode,
     pub enable: bool,
+    pub resets_counters: bool,
 }
 
 pub struct ParsedFile {
@@ -67,12 +68,18 @@ pub async fn parse_file(
     options: ImportOptions,
     text: SecretText,
 ) -> Result<ParsedFile, ImportError> {
-    let ImportOptions { format, options, realm, owner_mode: owners, enable } = options;
+    let ImportOptions { format, options, realm, owner_mode: owners, enable, resets_counters } = options;
     let ParsedTokens { mut rows, skipped, failures: failed, notes, .. } =
         node.read_tokens(TokenFile { format, text, options }).await?;
     let has_owners = rows.iter().any(|row| row.token.assignment.is_some());
     owners.apply(&mut rows);
-    Ok(ParsedFile { job: ImportJob { rows, realm, enable }, skipped, failed, has_owners, notes })
+    Ok(ParsedFile {
+        job: ImportJob { rows, realm, enable, resets_counters },
+        skipped,
+        failed,
+        has_owners,
+        notes,
+    })
 }
 
 /// Runs the import in a spawned task and streams one line per batch.
@@ -88,15 +95,28 @@ pub fn stream_progress(
         .map(|skipped| json!({ "line": skipped.line_number, "reason": skipped.reason }))
         .collect();
     let mut header = json!({ "total": job.rows.len(), "skipped": skipped_rows, "failed": failures(&failed) });
-    if let Some(members) = header.as_object_mut().filter(|_| dry_run) {
-        members.insert("first".to_owned(), preview::first_rows(&job.rows).into());
-    }
     add_notes(&mut header, &notes);
     let (sender, lines) = Lines::channel();
-    sender.send(&header);
+    // A preview waits for the first batch, which knows the counters.
+    let mut waiting = dry_run.then(|| (header.clone(), preview::first_rows(&job.rows)));
+    if !dry_run {
+        sender.send(&header);
+    }
     let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
     tokio::spawn(async move {
-        let end = import.run(&mut |reports| sender.send(&json!({ "rows": rows_json(&reports) }))).await;
+        let mut send_preview = |reports: &[RowReport]| {
+            if let Some((Value::Object(mut header), mut first)) = waiting.take() {
+                preview::show_stored_counters(&mut first, reports);
+                header.insert("first".to_owned(), first.into());
+                sender.send(&Value::Object(header));
+            }
+        };
+        let mut send_batch = |reports: Vec<RowReport>| {
+            send_preview(&reports);
+            sender.send(&json!({ "rows": rows_json(&reports) }));
+        };
+        let end = import.run(&mut send_batch).await;
+        send_preview(&[]);
         sender.send(&match end {
             Ok(()) => match notes.why_empty {
                 Some(problem) => json!({ "done": false, "error": problem.to_string() }),
@@ -208,7 +228,8 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
     let realm =
         params.non_empty("realm").or_else(|| params.non_empty("targetrealm")).map(RealmName::normalized);
     let enable = params.flag("enable").map_err(ReadError::Json)?.unwrap_or(true);
-    Ok(ImportOptions { format, options, realm, owner_mode: owners, enable })
+    let resets_counters = params.flag("reset_counter").map_err(ReadError::Json)?.unwrap_or(false);
+    Ok(ImportOptions { format, options, realm, owner_mode: owners, enable, resets_counters })
 }
 
 fn token_model(params: &Params) -> Result<TokenModel, ReadError> {
@@ -256,7 +277,9 @@ pub struct Summary {
 
 impl Summary {
     pub fn add(&mut self, reports: Vec<RowReport>) {
-        for RowReport { line: line_number, outcome, .. } in reports {
+        preview::show_stored_counters(&mut self.preview, &reports);
+        for RowReport { line: line_number, outcome, overtaken_counter, .. } in reports {
+            self.notes.warnings.extend(overtaken_counter.map(|_| ImportWarning::CountersAhead));
             match outcome {
                 ImportOutcome::Created => self.imported += 1,
                 ImportOutcome::Replaced | ImportOutcome::Corrected(_) => {
@@ -340,8 +363,13 @@ fn rows_json(reports: &[RowReport]) -> Vec<Value> {
             ImportOutcome::Failed(problem) => ("failed", Some(problem.to_string())),
         };
         let mut row = json!({ "line": report.line, "serial": report.serial, "outcome": outcome });
-        if let (Some(members), Some(reason)) = (row.as_object_mut(), reason) {
-            members.insert("reason".to_owned(), reason.into());
+        let overtaken = report.counter.zip(report.overtaken_counter).map(|(stored, in_file)| {
+            format!("the counter is {stored} (file: {in_file}), because the seed was used before; see --reset-counter")
+        });
+        let reason = [reason, overtaken].into_iter().flatten().reduce(|one, other| format!("{one}; {other}"));
+        if let Some(members) = row.as_object_mut() {
+            members.extend(reason.map(|reason| ("reason".to_owned(), reason.into())));
+            members.extend(report.counter.map(|counter| ("counter".to_owned(), counter.into())));
         }
         row
     };

@@ -43,6 +43,8 @@ fn imports_can_be_previewed() {
     token_import_assigns_owners(&files);
     token_import_detects_the_format(&files);
     token_import_maps_corrects_and_counts(&files);
+    token_import_shows_and_resets_stored_counters(&files);
+    strict_token_import_guesses_no_column(&files);
     oversized_files_are_not_read(&files);
     whitespace_in_a_referenced_secret_is_reported(&files);
     token_init_takes_base32_and_uris(&files.operator);
@@ -176,6 +178,40 @@ fn token_init_resets_a_counter_on_request(operator: &Operator<'_>) {
     for flags in [&[][..], &["--reset-counter"]] {
         operator.run_ok(&[&init[..], flags].concat());
         assert!(operator.run_ok(&["token", "check", "--serial", "AGAIN", "089858"]).contains("accepted"));
+    }
+}
+
+/// The OTP for counter 0 was computed with Python's `hmac` module.
+fn token_import_shows_and_resets_stored_counters(files: &ImportFixture<'_>) {
+    let key = "ef".repeat(20);
+    let file =
+        |counter: u32| files.write("fobs.csv", format!("serial,key,type,counter\nA1,{key},hotp,{counter}\n"));
+    let import = |counter, options: &[&str]| {
+        files
+            .operator
+            .run_script(&[&["token", "import", file(counter).to_str().unwrap()], options].concat())
+            .1
+    };
+    let is_accepted =
+        || files.operator.run_script(&["token", "check", "--serial", "A1", "297272"]).1.contains("accepted");
+    import(2024, &[]);
+    assert!(import(0, &[]).contains("the counter is 2024 (file: 0)"));
+    files.operator.run_ok(&["token", "remove", "--yes", "A1"]);
+    assert!(import(0, &["--dry-run"]).contains("from 2024"));
+    assert!(import(0, &[]).contains("--reset-counter") && !is_accepted());
+    assert!(import(0, &["--reset-counter"]).contains("1 replaced") && is_accepted());
+}
+
+fn strict_token_import_guesses_no_column(files: &ImportFixture<'_>) {
+    let key = "f0".repeat(20);
+    for (headers, cells, column) in [
+        ("Time step (ms)", "totp,60000", "Time step (ms)"),
+        ("Counter (hex)", "hotp,100", "Counter (hex)"),
+        ("Digits,Warranty (months)", "totp,6,60", "Warranty (months)"),
+    ] {
+        let file = files.write("guess.csv", format!("Serial,Secret,Type,{headers}\nG1,{key},{cells}\n"));
+        let (output, problem) = files.import(&file, "token", &["--strict"]);
+        assert!(problem.contains(column) && !output.contains("1 created"), "{headers}: {output} {problem}");
     }
 }
 

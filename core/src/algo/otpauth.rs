@@ -64,8 +64,8 @@ const ESCAPED_IN_LABEL: &AsciiSet = &ESCAPED.remove(b'/');
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MovingFactor {
-    /// `hotp`: an event counter that starts at 0.
-    Counter,
+    /// `hotp`: an event counter that starts at this value.
+    Counter(u64),
     /// `totp`: a time step of this many seconds.
     Period(u64),
     /// `motp`: time slots of fixed length.
@@ -130,7 +130,7 @@ pub fn uri(content: &Otpauth<'_>) -> SecretText {
     let (issuer, account) = (without_colons(content.issuer), without_colons(content.account));
     let content = &Otpauth { issuer: &issuer, account: &account, ..*content };
     let kind = match content.moving_factor {
-        MovingFactor::Counter => "hotp",
+        MovingFactor::Counter(_) => "hotp",
         MovingFactor::Period(_) => "totp",
         MovingFactor::TimeSlot => "motp",
     };
@@ -180,7 +180,7 @@ fn query(content: &Otpauth<'_>) -> SecretText {
         HashAlgorithm::Sha512 => parameter("algorithm", &"SHA512"),
     }
     match content.moving_factor {
-        MovingFactor::Counter => parameter("counter", &0),
+        MovingFactor::Counter(first) => parameter("counter", &first),
         MovingFactor::Period(30) | MovingFactor::TimeSlot => {}
         MovingFactor::Period(seconds) => parameter("period", &seconds),
     }
@@ -220,7 +220,7 @@ mod tests {
         key: b"12345678901234567890",
         digits: 6,
         hash: HashAlgorithm::Sha1,
-        moving_factor: MovingFactor::Counter,
+        moving_factor: MovingFactor::Counter(0),
         issuer: "LinOTP",
         account: "alice",
     };

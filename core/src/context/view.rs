@@ -37,6 +37,8 @@ pub struct View<'a> {
     writes: SmallMap<Key, Option<Record>>,
 }
 
+pub(crate) struct SavedWrites(SmallMap<Key, Option<Record>>);
+
 impl std::fmt::Debug for View<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "View({} reads, {} writes)", self.reads.iter().count(), self.writes.iter().count())
@@ -225,6 +227,15 @@ impl<'a> View<'a> {
 
     pub(crate) fn discard_write(&mut self, key: &Key) {
         self.writes.remove(key);
+    }
+
+    pub(crate) fn save_writes(&self) -> SavedWrites {
+        SavedWrites(self.writes.clone())
+    }
+
+    /// Discards the writes since `saved`, but keeps the preconditions.
+    pub(crate) fn restore_writes(&mut self, saved: SavedWrites) {
+        self.writes = saved.0;
     }
 
     /// Discards the pending writes but keeps the preconditions.

@@ -89,7 +89,11 @@ impl Field {
 
     pub(super) fn of_header(cell: &str) -> Option<Self> {
         let name = name_without_unit(cell);
-        Self::ALL.into_iter().find(|field| field.headers().contains(&name.as_str()))
+        let found = Self::ALL.into_iter().find(|field| field.headers().contains(&name.as_str()));
+        let is_hex = || cell.to_lowercase().contains("hex");
+        found.filter(|field| {
+            !(*field == Self::Step && has_other_time_unit(cell) || *field == Self::Counter && is_hex())
+        })
     }
 
     const fn headers(self) -> &'static [&'static str] {
@@ -122,6 +126,16 @@ impl Field {
 /// Units are often given in brackets, as in `Time Step (s)`.
 fn name_without_unit(cell: &str) -> String {
     column_name(cell.split(['(', '[']).next().unwrap_or_default())
+}
+
+/// Returns true for a header such as `Period (months)`, whose values are not seconds.
+fn has_other_time_unit(cell: &str) -> bool {
+    const UNITS: [&str; 15] = [
+        "ms", "milli", "min", "hour", "hr", "day", "week", "month", "year", "yr", "stunde", "tag", "woche",
+        "monat", "jahr",
+    ];
+    let bracket = cell.split_once(['(', '[']).map_or("", |(_, unit)| unit).to_lowercase();
+    bracket.split(|c: char| !c.is_alphabetic()).any(|word| UNITS.iter().any(|unit| word.starts_with(unit)))
 }
 
 /// The operator's choices, such as `step=Takt,ignore=Batch`, by normalized header. An ignored column has no field.

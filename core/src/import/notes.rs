@@ -45,6 +45,11 @@ pub enum ImportWarning {
     #[error("column '{name}' was read as the {}, going by its position and values; \
          if that is wrong, pass --column 'ignore={name}'", .field.label())]
     ReadByPosition { name: String, field: Field },
+    #[error(
+        "some seeds were used before, so their counters stay ahead of the file's; if the file is right, import it \
+         with --reset-counter"
+    )]
+    CountersAhead,
 }
 
 impl UnlistedRows {
@@ -55,6 +60,15 @@ impl UnlistedRows {
 }
 
 impl ImportNotes {
+    /// Returns the problem of a strict import, which accepts no guess.
+    #[must_use]
+    pub fn guessed_column(&self) -> Option<super::ImportProblem> {
+        self.warnings.iter().find_map(|warning| {
+            let ImportWarning::ReadByPosition { name, field } = warning else { return None };
+            Some(super::ImportProblem::UnreadColumn { name: name.clone(), field: *field })
+        })
+    }
+
     pub(super) fn ignore(&mut self, name: &str) {
         if !name.is_empty() && self.ignored.len() < NAMES_MAX && !self.ignored.contains(name) {
             self.ignored.insert(printable(name));

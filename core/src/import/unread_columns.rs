@@ -121,7 +121,7 @@ fn fit(field: Field, value: &str) -> Fit {
         (Field::Digits, Some(6 | 8)) | (Field::Step, Some(30 | 60)) => Fit::Typical,
         (Field::Type, _) if normalize::is_hex(value, 12) => Fit::Possible,
         (Field::Digits, Some(4..=10))
-        | (Field::Step, Some(10..=600))
+        | (Field::Step, Some(10..=600 | 60_000))
         | (Field::Hash, Some(256 | 512))
         | (Field::Counter, Some(_)) => Fit::Possible,
         _ => Fit::Impossible,

@@ -102,8 +102,9 @@ impl TokenRules for Hmac {
         token: &TokenV1,
         seed: &SecretText,
         names: UriNames<'_>,
+        next_counter: u64,
     ) -> Result<Option<SecretText>, Refusal> {
-        oath_uri(token, seed, names, MovingFactor::Counter).map(Some)
+        oath_uri(token, seed, names, MovingFactor::Counter(next_counter)).map(Some)
     }
 }
 

@@ -100,6 +100,7 @@ impl TokenRules for Motp {
         token: &TokenV1,
         seed: &SecretText,
         names: UriNames<'_>,
+        _: u64,
     ) -> Result<Option<SecretText>, Refusal> {
         super::hmac::check_uri_digits(token)?;
         Ok(Some(otpauth::uri(&Otpauth {

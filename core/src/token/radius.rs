@@ -55,7 +55,7 @@ impl Upstream for Radius {
         let secret = secret.ok_or(TokenError::Unusable("radius.secret cannot be read"))?;
         let nas_identifier = attempt.settings.radius_nas_identifier().to_owned();
         let login = ForwardedLogin {
-            client: attempt.caller.address(),
+            client: attempt.caller.upstream_address(),
             user: user.to_owned(),
             pass: SecretText::from(attempt.otp),
             transaction: remote_transaction_id(attempt),

@@ -195,7 +195,7 @@ impl Upstream for Remote {
         }
         let servers = endpoints(server.expose(), text(PATH).unwrap_or(path), attempt.settings);
         let login = ForwardedLogin {
-            client: attempt.caller.address(),
+            client: attempt.caller.upstream_address(),
             user: user.to_owned(),
             pass: SecretText::from(attempt.otp),
             transaction,
@@ -272,7 +272,7 @@ pub(crate) fn autoassignment_query(
     let servers = endpoints(server.expose(), path, settings);
     let realm = token_info::text(&token.info, REALM).map(|realm| ("realm".to_owned(), realm.to_owned()));
     let login = ForwardedLogin {
-        client: facts.caller.address(),
+        client: facts.caller.upstream_address(),
         user: login.to_owned(),
         pass: submitted.clone(),
         transaction: None,

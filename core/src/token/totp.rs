@@ -152,6 +152,7 @@ impl TokenRules for Totp {
         token: &TokenV1,
         seed: &SecretText,
         names: UriNames<'_>,
+        _: u64,
     ) -> Result<Option<SecretText>, Refusal> {
         let step = stored_step(token).map_err(|error| Refusal::Invalid(error.to_string()))?.unwrap_or(30);
         if !matches!(step, 30 | 60) {

@@ -48,6 +48,7 @@ pub struct ImportJob {
     /// The realm to put the tokens in.
     pub realm: Option<RealmName>,
     pub enable: bool,
+    pub resets_counters: bool,
 }
 
 impl ImportJob {
@@ -60,7 +61,13 @@ impl ImportJob {
     /// Returns a batch request with no rows yet.
     fn request(&self, dry_run: bool) -> ImportBatch {
         let realm = self.realm.clone();
-        ImportBatch { realm, enable: self.enable, dry_run, ..ImportBatch::default() }
+        ImportBatch {
+            realm,
+            enable: self.enable,
+            resets_counters: self.resets_counters,
+            dry_run,
+            ..ImportBatch::default()
+        }
     }
 }
 

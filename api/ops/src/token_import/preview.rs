@@ -1,6 +1,7 @@
 //! Previews the first tokens of a file in a dry run.
 
 use serde_json::{Map, Value, json};
+use tessera_core::decide::tokens::import::RowReport;
 use tessera_core::import::Row;
 use tessera_core::token::serial;
 
@@ -9,6 +10,16 @@ const PREVIEW_ROWS: usize = 5;
 /// Returns the first few rows, omitting secrets and any fields that the file does not set.
 pub fn first_rows(rows: &[Row]) -> Vec<Value> {
     rows.iter().take(PREVIEW_ROWS).map(preview_row).collect()
+}
+
+/// Replaces the file's counters in a preview with those that the import would store.
+pub fn show_stored_counters(preview: &mut [Value], reports: &[RowReport]) {
+    for token in preview.iter_mut().filter_map(Value::as_object_mut) {
+        let line = token.get("line").and_then(Value::as_u64);
+        let report = reports.iter().take(PREVIEW_ROWS).find(|report| u64::try_from(report.line).ok() == line);
+        let counter = report.and_then(|report| report.counter).filter(|stored| *stored > 0);
+        token.extend(counter.map(|stored| ("counter".to_owned(), stored.into())));
+    }
 }
 
 fn preview_row(Row { line_number, token, counter, .. }: &Row) -> Value {

@@ -83,7 +83,7 @@ pub(crate) struct Import {
     /// Show what would change without importing
     #[arg(long)]
     dry_run: bool,
-    /// Import nothing if any row fails
+    /// Import nothing if any row fails, or if a column with an unknown header would be read by its position
     ///
     /// This includes rows that exceed the realm's `tokencount` policy. Without this option, the realm is filled up to
     /// its limit and the remaining rows are reported. For LinOTP's clients, such a file is always rejected.
@@ -102,6 +102,12 @@ pub(crate) struct Import {
     /// counter needs no option, and also counts as replaced.
     #[arg(long)]
     update: bool,
+    /// Store the file's counters even if the seeds were used before, which makes used OTPs valid again
+    ///
+    /// Use this to correct counters that were imported by mistake. A missing counter counts as 0. Each reset is
+    /// audited. Without this option, a counter never goes back, and the row says so.
+    #[arg(long)]
+    reset_counter: bool,
     /// Import the tokens as disabled
     #[arg(long)]
     disabled: bool,
@@ -127,7 +133,7 @@ pub(crate) struct Import {
     ///
     /// Columns with unknown headers are ignored and listed. If one would probably change the OTPs, for example
     /// because it holds 30 or 60, the import stops until you map or dismiss it. The exception is a file in the default
-    /// order with only usual values in that column: it is read by position, with a warning.
+    /// order with only usual values in that column: it is read by position, with a warning, unless you pass `--strict`.
     #[arg(long, value_name = "FIELD=NAME", value_parser = parse_column)]
     column: Vec<String>,
     /// pskc: pre-shared key in hexadecimal; `-` reads it from standard input
@@ -291,6 +297,7 @@ impl Import {
         all.extend(self.nonstandard.then(|| ("nonstandard", flag(true))));
         all.extend((!self.column.is_empty()).then(|| ("columns", self.column.join(","))));
         all.extend(self.update.then(|| ("update", flag(true))));
+        all.extend(self.reset_counter.then(|| ("reset_counter", flag(true))));
         all.extend(self.realm.clone().map(|realm| ("realm", realm)));
         all.extend(self.encoding.clone().map(|encoding| ("encoding", encoding)));
         all.extend(self.hashlib.clone().map(|hash| ("aladdin_hashlib", hash)));
@@ -347,14 +354,13 @@ impl Import {
             output::table(head.get(..columns).unwrap_or(head), rows);
             output::line("");
         }
-        let explained = |is_replaced: bool| {
-            progress
-                .rows
-                .iter()
-                .filter(move |row| !row.reason.is_empty() && (row.outcome == "replaced") == is_replaced)
+        let explained = |is_problem: bool| {
+            progress.rows.iter().filter(move |row| {
+                !row.reason.is_empty() && matches!(row.outcome.as_str(), "failed" | "skipped") == is_problem
+            })
         };
-        // Corrections come last, so that they do not push failures off the list.
-        let problem_rows = || explained(false).chain(explained(true));
+        // Imported rows come last, so that they do not push failures off the list.
+        let problem_rows = || explained(true).chain(explained(false));
         for ImportRow { line, serial, outcome, reason } in problem_rows().take(LISTED_ROWS_MAX) {
             let serial = if serial.is_empty() { String::new() } else { format!(" {serial}") };
             output::line(&format!("line {line}{serial}: {outcome}: {reason}"));

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 const LIST_MAX: usize = 16;
 
 /// Uses a sorted vector while small, because a `BTreeMap` allocates kilobytes up front and is slow to drop.
+#[derive(Clone)]
 pub(super) struct SmallMap<K, V> {
     /// The sorted entries. Empty after the map has switched to a tree.
     list: Vec<(K, V)>,

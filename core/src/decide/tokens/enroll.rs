@@ -63,15 +63,29 @@ impl Request for Init {
 }
 
 /// Stores a token and returns the data needed to provision its device.
-pub(crate) fn finish_enrollment(cx: &mut Context<'_>, mut draft: TokenDraft) -> Result<EnrolledToken, Stop> {
-    let names = UriNames { issuer: &draft.issuer, account: &draft.account };
-    let otpauth_url = match &draft.seed {
-        Some(seed) => draft.token.token_type.rules().otpauth_uri(&draft.token, seed, names)?,
-        None => None,
-    };
+pub(crate) fn finish_enrollment(cx: &mut Context<'_>, draft: TokenDraft) -> Result<EnrolledToken, Stop> {
+    finish_at_counter(cx, draft, None)
+}
+
+fn finish_at_counter(
+    cx: &mut Context<'_>,
+    mut draft: TokenDraft,
+    counter: Option<u64>,
+) -> Result<EnrolledToken, Stop> {
+    let (issuer, account, seed) = (draft.issuer.clone(), draft.account.clone(), draft.seed.clone());
     let (serial, seed_text) = (draft.serial.clone(), draft.reply_seed.take());
     let detail = std::mem::take(&mut draft.detail);
-    store(cx, draft)?;
+    let token = store(cx, draft)?;
+    if let Some(next_counter) = counter {
+        let usage = Arc::unwrap_or_clone(cx.view.usage(&serial));
+        cx.view.put_usage(&serial, UsageV1 { next_counter, ..usage });
+    }
+    let Some(seed) = seed else { return Ok(EnrolledToken { serial, seed_text, otpauth_url: None, detail }) };
+    // A seed that was used before continues, and so must the app.
+    let counted = Vec::from_iter((token.token_type == TokenType::Hmac).then(|| serial.clone()));
+    let next_counter = super::key_counters::resulting_counters(cx, &counted)?.pop().unwrap_or(0);
+    let names = UriNames { issuer: &issuer, account: &account };
+    let otpauth_url = token.token_type.rules().otpauth_uri(&token, &seed, names, next_counter)?;
     Ok(EnrolledToken { serial, seed_text, otpauth_url, detail })
 }
 
@@ -118,14 +132,11 @@ impl Init {
             self.set_up(cx, &mut draft, user, (granted, existing.as_deref()))?;
         }
         cx.audit.success = true;
-        let enrolled = finish_enrollment(cx, draft)?;
-        if let Some(next_counter) =
-            self.counter.filter(|_| token_type == TokenType::Hmac && !self.seed.generate)
-        {
-            let usage = Arc::unwrap_or_clone(cx.view.usage(serial));
-            cx.view.put_usage(serial, UsageV1 { next_counter, ..usage });
-        }
-        Ok(enrolled)
+        finish_at_counter(
+            cx,
+            draft,
+            self.counter.filter(|_| token_type == TokenType::Hmac && !self.seed.generate),
+        )
     }
 
     /// Sets the owner, realms, PIN and type-specific data.

@@ -55,6 +55,8 @@ pub struct ImportBatch {
     /// The target realm, which must exist.
     pub realm: Option<RealmName>,
     pub enable: bool,
+    /// Stores the file's counters even if they are behind, which makes used OTPs valid again.
+    pub resets_counters: bool,
     /// Reports what would happen without changing anything.
     pub dry_run: bool,
     /// Tokens that earlier batches of this dry run would have added.
@@ -120,6 +122,10 @@ pub struct RowReport {
     pub line: usize,
     pub serial: String,
     pub outcome: ImportOutcome,
+    /// The counter that is stored for an imported HOTP token.
+    pub counter: Option<u64>,
+    /// The file's counter, if the stored one is ahead of it because the seed was used before.
+    pub overtaken_counter: Option<u64>,
 }
 
 impl Request for ImportBatch {
@@ -141,7 +147,7 @@ impl Request for ImportBatch {
         if import.is_empty() {
             return Err(permission_denied(admin::IMPORT.name, "any realm"));
         }
-        cx.counter_rule = CounterRule::Import;
+        cx.counter_rule = if self.resets_counters { CounterRule::Reset } else { CounterRule::Import };
         let realm = self.target(cx, &import)?;
         let rights = Rights { import: &import, assign_realms: &granted_realms(cx, &[admin::ASSIGN.name])? };
         let owners = ResolvedOwners::resolve(cx, &self.rows, self.realm.as_ref(), &rights)?;
@@ -171,14 +177,26 @@ impl ImportBatch {
             stored += usize::from(outcome == ImportOutcome::Created);
             // Do not echo an invalid serial: if the columns are mixed up, it may be a seed.
             let safe_serial = serial::parse(serial).map_or("", |_| serial);
-            let report = RowReport { line: row.line_number, serial: safe_serial.to_owned(), outcome };
+            let report = RowReport {
+                line: row.line_number,
+                serial: safe_serial.to_owned(),
+                outcome,
+                counter: None,
+                overtaken_counter: None,
+            };
             // A wrong PIN may be a guess, so it is audited even in a dry run.
             if !self.dry_run || report.outcome == ImportOutcome::Failed(ImportProblem::OtherPin) {
                 let action_detail = format_token_count(stored).into();
-                cx.rows.push(AuditRowV1 { action_detail, ..audit_row(row, &report, target) });
+                let mut audit = AuditRowV1 { action_detail, ..audit_row(row, &report, target) };
+                if self.resets_counters && audit.success && report.outcome != ImportOutcome::Unchanged {
+                    audit.info =
+                        format!("{}; counter reset: any used OTPs are valid again", audit.info).into();
+                }
+                cx.rows.push(audit);
             }
             reports.push(report);
         }
+        used_otps::add_counters(cx, &self.rows, &mut reports)?;
         if self.dry_run {
             cx.view.discard_writes();
         }
@@ -330,7 +348,7 @@ fn audit_row(row: &Row, report: &RowReport, target: &ImportTarget<'_>) -> AuditR
 fn check_standard_parameters(draft: &TokenDraft) -> Result<(), Refusal> {
     let token_type = draft.token.token_type;
     let (TokenType::Hmac | TokenType::Totp, Some(seed)) = (token_type, &draft.seed) else { return Ok(()) };
-    let uri = token_type.rules().otpauth_uri(&draft.token, seed, UriNames { issuer: "", account: "" });
+    let uri = token_type.rules().otpauth_uri(&draft.token, seed, UriNames { issuer: "", account: "" }, 0);
     uri.map(drop)
         .map_err(|refusal| Refusal::Invalid(format!("{refusal}; import with --nonstandard if this is right")))
 }

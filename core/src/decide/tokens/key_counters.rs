@@ -62,6 +62,19 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
+/// Returns the counters that [`follow_writes`] will leave, for a reply that describes what is stored.
+pub(crate) fn resulting_counters(cx: &mut Context<'_>, serials: &[Serial]) -> Result<Vec<u64>, Stop> {
+    if serials.is_empty() {
+        return Ok(Vec::new());
+    }
+    let (writes, audit) = (cx.view.save_writes(), cx.audit.clone());
+    follow_writes(cx)?;
+    let counters = serials.iter().map(|serial| cx.view.usage(serial).next_counter).collect();
+    cx.view.restore_writes(writes);
+    cx.audit = audit;
+    Ok(counters)
+}
+
 fn archive_departure(
     cx: &mut Context<'_>,
     archive: &mut Archive,

@@ -68,6 +68,14 @@ fn no_spelling_of_a_key_resets_its_counter() {
 }
 
 #[test]
+fn the_qr_code_of_a_reused_key_starts_at_the_stored_counter() {
+    let mut site = used_fob(TRUST_LEVEL);
+    let url = site.state.run(&token("FOB", KEY, "eva")).unwrap().otpauth_url.unwrap();
+    assert!(url.expose().split(['?', '&']).any(|parameter| parameter == "counter=1"));
+    assert_continues_at(&mut site, "FOB", 1);
+}
+
+#[test]
 fn a_counter_outlives_its_token_and_the_cluster_key() {
     let mut site = used_fob(TRUST_LEVEL);
     site.state.run(&Purge { serial: some_string("FOB") }).unwrap();

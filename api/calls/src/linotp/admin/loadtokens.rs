@@ -75,7 +75,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     optional("realm", Text, "realm to import the tokens into"),
     optional("targetrealm", Text, "alias of `realm`"),
     optional("enable", Flag, "enable the tokens immediately (default: true)"),
-    optional("strict", Flag, "import nothing if any row is invalid (default: true)"),
+    optional("strict", Flag, "import nothing if any row is invalid (default: true); if sent as true, nor if a column has to be guessed"),
     optional(
         "nonstandard",
         Flag,
@@ -86,6 +86,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
         Flag,
         "apply the file's OTP parameters to tokens with the same seed; otherwise a row that differs fails",
     ),
+    optional("reset_counter", Flag, "store the counters in the file even if that makes used OTPs valid again"),
     optional("dryrun", Flag, "only report what would change"),
     optional("report", OneOf(&["lines"]), "reply format"),
     optional(
@@ -137,6 +138,11 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
         if !reports_empty_file(&parsed_file, problem, &form, strict) {
             return Ok(rejection);
         }
+    }
+    // LinOTP's clients never send the flag, and rely on the order of the columns.
+    if let Some(problem) = parsed_file.notes.guessed_column().filter(|_| strict && call.params.has("strict"))
+    {
+        return reject_import(&call, &form, invalid_file(&problem)).await;
     }
     if strict && let Some(problem) = first_row_error(&call, &parsed_file.job, &parsed_file.failed).await? {
         return reject_import(&call, &form, problem).await;

@@ -165,14 +165,14 @@ impl Upload {
 fn fingerprint(node: &Node, text: &SecretText, options: &ImportOptions) -> Option<String> {
     let keyring = node.keyring();
     let file = HEXLOWER.encode(&keyring.fingerprint(text.expose().as_bytes()).ok()?);
-    let ImportOptions { format, options, realm, owner_mode: owners, enable } = options;
+    let ImportOptions { format, options, realm, owner_mode: owners, enable, resets_counters } = options;
     let realm = realm.as_ref().map_or("", |realm| realm.as_str());
     let (hash, start) = (&options.hashlib, &options.start_date);
     let all = format!(
         "{file} {} {} {enable} {realm} {hash} {start} {:?} {}",
         format.name(),
         owners.name(),
-        (options.model, &options.columns, options.updates),
+        (options.model, &options.columns, options.updates, resets_counters),
         options.owner
     );
     keyring.fingerprint(all.as_bytes()).ok().map(|print| HEXLOWER.encode(&print))

@@ -116,6 +116,10 @@ fn warning_text(language: Language, warning: &ImportWarning) -> String {
                 "Die Spalte „{name}“ wird als „{field}“ gelesen. Falls nicht gewollt, geben Sie unter Spalten ignore={name} ein."
             );
         }
+        ImportWarning::CountersAhead => language.say(
+            "Some seeds were used before, so their counters stay ahead of the file’s. If the file is right, import it with “tessera token import --reset-counter”.",
+            "Einige Schlüssel wurden schon verwendet, daher bleiben ihre Zähler höher als in der Datei. Stimmt die Datei, importieren Sie sie mit „tessera token import --reset-counter“.",
+        ),
         ImportWarning::AssumedPublicIdLength => language.say(
             "The file has no public IDs, so codes of 44 characters are assumed.",
             "Die Datei nennt keine öffentlichen IDs, daher werden Codes mit 44 Zeichen angenommen.",

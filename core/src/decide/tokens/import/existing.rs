@@ -2,9 +2,10 @@
 
 use super::correction::Correction;
 use super::{ImportOutcome, ImportTarget, used_otps};
-use crate::context::Context;
+use crate::context::{Context, CounterRule};
 use crate::decide::directory::user::UserParams;
 use crate::decide::rights::granted_realms;
+use crate::decide::tokens::enroll::store;
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, random_pin};
 use crate::decision::Stop;
 use crate::import::{ImportProblem, Row};
@@ -22,9 +23,13 @@ pub(super) fn reimport(
     stored: &TokenV1,
     mut draft: TokenDraft,
 ) -> Result<ImportOutcome, Stop> {
-    let Some(correction) = Correction::between(stored, &draft.token, &row.token) else {
+    let correction = Correction::between(stored, &draft.token, &row.token);
+    let (old, in_file) = (cx.view.usage(&draft.serial).next_counter, row.counter.unwrap_or(0));
+    let resets =
+        cx.counter_rule == CounterRule::Reset && stored.token_type == TokenType::Hmac && in_file < old;
+    let reset = resets.then(|| format!("counter reset from {old} to {in_file}"));
+    if correction.is_none() && reset.is_none() {
         // Used OTPs become invalid even if the row fails.
-        let old = cx.view.usage(&draft.serial).next_counter;
         used_otps::advance_counter(cx, &draft.serial, stored, row);
         let new = cx.view.usage(&draft.serial).next_counter;
         return Ok(match assignment_conflict(cx, target, row, &draft.serial, stored)? {
@@ -32,19 +37,26 @@ pub(super) fn reimport(
             None if new == old => ImportOutcome::Unchanged,
             None => ImportOutcome::Corrected(format!("counter {old} (file: {new})")),
         });
-    };
+    }
     if let Some(problem) = assignment_conflict(cx, target, row, &draft.serial, stored)? {
         return Ok(ImportOutcome::Failed(problem));
     }
-    let differences = correction.differences.join(", ");
-    if !row.token.may_update {
-        return Ok(ImportOutcome::Failed(ImportProblem::OtherParameters(differences)));
+    let mut differences = correction.as_ref().map(|found| found.differences.clone()).unwrap_or_default();
+    if correction.is_some() && !row.token.may_update {
+        return Ok(ImportOutcome::Failed(ImportProblem::OtherParameters(differences.join(", "))));
     }
-    draft.token.clone_from(&correction.token);
+    draft.token.clone_from(correction.as_ref().map_or(stored, |found| &found.token));
     target.check_reach(cx, Some(stored), &draft)?;
-    correction.apply(cx, &draft.serial, stored);
-    used_otps::advance_counter(cx, &draft.serial, &draft.token, row);
-    Ok(ImportOutcome::Corrected(differences))
+    let (serial, token) = (draft.serial.clone(), draft.token.clone());
+    if let Some(reset) = reset {
+        // Storing the seed again also clears what is remembered of its use.
+        store(cx, draft)?;
+        differences.push(reset);
+    } else if let Some(correction) = correction {
+        correction.apply(cx, &serial, stored);
+    }
+    used_otps::advance_counter(cx, &serial, &token, row);
+    Ok(ImportOutcome::Corrected(differences.join(", ")))
 }
 
 /// Never replaces the codes: the owner may have used them or generated new ones.

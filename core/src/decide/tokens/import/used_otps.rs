@@ -2,11 +2,14 @@
 
 use std::sync::Arc;
 
+use super::{ImportOutcome, RowReport};
 use crate::algo::HashAlgorithm;
 use crate::algo::hotp::Hotp;
 use crate::algo::seed::key_bytes;
 use crate::algo::totp::{step_at, window_around};
 use crate::context::Context;
+use crate::decide::tokens::key_counters::resulting_counters;
+use crate::decision::Stop;
 use crate::import::Row;
 use crate::import::device::LastUse;
 use crate::record::{TokenType, TokenV1, token_info};
@@ -25,6 +28,26 @@ pub(super) fn advance_counter(cx: &mut Context<'_>, serial: &Serial, token: &Tok
         usage.next_counter = next;
         cx.view.put_usage(serial, usage);
     }
+}
+
+/// Adds the counters that the batch stores to the reports of its HOTP tokens.
+pub(super) fn add_counters(
+    cx: &mut Context<'_>,
+    rows: &[Row],
+    reports: &mut [RowReport],
+) -> Result<(), Stop> {
+    let counted = rows.iter().zip(reports).filter(|(row, report)| {
+        TokenType::find(&row.token.token_type) == Some(TokenType::Hmac)
+            && !matches!(report.outcome, ImportOutcome::Failed(_))
+    });
+    let counted: Vec<_> = counted.collect();
+    let serials: Vec<Serial> = counted.iter().map(|(_, report)| report.serial.as_str().into()).collect();
+    for ((row, report), counter) in counted.into_iter().zip(resulting_counters(cx, &serials)?) {
+        // A file without counters says nothing about a token that is in use.
+        let in_file = row.counter.or((!report.outcome.keeps_owner()).then_some(0));
+        (report.counter, report.overtaken_counter) = (Some(counter), in_file.filter(|own| *own < counter));
+    }
+    Ok(())
 }
 
 fn last_used_step(cx: &Context<'_>, token: &TokenV1, row: &Row) -> Option<u64> {
