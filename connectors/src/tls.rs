@@ -115,6 +115,12 @@ fn custom_roots(pem: &str) -> Result<RootCertStore, TrustError> {
 pub(crate) fn describe_tls_error(error: &io::Error) -> Option<String> {
     let inner = error.get_ref()?.downcast_ref::<rustls::Error>()?;
     if let rustls::Error::InvalidCertificate(problem) = inner {
+        // rustls wraps this error of webpki without describing it.
+        if format!("{problem:?}").contains("CaUsedAsEndEntity") {
+            return Some(
+                "the server certificate was rejected: it is self-signed, or that of a CA".to_owned(),
+            );
+        }
         return Some(format!("the server certificate was rejected: {problem}"));
     }
     Some(format!("TLS: {inner}"))

@@ -40,6 +40,26 @@ pub(super) async fn send(
     client.submit(settings, &envelope, &encode_mail(&mail)).await
 }
 
+/// Tests the server and renders the template, but sends nothing.
+pub(super) async fn probe(
+    client: &smtp::Client,
+    settings: &Settings,
+    template_dir: Option<&Path>,
+) -> Result<(), ProviderError> {
+    /// Stands for the code, and occurs in no template.
+    const MARKER: &str = "\u{fffc}code";
+    client.probe(settings).await?;
+    let Some(template) = mail_template::find(settings, template_dir).await? else { return Ok(()) };
+    let values = MessageValues { otp: &MARKER.into(), serial: "", transaction: "" };
+    let headers = Headers { from: "", to: "", date: "", id: "", subject: settings.text("EMAIL_SUBJECT") };
+    let mail = MailText::default().render(values, &template, &headers);
+    let mut texts = mail.headers.iter().map(|(_, value)| value).chain([&mail.body]);
+    if texts.any(|text| text.expose().contains(MARKER)) {
+        return Ok(());
+    }
+    Err(refused_error("TEMPLATE does not show the code; write ${otp}, without filters or expressions"))
+}
+
 /// Sends an e-mail without a template.
 pub(super) async fn send_plain(
     client: &smtp::Client,

@@ -456,6 +456,22 @@ async fn providers_can_be_tested_without_sending_a_message() {
 }
 
 #[tokio::test]
+async fn the_test_of_a_mail_provider_renders_its_template() {
+    let _clock = Clock::stop();
+    for (template, problem) in [
+        ("Subject: Code\n\nIt is ${otp}", None),
+        ("Subject: Code\n\nIt is ${otp | h}", Some("does not show the code")),
+        ("file://otp.eml", Some("mail_template_dir")),
+    ] {
+        let (port, _task) = super::mail::server().await;
+        let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "TEMPLATE": template});
+        let error = run_provider_test(Channel::Email, "SMTPEmailProvider", &config).await.err();
+        assert_eq!(error.is_some(), problem.is_some(), "{template}: {error:?}");
+        assert!(error.unwrap_or_default().contains(problem.unwrap_or_default()), "{template}");
+    }
+}
+
+#[tokio::test]
 async fn templates_cannot_escape_their_directory() {
     let _clock = Clock::stop();
     let (port, received) = super::mail::server().await;
