@@ -19,6 +19,27 @@ pub use token::{ForeignHash, MigratedOwner, MigratedPin, MigratedToken, Migrated
 /// The maximum number of tokens or administrators in one call.
 pub const BATCH_LEN_MAX: usize = 500;
 
+/// The users of a resolver.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct ListedUsers {
+    /// The users, sorted by name.
+    pub users: Vec<ListedUser>,
+    /// False if the directory stopped at a size limit.
+    pub complete: bool,
+}
+
+/// A user in [`ListedUsers`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+pub struct ListedUser {
+    /// The user's ID in the resolver.
+    pub id: String,
+    /// The login name.
+    pub login: String,
+    /// Whether the login matches in any case.
+    pub ignores_case: bool,
+}
+
 /// What [`Client::migrate_tokens`] does with the tokens.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MigrationMode {
@@ -214,6 +235,17 @@ impl Client {
         };
         let policies: Vec<Value> = policies.iter().map(to_json).collect();
         self.upload_json("/migration/policies", &policies, mode).await
+    }
+
+    /// Lists the users of the stored resolver `name` (`/migration/users`). With `type` and the other parameters of a
+    /// resolver in `definition`, lists those of one that is not saved.
+    pub async fn migration_users(
+        &self,
+        name: &str,
+        definition: &[(&str, &str)],
+    ) -> Result<ListedUsers, ClientError> {
+        let parameters = [&[("name", name)], definition].concat();
+        self.slow_call(reqwest::Method::POST, "/migration/users", &parameters).await?.into_value()
     }
 
     /// Lists the tokens whose serial sorts after `after`, with their changes since the migration

@@ -9,7 +9,7 @@ mod manage;
 mod monitoring;
 mod reporting;
 pub(crate) mod routes;
-mod system;
+pub(crate) mod system;
 pub(crate) mod token_rows;
 mod tools;
 mod ttype;

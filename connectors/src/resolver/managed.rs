@@ -4,9 +4,10 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use tessera_core::decision::facts::{ResolverTest, SearchTerm};
-use tessera_core::import::managed_users::{ManagedUser, USERS};
+use tessera_core::import::managed_users::{IGNORE_CASE, ManagedUser, USERS};
 use tessera_core::resolver::hash_problem::HashProblem;
 use tessera_core::secret::SecretText;
+use tessera_core::text::text_search::fold;
 use tessera_core::user::{UserEntry, UserId};
 
 use super::definition::{Definition, DefinitionError};
@@ -16,7 +17,9 @@ use crate::password::{HashSource, HashSurvey, find_problem};
 pub(crate) struct ManagedResolver {
     users: Arc<[ManagedUser]>,
     entries: Vec<Arc<UserEntry>>,
-    by_login: HashMap<String, usize>,
+    ignores_case: bool,
+    /// By the result of [`login_key`]. Several users share one only if case is ignored.
+    by_login: HashMap<String, Vec<usize>>,
     by_id: HashMap<String, usize>,
 }
 
@@ -35,16 +38,19 @@ impl ManagedResolver {
                 definition.misconfigured(DefinitionError::invalid(USERS, "malformed user list"))
             })?,
         };
+        let ignores_case = definition.flag(IGNORE_CASE);
         let entry = |user: &ManagedUser| UserEntry {
+            ignores_case,
             account: status_from_hash(&user.password),
             ..UserEntry::new(UserId::from(user.userid.as_str()), user.username.clone(), user.attributes())
         };
         let entries = users.iter().map(entry).map(Arc::new).collect();
-        let index = |key: fn(&ManagedUser) -> &String| {
-            users.iter().enumerate().map(|(index, user)| (key(user).clone(), index)).collect()
-        };
-        let (by_login, by_id) = (index(|user| &user.username), index(|user| &user.userid));
-        Ok(Self { users: users.into(), entries, by_login, by_id })
+        let (mut by_login, mut by_id) = (HashMap::<_, Vec<_>>::new(), HashMap::new());
+        for (index, user) in users.iter().enumerate() {
+            by_login.entry(login_key(&user.username, ignores_case)).or_default().push(index);
+            by_id.insert(user.userid.clone(), index);
+        }
+        Ok(Self { users: users.into(), entries, ignores_case, by_login, by_id })
     }
 
     fn entry(&self, index: Option<&usize>) -> Option<Arc<UserEntry>> {
@@ -52,9 +58,15 @@ impl ManagedResolver {
     }
 }
 
+/// MySQL's collations that ignore case ignore accents too.
+fn login_key(login: &str, ignores_case: bool) -> String {
+    if ignores_case { fold(login) } else { login.to_owned() }
+}
+
 impl UserIdResolver for ManagedResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        Box::pin(async move { Ok(self.entry(self.by_login.get(login)).into_iter().collect()) })
+        let found = self.by_login.get(&login_key(login, self.ignores_case)).into_iter().flatten();
+        Box::pin(async move { Ok(found.filter_map(|index| self.entry(Some(index))).collect()) })
     }
 
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {

@@ -15,3 +15,4 @@ pub mod progress;
 pub mod source;
 pub mod tokens;
 mod usage;
+pub mod users;

@@ -16,6 +16,8 @@ use layout::Layout;
 
 /// The resolver parameter that holds the users.
 pub const USERS: &str = "Users";
+/// The parameter of a managed resolver whose logins match in any case.
+pub const IGNORE_CASE: &str = "ignoreCase";
 
 /// Maximum serialized size, enough for about 15,000 users. Transactions are limited to 4 MB.
 pub const STORED_BYTES_MAX: usize = 3 * 1024 * 1024;

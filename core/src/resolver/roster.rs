@@ -30,7 +30,7 @@ pub struct RosterUser {
     pub email: Box<str>,
     mobile: Box<str>,
     phone: Box<str>,
-    pub(crate) ignores_case: bool,
+    pub ignores_case: bool,
     pub account: AccountStatus,
     /// The groups that the user belongs to, including nested ones.
     pub groups: Vec<Arc<Group>>,

@@ -1,6 +1,7 @@
 //! `/migration`: receives the tokens, administrators and policies that `tessera migrate` reads from another server.
 
 pub(crate) mod progress;
+pub(crate) mod users;
 
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -12,7 +12,7 @@ use super::cluster::{backup, join_token, remove, setup, snapshot, status, transf
 use super::config;
 use super::group_list;
 use super::impact;
-use super::migration::{self, progress};
+use super::migration::{self, progress, users as migrated_users};
 use super::{
     consistency, doctor, invitations, leavers, login_stats, lost_rights, self_enrollment, sinks, undo,
     user_status,
@@ -83,6 +83,7 @@ fn add_migration_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Post "/migration/tokens", requires_action(&access::WRITE) => migration::{tokens, TOKENS};
         Post "/migration/compare", requires_action(&access::WRITE) => migration::{compare, COMPARE};
+        Post "/migration/users", requires_action(&access::WRITE) => migrated_users::{users, USERS};
         Post "/migration/admins", requires_action(&access::WRITE) => migration::{admins, ADMINS};
         Post "/migration/policies", requires_action(&access::WRITE) => migration::{policies, POLICIES};
         Post "/migration/audit", requires_action(&access::WRITE) => migration::{audit, AUDIT};

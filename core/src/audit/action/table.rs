@@ -93,6 +93,7 @@ actions! {
         "manage/tokenview_flexi", OTHER, "Tokens viewed", "Token angesehen";
         "manage/userview_flexi", OTHER, "Users viewed", "Benutzer angesehen";
         "metrics", OTHER, "Metrics viewed", "Metriken angesehen";
+        "migration/users", OTHER, "Users listed for a migration", "Benutzer für eine Migration aufgelistet";
         "migration/compare", OTHER, "Migrated tokens compared", "Migrierte Token verglichen";
         "migration/status", OTHER, "Migration status viewed", "Stand der Migration angesehen";
         "monitoring/activeUsers", OTHER, "Statistics viewed", "Statistiken angesehen";

@@ -105,8 +105,8 @@ const LDAP: &[Field] = &[
         .advanced()
         .help("Maps user fields to LDAP attributes.")
         .details(
-            "The usual fields are `username`, `email`, `mobile`, `phone`, `givenname` and `surname`. One \
-             of several values is chosen as for `LOGINNAMEATTRIBUTE`. Attributes that policies refer to \
+            "The usual fields are `username`, `email`, `mobile`, `phone`, `givenname` and `surname`. Of \
+             several values, the first that the server sends is used. Attributes that policies refer to \
              need no mapping, but the service account must be able to read them. Password attributes are \
              never read.",
         ),

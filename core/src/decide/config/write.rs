@@ -189,9 +189,14 @@ fn set_imported_resolver(
     if current(cx, id).is_some_and(|stored| is_imported(id, &stored)) {
         return Ok(());
     }
-    ImportUsers { resolver: id.name.as_str().into(), users: Arc::default(), dry_run: false }
-        .decide(cx)
-        .map(drop)
+    ImportUsers {
+        resolver: id.name.as_str().into(),
+        users: Arc::default(),
+        ignores_case: None,
+        dry_run: false,
+    }
+    .decide(cx)
+    .map(drop)
 }
 
 fn set_realm(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {

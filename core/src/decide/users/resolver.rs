@@ -27,6 +27,7 @@ use crate::user::{ResolverName, ResolverSpec};
 
 pub(crate) use self::config_keys::ResolverField;
 pub use self::connection_test::{TestResolver, TestResolverReply};
+pub(crate) use self::draft_test::draft_resolver;
 pub use self::draft_test::{TestDraftConnection, TestResolverDraft, UserSample};
 pub use self::import_users::{ImportUsers, stored_users};
 pub use self::migrate_tokens::{MigrateResolver, MigrationSummary};

@@ -49,6 +49,11 @@ pub(crate) const IMPORT_USERS: Doc =
             required("resolver", Text, "resolver name; created if it does not exist"),
             optional("format", OneOf(&["csv", "passwd", "password"]), "file format (default: `csv`)"),
             optional("dryrun", Flag, "only report what would change"),
+            optional(
+                "ignore_case",
+                Flag,
+                "whether logins match in any case and with any accents (default: unchanged, or false for a new resolver)",
+            ),
             optional("encoding", Text, "encoding of a non-Unicode file, such as `windows-1252`"),
             optional(
                 "passwords_in_plaintext",
@@ -91,7 +96,8 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
         users = hash_result.map_err(|problem| Refusal::Invalid(problem.to_string()))?;
     }
     let first = users.iter().take(if dry_run { PREVIEW_USERS } else { 0 }).map(preview).collect();
-    let differences = call.run(ImportUsers { resolver, users: users.into(), dry_run }).await?;
+    let ignores_case = call.params.flag("ignore_case")?;
+    let differences = call.run(ImportUsers { resolver, users: users.into(), ignores_case, dry_run }).await?;
     let UserDiff { created, updated, modified, deleted } = differences;
     Ok(reply::value(ImportResponse {
         created,

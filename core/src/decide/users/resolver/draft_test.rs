@@ -74,16 +74,21 @@ impl Request for TestDraftConnection {
     }
 }
 
+pub(crate) fn draft_resolver(cx: &mut Context<'_>, draft: &SetResolver) -> Result<ResolverRef, Stop> {
+    let (kind, name) = (draft.parse_kind()?, ResolverName::from(DRAFT_RESOLVER_NAME));
+    let previous = draft.previous_definition(cx, &name, kind)?;
+    let definition = draft.definition(cx, &name, kind, None, previous.as_ref())?;
+    Ok(ResolverRef::new(spec(kind, DRAFT_RESOLVER_NAME), definition))
+}
+
 fn connect(
     cx: &mut Context<'_>,
     draft: &SetResolver,
 ) -> Result<(ResolverRef, Result<ResolverTest, ResolverFailure>), Stop> {
     cx.audit.info = "not stored".into();
-    let kind = draft.parse_kind()?;
-    let name = ResolverName::from(DRAFT_RESOLVER_NAME);
-    let previous = draft.previous_definition(cx, &name, kind)?;
-    let definition = draft.definition(cx, &name, kind, None, previous.as_ref())?;
-    let resolver = ResolverRef::new(spec(kind, DRAFT_RESOLVER_NAME), definition);
+    let resolver = draft_resolver(cx, draft)?;
+    let kind = resolver.definition.kind;
+    let previous = draft.previous_definition(cx, &DRAFT_RESOLVER_NAME.into(), kind)?;
     let mut result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.resolver_test()?;
     let configuration = cx.view.configuration();
     if result.is_ok()

@@ -10,7 +10,7 @@ use crate::decide::directory::subject;
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
-use crate::import::managed_users::{ManagedUser, USERS, UserDiff, serialize_users};
+use crate::import::managed_users::{IGNORE_CASE, ManagedUser, USERS, UserDiff, serialize_users};
 use crate::import::normalize::is_formatted_number;
 use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
@@ -25,6 +25,8 @@ pub struct ImportUsers {
     pub resolver: ResolverName,
     /// The complete user list, with hashed passwords.
     pub users: Arc<[ManagedUser]>,
+    /// Whether logins match in any case. `None` keeps the resolver's rule; a new one distinguishes case.
+    pub ignores_case: Option<bool>,
     /// Reports what would happen without changing anything.
     pub dry_run: bool,
 }
@@ -63,8 +65,13 @@ impl Request for ImportUsers {
             "{} users {verb_prefix}created, {} modified, {} deleted",
             counts.0, counts.1, counts.2
         ));
-        if !self.dry_run && (counts != (0, 0, 0) || stored.is_empty()) {
-            self.store(cx)?;
+        let ignored_case = configuration
+            .resolvers
+            .get(&self.resolver)
+            .is_some_and(|old| old.parameters.contains_key(IGNORE_CASE));
+        let ignores_case = self.ignores_case.unwrap_or(ignored_case);
+        if !self.dry_run && (counts != (0, 0, 0) || stored.is_empty() || ignores_case != ignored_case) {
+            self.store(cx, ignores_case)?;
             let resolver = spec(ResolverKind::Sql, self.resolver.as_str());
             for id in deleted.keys() {
                 subject::follow_departure(
@@ -79,11 +86,12 @@ impl Request for ImportUsers {
 }
 
 impl ImportUsers {
-    fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+    fn store(&self, cx: &mut Context<'_>, ignores_case: bool) -> Result<(), Stop> {
         let text = serialize_users(&self.users)
             .map_err(|problem| Refusal::Invalid(problem.to_string()).about("file"))?;
         let sealed = cx.seal(Purpose::Resolver, &secret_identity(&self.resolver, USERS), &text)?;
-        let parameters = BTreeMap::from([(Box::from(USERS), Parameter::Secret(sealed))]);
+        let mut parameters = BTreeMap::from([(Box::from(USERS), Parameter::Secret(sealed))]);
+        parameters.extend(ignores_case.then(|| (IGNORE_CASE.into(), Parameter::Plain("True".into()))));
         let definition = ResolverV1 { kind: ResolverKind::Sql, parameters, readonly: true };
         cx.view.put(Key::Resolver(self.resolver.clone()), Record::Resolver(Arc::new(definition)));
         mark_modified(cx);

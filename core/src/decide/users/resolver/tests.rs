@@ -132,6 +132,7 @@ fn import_replaces_the_users() {
     let import = |users: &[ManagedUser], dry_run| ImportUsers {
         resolver: "imported".into(),
         users: users.to_vec().into(),
+        ignores_case: None,
         dry_run,
     };
     let group = |users: &[(&str, &str)]| {
@@ -185,6 +186,7 @@ fn import_can_remove_all_users() {
     let import = |users: Vec<ManagedUser>| ImportUsers {
         resolver: "imported".into(),
         users: users.into(),
+        ignores_case: None,
         dry_run: false,
     };
     let mut state = TestState::with_users();
@@ -199,7 +201,12 @@ fn import_rejects_ids_mangled_by_spreadsheet() {
     let import = |id: &str| {
         let hans =
             ManagedUser { userid: id.to_owned(), username: "hans".to_owned(), ..ManagedUser::default() };
-        ImportUsers { resolver: "imported".into(), users: vec![hans].into(), dry_run: false }
+        ImportUsers {
+            resolver: "imported".into(),
+            users: vec![hans].into(),
+            ignores_case: None,
+            dry_run: false,
+        }
     };
     for (before, after, problem) in [
         ("0042", "42", "a spreadsheet changed hans's userid from 0042 to 42"),

@@ -92,7 +92,12 @@ async fn preview(call: &Call, name: &str) -> Result<ImportPreview, Failure> {
     let ParsedUsers { users, ignored_columns, .. } = uploaded_users(call, name, true).await?;
     let first = users.iter().take(SAMPLE_SIZE).map(sample_user).collect();
     let passwords = users.iter().filter(|user| has_password(user)).count();
-    let request = ImportUsers { resolver: ResolverName::from(name), users: users.into(), dry_run: true };
+    let request = ImportUsers {
+        resolver: ResolverName::from(name),
+        users: users.into(),
+        ignores_case: None,
+        dry_run: true,
+    };
     let UserDiff { created, updated, modified, deleted } =
         call.run_as_action("tools/import_users", request).await?;
     let changes = Changes {
@@ -112,7 +117,12 @@ async fn preview(call: &Call, name: &str) -> Result<ImportPreview, Failure> {
 async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Result<Reply, Failure> {
     let realm = if is_new { realm_assignment::selected_realm(call).await? } else { None };
     let users = uploaded_users(call, name, false).await?.users;
-    let request = ImportUsers { resolver: ResolverName::from(name), users: users.into(), dry_run: false };
+    let request = ImportUsers {
+        resolver: ResolverName::from(name),
+        users: users.into(),
+        ignores_case: None,
+        dry_run: false,
+    };
     call.run_as_action("tools/import_users", request).await?;
     if let Some(realm) = realm
         && let Err(problem) = realm_assignment::add_to_realm(call, &realm, name).await

@@ -1,0 +1,52 @@
+//! `/migration/users`: the users whose logins a migration tries.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, Text, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::migration::users::ListUsers;
+use tessera_node::run_blocking;
+
+use crate::linotp::system::resolver::definition;
+
+#[derive(Serialize, JsonSchema)]
+struct MigrationUsers<'a> {
+    users: Vec<MigrationUser<'a>>,
+    /// False if the directory stopped at a size limit.
+    complete: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct MigrationUser<'a> {
+    id: &'a str,
+    login: &'a str,
+    /// Whether the login matches in any case.
+    ignores_case: bool,
+}
+
+pub(crate) const USERS: Doc =
+    Doc::new("Lists the logins and IDs of all users of a resolver.", &[value::<MigrationUsers<'static>>()])
+        .with_params(&[&[
+            required("name", Text, "the resolver"),
+            optional(
+                "type",
+                Text,
+                "the type of a resolver that is not saved yet, as for `/system/setResolver`",
+            ),
+        ]])
+        .extra_params("a type-specific parameter, such as `fileName` or `LDAPURI`")
+        .listing();
+
+pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
+    let roster = call.run(ListUsers(definition(&call))).await?;
+    let users = roster.users().iter().map(|user| MigrationUser {
+        id: user.user_id.as_str(),
+        login: &user.login,
+        ignores_case: user.ignores_case,
+    });
+    Ok(run_blocking(|| {
+        reply::value(MigrationUsers { users: users.collect(), complete: !roster.is_truncated })
+    }))
+}
