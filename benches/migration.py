@@ -73,7 +73,7 @@ def main() -> None:
     for product in KEY_FILES:
         with tempfile.TemporaryDirectory() as temp, cluster(args.program.resolve(), Path(temp), args.port) as nodes:
             create_database(product, nodes.directory, args.tokens)
-            for arguments in (["run", "--accept=all"], ["sync"], ["compare"]):
+            for arguments in (["check"], ["run", "--accept=all"], ["sync"], ["compare"]):
                 print(measure(nodes, product, arguments), flush=True)
             if f"migrated tokens: {args.tokens}\n" not in nodes.tessera("migrate", "status"):
                 raise RuntimeError("some tokens were not migrated")

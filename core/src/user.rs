@@ -224,4 +224,4 @@ pub struct Owner {
 }
 
 /// Minimum length of a globally unique id, such as a GUID or DN. Shorter ids can collide across resolvers.
-pub(crate) const UNIQUE_ID_LENGTH: usize = 16;
+pub const UNIQUE_ID_LENGTH: usize = 16;

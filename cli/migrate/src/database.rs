@@ -67,6 +67,8 @@ pub(crate) struct Database {
     /// Maps lowercase table names to their actual spelling.
     tables: BTreeMap<String, String>,
     pub(crate) has_latin1_tables: bool,
+    /// The lowercase names of the tables whose collation ignores case.
+    pub(crate) case_insensitive_tables: Vec<String>,
     /// Repairs UTF-8 that was written through a latin1 connection, as LinOTP 2 did with MySQL.
     pub(crate) repairs_encoding: bool,
 }
@@ -85,13 +87,21 @@ impl Database {
             ),
             Connection::Sqlite(_) => ("BEGIN", "SELECT name FROM sqlite_master WHERE type = 'table'"),
         };
-        let mut database =
-            Self { connection, tables: BTreeMap::new(), has_latin1_tables: false, repairs_encoding: false };
+        let mut database = Self {
+            connection,
+            tables: BTreeMap::new(),
+            has_latin1_tables: false,
+            case_insensitive_tables: Vec::new(),
+            repairs_encoding: false,
+        };
         database.query(begin.to_owned(), &mut drop).await?;
         let mut tables = Vec::new();
         database.query(list_tables.to_owned(), &mut |row| tables.push(row)).await?;
         for table in tables {
             database.has_latin1_tables |= table.text("table_collation").starts_with("latin1");
+            if table.text("table_collation").ends_with("_ci") {
+                database.case_insensitive_tables.push(table.text("name").to_lowercase());
+            }
             database.tables.insert(table.text("name").to_lowercase(), table.text("name").to_owned());
         }
         Ok(database)

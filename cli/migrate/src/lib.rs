@@ -1,7 +1,7 @@
 //! Reads the database of LinOTP, privacyIDEA or eduMFA and translates it into a [`Plan`] for Tessera.
 //!
 //! This crate never writes to the old database and never contacts Tessera; `tessera migrate` applies the plan.
-//! Start reading at [`read`].
+//! Start reading at [`read`], and then [`try_logins`].
 
 mod audit_export;
 mod csv;
@@ -23,6 +23,7 @@ mod rollback;
 mod server_config;
 mod source_token;
 mod token_fields;
+mod trial;
 
 pub use audit_export::export_audit_log;
 pub use error::MigrationError;
@@ -32,6 +33,7 @@ pub use plan::Plan;
 pub use policies::Policies;
 pub use rollback::CounterTable;
 pub use server_config::ServerConfig;
+pub use trial::try_logins;
 
 use database::Database;
 use installation::{Installation, Product};

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
-use tessera_client::migration::{ForeignHash, MigratedAdmin, MigratedOwner, MigratedToken};
+use tessera_client::migration::{ForeignHash, ListedUsers, MigratedAdmin, MigratedOwner, MigratedToken};
 use tessera_client::{NewProvider, ProviderType, Secret};
 use tessera_core::configuration::fields::ignored_settings::ignored_settings;
 use tessera_core::configuration::fields::{Presence, by_key, resolver};
@@ -37,6 +37,8 @@ pub struct Plan {
     /// The old server's name and schema version.
     pub source: String,
     pub resolvers: Vec<Resolver>,
+    /// The users of the resolvers that could be listed, by the resolver's name in Tessera.
+    pub users: BTreeMap<String, ListedUsers>,
     /// The resolvers of each realm, in search order.
     pub realms: BTreeMap<String, Vec<String>>,
     pub default_realm: Option<String>,
@@ -47,6 +49,7 @@ pub struct Plan {
     pub policies: Policies,
     pub counters: CounterTable,
     pub report: Report,
+    pub(crate) is_linotp: bool,
     /// The owners and realms of the tokens that are left out, by serial.
     pub(crate) affected_owners: BTreeMap<String, (MigratedOwner, Vec<String>)>,
     pub(crate) lost_access: Vec<LostAccess>,
@@ -61,12 +64,15 @@ pub struct Resolver {
 
 #[derive(Debug)]
 pub enum ResolverDefinition {
-    External {
-        kind: ResolverKind,
-        parameters: BTreeMap<String, Secret>,
-    },
+    External { kind: ResolverKind, parameters: BTreeMap<String, Secret> },
+    Managed(ManagedUsers),
+}
+
+#[derive(Debug)]
+pub struct ManagedUsers {
     /// The users and their password hashes, as a CSV file in the default column order.
-    Managed(Secret),
+    pub file: Secret,
+    pub ignores_case: bool,
 }
 
 #[derive(Debug)]
@@ -301,6 +307,13 @@ impl Plan {
                 entry.affect(Direction::MayAccept, Logins::with_token(serial, Some(owner)));
             }
         }
+    }
+
+    pub(crate) fn old_resolver_name<'a>(&'a self, name: &'a str) -> &'a str {
+        self.resolvers
+            .iter()
+            .find(|resolver| resolver.name == name)
+            .map_or(name, |resolver| &resolver.old_name)
     }
 
     pub(crate) fn is_enabled(&self, setting: &str) -> bool {

@@ -253,6 +253,16 @@ pub(crate) fn active_value<'a>(policy: &'a Policy, action: &str) -> Option<&'a R
     policy.parsed_actions().ok()?.get(action).filter(|_| policy.fields.active)
 }
 
+pub(crate) fn active_text<'a>(policy: &'a Policy, action: &str) -> Option<&'a str> {
+    if let RawValue::Text(text) = active_value(policy, action)? { Some(text.trim()) } else { None }
+}
+
+/// Returns true if every action that decides logins concerns only users without a token.
+pub(crate) fn is_only_for_tokenless_users(policy: &Policy) -> bool {
+    let (Some(scope), Ok(actions)) = (policy.scope, policy.parsed_actions()) else { return false };
+    actions.iter().all(|(name, _)| TOKENLESS_ACTIONS.contains(&name) || !can_change_verdict(scope, name))
+}
+
 pub(crate) fn turns_on(policy: &Policy, action: &str) -> bool {
     active_value(policy, action).and_then(bool::read) == Some(true)
 }

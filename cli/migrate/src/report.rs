@@ -93,13 +93,6 @@ impl Entry {
         self
     }
 
-    /// Warns that an old policy with a client condition sees Tessera's address unless `setting` lists the nodes.
-    pub(crate) fn note_client_condition(&mut self, clients: &str, setting: &str) {
-        if !matches!(clients.trim(), "" | "*" | "None") {
-            self.note(format!("depends on the client's address; before forwarding logins, add Tessera's nodes to {setting} on the old server"));
-        }
-    }
-
     pub(crate) fn translate_to(&mut self, result: impl Into<String>) -> &mut Self {
         self.outcome = self.outcome.max(Outcome::Translated);
         self.new_names.push(result.into());
@@ -140,6 +133,20 @@ impl Report {
     /// Returns the entry for an item, creating it if needed. A new entry defaults to "copied unchanged".
     pub fn entry(&mut self, kind: Kind, name: &str) -> &mut Entry {
         self.0.entry((kind, name.to_owned())).or_default()
+    }
+
+    /// Announces that an old policy with a client condition sees a node's address in forwarded logins, until the
+    /// operator has taken the `steps` on the old server.
+    pub(crate) fn add_address_rule(&mut self, policy: &str, logins: Logins, steps: &[&str]) {
+        let entry = self.entry(Kind::Feature, "side-by-side");
+        entry.note(
+            "the old server has rules by client address, and may see a node's address in forwarded logins",
+        );
+        for step in steps {
+            entry.note(format!("before you forward logins, {step}"));
+        }
+        entry.affect(Direction::Either, Logins { clients: Vec::new(), only_side_by_side: true, ..logins });
+        self.entry(Kind::Policy, policy).note("depends on the client's address; see feature:side-by-side");
     }
 
     pub fn keep_only(&mut self, kind: Kind) {

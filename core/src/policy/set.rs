@@ -144,6 +144,19 @@ impl Policy {
         self.client.iter().flat_map(ClientCondition::networks)
     }
 
+    /// Returns the addresses at which the policy can start or stop matching: each network's first, and the one after it.
+    pub fn network_edges(&self) -> impl Iterator<Item = std::net::IpAddr> {
+        use std::net::IpAddr::{V4, V6};
+
+        let next = |address| match address {
+            V4(last) => last.to_bits().checked_add(1).map(|bits| V4(bits.into())),
+            V6(last) => last.to_bits().checked_add(1).map(|bits| V6(bits.into())),
+        };
+        self.networks()
+            .flat_map(move |network| [Some(network.network()), next(network.broadcast())])
+            .flatten()
+    }
+
     pub(crate) fn depends_on_time(&self) -> bool {
         self.time.as_ref().is_ok_and(|time| !time.is_always())
     }

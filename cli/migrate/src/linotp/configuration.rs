@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_client::Secret;
+use tessera_client::migration::ListedUser;
 use tessera_core::record::{Channel, ResolverKind};
 use tessera_core::resolver::resolver_name::type_name;
 use zeroize::Zeroizing;
@@ -11,8 +12,8 @@ use super::admin_names::AdminNames;
 use crate::csv;
 use crate::database::Row;
 use crate::installation::Installation;
-use crate::names::split_list;
-use crate::plan::{Plan, ProviderDefinition, ResolverDefinition};
+use crate::names::{resolver_name, split_list};
+use crate::plan::{ManagedUsers, Plan, ProviderDefinition, ResolverDefinition};
 use crate::report::{Direction, Kind, Logins, Report};
 
 const PROVIDERS: [(Channel, &str, &str); 4] = [
@@ -69,9 +70,35 @@ fn join_chunks<'a>(first: &'a Row, rows: &BTreeMap<&str, &'a Row>) -> Option<(St
     Some((value, last.text("Type")))
 }
 
+/// The table `imported_user`.
+pub(super) struct ImportedUsers<'a> {
+    pub(super) rows: &'a [Row],
+    pub(super) ignores_case: bool,
+}
+
+impl ImportedUsers<'_> {
+    fn add_resolver(&self, name: &str, group: &str, plan: &mut Plan) {
+        let (members, ignores_case) =
+            (self.rows.iter().filter(|user| user.text("groupid") == group), self.ignores_case);
+        let listing = plan.users.entry(resolver_name(name)).or_default();
+        listing.complete = true;
+        listing.users.extend(members.clone().map(|user| ListedUser {
+            id: user.text("userid").to_owned(),
+            login: user.text("username").to_owned(),
+            ignores_case,
+        }));
+        let file: String =
+            members.map(|user| csv::line(USER_COLUMNS.map(|column| user.text(column)))).collect();
+        plan.add_resolver(
+            name,
+            ResolverDefinition::Managed(ManagedUsers { file: Secret::new(file), ignores_case }),
+        );
+    }
+}
+
 pub(super) fn resolvers(
     installation: &Installation,
-    users: &[Row],
+    imported: &ImportedUsers<'_>,
     admins: &AdminNames<'_>,
     root: &str,
     plan: &mut Plan,
@@ -92,10 +119,7 @@ pub(super) fn resolvers(
         if parameters.get("Table").is_some_and(|table| table.expose() == "imported_user") {
             // A renamed resolver keeps its original group ID, so take the ID from the `Where` filter.
             let group = parameters.get("Where").and_then(|filter| filter.expose().split('\'').nth(1));
-            let members = users.iter().filter(|user| user.text("groupid") == group.unwrap_or(name));
-            let file: String =
-                members.map(|user| csv::line(USER_COLUMNS.map(|column| user.text(column)))).collect();
-            plan.add_resolver(name, ResolverDefinition::Managed(Secret::new(file)));
+            imported.add_resolver(name, group.unwrap_or(name), plan);
             continue;
         }
         if kind == type_name(ResolverKind::Ldap) {

@@ -1,16 +1,18 @@
 //! LinOTP's policies, which Tessera accepts almost unchanged.
 
 mod actions;
+pub(super) mod combinations;
 mod time;
 
+use tessera_core::policy::action_syntax::RawValue;
 use tessera_core::policy::{PolicyFields, Scope};
-use tessera_core::record::PolicyV1;
+use tessera_core::record::{PolicyV1, ResolverKind};
 
 use self::actions::Actions;
 use super::admin_names::AdminNames;
 use crate::installation::Installation;
 use crate::names::{policy_name, split_list};
-use crate::plan::Plan;
+use crate::plan::{Plan, ResolverDefinition};
 use crate::policies::{can_change_verdict, format_action, has_time_window, is_protective};
 use crate::report::{Direction, Kind, Logins};
 
@@ -39,9 +41,6 @@ pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, pl
         if fields.active && scope.applies_to_administrators() {
             plan.policies.restricted_scopes.insert(scope);
         }
-        if fields.active {
-            entry.note_client_condition(&fields.client, "mayOverwriteClient");
-        }
         let logins = fields.active.then(|| Logins::under_policy(&fields));
         let key = &installation.keys.tokens;
         let actions = actions::translate(scope, field("action"), key, logins.as_ref(), entry).unwrap_or_else(
@@ -63,7 +62,9 @@ pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, pl
             },
         );
         record.action = actions.text.as_str().into();
-        OldPolicy { name, scope, record, fields, actions }.add_to(plan);
+        let policy = OldPolicy { name, scope, record, fields, actions };
+        policy.add_to(plan);
+        policy.report_client_condition(installation, plan);
     }
 }
 
@@ -97,6 +98,44 @@ impl OldPolicy<'_> {
         }
         self.translate_ignored_conditions(plan);
         self.report_user_conditions(plan);
+        self.report_actions(plan);
+    }
+
+    /// The old server still applies a policy that is left out, so this looks at all of them.
+    fn report_client_condition(&self, installation: &Installation, plan: &mut Plan) {
+        let decides_logins = self.scope != Scope::Selfservice
+            && is_protective(self.scope)
+            && (self.actions.items.is_empty()
+                || self.actions.items.iter().any(|(name, _)| can_change_verdict(self.scope, name)));
+        if self.fields.active && decides_logins && Logins::is_client_condition(&self.fields.client) {
+            let mut steps = vec!["add the nodes to the old server's mayOverwriteClient"];
+            if !installation.setting("sql_data_model_version").unwrap_or_default().starts_with("2.") {
+                steps.push("set GET_CLIENT_ADDRESS_FROM_POST_DATA = True there, which LinOTP's container image turns off");
+            }
+            plan.report.add_address_rule(self.name, Logins::under_policy(&self.fields), &steps);
+        }
+    }
+
+    fn report_actions(&self, plan: &mut Plan) {
+        let (entry, logins) =
+            (plan.report.entry(Kind::Policy, self.name), Logins::under_policy(&self.fields));
+        let is_unverified = |url: &str| url.starts_with("https:") && !url.contains("verify_ssl_certificate=");
+        for (action, value) in &self.actions.items {
+            match (&**action, value) {
+                ("forward_server", RawValue::Text(urls)) if urls.split_whitespace().any(is_unverified) => {
+                    entry.note("Tessera verifies the certificates of forwarding targets by default");
+                    entry.affect(Direction::MayReject, logins.clone());
+                }
+                ("autosms", _) if !value.is_false() => {
+                    entry.note("Tessera accepts the code that autosms sends, which LinOTP 4.0 rejected");
+                    entry.affect(
+                        Direction::MayAccept,
+                        Logins { token_types: vec!["sms".to_owned()], ..logins.clone() },
+                    );
+                }
+                _ => {}
+            }
+        }
     }
 
     fn has(&self, action: &str) -> bool {
@@ -167,7 +206,14 @@ impl OldPolicy<'_> {
 
     fn report_user_conditions(&self, plan: &mut Plan) {
         let sees_only_login = self.has("authorize") || self.has("setrealm");
+        let has_ldap = plan.resolvers.iter().any(|resolver| {
+            matches!(resolver.definition, ResolverDefinition::External { kind: ResolverKind::Ldap, .. })
+        });
         let entry = plan.report.entry(Kind::Policy, self.name);
+        if has_ldap && self.fields.user.contains("#userid") {
+            entry.note("for LDAP users, #userid now compares the attribute uid instead of the user ID");
+            entry.affect(Direction::Either, Logins::under_policy(&self.fields));
+        }
         for condition in split_list(&self.fields.user) {
             let selector = condition.split('#').next().unwrap_or(condition).trim_end();
             let mut logins = Logins::under_policy(&self.fields);

@@ -10,7 +10,7 @@ use tessera_core::settings::{self, is_off};
 use crate::database::is_true;
 use crate::installation::Installation;
 use crate::plan::{KEY_PAIR_FINGERPRINT, Plan, Setting, is_key_pair_setting};
-use crate::policies::decides_logins;
+use crate::policies::{decides_logins, is_only_for_tokenless_users};
 use crate::report::{Direction, Kind, Logins};
 use crate::server_config::ServerConfig;
 
@@ -25,7 +25,9 @@ const TRUSTED_PROXIES: &str = "TRUSTED_PROXIES";
 const CLIENT_PARAMETER: &str = "GET_CLIENT_ADDRESS_FROM_POST_DATA";
 
 /// Settings that Tessera does not read, and that either change no verdict or are reported with something else.
-const HARMLESS: [&str; 7] = [
+const HARMLESS: [&str; 9] = [
+    "OATHTokenSupport",
+    "root",
     "display_provider",
     "sms.sendByPin",
     "EmailProviderTimeout",
@@ -91,6 +93,13 @@ pub(super) fn translate(
     add_defaults(installation, plan);
     add_file_settings(config, plan);
     report_unknown_proxies(config, plan);
+    report_proxy_chains(plan);
+    if plan.is_enabled("PassOnUserNotFound") {
+        plan.report
+            .entry(Kind::Setting, "PassOnUserNotFound")
+            .note("does not admit a known user who adds an unknown domain or realm")
+            .affect(Direction::MayReject, Logins { only_unknown_realm: true, ..Logins::all() });
+    }
 
     let version = installation.setting("sql_data_model_version").unwrap_or_default();
     let has_new_engine = installation.setting(POLICY_ENGINE).map_or(!version.starts_with("2.9"), is_true);
@@ -162,6 +171,27 @@ fn report_unknown_proxies(config: &ServerConfig, plan: &mut Plan) {
                 .entry(Kind::Setting, key)
                 .mark_left_out("cannot be read from the configuration file; check http.trusted_proxies and mayOverwriteClient")
                 .affect(Direction::Either, Logins { clients: Vec::new(), ..logins });
+        }
+    }
+}
+
+/// LinOTP takes the first address of a forwarding header. Tessera takes the last that is not a listed proxy.
+fn report_proxy_chains(plan: &mut Plan) {
+    if !plan.is_enabled("client.X_FORWARDED_FOR") && !plan.is_enabled("client.FORWARDED") {
+        return;
+    }
+    for policy in plan.policies.iter().filter(|policy| decides_logins(policy)) {
+        if Logins::is_client_condition(&policy.fields.client) {
+            let logins = Logins {
+                clients: Vec::new(),
+                only_proxy_chains: true,
+                only_without_token: is_only_for_tokenless_users(policy),
+                ..Logins::under_policy(&policy.fields)
+            };
+            plan.report
+                .entry(Kind::Setting, "client.FORWARDED_PROXY")
+                .note("must list every proxy in front of Tessera, or clients get the policies of the unlisted proxy's network")
+                .affect(Direction::Either, logins);
         }
     }
 }

@@ -57,7 +57,10 @@ fn translate(rows: &[Row], conditions: &[Row], old: &OldServer<'_>, plan: &mut P
         if !policy.is_active {
             continue;
         }
-        entry.note_client_condition(policy.row.text("client"), "OverrideAuthorizationClient");
+        if policy.decides_logins() && Logins::is_client_condition(policy.row.text("client")) {
+            let step = "add the nodes to the old server's OverrideAuthorizationClient";
+            plan.report.add_address_rule(policy.name, policy.logins(), &[step]);
+        }
         if policy.scope == "admin" {
             plan.policies
                 .restricted_scopes

@@ -7,7 +7,7 @@ use tessera_client::migration::MigratedOwner;
 use tessera_core::policy::PolicyFields;
 
 /// How Tessera's verdict may differ from that of the old server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Direction {
     MayReject,
     MayAccept,
@@ -39,6 +39,12 @@ pub struct Logins {
     pub only_by_serial: bool,
     /// Whether a login is affected only if the typed, stored and listed names differ in case.
     pub only_other_case: bool,
+    /// Whether only users without a token in the realm are affected.
+    pub only_without_token: bool,
+    /// Whether only logins that name an unknown realm or domain are affected.
+    pub only_unknown_realm: bool,
+    /// Whether only logins that have passed several proxies are affected.
+    pub only_proxy_chains: bool,
 }
 
 impl Logins {
@@ -94,6 +100,25 @@ impl Logins {
         items.filter(|item| !item.is_empty() && !item.starts_with(['!', '-'])).map(str::to_owned).collect()
     }
 
+    /// Returns true if a policy's condition names or excludes any client.
+    pub(crate) fn is_client_condition(condition: &str) -> bool {
+        condition.split(',').any(|item| !matches!(item.trim(), "" | "*" | "None"))
+    }
+
+    /// Returns each flag with its JSON key, and the words that follow "logins" if it is set.
+    const fn flags(&self) -> [(&'static str, &'static str, bool); 8] {
+        [
+            ("only_side_by_side", "", self.only_side_by_side),
+            ("only_other_case", "", self.only_other_case),
+            ("only_by_serial", " by serial alone", self.only_by_serial),
+            ("only_without_token", " of users without a token", self.only_without_token),
+            ("only_unknown_realm", " that name an unknown realm or domain", self.only_unknown_realm),
+            ("only_proxy_chains", " through several proxies", self.only_proxy_chains),
+            ("only_resync", " that resynchronize a token", self.only_resync),
+            ("only_locked_tokens", " after repeated failures", self.only_locked_tokens),
+        ]
+    }
+
     /// Returns each list with its JSON key and its label.
     fn lists(&self) -> [(&'static str, &'static str, &[String]); 7] {
         [
@@ -122,18 +147,8 @@ impl Effect {
             Direction::Either => "either",
         };
         let lists = self.logins.lists().map(|(key, _, items)| (key, json!(items)));
-        let only_side_by_side = json!(self.logins.only_side_by_side);
-        [
-            ("direction", json!(direction)),
-            ("only_side_by_side", only_side_by_side),
-            ("only_locked_tokens", json!(self.logins.only_locked_tokens)),
-            ("only_resync", json!(self.logins.only_resync)),
-            ("only_other_case", json!(self.logins.only_other_case)),
-            ("only_by_serial", json!(self.logins.only_by_serial)),
-        ]
-        .into_iter()
-        .chain(lists)
-        .collect()
+        let flags = self.logins.flags().map(|(key, _, is_set)| (key, json!(is_set)));
+        [("direction", json!(direction))].into_iter().chain(flags).chain(lists).collect()
     }
 }
 
@@ -149,14 +164,13 @@ impl fmt::Display for Effect {
         let parts: Vec<_> =
             lists.map(|(_, label, items)| format!("{label} {}", items.join(" or "))).collect();
         let scope = if parts.is_empty() { "all users".to_owned() } else { parts.join(", ") };
-        let when = if self.logins.only_locked_tokens { " after repeated failures" } else { "" };
-        let resync = if self.logins.only_resync { " that resynchronize a token" } else { "" };
-        let serial = if self.logins.only_by_serial { " by serial alone" } else { "" };
+        let flags = self.logins.flags().into_iter().filter(|(_, _, is_set)| *is_set);
+        let limits: String = flags.map(|(_, words, _)| words).collect();
         let scope = if self.logins.only_other_case {
             format!("{scope}, if typed or stored in another case")
         } else {
             scope
         };
-        write!(f, "{logins}{serial}{resync}{when} may now be {verdict}: {scope}")
+        write!(f, "{logins}{limits} may now be {verdict}: {scope}")
     }
 }

@@ -1,21 +1,22 @@
 //! Writes resolvers, realms, providers and settings.
 
 use anyhow::Context as _;
-use tessera_client::{Client, ClientError, ErrorKind, ImportedUsers, Secret};
+use tessera_client::{Client, ClientError, ErrorKind, ImportedUsers};
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, type_name};
 use tessera_migrate::Plan;
-use tessera_migrate::plan::ResolverDefinition;
+use tessera_migrate::plan::{ManagedUsers, ResolverDefinition};
 use tessera_migrate::report::{Direction, Kind, Logins, Report};
 
 pub(super) async fn import_users(
     client: &Client,
     resolver: &str,
-    users: &Secret,
+    users: &ManagedUsers,
     dry_run: bool,
 ) -> Result<ImportedUsers, ClientError> {
     let mut parameters = vec![("resolver", resolver), ("delimiter", ",")];
+    parameters.extend(users.ignores_case.then_some(("ignore_case", "true")));
     parameters.extend(dry_run.then_some(("dryrun", "true")));
-    client.import_users(&parameters, "users.csv", users.expose().as_bytes()).await
+    client.import_users(&parameters, "users.csv", users.file.expose().as_bytes()).await
 }
 
 pub(super) async fn write_resolvers(client: &Client, plan: &Plan) -> anyhow::Result<()> {

@@ -89,7 +89,8 @@ impl EarlierRuns {
         }
         for resolver in &plan.resolvers {
             if let ResolverDefinition::Managed(users) = &resolver.definition {
-                self.migrated.insert(item(Kind::Resolver, &resolver.name), users.expose().lines().count());
+                self.migrated
+                    .insert(item(Kind::Resolver, &resolver.name), users.file.expose().lines().count());
             }
         }
         if self.migrated != before {

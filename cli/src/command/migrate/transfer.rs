@@ -18,7 +18,7 @@ use super::pending::Pending;
 use super::preflight::{self, Blockers};
 use super::source::Source;
 use super::summary::{self, TokenCounts};
-use super::{batches, configuration, conflicts, stale_tokens};
+use super::{batches, configuration, conflicts, logins, providers, stale_tokens};
 use crate::output::{self, Format};
 
 const LISTED_LOSSES_MAX: usize = 30;
@@ -44,7 +44,7 @@ pub(crate) struct Run {
     /// If the configuration file names the log's public key, the key is copied to `FILE.pem`.
     #[arg(long, value_name = "FILE")]
     audit: Option<PathBuf>,
-    /// Do not test the resolvers or look up the owners of the tokens
+    /// Do not test the resolvers, list their users or look up the owners of the tokens
     #[arg(long)]
     no_resolver_test: bool,
 }
@@ -54,8 +54,9 @@ impl Transfer {
         let (_, mut plan) = self.source.read().await?;
         plan.drop_dangling_references(BTreeSet::new());
         plan.policies.report_unknown_time_zone(&mut plan.report);
+        logins::try_all(&mut plan);
         output::note(
-            "no server specified; run `tessera login` first to also test the resolvers and check what your cluster would reject",
+            "no server specified; run `tessera login` first to also test the resolvers, users and providers, and check what your cluster would reject",
         );
         let pending = Pending::unknown("no server specified".to_owned());
         self.finish_check(&mut plan, &Blockers::default(), &pending, format)
@@ -200,6 +201,11 @@ async fn dry_run(
     earlier_runs: &EarlierRuns,
     resolvers: &[(String, String)],
 ) -> anyhow::Result<(Pending, Blockers, Vec<String>)> {
+    if !resolvers.is_empty() {
+        logins::list_users(client, plan).await?;
+    }
+    logins::try_all(plan);
+    providers::test_all(client, plan).await?;
     let (pending, mut blockers) = Box::pin(try_configuration(client, plan, earlier_runs, resolvers)).await?;
     send_tokens(client, plan, MigrationMode::Check).await?;
     let stale = stale_tokens::report(client, plan, earlier_runs).await?;

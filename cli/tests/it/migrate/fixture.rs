@@ -14,6 +14,10 @@ use tessera_migrate::{KeyFile, Location, Plan};
 use crate::dev_cluster::DevCluster;
 use crate::support::WAIT_TIMEOUT;
 
+/// The losses of the unchanged LinOTP sample, whose directories and gateways do not run.
+pub(super) const USUAL_LOSSES: &str =
+    "--accept=resolver,provider,feature:logins-by-serial,feature:side-by-side";
+
 pub(super) fn sample_file(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/migrate/samples").join(name)
 }
@@ -75,7 +79,9 @@ impl Sample {
     }
 
     pub(crate) async fn read(&self) -> Plan {
-        self.read_from(&Location::find(&self.path("old.cfg")).unwrap()).await
+        let mut plan = self.read_from(&Location::find(&self.path("old.cfg")).unwrap()).await;
+        tessera_migrate::try_logins(&mut plan, tessera_core::time::UnixMillis::from_seconds(1_800_000_000));
+        plan
     }
 
     pub(super) async fn read_from(&self, location: &Location) -> Plan {

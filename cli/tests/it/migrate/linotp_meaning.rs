@@ -7,7 +7,7 @@ use tessera_migrate::Plan;
 use tessera_migrate::report::Direction::{Either, MayReject};
 use tessera_migrate::report::{Direction, Kind};
 
-use super::fixture::{Migration, Sample};
+use super::fixture::{Migration, Sample, USUAL_LOSSES};
 
 const OFFICE_HOURS: (&str, &str) = ("time", "* 8-17 * * * *");
 const AUTHORIZATION: (&str, &str) = ("scope", "authorization");
@@ -104,16 +104,24 @@ async fn an_allow_list_stays_one_however_it_is_written() {
 }
 
 #[tokio::test]
-async fn passthru_names_the_owners_whose_verdict_may_change() {
+async fn a_token_that_is_left_out_does_not_open_passthru() {
     let sample = Sample::copy("linotp");
     add_policy(&sample, "p", "passthru", &[("realm", "hauptsitz, archiv")]).await;
-    sample.update_token("OATH0007", "LinOtpIsactive = 0").await;
     // Its owner has other tokens, but none in `archiv`.
     sample.update_token("OATH0008", "LinOtpTokenType = 'vasco'").await;
     let mut plan = sample.read().await;
     plan.report_tokenless_owners();
     assert_eq!(directions(&mut plan, Kind::Token, "OATH0008"), [MayReject]);
     assert!(plan.tokens.iter().any(|token| token.serial.starts_with("HOLD") && token.realms == ["archiv"]));
+    assert_eq!(directions(&mut plan, Kind::Policy, "p"), []);
+}
+
+#[tokio::test]
+async fn without_a_user_list_owners_are_named_by_id() {
+    let sample = Sample::copy("linotp");
+    add_policy(&sample, "p", "forward_server=http://a.example/", &[]).await;
+    sample.update_token("OATH0007", "LinOtpIsactive = 0").await;
+    let mut plan = sample.read().await;
     let effects: Vec<_> =
         plan.report.entry(Kind::Policy, "p").affects.iter().map(ToString::to_string).collect();
     assert_eq!(effects, ["logins may now be rejected: user ID 1006, realm hauptsitz, resolver personal"]);
@@ -204,20 +212,21 @@ async fn logins_that_linotp_rejected_stay_rejected() {
 async fn a_time_condition_needs_acceptance_until_the_time_zone_is_set() {
     let migration = Migration::start_without_servers("linotp").await;
     add_policy(&migration.old, "p", "otppin=1", &[OFFICE_HOURS, ("user", "aylin, marta")]).await;
-    let (output, error) = migration.migrate(&["run", "--accept=resolver"]);
+    let (output, error) = migration.migrate(&["run", USUAL_LOSSES]);
     assert!(error.unwrap().contains("--accept 'policy:p'"));
     let finding = output["findings"].as_array().unwrap().iter().find(|item| item["name"] == "p").unwrap();
     let effect = json!({
         "direction": "either", "users": ["aylin", "marta"], "realms": ["hauptsitz"], "user_ids": [], "resolvers": [],
         "serials": [], "token_types": [], "clients": [], "only_side_by_side": false,
         "only_locked_tokens": false, "only_resync": false, "only_by_serial": false, "only_other_case": false,
+        "only_without_token": false, "only_unknown_realm": false, "only_proxy_chains": false,
     });
     assert_eq!(finding["affects"], json!([effect]));
     let report = fs::read_to_string(migration.old.path("migration-report.csv")).unwrap();
     assert!(report.contains("user aylin or marta, realm hauptsitz"), "{report}");
 
     migration.client.set_config("policy_time_zone", "UTC", None).await.unwrap();
-    migration.migrate_ok(&["run", "--accept=resolver"]);
+    migration.migrate_ok(&["run", USUAL_LOSSES]);
 }
 
 #[tokio::test]
@@ -247,6 +256,26 @@ async fn an_unparsable_or_rejected_allow_list_admits_no_one() {
 
 #[tokio::test]
 async fn a_condition_on_ldap_user_ids_is_announced() {
-    let mut plan = plan_with("autosms", &[("user", "#userid == 7")]).await;
+    let mut plan = plan_with("trigger_sms", &[("user", "#userid == 7")]).await;
     assert_eq!(directions(&mut plan, Kind::Policy, "p"), [Either]);
+}
+
+#[tokio::test]
+async fn imported_users_can_keep_ignoring_case() {
+    let migration = Migration::start_without_servers("linotp").await;
+    let client = &migration.client;
+    let import = async |options: &[(&str, &str)]| {
+        let parameters = [&[("resolver", "listed")], options].concat();
+        client.import_users(&parameters, "users.csv", b"Igor,1,,,,,,\n").await.unwrap();
+        client.migration_users("listed", &[]).await.unwrap().users[0].ignores_case
+    };
+    assert!(!import(&[]).await);
+    assert!(import(&[("ignore_case", "true")]).await);
+    assert!(import(&[]).await, "a later import keeps the rule");
+    client.set_realm("listed", &["useridresolver.SQLIdResolver.IdResolver.listed"]).await.unwrap();
+    client.set_config("PassOnUserNotFound", "True", None).await.unwrap();
+    assert!(migration.can_log_in("nobody", "listed", "x").await);
+    for login in ["IGOR", "Ígor"] {
+        assert!(!migration.can_log_in(login, "listed", "x").await, "{login}");
+    }
 }

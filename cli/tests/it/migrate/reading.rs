@@ -42,7 +42,7 @@ pub(super) fn assert_matches(plan: &Plan, expected: &Value) {
     }
     for resolver in &plan.resolvers {
         match &resolver.definition {
-            ResolverDefinition::Managed(users) => assert!(users.expose().contains("Lefèvre")),
+            ResolverDefinition::Managed(users) => assert!(users.file.expose().contains("Lefèvre")),
             ResolverDefinition::External { parameters, .. } => {
                 for key in ["BINDPW", "Password"] {
                     let password = parameters.get(key).map(|value| value.expose());
@@ -114,7 +114,13 @@ async fn only_corrupt_rows_are_left_out() {
     let plan = sample.read().await;
     assert_eq!(
         plan.report.unaccepted_losses(&[]),
-        ["feature:day-passwords", "token:OATH0002", "token:OATH0003"]
+        [
+            "feature:day-passwords",
+            "feature:logins-by-serial",
+            "feature:side-by-side",
+            "token:OATH0002",
+            "token:OATH0003"
+        ]
     );
     assert_eq!(plan.tokens.len(), 38);
     let policy = plan.policies.to_request().into_iter().find(|policy| policy.name == "long_text").unwrap();
@@ -214,10 +220,10 @@ async fn policies_with_a_client_condition_warn_about_forwarding() {
         for (clients, is_warned) in [("", false), ("10.0.0.0/8", true)] {
             let sample = Sample::copy(name);
             sample.execute(&sql.replace("CLIENTS", clients)).await;
-            let plan = sample.read().await;
-            let policies = plan.report.entries().into_iter().filter(|(kind, ..)| *kind == Kind::Policy);
-            let mut notes = policies.flat_map(|(.., entry)| &entry.notes);
-            assert_eq!(notes.any(|note| note.contains(setting)), is_warned, "{name} {clients}");
+            let mut plan = sample.read().await;
+            let entry = plan.report.entry(Kind::Feature, "side-by-side");
+            assert_eq!(entry.is_loss(), is_warned, "{name} {clients}");
+            assert_eq!(entry.notes.concat().contains(setting), is_warned, "{name} {clients}");
         }
     }
 }

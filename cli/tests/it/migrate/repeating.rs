@@ -6,9 +6,10 @@ use super::fixture::Migration;
 use super::linotp_meaning::{add_policy, set};
 use super::preflight::finding;
 
-fn losses(output: &Value) -> Vec<&Value> {
+fn losses(output: &Value) -> Vec<[&Value; 3]> {
     let findings = output["findings"].as_array().unwrap().iter();
-    findings.filter(|item| item["outcome"] == "left out" || item["outcome"] == "partial").collect()
+    let losses = findings.filter(|item| item["outcome"] == "left out" || item["outcome"] == "partial");
+    losses.map(|item| ["name", "outcome", "affects"].map(|field| &item[field])).collect()
 }
 
 #[tokio::test]

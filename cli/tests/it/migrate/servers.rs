@@ -13,12 +13,14 @@ mod support {
     }
 }
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::process::Stdio;
 
 use serde_json::json;
 use tessera_client::Method;
 use tessera_migrate::Location;
+use tessera_migrate::plan::ResolverDefinition;
 use tessera_test_ports::free_ports;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpListener;
@@ -65,6 +67,11 @@ async fn dumps_are_read_by_an_account_with_only_select() {
             let sample = Sample::copy(dump.rsplit_once('/').unwrap().0);
             let plan = sample.read_from(&location).await;
             assert_matches(&plan, &sample.expected);
+            for resolver in &plan.resolvers {
+                if let ResolverDefinition::Managed(users) = &resolver.definition {
+                    assert_eq!(users.ignores_case, dump.contains("mariadb"), "{dump}");
+                }
+            }
             assert_eq!(plan.tokens.len(), sample.read().await.tokens.len(), "{dump}");
 
             let index = plan.tokens.iter().position(|token| token.serial == "OATH0001").unwrap();
@@ -160,7 +167,7 @@ async fn messages_use_the_old_providers_and_texts() {
     {
         let migration = Migration::start_without_servers(name).await;
         let (old, mail) = (&migration.old, MailServer::start(&json!({})));
-        let gateway = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let gateway_address = format!("127.0.0.1:{}", free_ports(1));
         // LinOTP encrypts a provider's whole configuration, so changing the port means replacing the entire value.
         for (key, provider) in old.expected["providers"].as_object().into_iter().flatten() {
             let config = provider["config"].to_string().replace("29521", &mail.port.to_string());
@@ -176,8 +183,14 @@ async fn messages_use_the_old_providers_and_texts() {
             ))
             .await;
         }
-        old.replace("127.0.0.1:29520", &gateway.local_addr().unwrap().to_string()).await;
-        migration.run();
+        old.replace("127.0.0.1:29520", &gateway_address).await;
+        let output = migration.run();
+        let findings = output["findings"].as_array().unwrap().iter();
+        let failing = findings.filter(|item| item["notes"].to_string().contains("fails its test"));
+        let channels: BTreeSet<_> =
+            failing.filter_map(|item| text(&item["name"]).split('/').next()).collect();
+        assert!(channels.contains("sms") && !channels.contains("email"), "{output:#}");
+        let gateway = TcpListener::bind(gateway_address).await.unwrap();
         let trigger = async |serial: &str| {
             let token = &old.expected["tokens"][serial];
             assert!(

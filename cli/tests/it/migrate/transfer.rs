@@ -6,7 +6,7 @@ use std::time::UNIX_EPOCH;
 use serde_json::json;
 use tessera_client::{Method, ProviderType, ShowRequest};
 
-use super::fixture::{Migration, left_out, sample_file};
+use super::fixture::{Migration, USUAL_LOSSES, left_out, sample_file};
 use crate::backup::empty_cluster;
 use crate::dev_cluster::wait_until;
 
@@ -17,13 +17,13 @@ async fn nothing_is_written_with_a_wrong_key_or_an_unaccepted_loss() {
     let key = sample_file("privacyidea/enckey");
     let (_, error) = migration.migrate(&["run", "--accept=all", "--key-file", key.to_str().unwrap()]);
     assert!(error.unwrap().contains("does not belong to this database"));
-    let error = migration.migrate(&["run", "--accept=resolver,token:OATH0003"]).1.unwrap();
+    let error = migration.migrate(&["run", USUAL_LOSSES, "--accept=token:OATH0003"]).1.unwrap();
     assert!(error.contains("--accept 'token:OATH0002'"), "{error}");
     migration.migrate_ok(&["check"]);
     assert_eq!(migration.client.resolver("personal").await.unwrap(), None);
     assert_eq!(migration.client.show_tokens(&ShowRequest::default()).await.unwrap().tokens, 0);
     assert_eq!(
-        migration.migrate_ok(&["run", "--accept=resolver,token:OATH0002"])["tokens"],
+        migration.migrate_ok(&["run", USUAL_LOSSES, "--accept=token:OATH0002"])["tokens"],
         json!({ "created": 39 })
     );
 }
@@ -32,7 +32,7 @@ async fn nothing_is_written_with_a_wrong_key_or_an_unaccepted_loss() {
 async fn linotp_tokens_behave_as_before() {
     let migration = Migration::start_without_servers("linotp").await;
     migration.old.update_token("TOTP0004", "LinOtpCount = 1").await;
-    let output = migration.migrate_ok(&["run", "--accept=resolver"]);
+    let output = migration.migrate_ok(&["run", USUAL_LOSSES]);
     assert!(output.to_string().contains("portalsql has no user with the owner's ID 504"), "{output:#}");
     // Without the drift of 400 seconds, this time step would be outside the window.
     assert!(migration.accepts("TOTP0004", (UNIX_EPOCH.elapsed().unwrap().as_secs() + 400) / 30).await);
@@ -55,7 +55,8 @@ async fn a_privacyidea_pin_is_rehashed_and_a_revoked_token_is_rejected() {
     assert_eq!(left_out(&output, "token"), unsupported, "{output:#}");
     // `cond` applies `contains` to a string, which is an error in privacyIDEA and so admitted no one.
     assert_eq!(left_out(&output, "policy"), ["cond", "register"], "{output:#}");
-    assert_eq!(output["counts"]["provider"]["copied"], 3, "{output:#}");
+    // Their gateways do not run.
+    assert_eq!(output["counts"]["provider"]["partial"], 3, "{output:#}");
     assert_eq!(std::fs::read_to_string(migration.old.path("audit.csv")).unwrap().lines().count(), 41);
 
     let old_hashes =
@@ -185,8 +186,7 @@ async fn interrupt_and_repeat(extra: u64) {
 
     migration.client.set_config("AutoResync", "False", None).await.unwrap();
     let before = migration.client.config().await.unwrap();
-    let output =
-        migration.migrate_ok(&["run", "--accept=setting:AutoResync,resolver:werkldap,resolver:portalsql"]);
+    let output = migration.migrate_ok(&["run", USUAL_LOSSES, "--accept=setting:AutoResync"]);
     assert_eq!(output["tokens"], json!({ "unchanged": extra + 40 }));
     assert_eq!(migration.client.config().await.unwrap(), before);
     assert_eq!(migration.migrate_ok(&["compare"])["equal"], extra + 40);

@@ -217,14 +217,9 @@ pub(crate) fn login_policies(configuration: &Configuration) -> impl Iterator<Ite
     })
 }
 
-/// Returns the addresses at which the policies for logins can change: the start of each network, and the address after it.
+/// Returns the addresses at which the policies for logins can change.
 pub(crate) fn policy_addresses(configuration: &Configuration) -> BTreeSet<IpAddr> {
-    let next = |address: IpAddr| match address {
-        IpAddr::V4(last) => last.to_bits().checked_add(1).map(|bits| IpAddr::V4(bits.into())),
-        IpAddr::V6(last) => last.to_bits().checked_add(1).map(|bits| IpAddr::V6(bits.into())),
-    };
-    let networks = login_policies(configuration).flat_map(Policy::networks);
-    networks.flat_map(|network| [Some(network.network()), next(network.broadcast())]).flatten().collect()
+    login_policies(configuration).flat_map(Policy::network_edges).collect()
 }
 
 /// A key works from any address, so without one, tries each network that policies name, and an address outside them.

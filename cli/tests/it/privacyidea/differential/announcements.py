@@ -46,10 +46,14 @@ def covers(effect, site, comparison):
         ),
         "only_resync": lambda _: login.token and login.token.type == "hotp" and login.use >= 10,
         "only_side_by_side": lambda _: comparison.forwarded,
+        "only_without_token": lambda _: not any(token.realm == realm for token in user.tokens),
         "only_locked_tokens": lambda _: (comparison.new if comparison.old.accepted else comparison.old).locked,
     }
+    limits = {name: value for name, value in effect.items() if value and name != "direction"}
+    # An announcement for all users tells an operator nothing, and running side by side is the rule in half of the sites.
+    names_someone = bool(limits.keys() - {"only_side_by_side"})
     # An unknown restriction raises an error instead of being ignored.
-    return all(tests[name](value) for name, value in effect.items() if value and name != "direction")
+    return names_someone and all(tests[name](value) for name, value in limits.items())
 
 
 def announcing(findings, site, comparison):
@@ -58,5 +62,7 @@ def announcing(findings, site, comparison):
     return [
         f"{finding['kind']}:{finding['name']}"
         for finding in findings
-        if any(e["direction"] in directions and covers(e, site, comparison) for e in finding.get("affects", []))
+        # The tests follow this finding's advice.
+        if finding["name"] != "side-by-side"
+        and any(e["direction"] in directions and covers(e, site, comparison) for e in finding.get("affects", []))
     ]
