@@ -269,6 +269,16 @@ install_for_soak() {
     install_for_servers
     require strace:strace valgrind:valgrind
     install_conda vault vault=1.21.4
+    install_linotp
+}
+
+# The newest LinOTP on PyPI needs Python 2, and libraries of its time.
+install_linotp() {
+    require /usr/include/sodium.h:libsodium-dev
+    install_conda linotp python=2.7 python-ldap=3.2.0 pip=20.1.1
+    "$TOOLS_DIR/linotp/bin/python" -m pip install --quiet --no-python-version-warning LinOTP==2.11.1 SQLAlchemy==1.3.24 \
+        pyrad==2.1 pysodium==0.7.5 pyasn1==0.4.8 pyasn1-modules==0.2.8 Tempita==0.5.2 netaddr==0.7.19 Beaker==1.11.0 \
+        Pillow==6.2.2 waitress==1.4.4
 }
 
 # install_conda ENVIRONMENT PACKAGE=VERSION...
