@@ -88,7 +88,9 @@ async fn leave_setup(call: &Call, portal: &PortalContext, token: &OwnToken) -> R
                 .await?
         }
         _ if portal.account.stage == SessionStage::Invited => see_other(READY),
-        _ => redirect_home(if token.is_finished() { "try" } else { "add" }),
+        Flow::Portal | Flow::Oidc(_) | Flow::Admin { .. } => {
+            redirect_home(if token.is_finished() { "try" } else { "add" })
+        }
     })
 }
 

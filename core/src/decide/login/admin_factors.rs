@@ -39,7 +39,9 @@ impl Requirement {
         Ok(match enrollment.any {
             _ if needs_token && tokens.is_empty() => Self::NoToken,
             TokenOwnership::NoTokens => Self::Password,
-            _ => Self::OneOf(tokens),
+            TokenOwnership::OtherRealms | TokenOwnership::Unknown | TokenOwnership::ThisRealm => {
+                Self::OneOf(tokens)
+            }
         })
     }
 

@@ -223,9 +223,10 @@ impl CheckPasskey {
         serial: &Serial,
     ) -> Result<Option<KnownUser>, Stop> {
         if !entry.is_login() {
-            let user = match entry {
-                EntryPoint::Admin => admin_factors::account_with_token(cx, &owner.login, serial)?,
-                _ => Some(owner),
+            let user = if entry == EntryPoint::Admin {
+                admin_factors::account_with_token(cx, &owner.login, serial)?
+            } else {
+                Some(owner)
             };
             cx.record_login_token(serial);
             return Ok(user.inspect(|user| user.record_in(&mut cx.audit)));
@@ -296,9 +297,10 @@ impl CheckPasskey {
         let stands_for_password = !entry.rules().is_relayed
             || cx.login_rules().first_factor.is_some()
             || login.pin_mode(cx, serials)? == OtpPinMode::Password;
-        let lacks_password = match entry {
-            EntryPoint::Admin => !passkey_standing::opens_administration(&token),
-            _ => stands_for_password && !passkey_standing::replaces_password(cx, user, serial)?,
+        let lacks_password = if entry == EntryPoint::Admin {
+            !passkey_standing::opens_administration(&token)
+        } else {
+            stands_for_password && !passkey_standing::replaces_password(cx, user, serial)?
         };
         let had_standing = passkey_standing::has_standing(cx.view.untracked_state(), serial, &token);
         let verdict = check_tokens(cx, login, serials)?;

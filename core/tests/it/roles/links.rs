@@ -33,7 +33,8 @@ fn a_link_ends_when_a_local_administrator_could_no_longer_create_it() {
     fn holder() -> Holder {
         Holder::Local("helen".into())
     }
-    let changes: [(&str, &str, fn(&mut TestState)); 5] = [
+    type Change = fn(&mut TestState);
+    let changes: [(&str, &str, Change); 5] = [
         ("helpdesk", "alice", |state| drop(assign(state, &holder(), "auditor", "*").unwrap())),
         ("helpdesk", "alice", |state| drop(assign(state, &holder(), "helpdesk", "lab").unwrap())),
         ("helpdesk", "alice", |state| remove_admin(state, "helen").unwrap()),
@@ -42,7 +43,7 @@ fn a_link_ends_when_a_local_administrator_could_no_longer_create_it() {
             add(state, "helen", role("helpdesk", "*")).unwrap();
         }),
         ("owner", "admin@linotp_admins", |state| {
-            drop(assign(state, &holder(), "administrator", "*").unwrap())
+            assign(state, &holder(), "administrator", "*").unwrap();
         }),
     ];
     for (number, (name, invited, change)) in changes.into_iter().enumerate() {

@@ -59,10 +59,8 @@ impl<'a> LoginInput<'a> {
         if self.is_second_step && !self.auth.entry.rules().needs_pin_after_password {
             return Ok(OtpPinMode::OnlyOtp);
         }
-        Ok(match otp_pin_mode(cx, self.auth, serials)? {
-            OtpPinMode::Password if self.is_second_step => OtpPinMode::IgnorePin,
-            mode => mode,
-        })
+        let mode = otp_pin_mode(cx, self.auth, serials)?;
+        Ok(if mode == OtpPinMode::Password && self.is_second_step { OtpPinMode::IgnorePin } else { mode })
     }
 
     /// Returns the challenges of a token that this login may answer, newest first.

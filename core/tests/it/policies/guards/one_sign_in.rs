@@ -99,9 +99,10 @@ fn a_setup_ends_when_the_user_gets_a_token_or_takes_too_long() {
         let new = site.state.run(&InSetup(request.clone(), begin)).unwrap();
         site.wait(1200);
         assert!(site.state.run(&InSetup(request.clone(), ShowAccount)).is_ok());
-        match is_late {
-            true => drop(site.wait(600)),
-            false => drop(site.issue_device("r1", TokenType::Totp, "hans").unwrap()),
+        if is_late {
+            site.wait(600);
+        } else {
+            site.issue_device("r1", TokenType::Totp, "hans").unwrap();
         }
         let code = site.code(new.otpauth_url.as_ref().unwrap().expose());
         let step = VerifyStep::Answer(code.as_str().into());
