@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use super::check_request::Check;
-use super::forward_server::{ends_with_otp, local_copy, policy};
+use super::forward_server::{local_copy, policy, suggests_token};
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::tokenless_user::{has_local_rule, is_explained_by_exemption};
 use super::verdict::{UsedToken, Verdict};
@@ -48,10 +48,9 @@ pub(crate) fn learn(
     {
         return Ok(());
     }
-    // Any text works under some exemptions, so a stranger could otherwise make a user need a token after the switch.
-    if let Some(pass) = check.pass.as_ref().filter(|pass| ends_with_otp(pass))
-        && !is_explained_by_exemption(cx, user, pass)?
-    {
+    // Any input works under some exemptions, so a stranger could otherwise make a user need a token after the switch.
+    let submitted = check.pass.as_ref().map_or("", |pass| pass.expose());
+    if suggests_token(check) && !is_explained_by_exemption(cx, user, submitted)? {
         record_upstream_factor(cx, user);
     }
     let outcome = match check_locally(cx, user, check, verdict) {
@@ -65,7 +64,7 @@ pub(crate) fn learn(
         Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
     };
     // The old server may have named another token, or the user may have this one in another realm.
-    local_copy::consume(cx, user, check.pass.as_ref().map_or("", |pass| pass.expose()));
+    local_copy::consume(cx, user, submitted);
     match outcome {
         Outcome::Accepted => cx.note("forward_learn: would be accepted"),
         Outcome::Rejected(reason) => cx.note(&format!("forward_learn: would be rejected because {reason}")),
@@ -189,9 +188,7 @@ impl<'a> Learner<'a> {
                 continue;
             }
             let widened = TokenV1 { count_window: token.sync_window, ..TokenV1::clone(token) };
-            if let OtpCheck::Valid(proof) = self.check_otp(cx, candidate, &widened)?
-                && self.accepts_pin(cx, candidate)?
-            {
+            if let OtpCheck::Valid(proof) = self.check_otp(cx, candidate, &widened)? {
                 matches.push((candidate, proof));
             }
         }

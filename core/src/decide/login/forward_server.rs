@@ -114,10 +114,7 @@ pub(super) fn query_servers(
     if verdict.is_verified() {
         // Learning then looks at the input itself, and has to see the OTP unused.
         let is_learned = learns && is_forwarded(cx, user)?;
-        if verdict.remote_serial().is_some()
-            || (non_empty(check.transaction_id.as_deref()).is_some() && !check.cancels_enrollment())
-            || (ends_with_otp(pass) && !is_learned)
-        {
+        if verdict.remote_serial().is_some() || (suggests_token(check) && !is_learned) {
             record_upstream_factor(cx, user);
         }
         let named = verdict.remote_serial().filter(|serial| tokens_of(cx, user).contains(serial));
@@ -167,7 +164,12 @@ pub(crate) fn require_second_factor(
 }
 
 /// Most servers do not say whether they checked a token or only a password, so the input has to tell.
-pub(super) fn ends_with_otp(pass: &SecretText) -> bool {
+pub(super) fn suggests_token(check: &Check) -> bool {
+    (non_empty(check.transaction_id.as_deref()).is_some() && !check.cancels_enrollment())
+        || check.pass.as_ref().is_some_and(ends_with_otp)
+}
+
+fn ends_with_otp(pass: &SecretText) -> bool {
     let (pass, is_modhex) =
         (pass.expose().as_bytes(), |byte: &u8| b"cbdefghijklnrtuv".contains(&byte.to_ascii_lowercase()));
     pass.last_chunk::<6>().is_some_and(|end| end.iter().all(u8::is_ascii_digit))

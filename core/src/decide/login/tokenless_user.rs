@@ -19,7 +19,6 @@ use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
 use crate::policy::catalogue::enrollment::AUTOASSIGNMENT;
 use crate::resolver::resolver_name::name_of;
-use crate::secret::SecretText;
 
 /// Handles a login by a user who has no token in this realm. The first matching rule wins.
 pub(crate) fn decide_login(
@@ -154,13 +153,13 @@ fn find_bypass(
 pub(super) fn is_explained_by_exemption(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    pass: &SecretText,
+    pass: &str,
 ) -> Result<bool, Stop> {
     let mut enrollment = Enrollment::load(cx, user)?;
     enrollment.forwarded = TokenOwnership::NoTokens;
     Ok(match find_bypass(cx, user, enrollment.anywhere())? {
         Some(OtpBypass::Setting | OtpBypass::PassOnNoToken) => true,
-        Some(OtpBypass::Passthru) => password::verify(cx, user, pass.expose())?.is_correct(),
+        Some(OtpBypass::Passthru) => password::verify(cx, user, pass)?.is_correct(),
         None => false,
     })
 }

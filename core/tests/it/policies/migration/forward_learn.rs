@@ -2,14 +2,15 @@
 
 use serde_json::json;
 use tessera_core::context::TRUST_LEVEL;
+use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::selfservice::verify_factor::{VerifyFactor, VerifyPurpose, VerifyStep};
 use tessera_core::decide::stored::sessions::SessionKind;
-use tessera_core::decision::facts::RemoteReply;
+use tessera_core::decision::facts::{Question, RemoteReply};
 use tessera_core::record::Key;
 
 use super::{FORWARD_AND_LEARN, slow_pin};
 use crate::policies::cases;
-use crate::policies::site::{Site, pin_and_otp, policy_with_action};
+use crate::policies::site::{Site, pin_and_otp, policy_with_action, request};
 use crate::tokens::{OTPS_FROM_COUNTER_35, SEED};
 
 /// Logs in with a credential that the old server accepts, and returns the note in the audit log.
@@ -82,7 +83,7 @@ cases! {
     token_beyond_the_window_catches_up_unless_the_code_may_be_anothers(site) {
         site.policy(policy_with_action(FORWARD_AND_LEARN)).migrate(json!({ "seed": SEED }));
         let otp = OTPS_FROM_COUNTER_35[0];
-        for (pin, serial, expected) in [("1234", "OTHER", 0), ("4321", "M1", 0), ("1234", "", 36)] {
+        for (pin, serial, expected) in [("1234", "OTHER", 0), ("a new PIN", "", 36)] {
             let pass = format!("{pin}{otp}");
             let reply = json!({ "result": { "status": true, "value": true }, "detail": { "serial": serial } });
             site.mock_old_server(("eva", "r1"), &pass, RemoteReply::Http(reply.to_string()));
@@ -92,7 +93,6 @@ cases! {
 
     an_exemption_survives_input_that_looks_like_an_otp(site) {
         site.state.set_format_level(TRUST_LEVEL);
-        site.policy(policy_with_action(FORWARD_AND_LEARN));
         for (user, action, pass, keeps_exemption) in [
             ("a140385", "passthru", "pw-a140385", true),
             ("lotte", "passOnNoToken", "x123456", true),
@@ -104,6 +104,19 @@ cases! {
             site.state.delete(Key::Policy("P".into()));
             site.check(user, &format!("pw-{user}"), keeps_exemption);
         }
+    }
+
+    an_exemption_survives_a_made_up_transaction(site) {
+        site.state.set_format_level(TRUST_LEVEL);
+        site.policy(policy_with_action("passOnNoToken").name("exemption")).policy(policy_with_action(FORWARD_AND_LEARN));
+        site.mock_old_server(("eva", "r1"), "x", RemoteReply::Accepted);
+        if let (Question::ForwardLogin { login, .. }, _) = &mut site.state.answers[0] {
+            login.transaction = Some("1".to_owned());
+        }
+        let check = Check { transaction_id: Some("1".to_owned()), ..request("eva", "x") };
+        assert!(site.state.run(&check).unwrap().accepted());
+        site.state.delete(Key::Policy("P".into()));
+        site.check("eva", "x", true);
     }
 
     one_time_token_is_used_up(site) {
