@@ -1,6 +1,6 @@
 //! Resolver for imported users, who are stored encrypted in the resolver definition.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use tessera_core::decision::facts::{ResolverTest, SearchTerm};
@@ -47,7 +47,9 @@ impl ManagedResolver {
         let entries = users.iter().map(entry).map(Arc::new).collect();
         let (mut by_login, mut by_id) = (HashMap::<_, Vec<_>>::new(), HashMap::new());
         for (index, user) in users.iter().enumerate() {
-            by_login.entry(login_key(&user.username, ignores_case)).or_default().push(index);
+            for key in login_keys(&user.username, ignores_case) {
+                by_login.entry(key).or_default().push(index);
+            }
             by_id.insert(user.userid.clone(), index);
         }
         Ok(Self { users: users.into(), entries, ignores_case, by_login, by_id })
@@ -58,15 +60,21 @@ impl ManagedResolver {
     }
 }
 
-/// MySQL's collations that ignore case ignore accents too.
-fn login_key(login: &str, ignores_case: bool) -> String {
-    if ignores_case { fold(login) } else { login.to_owned() }
+/// MySQL's collations that ignore case ignore accents too. Some read `ß` as `ss`, and others as `s`.
+fn login_keys(login: &str, ignores_case: bool) -> BTreeSet<String> {
+    if ignores_case {
+        [fold(login), fold(&login.replace('ß', "s"))].into()
+    } else {
+        [login.to_owned()].into()
+    }
 }
 
 impl UserIdResolver for ManagedResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        let found = self.by_login.get(&login_key(login, self.ignores_case)).into_iter().flatten();
-        Box::pin(async move { Ok(found.filter_map(|index| self.entry(Some(index))).collect()) })
+        let keys = login_keys(login, self.ignores_case);
+        let found: BTreeSet<&usize> =
+            keys.iter().filter_map(|key| self.by_login.get(key)).flatten().collect();
+        Box::pin(async move { Ok(found.into_iter().filter_map(|index| self.entry(Some(index))).collect()) })
     }
 
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {

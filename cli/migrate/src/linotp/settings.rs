@@ -9,7 +9,7 @@ use tessera_core::settings::{self, is_off};
 
 use crate::database::is_true;
 use crate::installation::Installation;
-use crate::plan::{KEY_PAIR_FINGERPRINT, Plan, Setting, is_key_pair_setting};
+use crate::plan::{KEY_PAIR_FINGERPRINT, Plan, ResolverDefinition, Setting, is_key_pair_setting};
 use crate::policies::{decides_logins, is_only_for_tokenless_users};
 use crate::report::{Direction, Kind, Logins};
 use crate::server_config::ServerConfig;
@@ -94,12 +94,7 @@ pub(super) fn translate(
     add_file_settings(config, plan);
     report_unknown_proxies(config, plan);
     report_proxy_chains(plan);
-    if plan.is_enabled("PassOnUserNotFound") {
-        plan.report
-            .entry(Kind::Setting, "PassOnUserNotFound")
-            .note("does not admit a known user who adds an unknown domain or realm")
-            .affect(Direction::MayReject, Logins { only_unknown_realm: true, ..Logins::all() });
-    }
+    report_unknown_users(plan);
 
     let version = installation.setting("sql_data_model_version").unwrap_or_default();
     let has_new_engine = installation.setting(POLICY_ENGINE).map_or(!version.starts_with("2.9"), is_true);
@@ -192,6 +187,24 @@ fn report_proxy_chains(plan: &mut Plan) {
                 .entry(Kind::Setting, "client.FORWARDED_PROXY")
                 .note("must list every proxy in front of Tessera, or clients get the policies of the unlisted proxy's network")
                 .affect(Direction::Either, logins);
+        }
+    }
+}
+
+fn report_unknown_users(plan: &mut Plan) {
+    if !plan.is_enabled("PassOnUserNotFound") {
+        return;
+    }
+    let entry = plan.report.entry(Kind::Setting, "PassOnUserNotFound");
+    entry.note("does not admit a known user who adds an unknown domain or realm");
+    entry.affect(Direction::MayReject, Logins { only_unknown_realm: true, ..Logins::all() });
+    for resolver in &plan.resolvers {
+        if matches!(&resolver.definition, ResolverDefinition::Managed(users) if users.ignores_case) {
+            entry.note("MySQL may have matched more spellings of an imported login, which this setting now admits as unknown");
+            entry.affect(
+                Direction::MayAccept,
+                Logins { only_other_case: true, ..Logins::in_resolver(&resolver.old_name) },
+            );
         }
     }
 }

@@ -266,7 +266,10 @@ async fn imported_users_can_keep_ignoring_case() {
     let client = &migration.client;
     let import = async |options: &[(&str, &str)]| {
         let parameters = [&[("resolver", "listed")], options].concat();
-        client.import_users(&parameters, "users.csv", b"Igor,1,,,,,,\n").await.unwrap();
+        client
+            .import_users(&parameters, "users.csv", "Igor,1,,,,,,\nWeiß,2,,,,,,\n".as_bytes())
+            .await
+            .unwrap();
         client.migration_users("listed", &[]).await.unwrap().users[0].ignores_case
     };
     assert!(!import(&[]).await);
@@ -275,7 +278,7 @@ async fn imported_users_can_keep_ignoring_case() {
     client.set_realm("listed", &["useridresolver.SQLIdResolver.IdResolver.listed"]).await.unwrap();
     client.set_config("PassOnUserNotFound", "True", None).await.unwrap();
     assert!(migration.can_log_in("nobody", "listed", "x").await);
-    for login in ["IGOR", "Ígor"] {
+    for login in ["IGOR", "Ígor", "weis", "WEISS"] {
         assert!(!migration.can_log_in(login, "listed", "x").await, "{login}");
     }
 }
