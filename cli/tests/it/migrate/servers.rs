@@ -187,9 +187,8 @@ async fn messages_use_the_old_providers_and_texts() {
         let output = migration.run();
         let findings = output["findings"].as_array().unwrap().iter();
         let failing = findings.filter(|item| item["notes"].to_string().contains("fails its test"));
-        let channels: BTreeSet<_> =
-            failing.filter_map(|item| text(&item["name"]).split('/').next()).collect();
-        assert!(channels.contains("sms") && !channels.contains("email"), "{output:#}");
+        let failing: BTreeSet<_> = failing.map(|item| text(&item["name"])).collect();
+        assert!(failing.contains("sms/gateway") && !failing.contains("email/postamt"), "{failing:?}");
         let gateway = TcpListener::bind(gateway_address).await.unwrap();
         let trigger = async |serial: &str| {
             let token = &old.expected["tokens"][serial];
