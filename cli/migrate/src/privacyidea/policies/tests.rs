@@ -232,7 +232,8 @@ fn only_listed_actions_are_harmless() {
         (&["otppin=none;client=10.0.0.0/8", "otppin=userstore;client=192.0.2.1"], None),
         (&["passthru;resolver=staff_ldap;if=room equals 1"], Some("accepted: resolver staff_ldap")),
     ] {
-        let effect = effects(&migrate(Version::EduMfa, "authentication", policies)).pop();
+        let all = effects(&migrate(Version::EduMfa, "authentication", policies));
+        let effect = all.into_iter().rfind(|effect| !effect.starts_with("forwarded"));
         assert_eq!(effect, expected.map(|text| format!("logins may now be {text}")), "{policies:?}");
     }
 }

@@ -112,6 +112,7 @@ cases! {
         site.mock_old_server(("eva", "r1"), "x", RemoteReply::Accepted);
         if let (Question::ForwardLogin { login, .. }, _) = &mut site.state.answers[0] {
             login.transaction = Some("1".to_owned());
+            login.parameters.extend(["transactionid", "state"].map(|name| (name.to_owned(), "1".to_owned())));
         }
         let check = Check { transaction_id: Some("1".to_owned()), ..request("eva", "x") };
         assert!(site.state.run(&check).unwrap().accepted());
