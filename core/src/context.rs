@@ -23,7 +23,7 @@ use crate::decision::facts::{
 };
 use crate::decision::{Defect, Effect, LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record, TokenV1};
+use crate::record::{Feature, Key, TokenV1, level_of};
 use crate::resolver::failure::ResolverFailure;
 use crate::resolver::roster::Roster;
 use crate::secret::random::Random;
@@ -191,6 +191,13 @@ impl<'a> Context<'a> {
     /// Creates the context of a dry run, which takes credentials to be correct and is never committed.
     pub(crate) fn assuming(view: View<'a>, facts: Facts<'a>, assumption: Assumption) -> Self {
         Self { assumption: Some(Box::new(assumption)), ..Self::new(view, facts) }
+    }
+
+    /// Returns true if all members support the feature. A level that this request sets does not count.
+    ///
+    /// The level never falls, so only a "no" becomes a precondition.
+    pub(crate) fn supports(&mut self, feature: Feature) -> bool {
+        feature.is_supported_by(self.view.untracked_state()) || format_level(self) >= feature.level()
     }
 
     /// Returns `None` unless this is a dry run.
@@ -462,85 +469,16 @@ answers! {
     provider_tested: ProviderTested(ProviderTest) = "a provider test result";
 }
 
-/// Returns the cluster's format level. Formats from higher levels must not be written, because members running an older
-/// version cannot read them.
+/// Returns the cluster's format level, as a precondition.
 pub(crate) fn format_level(cx: &mut Context<'_>) -> u32 {
-    match cx.view.get(&Key::FormatLevel) {
-        Some(Record::FormatLevel(level)) => level,
-        _ => 1,
-    }
+    cx.view.read(&Key::FormatLevel);
+    level_of(cx.view.untracked_state())
 }
-
-/// Minimum format level for writing the list of completed upgrades. Once the cluster is at this level, no member writes
-/// the old formats.
-pub const UPGRADES_LEVEL: u32 = 2;
-
-/// Minimum format level for phone and security key tokens.
-pub const PHONE_TOKENS_LEVEL: u32 = 4;
-
-/// Minimum format level for user sessions and notification e-mails.
-pub const SESSIONS_FORMAT_LEVEL: u32 = 4;
-
-/// Minimum format level for RADIUS clients and idempotent logins.
-pub const RADIUS_CLIENTS_LEVEL: u32 = 4;
-
-/// Minimum format level for these features: challenges bound to their login, limits on prompts and messages, a separate
-/// key per pairing, and signing administrators out everywhere.
-pub const GUARDS_LEVEL: u32 = 5;
-
-/// Minimum format level for realm aliases, and for sharing cached logins between different spellings of the same login
-/// name.
-pub const ALIASES_LEVEL: u32 = 5;
-
-/// Minimum format level for SCIM and Entra ID resolvers.
-pub const HTTP_RESOLVERS_LEVEL: u32 = 5;
-
-/// Minimum format level for the configuration history.
-pub const CONFIG_HISTORY_LEVEL: u32 = 5;
-
-/// Minimum format level for NAS-Identifiers, recorded accounting and the full syntax of `radius_reply`.
-pub const RADIUS_OPTIONS_LEVEL: u32 = 5;
-
-/// Minimum format level for undoing token changes.
-pub const UNDO_LEVEL: u32 = 5;
-
-/// Minimum format level required to store the time of the last backup verification.
-pub const VERIFIED_BACKUPS_LEVEL: u32 = 5;
-
-/// Minimum format level for event sinks.
-pub const SINKS_LEVEL: u32 = 5;
-
-/// The format level that adds automatic and BSD framing, strict confirmation, the Splunk format and proxies to event sinks.
-pub const SINK_OPTIONS_LEVEL: u32 = 6;
-
-/// Minimum format level for the queue of notices about token changes.
-pub const NOTICE_QUEUE_LEVEL: u32 = 5;
-
-/// Minimum format level for the leavers job.
-pub const LEAVERS_LEVEL: u32 = 5;
-
-/// Minimum format level for invitation jobs.
-pub const INVITATION_JOBS_LEVEL: u32 = 5;
-
-/// Minimum format level for foreign hashes and the records of a migration.
-pub const MIGRATION_LEVEL: u32 = 5;
-
-/// Minimum format level for recorded trust: token authorities, required factors, used OTPs by key and roles by user ID.
-pub const TRUST_LEVEL: u32 = 6;
-
-/// Minimum format level for applications.
-pub const APPLICATIONS_LEVEL: u32 = 6;
-
-/// Minimum format level for the account in an audit row.
-pub const AUDIT_ACCOUNTS_LEVEL: u32 = 6;
-
-/// Minimum format level for sessions that record their proof.
-pub const PROOFS_LEVEL: u32 = 7;
 
 /// Returns true if passwords in URLs may be encrypted.
 ///
 /// Members running an older version would misread the encrypted form, so the old form is stored until all members are
 /// upgraded. [`crate::decide::cluster::data_migration::SealUrls`] converts it later.
 pub(crate) fn can_seal_urls(cx: &mut Context<'_>) -> bool {
-    format_level(cx) >= UPGRADES_LEVEL
+    cx.supports(Feature::Upgrades)
 }

@@ -43,7 +43,7 @@ pub mod undo;
 pub mod usage;
 pub mod users;
 
-use crate::context::{AUDIT_ACCOUNTS_LEVEL, Context, Request};
+use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::cluster::key_rotation;
 use crate::settings::masking::{Syntax, mask};
@@ -58,7 +58,7 @@ use crate::context::view::View;
 use crate::decision::facts::Facts;
 use crate::decision::{Decision, LoginSubject, Refusal, Step, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record};
+use crate::record::Feature;
 use crate::state::StateRead;
 use crate::state::txn::Txn;
 
@@ -184,9 +184,7 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     {
         audit.account = account_of(owner);
     }
-    // The level never falls, so this read needs no precondition.
-    let level = view.untracked_state().record(&Key::FormatLevel).map(|slot| slot.record);
-    let stores_accounts = matches!(level, Some(Record::FormatLevel(AUDIT_ACCOUNTS_LEVEL..)));
+    let stores_accounts = Feature::AuditAccounts.is_supported_by(view.untracked_state());
     let rows = (audited && !login.is_unaudited).then_some(audit).into_iter().chain(rows);
     let rows = rows.map(|row| AuditLogRow::Audit(complete_audit_row(row, facts, stores_accounts)));
     let audit_rows = rows.chain(extra_rows).collect();

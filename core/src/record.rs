@@ -11,7 +11,7 @@
 //!    [`Record::indexes`] and [`Record::expires_at`] if it is indexed or expires.
 //! 3. Handle it in `decide/cluster/restore.rs`, `decide/size_limits.rs` and `node/src/backup/inspect.rs`. List its
 //!    encrypted fields in `decide/sealed_fields.rs`, so that a key rotation reaches them.
-//! 4. If [`FORMAT_LEVEL`] has been released, raise it. Use the record only once the cluster has reached that level.
+//! 4. If [`FORMAT_LEVEL`] has been released, raise it. Add a [`Feature`], and use the record only if the cluster supports it.
 //! 5. Add its golden bytes with `raft/tests/golden/encode.py`. If the test of existing bytes ever fails, the log format
 //!    has changed: add a new variant instead.
 //! 6. Add it to the next release's data set; see `make.py` in the tests of released data.
@@ -26,6 +26,7 @@ mod challenge;
 mod cluster;
 mod config_history;
 mod configuration;
+mod feature;
 mod invitation_job;
 pub mod key_order;
 mod leavers;
@@ -72,6 +73,7 @@ pub use config_history::{ConfigChangeV1, ConfigHistoryV1};
 pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
+pub use feature::{FORMAT_LEVEL, Feature, level_of};
 pub use invitation_job::{
     InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
     RecipientsV1,
@@ -106,21 +108,6 @@ pub use token::{
 pub use token_view::{InfoHead, NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
 pub use trust::{RequiredFactorV1, TokenIssuer, TokenTrustV1, TrustLevel};
 pub use undo::{OperationV1, UndoAction, UndoEntryV1, UndoStatus};
-
-/// The highest format level that this version supports.
-///
-/// A released level is frozen, so a new kind of record, key, command or message needs the next one.
-///
-/// | level | adds |
-/// |---|---|
-/// | 1 | the first release |
-/// | 2 | the list of upgrades |
-/// | 3 | rewinding the state's time |
-/// | 4 | push and security key tokens; user sessions; RADIUS clients, cached logins |
-/// | 5 | challenge origins; prompt and message counters; administrator sign-outs; RADIUS client options |
-/// | 6 | token authorities, required factors, used OTPs by key, roles by user ID; audit gaps; OIDC; resolver history |
-/// | 7 | sessions that record their proof |
-pub const FORMAT_LEVEL: u32 = 7;
 
 /// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -10,10 +10,10 @@ pub mod status;
 pub(crate) mod unfamiliar;
 
 use crate::audit::reason::FailureReason;
+use crate::context::Context;
 use crate::context::login_origin::{Familiarity, LoginOrigin, Source};
-use crate::context::{Context, GUARDS_LEVEL};
 use crate::decide::auth_context::AuthContext;
-use crate::record::{Key, Record};
+use crate::record::Feature;
 use crate::user::{Owner, Serial};
 
 /// Determines the login's origin. Returns false if its source is blocked, in which case no credential may be checked.
@@ -25,7 +25,7 @@ pub(crate) fn admit(cx: &mut Context<'_>, auth: AuthContext<'_>, owner: Option<&
     if cx.login.origin.is_none() && cx.simulated_client.is_none() {
         let origin =
             LoginOrigin::new(&cx.view.configuration(), cx.facts.caller, auth.entry, auth.calling_station);
-        cx.login.origin = origin.filter(|_| is_supported(cx));
+        cx.login.origin = origin.filter(|_| cx.supports(Feature::Guards));
     }
     if let Some(owner) = owner {
         familiar::look_up(cx, owner);
@@ -48,12 +48,6 @@ pub(crate) fn admit_tokens(cx: &mut Context<'_>, auth: AuthContext<'_>, serials:
         cx.login.candidates = serials.to_vec();
     }
     is_admitted
-}
-
-/// The format level never falls, so it need not be a precondition of every login.
-pub(crate) fn is_supported(cx: &Context<'_>) -> bool {
-    let level = cx.view.untracked_state().record(&Key::FormatLevel).map(|slot| slot.record);
-    matches!(level, Some(Record::FormatLevel(GUARDS_LEVEL..)))
 }
 
 /// Learns from a finished login. This runs last, because a policy can still reject a correct OTP.

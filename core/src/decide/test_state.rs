@@ -9,15 +9,15 @@ use tessera_core::algo::foreign_hash::ForeignHash;
 use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::{AuditRowV1, ReportRowV1};
 use tessera_core::configuration::Configuration;
-use tessera_core::context::{GUARDS_LEVEL, Request, TRUST_LEVEL};
+use tessera_core::context::Request;
 use tessera_core::decide::decide;
 use tessera_core::decide::messages::outbox::{ClaimMessage, FinishDelivery, unclaimed_messages};
 use tessera_core::decision::facts::{Answer, Caller, Facts, LongList, ProviderTest, Question, ResolverTest};
 use tessera_core::decision::{Decision, Effect, Refusal, Step};
 use tessera_core::message::OutgoingMessage;
 use tessera_core::record::{
-    IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, SettingV1, SettingValue, TokenHead, TokenV1,
-    UsageV1,
+    Feature, IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, SettingV1, SettingValue, TokenHead,
+    TokenV1, UsageV1, level_of,
 };
 use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 use tessera_core::resolver::roster::Roster;
@@ -168,7 +168,7 @@ impl TestState {
         state.add_realm("corp", &["staff"]);
         state.add_realm("lab", &["guests"]);
         state.set("DefaultRealm", "corp");
-        state.set_format_level(GUARDS_LEVEL);
+        state.set_format_level(Feature::Guards.level());
         for (resolver, login, id) in
             [("staff", "alice", "u1"), ("staff", "bob", "u2"), ("guests", "carol", "u3")]
         {
@@ -227,15 +227,18 @@ impl TestState {
 
     /// Panics if the transaction uses a key that members at the current format level cannot decode.
     fn assert_readable_by_members(&self, txn: &Txn) {
-        let last_key = match self.record(&Key::FormatLevel).map(|slot| slot.record) {
-            Some(Record::FormatLevel(TRUST_LEVEL..)) => return,
-            Some(Record::FormatLevel(GUARDS_LEVEL)) => Key::Undo(char::MAX.to_string().into()),
+        let last_key = match level_of(self) {
+            7.. => return,
+            6 => Key::MovedAccounts(char::MAX.to_string().into()),
+            5 => Key::Undo(char::MAX.to_string().into()),
             _ => Key::CachedLogin(char::MAX.to_string().into()),
         };
         let read = txn.expects.iter().filter_map(|read| match &read.dependency {
             Dependency::Record(key) => Some(key),
             Dependency::Index(index) => {
-                let is_released = *index <= IndexKey::Undo || matches!(index, IndexKey::UndoOfOwner(_));
+                let is_released = *index <= IndexKey::Undo
+                    || matches!(index, IndexKey::UndoOfOwner(_))
+                    || (level_of(self) == 6 && matches!(index, IndexKey::FactorsOfLogin(_)));
                 assert!(is_released, "{index:?} needs a higher format level");
                 None
             }

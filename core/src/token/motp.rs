@@ -15,9 +15,9 @@ use crate::algo::HashAlgorithm;
 use crate::algo::motp::{Motp as Device, SLOT_SECONDS};
 use crate::algo::otpauth::{self, MovingFactor, Otpauth};
 use crate::algo::totp::window_around;
-use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::context::Context;
 use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenV1, UsageV1, token_info};
+use crate::record::{Feature, InfoValue, TokenV1, UsageV1, token_info};
 use crate::secret::SecretText;
 use crate::token::init::Init;
 
@@ -58,7 +58,7 @@ impl TokenRules for Motp {
         draft.device_pin = Some(pin.ok_or(Refusal::MissingParameter("otppin"))?);
         set_oath_params(request, draft, &cx.view.configuration().settings, "sha1");
         draft.set_and_reveal_seed(seed);
-        if format_level(cx) >= GUARDS_LEVEL {
+        if cx.supports(Feature::Guards) {
             token_info::set_text(&mut draft.usage.info, SEED_ENCODING, ENCODING_UNDECIDED);
         }
         Ok(())

@@ -17,7 +17,7 @@ use super::{
     ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
 };
 use crate::algo::phone::{MESSAGE_MAX, PairingResponse};
-use crate::context::{Context, PHONE_TOKENS_LEVEL};
+use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner_or_fail, value};
 use crate::decide::stored::message_quota::{Quota, QuotaKind};
@@ -25,7 +25,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::enrollment::PUSH_APP;
 use crate::policy::value::WordList;
-use crate::record::{ChallengeV1, TokenInfo, TokenV1, token_info};
+use crate::record::{ChallengeV1, Feature, TokenInfo, TokenV1, token_info};
 use crate::secret::Keyring;
 use crate::settings::Settings;
 use crate::token::init::Init;
@@ -103,7 +103,7 @@ impl TokenRules for Push {
             binds_transactions: true,
             response_mode: ResponseMode::OnPhone,
             prompt: "Please confirm on your phone",
-            format_level: PHONE_TOKENS_LEVEL,
+            format_level: Feature::PhoneTokens.level(),
             ..Profile::new("push", "push", "KIPT", LoginModes::Challenge)
         };
         &PROFILE

@@ -11,9 +11,9 @@ use super::{
     TokenError, TokenRules, Verification, seed_text,
 };
 use crate::algo::code_list;
-use crate::context::{Context, GUARDS_LEVEL, PHONE_TOKENS_LEVEL, format_level};
+use crate::context::Context;
 use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenType, TokenV1, UsageV1, token_info};
+use crate::record::{Feature, InfoValue, TokenType, TokenV1, UsageV1, token_info};
 use crate::secret::{Keyring, SecretText, random};
 use crate::token::init::{EnrollmentDetail, Init};
 use crate::user::Serial;
@@ -35,7 +35,7 @@ impl TokenRules for Tan {
         const PROFILE: Profile = Profile {
             pin_triggers_challenge: true,
             prompt: OTP_PROMPT,
-            format_level: PHONE_TOKENS_LEVEL,
+            format_level: Feature::PhoneTokens.level(),
             ..Profile::new("tan", "tan", "KITN", LoginModes::Both)
         };
         &PROFILE
@@ -117,7 +117,7 @@ pub(crate) fn adopt_codes(
     draft: &mut TokenDraft,
     list: &SecretText,
 ) -> Result<(), Refusal> {
-    if format_level(cx) < GUARDS_LEVEL {
+    if !cx.supports(Feature::Guards) {
         return Err(Refusal::UpgradePending(
             "codes can be imported once all nodes run this version".to_owned(),
         ));

@@ -13,7 +13,7 @@ use super::{
 use crate::algo::u2f::{
     ExpectedClientData, U2fError, challenge_text, from_webauthn, verify_assertion, verify_registration,
 };
-use crate::context::{Context, PHONE_TOKENS_LEVEL};
+use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::{PinCheck, PinOtpSplit};
 use crate::decide::policy_lookup::{PolicyTarget, value};
@@ -21,7 +21,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::{U2F_APP_ID, U2F_VALID_FACETS};
 use crate::policy::value::OtpPinMode;
 use crate::record::token_info::set_text;
-use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
+use crate::record::{Feature, InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
 use crate::settings::Settings;
 use crate::text::base64url;
 use crate::token::Attribute;
@@ -52,7 +52,7 @@ impl TokenRules for U2f {
             binds_transactions: true,
             response_mode: ResponseMode::OptionalPin,
             prompt: "U2F challenge",
-            format_level: PHONE_TOKENS_LEVEL,
+            format_level: Feature::PhoneTokens.level(),
             ..Profile::new("u2f", "u2f", "U2F", LoginModes::Challenge)
         };
         &PROFILE

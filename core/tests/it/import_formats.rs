@@ -1,6 +1,5 @@
 //! Tests files from other products, from format detection through to login. The OTPs are from RFC 4226 and RFC 6238.
 
-use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome};
 use tessera_core::import::detect::{detect_format, read_or_suggest_format};
 use tessera_core::import::duo_csv::TokenModel;
@@ -9,6 +8,7 @@ use tessera_core::import::managed_users::{self, FileError, UserFileFormat};
 use tessera_core::import::notes::ImportWarning;
 use tessera_core::import::pskc::KeyProtection;
 use tessera_core::import::{ImportError, ImportProblem, ParsedTokens, Row, duo_csv};
+use tessera_core::record::Feature;
 use tessera_core::secret::random::Random;
 use tessera_core::time::UnixMillis;
 
@@ -39,7 +39,7 @@ pub(crate) fn read(template: &str) -> ParsedTokens {
 /// Returns a state in time step 2, in which a TOTP token shows `RFC_OTPS[2]`.
 pub(crate) fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.set_format_level(GUARDS_LEVEL);
+    state.set_format_level(Feature::Guards.level());
     state.now = UnixMillis::from_seconds(65);
     state
 }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use tessera_core::decide::cluster::audit_gaps::{AUDIT_GAPS_LEVEL, RecordGap};
-use tessera_core::record::AuditGapV1;
+use tessera_core::decide::cluster::audit_gaps::RecordGap;
+use tessera_core::record::{AuditGapV1, Feature};
 use tessera_raft::audit_log::RowReader;
 use tessera_raft::cluster::{AuditLogError, LostRows};
 use tokio::task::spawn_blocking;
@@ -32,7 +32,9 @@ impl LeaderJob for GapRecorder {
         Box::pin(async move {
             const FAILED: &str = "failed to record a gap in the audit log";
             let store = node.store();
-            if !store.audit_log().has_unavailable_rows() || store.view().format_level() < AUDIT_GAPS_LEVEL {
+            if !store.audit_log().has_unavailable_rows()
+                || !Feature::AuditGaps.is_supported_by(&*store.view())
+            {
                 return Ok(Progress::Idle);
             }
             let previous = self.last_error.take();

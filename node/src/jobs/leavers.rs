@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use tessera_core::context::LEAVERS_LEVEL;
 use tessera_core::decide::leavers::apply::ApplyChanges;
 use tessera_core::decide::leavers::plan::{ConfirmCandidates, FindCandidates, Plan};
 use tessera_core::decide::leavers::rules::{BATCH_SIZE, Step};
 use tessera_core::decide::leavers::schedule::{FinishRun, TrackRecording, is_due};
 use tessera_core::decide::usage::idle::job_state;
 use tessera_core::decision::Refusal;
-use tessera_core::record::{DirectoryProblem, LeaversRunV1, LeaversV1, PlanId};
+use tessera_core::record::{DirectoryProblem, Feature, LeaversRunV1, LeaversV1, PlanId};
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
@@ -35,7 +34,7 @@ impl LeaderJob for Leavers {
 
     fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
         Box::pin(async move {
-            if node.store().view().format_level() >= LEAVERS_LEVEL {
+            if Feature::Leavers.is_supported_by(&*node.store().view()) {
                 let job = job_state(&*node.store().view());
                 advance(node, &job)
                     .await

@@ -7,7 +7,6 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::configuration::Configuration;
-use tessera_core::context::{TRUST_LEVEL, UPGRADES_LEVEL};
 use tessera_core::decide::cluster::data_migration;
 use tessera_core::decide::cluster::data_migration::{
     AlignKeyCounters, CompleteMigration, FixTokenRealms, KEY_COUNTERS_MIGRATION, RIGHTS_MIGRATION,
@@ -15,6 +14,7 @@ use tessera_core::decide::cluster::data_migration::{
     URL_PASSWORDS_MIGRATION,
 };
 use tessera_core::decide::rights::lost_access_warnings;
+use tessera_core::record::Feature;
 use tokio::task::{JoinError, spawn_blocking};
 
 use crate::audit::SearchError;
@@ -60,7 +60,7 @@ impl LeaderJob for DataMigration {
 
     fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
         Box::pin(async move {
-            if node.store().view().format_level() >= UPGRADES_LEVEL {
+            if Feature::Upgrades.is_supported_by(&*node.store().view()) {
                 migrate(node)
                     .await
                     .map_err(|error| Failure::warning("failed to migrate stored data, will retry", &error))?;
@@ -101,7 +101,7 @@ async fn migrate(node: &Node) -> Result<(), MigrationError> {
     if is_due(TOKEN_REALMS_MIGRATION) {
         fix_token_realms(node).await?;
     }
-    if is_due(KEY_COUNTERS_MIGRATION) && node.store().view().format_level() >= TRUST_LEVEL {
+    if is_due(KEY_COUNTERS_MIGRATION) && Feature::Trust.is_supported_by(&*node.store().view()) {
         align_key_counters(node).await?;
     }
     Ok(())

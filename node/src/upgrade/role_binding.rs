@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use tessera_core::context::TRUST_LEVEL;
 use tessera_core::decide::admins::roles::{BindRole, unbound_roles};
+use tessera_core::record::Feature;
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
@@ -31,7 +31,7 @@ impl LeaderJob for RoleBinding {
 }
 
 async fn bind_roles(node: &Node) -> StepResult {
-    if node.store().view().format_level() < TRUST_LEVEL {
+    if !Feature::Trust.is_supported_by(&*node.store().view()) {
         return Ok(Progress::Idle);
     }
     // The doctor reports these resolvers.

@@ -5,8 +5,8 @@ use std::error::Error;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use tessera_core::context::TRUST_LEVEL;
 use tessera_core::decide::tokens::trust::backfill::{Backfill, tokens_without_login, unrecorded_tokens};
+use tessera_core::record::Feature;
 use tokio::task::spawn_blocking;
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
@@ -33,7 +33,7 @@ impl LeaderJob for TrustBackfill {
 
     fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
         Box::pin(async move {
-            if node.readiness().is_err() || node.store().view().format_level() < TRUST_LEVEL {
+            if node.readiness().is_err() || !Feature::Trust.is_supported_by(&*node.store().view()) {
                 return Ok(Progress::Idle);
             }
             let result = backfill(node, self.has_scanned).await;

@@ -6,9 +6,8 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_core::context::UPGRADES_LEVEL;
 use tessera_core::decide::cluster::data_migration::{ALL, is_migration_done};
-use tessera_core::record::{Key, Record, TokenV1};
+use tessera_core::record::{Feature, Key, Record, TokenV1};
 use tessera_core::state::StateRead;
 use tessera_node::Node;
 use tessera_node::config::testing::{configuration, single_node_config};
@@ -79,7 +78,7 @@ async fn migrates_version_0_1_data_without_other_changes() {
         }
     };
     tokio::time::timeout(TEST_TIMEOUT, migration_done).await.unwrap();
-    assert!(node.store().view().format_level() >= UPGRADES_LEVEL);
+    assert!(Feature::Upgrades.is_supported_by(&*node.store().view()));
 
     let after = tokens(&node);
     let realms =

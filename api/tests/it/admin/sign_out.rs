@@ -5,8 +5,7 @@ use axum::body::Body;
 use http::{Request, StatusCode};
 use serde_json::{Value, json};
 use tessera_api::ApiSettings;
-use tessera_core::context::GUARDS_LEVEL;
-use tessera_core::record::{Key, Record};
+use tessera_core::record::{Feature, Key, Record};
 use tessera_core::state::StateRead as _;
 
 use super::session::{
@@ -20,7 +19,7 @@ async fn start_server(settings: ApiSettings) -> Server {
         with_settings_and_administrators(settings, &format!("eve:{}:1:1:Eve::\n", HASHES[0])).await;
     let level = || server.node.store().view().record(&Key::FormatLevel).map(|slot| slot.record);
     wait_until(
-        async || matches!(level(), Some(Record::FormatLevel(level)) if level >= GUARDS_LEVEL),
+        async || matches!(level(), Some(Record::FormatLevel(level)) if level >= Feature::Guards.level()),
         "the format level is not raised",
     )
     .await;

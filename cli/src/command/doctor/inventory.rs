@@ -5,12 +5,9 @@ use std::collections::BTreeMap;
 use tessera_client::{
     Client, ClientError, Policy, PolicyFilter, Provider, ProviderType, Resolver, ShowRequest,
 };
-use tessera_core::record::Channel;
+use tessera_core::record::{Channel, Feature};
 use tessera_core::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
 
-/// The first format levels that can store these objects. Earlier releases lack the routes that list them.
-const RADIUS_CLIENTS_LEVEL: u32 = 4;
-const SINKS_LEVEL: u32 = 5;
 /// Kept small because the server looks up each token's owner.
 const TOKEN_PAGE_SIZE: u64 = 20;
 
@@ -37,11 +34,11 @@ impl Inventory {
         let resolvers = known("resolvers", client.list_resolvers().await)
             .map(|all| all.into_iter().filter(|resolver| resolver.name != LOCAL_ADMIN_RESOLVER).collect());
         let radius_clients = match client.radius_clients().await {
-            Err(_) if predates(RADIUS_CLIENTS_LEVEL) => Ok(Vec::new()),
+            Err(_) if predates(Feature::RadiusClients.level()) => Ok(Vec::new()),
             listed => listed.map(|all| all.clients.into_iter().map(|entry| entry.name).collect()),
         };
         let sinks = match client.sinks().await {
-            Err(_) if predates(SINKS_LEVEL) => Ok(Vec::new()),
+            Err(_) if predates(Feature::Sinks.level()) => Ok(Vec::new()),
             listed => listed.map(|all| all.into_iter().map(|sink| sink.name).collect()),
         };
         let sees_all = match &policies {

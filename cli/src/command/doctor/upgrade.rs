@@ -8,9 +8,8 @@ use anyhow::Context as _;
 use serde::Serialize;
 use serde_json::json;
 use tessera_client::{Client, ErrorKind};
-use tessera_core::decide::cluster::format_upgrade::RECORDED_RISES_LEVEL;
 use tessera_core::decide::system::doctor::Finding;
-use tessera_core::record::FORMAT_LEVEL;
+use tessera_core::record::{FORMAT_LEVEL, Feature};
 use tessera_core::settings::REVIEWED_LEVEL_KEY;
 
 use super::catalogue::{Phase, Release, Step};
@@ -121,7 +120,7 @@ pub(super) async fn report(
 async fn starting_level(client: &Client, active: Option<u32>) -> anyhow::Result<Option<u32>> {
     let active = active.context("the server reports no format level")?;
     let code = Finding::UpgradeSteps(active).code();
-    if active < RECORDED_RISES_LEVEL {
+    if active < Feature::RecordedRises.level() {
         // A new cluster stays at level 1 until all its members answer, but is marked as reviewed. Its doctor must agree,
         // because 0.1.0 stores any value.
         let is_new = active == 1

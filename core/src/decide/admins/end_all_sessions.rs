@@ -7,9 +7,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::context::Context;
 use crate::decision::facts::AdminSession;
-use crate::record::{Key, Record, SignedOutV1};
+use crate::record::{Feature, Key, Record, SignedOutV1};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{Owner, ResolverSpec};
@@ -64,7 +64,7 @@ pub fn is_signed_out(state: &dyn StateRead, session: &AdminSession) -> bool {
 pub(crate) fn next_timestamp(cx: &mut Context<'_>, owner: &Owner) -> UnixMillis {
     // Every record key that is read here ends up in the Raft log, so skip the read while there are older members that
     // cannot decode this key.
-    if format_level(cx) < GUARDS_LEVEL {
+    if !cx.supports(Feature::Guards) {
         return cx.facts.now;
     }
     let last = last_sign_out(&mut |key| cx.view.get(key), owner);
@@ -82,7 +82,7 @@ pub(crate) fn may_be_administrator(cx: &mut Context<'_>, owner: &Owner) -> bool 
 /// Returns true if any user was signed out. Does nothing while a cluster member runs an older version.
 pub(crate) fn sign_out(cx: &mut Context<'_>, users: &BTreeSet<Owner>) -> bool {
     let owners: Vec<&Owner> = users.iter().filter(|owner| may_be_administrator(cx, owner)).collect();
-    if owners.is_empty() || format_level(cx) < GUARDS_LEVEL {
+    if owners.is_empty() || !cx.supports(Feature::Guards) {
         return false;
     }
     let is_bulk = owners.len() > INDIVIDUAL_SIGN_OUTS_MAX;

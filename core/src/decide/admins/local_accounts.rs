@@ -2,13 +2,13 @@
 
 use super::common_passwords::is_common_password;
 use super::roles::{self, HolderParams, RoleParams, SetRole};
-use crate::context::{Context, Request, SESSIONS_FORMAT_LEVEL, TokenIntent, format_level};
+use crate::context::{Context, Request, TokenIntent};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::facts::{Administrator, Question};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
-use crate::record::{AdminV1, IndexKey, Key, Record, ResolverKind};
+use crate::record::{AdminV1, Feature, IndexKey, Key, Record, ResolverKind};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
 use crate::secret::{Purpose, SecretText};
 use crate::user::{AdminLogin, Owner};
@@ -108,7 +108,7 @@ pub(super) fn release_credentials(cx: &mut Context<'_>, login: &str) {
     if cx.view.untracked_state().record(&Key::AdminRecovery(login.into())).is_some() {
         cx.view.delete(Key::AdminRecovery(login.into()));
     }
-    if format_level(cx) >= SESSIONS_FORMAT_LEVEL {
+    if cx.supports(Feature::Sessions) {
         for session in cx.view.index(&IndexKey::SessionsOfOwner(owner)) {
             cx.view.delete(session);
         }

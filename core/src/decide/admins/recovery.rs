@@ -9,12 +9,12 @@ use super::local_accounts::{
     new_password, put_admin, release_credentials, set_audit_user, validate_admin_login,
 };
 use super::roles;
-use crate::context::{Context, GUARDS_LEVEL, Request, TRUST_LEVEL, format_level};
+use crate::context::{Context, Request};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::role::{Assignment, Holder, Role};
-use crate::record::{Key, PolicyV1, RealmV1, Record, ResolverKind};
+use crate::record::{Feature, Key, PolicyV1, RealmV1, Record, ResolverKind};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
@@ -52,8 +52,7 @@ impl Request for RecoverAdmin {
         release_credentials(cx, login);
         admit_local_accounts(cx);
         make_owner(cx, login)?;
-        let grace_ends_at =
-            (format_level(cx) >= TRUST_LEVEL).then(|| cx.facts.now.plus_seconds(GRACE_SECONDS));
+        let grace_ends_at = (cx.supports(Feature::Trust)).then(|| cx.facts.now.plus_seconds(GRACE_SECONDS));
         if let Some(end) = grace_ends_at {
             cx.view.put(Key::AdminRecovery(login.into()), Record::AdminRecovery(end));
         }
@@ -78,7 +77,7 @@ fn make_owner(cx: &mut Context<'_>, login: &str) -> Result<(), Stop> {
     if !configuration.policies.limits_administrators() {
         return Ok(());
     }
-    if format_level(cx) < GUARDS_LEVEL {
+    if !cx.supports(Feature::Guards) {
         return Err(Refusal::UpgradePending(
             "an Owner can be recovered once all nodes run this version".to_owned(),
         )

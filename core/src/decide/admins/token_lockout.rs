@@ -3,15 +3,15 @@
 
 use super::roles::store::resulting_policies;
 use super::token_requirement::{is_self_enrolled, pending_mode};
+use crate::context::Context;
 use crate::context::view::View;
-use crate::context::{Context, TRUST_LEVEL, format_level};
 use crate::decide::rights::grants::{Grants, local_admins, local_identity};
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::{PolicySet, Subject};
 use crate::record::{
-    EntryPoint, IndexKey, Key, Record, ResolverKind, TokenType, TokenV1, UNVERIFIED_KEY, UsageV1,
+    EntryPoint, Feature, IndexKey, Key, Record, ResolverKind, TokenType, TokenV1, UNVERIFIED_KEY, UsageV1,
 };
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::settings::security::ADMIN_TOKEN_REQUIRED;
@@ -37,7 +37,7 @@ pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
         return Ok(());
     }
     let after = resulting_policies(cx);
-    let problem = if !was_on && format_level(cx) < TRUST_LEVEL {
+    let problem = if !was_on && !cx.supports(Feature::Trust) {
         "can be turned on once all nodes run this version"
     } else if owner_has_token(cx, &after, AFTER)? {
         return Ok(());

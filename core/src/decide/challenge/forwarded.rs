@@ -6,11 +6,11 @@ use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
 use super::origin;
-use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
 use crate::decision::Stop;
-use crate::record::{ChallengeOriginV1, EntryPoint};
+use crate::record::{ChallengeOriginV1, EntryPoint, Feature};
 use crate::user::TransactionId;
 
 /// The other server does not say when its challenge expires.
@@ -23,7 +23,7 @@ pub(crate) fn origin_id(transaction: &str) -> TransactionId {
 }
 
 pub(crate) fn remember(cx: &mut Context<'_>, transaction: &str, auth: AuthContext<'_>) {
-    if format_level(cx) >= GUARDS_LEVEL {
+    if cx.supports(Feature::Guards) {
         let end = cx.facts.now.plus_seconds(LIFETIME_SECONDS);
         origin::store(cx, origin_id(transaction), auth, end);
     }

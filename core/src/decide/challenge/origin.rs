@@ -4,16 +4,16 @@
 //! client's address may differ, because login servers run in pools. This is safe because the transaction ID is a secret
 //! known only to the original caller.
 //!
-//! A challenge has no origin if it was created by an admin enrollment or predates `GUARDS_LEVEL`.
+//! A challenge has no origin if it was created by an admin enrollment or predates `Feature::Guards`.
 
 use std::sync::Arc;
 
 use super::{ChallengeReply, StoredChallenge, unexpired_for_token};
 use crate::configuration::application::Application;
-use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::record::{
-    ChallengeOriginV1, ChallengeOriginV2, EntryPoint, IndexKey, Key, Record, TokenType, TokenV1,
+    ChallengeOriginV1, ChallengeOriginV2, EntryPoint, Feature, IndexKey, Key, Record, TokenType, TokenV1,
     transaction_root,
 };
 use crate::time::UnixMillis;
@@ -37,7 +37,7 @@ pub(crate) enum Responder {
 
 /// Stores the origin of a new transaction.
 pub(super) fn bind_to_origin(cx: &mut Context<'_>, reply: &ChallengeReply, auth: AuthContext<'_>) {
-    if format_level(cx) < GUARDS_LEVEL {
+    if !cx.supports(Feature::Guards) {
         return;
     }
     let expiries = reply
@@ -82,9 +82,9 @@ fn load_with_application(
     cx: &mut Context<'_>,
     id: &TransactionId,
 ) -> Option<(Arc<ChallengeOriginV1>, Option<ApplicationName>)> {
-    // Do not read this key below `GUARDS_LEVEL`. The keys that a transaction reads are written to the Raft log, and
+    // Do not read this key below `Feature::Guards`. The keys that a transaction reads are written to the Raft log, and
     // nodes running an older version cannot decode this key.
-    if format_level(cx) < GUARDS_LEVEL {
+    if !cx.supports(Feature::Guards) {
         return None;
     }
     let record = cx.view.get(&Key::ChallengeOrigin(transaction_root(id)))?;

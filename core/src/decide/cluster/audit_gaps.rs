@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::context::{Context, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::record::{AuditGapV1, Key, Record};
+use crate::record::{AuditGapV1, Feature, Key, Record};
 
-pub const AUDIT_GAPS_LEVEL: u32 = 6;
 /// Number of gaps that stay on record after retention has passed them.
 const EXPIRED_GAPS_MAX: usize = 100;
 
@@ -19,7 +18,7 @@ impl Request for RecordGap {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let new = &self.0;
-        if format_level(cx) < AUDIT_GAPS_LEVEL {
+        if !cx.supports(Feature::AuditGaps) {
             return Err(Refusal::UpgradePending("upgrade all nodes to record the gap".to_owned()).into());
         }
         let mut gaps = match cx.view.get(&Key::AuditGaps) {

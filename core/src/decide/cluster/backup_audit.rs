@@ -1,8 +1,8 @@
 //! Backups. The node streams the state; this module only records the request and its outcome.
 
-use crate::context::{Context, Request, VERIFIED_BACKUPS_LEVEL, format_level};
+use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::record::{Key, Record};
+use crate::record::{Feature, Key, Record};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 
@@ -28,7 +28,7 @@ impl Request for ConfirmBackup {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if format_level(cx) >= VERIFIED_BACKUPS_LEVEL {
+        if cx.supports(Feature::VerifiedBackups) {
             cx.view.put(Key::LastBackup, Record::LastBackup(cx.facts.now));
         }
         cx.audit.success = true;
@@ -48,10 +48,9 @@ pub enum LastVerified {
 impl LastVerified {
     #[must_use]
     pub fn load(state: &dyn StateRead) -> Self {
-        let record = |key: &Key| state.record(key).map(|slot| slot.record);
-        match (record(&Key::LastBackup), record(&Key::FormatLevel)) {
-            (Some(Record::LastBackup(at)), _) => Self::At(at),
-            (_, Some(Record::FormatLevel(VERIFIED_BACKUPS_LEVEL..))) => Self::Never,
+        match state.record(&Key::LastBackup).map(|slot| slot.record) {
+            Some(Record::LastBackup(at)) => Self::At(at),
+            _ if Feature::VerifiedBackups.is_supported_by(state) => Self::Never,
             _ => Self::Unknown,
         }
     }

@@ -55,7 +55,7 @@ impl Request for Bootstrap {
         }
         if let Some(level) = self.level {
             cx.view.put(Key::FormatLevel, Record::FormatLevel(level));
-            if level >= crate::context::UPGRADES_LEVEL {
+            if level >= crate::record::Feature::Upgrades.level() {
                 data_migration::mark_all_migrations_complete(cx);
             }
         } else {
@@ -153,7 +153,10 @@ mod tests {
     fn a_new_cluster_has_nothing_to_upgrade() {
         for (level, stored) in [
             (None, None),
-            (Some(crate::context::UPGRADES_LEVEL), Some(Record::FormatLevel(crate::context::UPGRADES_LEVEL))),
+            (
+                Some(crate::record::Feature::Upgrades.level()),
+                Some(Record::FormatLevel(crate::record::Feature::Upgrades.level())),
+            ),
         ] {
             let mut state = TestState::new();
             state.run(&Bootstrap { level, ..bootstrap() }).unwrap();

@@ -148,9 +148,9 @@ impl Request for ReportLostRights {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::context::UPGRADES_LEVEL;
     use crate::decide::fixtures::{add_policy, add_token};
     use crate::decide::test_state::TestState;
+    use crate::record::Feature;
     use crate::record::InfoValue;
 
     #[test]
@@ -168,7 +168,7 @@ mod tests {
     #[test]
     fn passwords_in_urls_are_sealed_once() {
         let mut state = TestState::with_users();
-        state.put(Key::FormatLevel, Record::FormatLevel(UPGRADES_LEVEL));
+        state.put(Key::FormatLevel, Record::FormatLevel(Feature::Upgrades.level()));
         add_policy(
             &mut state,
             "out",

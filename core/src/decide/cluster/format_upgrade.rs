@@ -8,12 +8,9 @@ use super::data_migration::{is_migration_done, mark_migration_complete};
 use crate::context::{Context, Request, format_level};
 use crate::decide::stored::settings::remove_setting;
 use crate::decision::{Refusal, Stop};
-use crate::record::{FORMAT_LEVEL, Key, Record, SettingV1, SettingValue};
+use crate::record::{FORMAT_LEVEL, Feature, Key, Record, SettingV1, SettingValue};
 use crate::settings::{REVIEWED_LEVEL_KEY, Settings};
 use crate::state::StateRead;
-
-/// Rises to this level and above are recorded.
-pub const RECORDED_RISES_LEVEL: u32 = 6;
 
 /// The description that tells a new cluster's reviewed level from one that an operator stored.
 const NEW_CLUSTER: &str = "new cluster";
@@ -58,7 +55,7 @@ impl Request for RaiseFormatLevel {
             remove_setting(cx, REVIEWED_LEVEL_KEY);
         }
         cx.view.put(Key::FormatLevel, Record::FormatLevel(self.level));
-        if self.level >= RECORDED_RISES_LEVEL {
+        if self.level >= Feature::RecordedRises.level() {
             mark_migration_complete(cx, &rise_name(active));
         }
         cx.audit.success = true;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::key_rotation::current_key;
 use super::node_registry;
 use crate::configuration::Configuration;
-use crate::context::{Context, TRUST_LEVEL, format_level};
+use crate::context::Context;
 use crate::decide::admins::roles::store::resulting_policies;
 use crate::decide::admins::session::administrator_from_entry;
 use crate::decide::directory::account_status::BlockReason;
@@ -15,7 +15,7 @@ use crate::decide::rights::limiting_grants;
 use crate::decide::system::doctor::Finding;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, access, cluster};
-use crate::record::{IssuerV1, Key, NodeEntry, Record, RedemptionV1, SetupTokensV1};
+use crate::record::{Feature, IssuerV1, Key, NodeEntry, Record, RedemptionV1, SetupTokensV1};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::Owner;
@@ -59,14 +59,14 @@ fn is_open(entry: Option<&NodeEntry>, now: UnixMillis) -> bool {
 }
 
 fn load(cx: &mut Context<'_>) -> SetupTokensV1 {
-    match (format_level(cx) >= TRUST_LEVEL).then(|| cx.view.get(&Key::SetupTokens)) {
+    match (cx.supports(Feature::Trust)).then(|| cx.view.get(&Key::SetupTokens)) {
         Some(Some(Record::SetupTokens(tokens))) => Arc::unwrap_or_clone(tokens),
         _ => SetupTokensV1::default(),
     }
 }
 
 fn store(cx: &mut Context<'_>, tokens: SetupTokensV1) {
-    if format_level(cx) >= TRUST_LEVEL && tokens != load(cx) {
+    if cx.supports(Feature::Trust) && tokens != load(cx) {
         cx.view.put(Key::SetupTokens, Record::SetupTokens(Arc::new(tokens)));
     }
 }

@@ -11,14 +11,14 @@ use super::application;
 use super::item::{Item, ItemChange, ItemId, Kind};
 use crate::configuration::application::Application;
 use crate::configuration::radius_client::RadiusClientEntry;
-use crate::context::{APPLICATIONS_LEVEL, Context, format_level};
+use crate::context::Context;
 use crate::decide::sealed_fields::{provider_encryption_context, provider_password_context};
 use crate::import::managed_users::USERS;
 use crate::policy::PolicyFields;
 use crate::policy::forward_server::{SEAL_CONTEXT, unseal_secrets};
 use crate::record::{
-    Channel, Parameter, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record,
-    ResolverKind, ResolverV1, SettingV1, SettingValue, SinkV1,
+    Channel, Feature, Parameter, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential, RadiusOptionsV1,
+    Record, ResolverKind, ResolverV1, SettingV1, SettingValue, SinkV1,
 };
 use crate::resolver::resolver_name::{name_of, type_name};
 use crate::secret::url_password::SECRET_MASK;
@@ -33,7 +33,7 @@ pub(super) const USER_DIGEST: &str = "users";
 /// Returns an item, taking pending writes into account.
 pub(super) fn current(cx: &mut Context<'_>, id: &ItemId) -> Option<Item> {
     // Reads are logged, and older nodes could not decode this key.
-    if id.kind == Kind::Application && format_level(cx) < APPLICATIONS_LEVEL {
+    if id.kind == Kind::Application && !cx.supports(Feature::Applications) {
         return None;
     }
     describe(cx.facts.keyring, id, &cx.view.get(&id.key())?)

@@ -10,10 +10,10 @@ use zeroize::Zeroizing;
 
 use super::describe::pending_writes;
 use super::item::{ItemChange, ItemId};
-use crate::context::{CONFIG_HISTORY_LEVEL, Context};
+use crate::context::Context;
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decision::{Refusal, Stop};
-use crate::record::{ConfigChangeV1, ConfigHistoryV1, Key, Record};
+use crate::record::{ConfigChangeV1, ConfigHistoryV1, Feature, Key, Record};
 use crate::secret::Purpose;
 
 const CHANGES_MAX: u64 = 1000;
@@ -81,9 +81,9 @@ fn key(version: u64) -> Key {
 /// Returns `None` until the cluster can store a history. A pending format level does not count, so a new cluster's
 /// initial configuration is version 0.
 pub(super) fn extent(cx: &mut Context<'_>) -> Option<ConfigHistoryV1> {
-    let Record::FormatLevel(CONFIG_HISTORY_LEVEL..) = cx.view.read(&Key::FormatLevel)?.record else {
+    if !cx.supports(Feature::ConfigHistory) {
         return None;
-    };
+    }
     match cx.view.get(&Key::ConfigHistory) {
         Some(Record::ConfigHistory(history)) => Some(history),
         _ => Some(ConfigHistoryV1::default()),

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use sha2::{Digest, Sha256};
 
 use crate::configuration::Configuration;
-use crate::context::{Context, TRUST_LEVEL};
-use crate::record::{AccountMoveV1, Key, MovedAccountV1, Record, ResolverHistoryV1, SuccessionV1};
+use crate::context::Context;
+use crate::record::{AccountMoveV1, Feature, Key, MovedAccountV1, Record, ResolverHistoryV1, SuccessionV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of, spec};
 use crate::user::{Owner, RealmName, ResolverSpec, UserId};
 
@@ -20,16 +20,8 @@ pub(crate) fn read(cx: &Context<'_>) -> Option<Arc<ResolverHistoryV1>> {
     }
 }
 
-/// Ignores a level that this request sets.
-fn is_supported(cx: &mut Context<'_>) -> bool {
-    matches!(
-        cx.view.read(&Key::FormatLevel).map(|slot| slot.record),
-        Some(Record::FormatLevel(TRUST_LEVEL..))
-    )
-}
-
 fn update(cx: &mut Context<'_>, change: impl FnOnce(&Context<'_>, &mut ResolverHistoryV1)) {
-    if !is_supported(cx) {
+    if !cx.supports(Feature::Trust) {
         return;
     }
     cx.view.read(&Key::ResolverHistory);
@@ -178,7 +170,7 @@ pub(crate) fn record_move(
     (from, to): (&ResolverSpec, &ResolverSpec),
     ids: &[(&UserId, &UserId)],
 ) {
-    if !is_supported(cx) {
+    if !cx.supports(Feature::Trust) {
         return;
     }
     let (mut room, mut accounts, mut digest) = (cx.view.spare_bytes(), Vec::new(), Sha256::new());

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use crate::context::{Context, LEAVERS_LEVEL, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decide::rights::{GrantedRealms, granted_realms, require_all_rights};
 use crate::decide::usage::idle::job_state;
 use crate::decide::usage::last_access::precision_seconds;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin;
-use crate::record::{Key, LeaversRunV1, LeaversV1, PlanId, Record};
+use crate::record::{Feature, Key, LeaversRunV1, LeaversV1, PlanId, Record};
 use crate::resolver::resolver_name::name_of;
 use crate::settings::Settings;
 use crate::settings::leavers::DAY_SECONDS;
@@ -22,7 +22,7 @@ pub fn is_due(job: &LeaversV1, settings: &Settings, now: UnixMillis) -> bool {
 }
 
 fn update(cx: &mut Context<'_>, change: impl FnOnce(&mut LeaversV1)) -> Result<(), Stop> {
-    if format_level(cx) < LEAVERS_LEVEL {
+    if !cx.supports(Feature::Leavers) {
         return Err(
             Refusal::UpgradePending("the leavers job needs all nodes to be upgraded".to_owned()).into()
         );

@@ -11,7 +11,7 @@ use super::idempotency::fingerprint;
 use super::verdict::{UsedToken, Verdict};
 use super::without_pin::{effective_token, is_usable_by};
 use crate::audit::reason::FailureReason;
-use crate::context::{ALIASES_LEVEL, Context, RADIUS_CLIENTS_LEVEL, format_level};
+use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
@@ -20,7 +20,7 @@ use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::AUTH_CACHE;
 use crate::policy::value::{AuthCache, OtpPinMode};
-use crate::record::{CachedLoginV1, Key, Record, TokenV1};
+use crate::record::{CachedLoginV1, Feature, Key, Record, TokenV1};
 use crate::secret::SecretText;
 use crate::token::LoginModes;
 use crate::user::Serial;
@@ -49,7 +49,7 @@ impl<'a> CacheSlot<'a> {
             return Ok(None);
         }
         let Some(rule) = value(cx, &AUTH_CACHE, PolicyTarget::user(user))? else { return Ok(None) };
-        if rule.seconds == 0 || format_level(cx) < RADIUS_CLIENTS_LEVEL {
+        if rule.seconds == 0 || !cx.supports(Feature::RadiusClients) {
             return Ok(None);
         }
         let auth = AuthContext::new(cx, &check.source, Some(user));
@@ -58,7 +58,7 @@ impl<'a> CacheSlot<'a> {
         let mut request = check.clone();
         // All spellings of a user name share one cache entry, and therefore one limit on how often a cached login can
         // be reused.
-        if format_level(cx) >= ALIASES_LEVEL {
+        if cx.supports(Feature::Aliases) {
             request.user.user.clone_from(&user.login);
             request.user.realm = Some(user.realm.to_string());
         }

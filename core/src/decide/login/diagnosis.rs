@@ -21,7 +21,7 @@ use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, tokens_of};
 use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::parse_simulated_client;
-use crate::decide::protection::{self, status::ProtectionStatus};
+use crate::decide::protection::status::ProtectionStatus;
 use crate::decide::rights::{granted_realms, user_access_denied};
 use crate::decide::tokens::trust::required::is_blocked;
 use crate::decide::tokens::verify_enrollment::is_unverified;
@@ -31,6 +31,7 @@ use crate::decision::{Refusal, Stop};
 use crate::message::RecipientProblem;
 use crate::policy::catalogue::admin;
 use crate::policy::value::OtpPinMode;
+use crate::record::Feature;
 use crate::record::{EntryPoint, TokenType};
 use crate::resolver::hash_problem::HashProblem;
 use crate::time::UnixMillis;
@@ -181,7 +182,7 @@ impl Diagnose {
 }
 
 fn protection_status(cx: &mut Context<'_>, user: &KnownUser, client: Option<IpAddr>) -> ProtectionStatus {
-    if !cx.view.configuration().protection.is_enabled() || !protection::is_supported(cx) {
+    if !cx.view.configuration().protection.is_enabled() || !cx.supports(Feature::Guards) {
         return ProtectionStatus::default();
     }
     let serials = tokens_of(cx, user);

@@ -11,7 +11,7 @@ use super::forward_server::{local_copy, policy, suggests_token};
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::tokenless_user::{has_local_rule, is_explained_by_exemption};
 use super::verdict::{UsedToken, Verdict};
-use crate::context::{Context, MIGRATION_LEVEL, format_level};
+use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::pin::{PinCheck, PinOtpSplit, otp_pin_mode};
@@ -21,7 +21,7 @@ use crate::decide::usage::{last_access, lockout};
 use crate::decision::facts::Question;
 use crate::decision::{Defect, Stop};
 use crate::policy::value::OtpPinMode;
-use crate::record::{Key, LearnedLoginsV1, Record, TokenType, TokenV1};
+use crate::record::{Feature, Key, LearnedLoginsV1, Record, TokenType, TokenV1};
 use crate::token::{Attempt, LoginModes, Proof, ResponseMode, Verification, forward, pw};
 use crate::user::Serial;
 
@@ -70,7 +70,7 @@ pub(crate) fn learn(
         Outcome::Rejected(reason) => cx.note(&format!("forward_learn: would be rejected because {reason}")),
         Outcome::Unchecked => cx.note("forward_learn: cannot be checked"),
     }
-    if format_level(cx) >= MIGRATION_LEVEL {
+    if cx.supports(Feature::Migration) {
         count_login(cx, user, outcome);
     }
     Ok(())

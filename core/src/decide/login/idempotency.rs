@@ -17,14 +17,14 @@ use super::grant::Grant;
 use super::offline::OfflineData;
 use super::verdict::{LoginDetail, LoginOutcome, LoginStatus, UsedToken, Verdict};
 use crate::audit::detail::Step;
-use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::context::Context;
 use crate::decide::auth_context::CallingStation;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
 use crate::decide::directory::user::{UserParams, identify_user};
 use crate::decision::facts::{Question, held_reservation};
 use crate::decision::reservation::Reservation;
 use crate::decision::{Effect, Refusal, Stop};
-use crate::record::{ChallengeAttributeV1, IssuedChallengeV1, Key, Record, ReplyV1, TokenType};
+use crate::record::{ChallengeAttributeV1, Feature, IssuedChallengeV1, Key, Record, ReplyV1, TokenType};
 use crate::secret::SecretText;
 use crate::token::Attribute;
 use crate::user::{Serial, TransactionId};
@@ -111,7 +111,7 @@ pub(super) fn with_idempotency(
     };
     // Requests with different Calling-Station-Ids are separate logins, even if the RADIUS client and key match. Nodes
     // below this format level ignore the Calling-Station-Id.
-    let station = check.source.calling_station.as_ref().filter(|_| format_level(cx) >= GUARDS_LEVEL);
+    let station = check.source.calling_station.as_ref().filter(|_| cx.supports(Feature::Guards));
     let reply_id = reply_id(&cx.login.scoped(&cx.facts.caller.client), key, station);
     let key = Key::Reply(reply_id.clone());
     if let Some(Record::Reply(stored)) = cx.view.get(&key)

@@ -10,12 +10,12 @@ use std::sync::Arc;
 use super::notifications::compose_notice;
 use super::outbox::{DeliveryMode, enqueue, existing_providers};
 use crate::audit::AuditRowV1;
-use crate::context::{Context, NOTICE_QUEUE_LEVEL, Request, SESSIONS_FORMAT_LEVEL, format_level};
+use crate::context::{Context, Request, format_level};
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
 use crate::message::{OutgoingMessage, Urgency};
-use crate::record::{IndexKey, Key, NoticeV1, Record};
+use crate::record::{Feature, IndexKey, Key, NoticeV1, Record};
 use crate::resolver::resolver_name::name_of;
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -55,8 +55,8 @@ impl Priority {
 /// Queues notices. The audit row says how many did not fit.
 pub(crate) fn push(cx: &mut Context<'_>, notices: Vec<NoticeV1>, priority: Priority) -> Result<(), Stop> {
     let level = format_level(cx);
-    if level < NOTICE_QUEUE_LEVEL {
-        let uses_outbox = priority == Priority::OwnChange && level >= SESSIONS_FORMAT_LEVEL;
+    if level < Feature::NoticeQueue.level() {
+        let uses_outbox = priority == Priority::OwnChange && level >= Feature::Sessions.level();
         return if uses_outbox { push_to_outbox(cx, &notices) } else { Ok(()) };
     }
     let room = priority.queue_len_max().saturating_sub(queue_len(cx.view.untracked_state()));

@@ -1,12 +1,13 @@
 //! The permissions that a migration requires.
 
-use crate::context::{Context, MIGRATION_LEVEL, format_level};
+use crate::context::Context;
 use crate::decide::rights::{
     GrantedRealms, granted_realms, permission_denied, require_all_rights, require_system_right,
 };
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::IMPORT;
+use crate::record::Feature;
 
 /// Requires the permissions of the owner role, because a migration can set the credentials of any user or
 /// administrator.
@@ -18,7 +19,7 @@ pub(super) fn require_owner(cx: &mut Context<'_>) -> Result<(), Stop> {
     }
     // Comparisons write nothing, but would let a limited administrator test guesses of an Owner's PIN.
     require_all_rights(cx, "migrate from another server")?;
-    if format_level(cx) < MIGRATION_LEVEL {
+    if !cx.supports(Feature::Migration) {
         return Err(
             Refusal::UpgradePending("you can migrate once all nodes run this version".to_owned()).into()
         );

@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use zeroize::Zeroizing;
 
-use crate::context::{APPLICATIONS_LEVEL, Context, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decide::rights::require_all_rights;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record, SigningAlgorithm, SigningKeyV1};
+use crate::record::{Feature, Key, Record, SigningAlgorithm, SigningKeyV1};
 use crate::secret::Purpose;
 use crate::state::StateRead;
 use crate::text::base64url;
@@ -53,7 +53,7 @@ impl SigningKeys {
     }
 
     fn read(cx: &mut Context<'_>) -> Result<Self, Refusal> {
-        if format_level(cx) < APPLICATIONS_LEVEL {
+        if !cx.supports(Feature::Applications) {
             return Err(Refusal::UpgradePending(
                 "OpenID Connect requires all nodes to be upgraded".to_owned(),
             ));

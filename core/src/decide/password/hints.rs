@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use zeroize::Zeroizing;
 
-use crate::context::{Context, GUARDS_LEVEL, format_level};
-use crate::record::{Key, PasswordHintV1, PasswordTag, Record};
+use crate::context::Context;
+use crate::record::{Feature, Key, PasswordHintV1, PasswordTag, Record};
 use crate::secret::{Keyring, SealError};
 use crate::time::UnixMillis;
 use crate::user::Owner;
@@ -32,7 +32,7 @@ pub(super) struct Hints<'a> {
 impl<'a> Hints<'a> {
     /// Loads the user's password hints. Returns `None` if some cluster members do not support this record type yet.
     pub(super) fn load(cx: &mut Context<'a>, owner: &Owner) -> Option<Self> {
-        if format_level(cx) < GUARDS_LEVEL {
+        if !cx.supports(Feature::Guards) {
             return None;
         }
         let (owner, now) = (owner.key_text(), cx.facts.now);

@@ -8,7 +8,7 @@ use super::recipient::revoke_link;
 use super::status::UserStatus;
 use super::user_list::UserFilter;
 use crate::configuration::Configuration;
-use crate::context::{Context, INVITATION_JOBS_LEVEL, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::rights::{granted_realms, has_all_rights, permission_denied, require_realm};
 use crate::decide::tokens::enrollment_link::{INVITABLE_TYPES, link_base_url};
@@ -16,8 +16,8 @@ use crate::decide::tokens::pending::open_invitation;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{
-    Channel, InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
-    RecipientsV1, Record, TokenType,
+    Channel, Feature, InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1,
+    RecipientV1, RecipientsV1, Record, TokenType,
 };
 use crate::resolver::roster::Freshness;
 use crate::secret::Purpose;
@@ -172,7 +172,7 @@ impl StartInvitations {
 
 /// Returns the ID for a new job. Fails if no job can be started in this realm now.
 fn reserve_id(cx: &mut Context<'_>, realm: &RealmName) -> Result<u32, Refusal> {
-    if format_level(cx) < INVITATION_JOBS_LEVEL {
+    if !cx.supports(Feature::InvitationJobs) {
         return Err(Refusal::UpgradePending(
             "invitation jobs will be available once all nodes run this version".to_owned(),
         ));

@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use crate::context::{Context, INVITATION_JOBS_LEVEL, format_level};
-use crate::record::{InvitationJobV1, JobPhase, Key, RecipientV1, RecipientsV1, Record};
+use crate::context::Context;
+use crate::record::{Feature, InvitationJobV1, JobPhase, Key, RecipientV1, RecipientsV1, Record};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 
@@ -38,7 +38,7 @@ pub(super) fn chunk_key(id: u32, chunk: u32) -> Key {
 }
 
 pub(super) fn read_job(cx: &mut Context<'_>, id: u32) -> Option<InvitationJobV1> {
-    if format_level(cx) < INVITATION_JOBS_LEVEL {
+    if !cx.supports(Feature::InvitationJobs) {
         return None;
     }
     let Record::InvitationJob(job) = cx.view.get(&job_key(id))? else { return None };

@@ -28,6 +28,7 @@ use crate::decision::{LoginSubject, Refusal, Stop, required};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_LOGIN, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::value::{IntOrDuration, OtpPinMode};
+use crate::record::Feature;
 use crate::record::{Key, SessionProofV1, SessionStage, SessionV1, ShownFactorV1, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
@@ -384,7 +385,7 @@ impl Session {
     pub(super) fn confirmed_at(&self, cx: &Context<'_>) -> Option<UnixMillis> {
         let is_known = self.proof.factor.is_some()
             || self.record.stage == SessionStage::Invited
-            || !sessions::records_proofs(cx);
+            || !Feature::Proofs.is_supported_by(cx.view.untracked_state());
         self.record.confirmed_at.filter(|_| is_known)
     }
 

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::context::Context;
 use crate::decision::Refusal;
-use crate::record::{Key, QuotaV1, Record, TokenV1};
+use crate::record::{Feature, Key, QuotaV1, Record, TokenV1};
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
@@ -52,7 +52,7 @@ impl Quota {
 
     /// Counts one message or prompt against the quota, or fails if the limit has been reached.
     pub(crate) fn consume(self, cx: &mut Context<'_>, kind: QuotaKind) -> Result<(), Refusal> {
-        if format_level(cx) < GUARDS_LEVEL {
+        if !cx.supports(Feature::Guards) {
             return Ok(());
         }
         let (configuration, now) = (cx.view.configuration(), cx.facts.now);
@@ -113,7 +113,7 @@ impl Quota {
     fn read(&self, cx: &mut Context<'_>) -> Option<QuotaV1> {
         // Do not even read the quota at lower format levels: a transaction's read set is written to the log, and
         // members that run an older version cannot decode the quota record's key.
-        if format_level(cx) < GUARDS_LEVEL {
+        if !cx.supports(Feature::Guards) {
             return None;
         }
         let Record::Quota(quota) = cx.view.get(&self.0)? else { return None };

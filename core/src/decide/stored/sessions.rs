@@ -5,11 +5,12 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
-use crate::context::{Context, PROOFS_LEVEL, SESSIONS_FORMAT_LEVEL, format_level};
+use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Refusal;
 use crate::record::{
-    EntryPoint, IndexKey, Key, ProvenSessionV1, Record, SessionProofV1, SessionStage, SessionV1, UserSession,
+    EntryPoint, Feature, IndexKey, Key, ProvenSessionV1, Record, SessionProofV1, SessionStage, SessionV1,
+    UserSession,
 };
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
@@ -88,19 +89,12 @@ pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: SessionStage, secon
 
 /// Fails unless every cluster member can read session records.
 pub(crate) fn require_session_support(cx: &mut Context<'_>) -> Result<(), Refusal> {
-    if format_level(cx) < SESSIONS_FORMAT_LEVEL {
+    if !cx.supports(Feature::Sessions) {
         return Err(Refusal::UpgradePending(
             "self-service will be available once all nodes run this version".to_owned(),
         ));
     }
     Ok(())
-}
-
-/// Returns false while older nodes, which cannot read proofs, are members.
-pub(crate) fn records_proofs(cx: &Context<'_>) -> bool {
-    // The level never falls, so it need not be a precondition.
-    let level = cx.view.untracked_state().record(&Key::FormatLevel).map(|slot| slot.record);
-    matches!(level, Some(Record::FormatLevel(PROOFS_LEVEL..)))
 }
 
 /// Stores a session under a new secret. A link has no proof until its token is set up.
@@ -139,7 +133,7 @@ pub(crate) fn allocate(cx: &mut Context<'_>, kind: SessionKind, session: &Sessio
 }
 
 pub(crate) fn put(cx: &mut Context<'_>, key: Key, session: UserSession, proof: Option<SessionProofV1>) {
-    let record = match (session, proof.filter(|_| records_proofs(cx))) {
+    let record = match (session, proof.filter(|_| cx.supports(Feature::Proofs))) {
         (session, Some(proof)) => Record::ProvenSession(Arc::new(ProvenSessionV1 { session, proof })),
         (UserSession::SelfService(session), None) => Record::Session(session),
         (UserSession::Oidc(session), None) => Record::OidcSession(session),

@@ -23,12 +23,12 @@ use super::radius_clients::{NAME_MAX, is_valid_name};
 use crate::configuration::Configuration;
 use crate::configuration::application::Application;
 use crate::configuration::radius_client::{RadiusClientEntry, format_network};
-use crate::context::{APPLICATIONS_LEVEL, Context, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decide::login::dry_run::overview::{Narrowing, narrowing_policies};
 use crate::decide::rights::escalation;
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, Key, Record, TokenType};
+use crate::record::{ApplicationKind, ApplicationV1, Feature, FirstFactor, Key, Record, TokenType};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
 use crate::user::{ApplicationName, PolicyName, RadiusClientName};
@@ -159,7 +159,7 @@ impl SetApplication {
 
     /// Returns the record with the requested rules and the stored connection.
     fn updated_record(&self, cx: &mut Context<'_>, name: &ApplicationName) -> Result<ApplicationV1, Stop> {
-        if format_level(cx) < APPLICATIONS_LEVEL {
+        if !cx.supports(Feature::Applications) {
             let problem = "applications can be added once all nodes run this version";
             return Err(Refusal::UpgradePending(problem.to_owned()).into());
         }

@@ -6,9 +6,10 @@ use std::sync::Arc;
 
 use crate::context::login_origin::Source;
 use crate::context::{Context, Request};
-use crate::decide::protection::{self, spraying};
+use crate::decide::protection::spraying;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
+use crate::record::Feature;
 use crate::record::{Key, Record, SourceBlockV1};
 
 #[derive(Clone, Copy, Debug)]
@@ -40,7 +41,7 @@ impl Request for ListBlockedSources {
         });
         blocks.sort_by_key(|(_, block)| Reverse(block.blocked_at));
         cx.audit.success = true;
-        let is_enabled = cx.view.configuration().protection.blocks_spraying && protection::is_supported(cx);
+        let is_enabled = cx.view.configuration().protection.blocks_spraying && cx.supports(Feature::Guards);
         Ok(BlockedSources { is_enabled, blocks })
     }
 }
@@ -60,7 +61,7 @@ impl Request for UnblockSource {
         let source = Source::parse(required(self.source.as_deref(), "source")?.trim())
             .ok_or_else(|| Refusal::invalid("source", "must be an IP address or an IPv6 /64"))?;
         cx.audit.action_detail = source.to_string().into();
-        cx.audit.success = protection::is_supported(cx) && spraying::active_block(cx, source).is_some();
+        cx.audit.success = cx.supports(Feature::Guards) && spraying::active_block(cx, source).is_some();
         if cx.audit.success {
             cx.view.delete(spraying::block_key(source));
         } else {

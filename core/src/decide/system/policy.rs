@@ -18,7 +18,7 @@ mod write_access;
 use std::sync::Arc;
 
 use crate::configuration::Configuration;
-use crate::context::{Context, RADIUS_OPTIONS_LEVEL, Request, can_seal_urls, format_level};
+use crate::context::{Context, Request, can_seal_urls};
 use crate::decide::rights::require_all_rights;
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
@@ -28,7 +28,7 @@ use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, seal_secrets, se
 use crate::policy::masking::{mask_actions, unmask_actions, with_actions};
 use crate::policy::validate::{InvalidAction, check_actions, normalize_policy};
 use crate::policy::{Policy, PolicyChanges, Scope, import_export};
-use crate::record::{Key, PolicyV1, Record};
+use crate::record::{Feature, Key, PolicyV1, Record};
 use crate::secret::url_password::SECRET_MASK;
 use crate::secret::{Purpose, SealError};
 use crate::user::PolicyName;
@@ -48,8 +48,6 @@ pub(crate) use write_access::writers;
 const FIELD_BYTES_MAX: usize = 64 * 1024;
 
 const NAME_BYTES_MAX: usize = 255;
-/// Nodes below this format level would ignore a priority, and so decide differently.
-const PRIORITY_LEVEL: u32 = 6;
 
 /// `system/setPolicy`: creates or replaces a policy. The fields are the raw request parameters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -164,10 +162,10 @@ impl PolicyWriter {
             check_actions(&policy.fields.scope, items, strict)
                 .map_err(|error| invalid(redacted_error(&error, &policy.record.action)))?;
         }
-        if policy.priority.is_some() && format_level(cx) < PRIORITY_LEVEL {
+        if policy.priority.is_some() && !cx.supports(Feature::PolicyPriority) {
             return Err(invalid("a priority can be used once all nodes run this version".to_owned()).into());
         }
-        if policy.has_level_5_radius_syntax() && format_level(cx) < RADIUS_OPTIONS_LEVEL {
+        if policy.has_level_5_radius_syntax() && !cx.supports(Feature::RadiusOptions) {
             return Err(
                 invalid("this RADIUS syntax can be used once all nodes run this version".to_owned()).into()
             );

@@ -7,12 +7,12 @@ use ipnet::IpNet;
 
 use crate::algo::radius::nas_identifier::{NasKey, is_valid_nas_identifier};
 use crate::configuration::radius_client::RadiusClientEntry;
-use crate::context::{Context, RADIUS_CLIENTS_LEVEL, RADIUS_OPTIONS_LEVEL, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decide::login::radius::{RadiusLogin, find_radius_client};
 use crate::decide::login::validate::Verdict;
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record};
+use crate::record::{Feature, Key, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record};
 use crate::secret::{Purpose, SecretText, random};
 use crate::user::{RadiusClientName, TransactionId};
 
@@ -121,7 +121,7 @@ impl SetRadiusClient {
         cx: &mut Context<'_>,
         name: &RadiusClientName,
     ) -> Result<Option<Arc<RadiusClientV1>>, Refusal> {
-        if format_level(cx) < RADIUS_CLIENTS_LEVEL {
+        if !cx.supports(Feature::RadiusClients) {
             return Err(Refusal::UpgradePending(
                 "RADIUS clients can be added once all nodes run this version".to_owned(),
             ));
@@ -165,7 +165,7 @@ impl SetRadiusClient {
         };
         let records_accounting = self.records_accounting.unwrap_or(stored.records_accounting);
         let options = RadiusOptionsV1 { nas_identifier, records_accounting };
-        if options != RadiusOptionsV1::default() && format_level(cx) < RADIUS_OPTIONS_LEVEL {
+        if options != RadiusOptionsV1::default() && !cx.supports(Feature::RadiusOptions) {
             let problem =
                 "NAS-Identifiers and recorded accounting can be used once all nodes run this version";
             return Err(Refusal::UpgradePending(problem.to_owned()));

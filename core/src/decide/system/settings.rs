@@ -19,11 +19,11 @@ use self::flat_table::{display_value, value};
 pub(crate) use self::flat_table::{flat_config, setting_syntax};
 pub(crate) use self::warnings::write_warnings;
 use super::provider::{LegacyProviderKey, config_warnings};
-use crate::context::{APPLICATIONS_LEVEL, Context, Request, TRUST_LEVEL, format_level};
+use crate::context::{Context, Request, format_level};
 use crate::decide::users::resolver::ResolverField;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Channel, Key, Record, SettingV1, SettingValue};
+use crate::record::{Channel, Feature, Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
 use crate::settings::organizations::organization_resolver;
 use crate::settings::user_lookup::is_lookup_switch;
@@ -57,8 +57,6 @@ const RESERVED_PREFIXES: [(&[&str], &str); 5] = [
 ];
 
 const TIME_ZONE_KEY: &str = "policy_time_zone";
-/// Nodes below this format level would read an IANA name as UTC.
-const IANA_ZONES_LEVEL: u32 = 5;
 
 /// The settings that `system/setDefault` can change.
 const DEFAULTS: [&str; 5] = [
@@ -206,7 +204,7 @@ impl Entry<'_> {
         }
         let is_iana_zone =
             key == TIME_ZONE_KEY && Zone::parse(&value).is_some_and(|zone| zone.iana_name().is_some());
-        if is_iana_zone && format_level(cx) < IANA_ZONES_LEVEL {
+        if is_iana_zone && !cx.supports(Feature::IanaZones) {
             return Err(Refusal::invalid(
                 self.key,
                 "time zone names can be used once all nodes run this version",
@@ -215,11 +213,11 @@ impl Entry<'_> {
         }
         if (key == REJECT_OTHER_CLIENTS || is_lookup_switch(key))
             && parse_switch(&value) == Some(true)
-            && format_level(cx) < APPLICATIONS_LEVEL
+            && !cx.supports(Feature::Applications)
         {
             return Err(Refusal::invalid(self.key, "can be turned on once all nodes run this version").into());
         }
-        if organization_resolver(key).is_some() && !value.is_empty() && format_level(cx) < TRUST_LEVEL {
+        if organization_resolver(key).is_some() && !value.is_empty() && !cx.supports(Feature::Trust) {
             return Err(Refusal::invalid(self.key, "can be set once all nodes run this version").into());
         }
         let (value, kind) = if self.is_secret() {

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::verify_enrollment::is_unverified;
-use crate::context::{Context, TRUST_LEVEL};
+use crate::context::Context;
 use crate::decide::directory::user::realms_of;
 pub(crate) use crate::decide::reports::enrollment::has_completed_enrollment;
 use crate::policy::NO_REALM;
@@ -39,12 +39,6 @@ pub(crate) fn confirmed_tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Seri
         cx.view.token(&serial).filter(|token| !is_unverified(&token.info)).map(|token| (serial, token))
     };
     keys.into_iter().filter_map(read).collect()
-}
-
-/// The format level never falls, so it need not be a precondition.
-fn is_supported(cx: &Context<'_>) -> bool {
-    let level = cx.view.untracked_state().record(&Key::FormatLevel).map(|slot| slot.record);
-    matches!(level, Some(Record::FormatLevel(TRUST_LEVEL..)))
 }
 
 pub(crate) fn stored(cx: &Context<'_>, serial: &Serial) -> Option<TokenTrustV1> {

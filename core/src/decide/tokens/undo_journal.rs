@@ -5,11 +5,11 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::pending::{is_pending, open_invitation};
+use crate::context::Context;
 use crate::context::view::TokenChange;
-use crate::context::{Context, UNDO_LEVEL, format_level};
 use crate::decide::usage::lockout::is_lock_state_key;
 use crate::record::{
-    IndexKey, InfoValue, Key, OperationV1, Pin, Record, TokenInfo, TokenV1, UndoAction, UndoEntryV1,
+    Feature, IndexKey, InfoValue, Key, OperationV1, Pin, Record, TokenInfo, TokenV1, UndoAction, UndoEntryV1,
     UndoStatus, UsageV1,
 };
 use crate::state::StateRead;
@@ -94,7 +94,7 @@ pub(crate) fn supersede(cx: &mut Context<'_>, serial: &Serial) {
 
 /// Extends the blocking of a user to the tokens that a restore could give back to the user.
 pub(crate) fn block_former_tokens(cx: &mut Context<'_>, owner: &Owner) {
-    if format_level(cx) < UNDO_LEVEL {
+    if !cx.supports(Feature::Undo) {
         return;
     }
     let operation = current_operation(cx);
@@ -199,7 +199,7 @@ fn push_all(
     action: UndoAction,
     tokens: Vec<(Serial, Arc<TokenV1>)>,
 ) {
-    if tokens.is_empty() || format_level(cx) < UNDO_LEVEL {
+    if tokens.is_empty() || !cx.supports(Feature::Undo) {
         return;
     }
     let configuration = cx.view.configuration();

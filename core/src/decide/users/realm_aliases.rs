@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use crate::configuration::{ALIAS_PREFIX, Configuration};
-use crate::context::{ALIASES_LEVEL, Context, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decide::stored::settings::{mark_modified, remove_setting, set_plaintext_setting};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
+use crate::record::Feature;
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
@@ -41,7 +42,7 @@ impl Request for ChangeRealmAliases {
                 .about("realm")
                 .into());
         }
-        if format_level(cx) < ALIASES_LEVEL {
+        if !cx.supports(Feature::Aliases) {
             return Err(Refusal::UpgradePending(
                 "aliases can be added once all nodes run this version".to_owned(),
             )

@@ -9,7 +9,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::{PRIVACYIDEA_APP, PUSH_APP_KEY, PushChallengeData, PushResponse, UNPAIRED, append_origin};
 use crate::algo::rsa::{PhoneKey, SigningKey};
-use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
@@ -18,7 +18,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{PUSH_CONFIRMATION, PUSHTOKEN_PAIRING_URL};
 use crate::policy::value::WordList;
 use crate::record::token_info::set_text;
-use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1, token_info};
+use crate::record::{Feature, InfoValue, TokenInfo, TokenType, TokenV1, token_info};
 use crate::secret::{Keyring, SecretText, constant_time_eq};
 use crate::time::UnixMillis;
 use crate::token::init::EnrollmentDetail;
@@ -211,7 +211,7 @@ impl PhoneEnrollment<'_> {
         // seed.
         token.seed = None;
         token.info.remove(CREDENTIAL);
-        if format_level(cx) >= GUARDS_LEVEL {
+        if cx.supports(Feature::Guards) {
             set_text(&mut token.info, USED_CREDENTIAL, &credential_hash);
         }
         set_text(&mut token.info, PUBLIC_KEY, self.public_key);

@@ -1,12 +1,11 @@
 //! `forward_server` and `forward_on_no_token`. The connector and API tests cover real replies.
 
-use tessera_core::context::UPGRADES_LEVEL;
 use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::system::policy::{GetPolicy, ImportPolicy};
 use tessera_core::decision::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_core::policy::import_export::export;
-use tessera_core::record::{Key, Record};
+use tessera_core::record::{Feature, Key, Record};
 use tessera_core::state::StateRead as _;
 use tessera_core::user::PolicyName;
 
@@ -115,7 +114,7 @@ cases! {
         assert_eq!(displayed_action(&mut site, "P"), "forward_server=https://me:********@one/");
         let stored = format!("{:?}", site.state.record(&Key::Policy("P".into())).unwrap().record);
         assert!(stored.contains("https://me:old@one/"), "nodes on version 0.1.0 must be able to read it");
-        site.state.put(Key::FormatLevel, Record::FormatLevel(UPGRADES_LEVEL));
+        site.state.put(Key::FormatLevel, Record::FormatLevel(Feature::Upgrades.level()));
         site.policy(policy_with_action("forward_server=https://me:geheim%40@one/check?x=1").realm("r1"));
         let all = all_output(&mut site);
         assert!(all.contains("https://me@one/check?x=********&encsecret=") && !all.contains("geheim"), "{all}");

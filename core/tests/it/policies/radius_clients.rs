@@ -3,10 +3,9 @@
 use std::sync::Arc;
 
 use tessera_core::configuration::Configuration;
-use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::login::radius::{RadiusAnswer, RadiusLogin};
 use tessera_core::decide::system::radius_clients::SetRadiusClient;
-use tessera_core::record::{Key, Pin, Record};
+use tessera_core::record::{Feature, Key, Pin, Record};
 use tessera_core::state::StateRead as _;
 
 use super::cases;
@@ -58,7 +57,7 @@ cases! {
     update_keeps_unspecified_fields(site) {
         site.state.set_format_level(3);
         assert!(site.state.run(&vpn_client_request()).unwrap_err().to_string().contains("once all nodes run"));
-        site.state.set_format_level(GUARDS_LEVEL);
+        site.state.set_format_level(Feature::Guards.level());
         let secret = site.state.run(&vpn_client_request()).unwrap().unwrap();
         let change = SetRadiusClient { addresses: None, realm: Some("R2".to_owned()), ..vpn_client_request() };
         assert_eq!(site.state.run(&change), Ok(None));

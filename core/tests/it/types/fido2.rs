@@ -1,10 +1,10 @@
 //! `fido2`: two-step registration, login challenges and clone detection.
 
 use serde_json::Value;
-use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyVerdict};
 use tessera_core::decision::Refusal;
+use tessera_core::record::Feature;
 use tessera_core::secret::SecretText;
 use tessera_core::token::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init};
@@ -16,7 +16,7 @@ use crate::tokens::{add_policy, answer_is_accepted, check_request, run, seedless
 /// Returns the standard test state with a relying party id configured.
 pub(super) fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.set_format_level(GUARDS_LEVEL);
+    state.set_format_level(Feature::Guards.level());
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=example.org", "*");
     state
 }
@@ -185,7 +185,7 @@ fn errors_name_the_missing_prerequisite() {
     assert!(
         refused(&mut state, &request("F1", None)).to_string().contains("once all nodes run this version")
     );
-    state.set_format_level(GUARDS_LEVEL);
+    state.set_format_level(Feature::Guards.level());
     assert_eq!(refused(&mut state, &request("F1", None)), Refusal::NoRelyingParty);
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=192.0.2.1", "*");
     assert!(refused(&mut state, &request("F1", None)).to_string().contains("192.0.2.1"));

@@ -4,7 +4,6 @@ mod pairing;
 
 use std::collections::BTreeMap;
 
-use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::Diagnose;
@@ -15,7 +14,7 @@ use tessera_core::decide::login::transaction::{ChallengeStatus, CheckStatus};
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::unpair::Unpair;
-use tessera_core::record::{Key, Record};
+use tessera_core::record::{Feature, Key, Record};
 use tessera_core::time::DateTime;
 use tessera_core::token::init::Init;
 
@@ -31,7 +30,7 @@ const URL: &str = "https://otp.example.com/validate/pair";
 /// Returns the standard test state with callback URLs configured.
 fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.set_format_level(GUARDS_LEVEL);
+    state.set_format_level(Feature::Guards.level());
     let urls = [
         ("qp", "qrtoken_pairing_callback_url"),
         ("qc", "qrtoken_challenge_callback_url"),
@@ -168,7 +167,7 @@ fn callback_urls_come_from_policies() {
         state.run(&seedless_init(token_type, "P1", "pin", "alice")).unwrap_err().to_string()
     };
     let mut state = TestState::with_users();
-    state.set_format_level(GUARDS_LEVEL);
+    state.set_format_level(Feature::Guards.level());
     assert!(
         refused(&mut state, "qr").contains("qrtoken_pairing_callback_url or qrtoken_pairing_callback_sms")
     );

@@ -1,6 +1,6 @@
 //! `tan`: recovery codes.
 
-use tessera_core::context::GUARDS_LEVEL;
+use tessera_core::record::Feature;
 use tessera_core::token::init::EnrollmentDetail;
 
 use crate::state::TestState;
@@ -16,7 +16,7 @@ fn codes(state: &mut TestState) -> Vec<String> {
 
 fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.set_format_level(GUARDS_LEVEL);
+    state.set_format_level(Feature::Guards.level());
     state
 }
 

@@ -4,14 +4,13 @@ use std::sync::Arc;
 
 use tessera_core::audit::AuditRowV1;
 use tessera_core::configuration::Configuration;
-use tessera_core::context::UPGRADES_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::decide;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::tokens::show::ShowTokens;
 use tessera_core::decision::facts::{Answer, Facts, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_core::decision::{Refusal, Step};
-use tessera_core::record::{InfoValue, Key, Record};
+use tessera_core::record::{Feature, InfoValue, Key, Record};
 use tessera_core::secret::Purpose;
 use tessera_core::token::init::{Init, SeedSource, UpstreamParams};
 use tessera_core::token::with_sealed_server;
@@ -304,7 +303,7 @@ fn upstream_parameters_are_required() {
 #[test]
 fn server_password_is_never_exposed() {
     let mut state = TestState::with_users();
-    state.put(Key::FormatLevel, Record::FormatLevel(UPGRADES_LEVEL));
+    state.put(Key::FormatLevel, Record::FormatLevel(Feature::Upgrades.level()));
     let server = |url: &str| {
         let remote = UpstreamParams {
             server: some_string(url),

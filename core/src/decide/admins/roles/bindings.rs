@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::params::find_resolver;
-use crate::context::{Context, Request, TRUST_LEVEL, format_level};
+use crate::context::{Context, Request};
 use crate::decide::directory::{LoginMatch, UserLookup, match_login, search_users};
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder, Role};
-use crate::record::{BoundAccount, Key, NamedRoleV1, Record, RoleBindingV1, RoleBindingsV1};
+use crate::record::{BoundAccount, Feature, Key, NamedRoleV1, Record, RoleBindingV1, RoleBindingsV1};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::{ResolverSpec, UserEntry, UserId};
 
@@ -22,7 +22,7 @@ const BINDINGS_MAX: usize = 5000;
 
 /// Returns the bindings, including those of the current request.
 pub(super) fn load(cx: &mut Context<'_>) -> Arc<RoleBindingsV1> {
-    match (format_level(cx) >= TRUST_LEVEL).then(|| cx.view.get(&Key::RoleBindings)) {
+    match (cx.supports(Feature::Trust)).then(|| cx.view.get(&Key::RoleBindings)) {
         Some(Some(Record::RoleBindings(bindings))) => bindings,
         _ => Arc::default(),
     }
@@ -32,7 +32,7 @@ fn update(cx: &mut Context<'_>, change: impl FnOnce(&mut BTreeMap<NamedRoleV1, R
     let stored = load(cx);
     let mut roles = stored.roles.clone();
     change(&mut roles);
-    if format_level(cx) < TRUST_LEVEL || roles == stored.roles {
+    if !cx.supports(Feature::Trust) || roles == stored.roles {
         return;
     }
     if let Some(excess @ 1..) = roles.len().checked_sub(BINDINGS_MAX) {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::bindings;
-use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::context::Context;
 use crate::decide::rights::escalation::pending_policies;
 use crate::decide::rights::grants::{Grants, local_admins, local_identity};
 use crate::decide::stored::settings::mark_modified;
@@ -11,7 +11,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::policy::{Policy, PolicySet, Scope, Subject};
-use crate::record::{BoundAccount, IndexKey, Key, PolicyV1, Record};
+use crate::record::{BoundAccount, Feature, IndexKey, Key, PolicyV1, Record};
 use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::user::{PolicyName, RealmName};
 
@@ -22,7 +22,7 @@ pub(crate) fn assign(
     realms: &[RealmName],
 ) -> Result<(), Stop> {
     // Older nodes would apply the policies, but would not protect administrators from each other.
-    if format_level(cx) < GUARDS_LEVEL {
+    if !cx.supports(Feature::Guards) {
         return Err(Refusal::UpgradePending(
             "roles can be assigned once all nodes run this version".to_owned(),
         )

@@ -8,7 +8,7 @@ use super::*;
 use crate::audit::search::Filter;
 use crate::audit::source::SourceNote;
 use crate::configuration::application::hash_key;
-use crate::context::{APPLICATIONS_LEVEL, Request};
+use crate::context::Request;
 use crate::decide::fixtures::{add_policy, as_root, draft_policy};
 use crate::decide::login::diagnosis::{Diagnose, DiagnoseApplications, DiagnosisReason};
 use crate::decide::login::radius::RadiusLogin;
@@ -18,7 +18,7 @@ use crate::decide::system::policy::{PreviewPolicy, SetPolicy};
 use crate::decide::test_state::TestState;
 use crate::decide::tokens::losttoken::LostToken;
 use crate::decision::facts::{Caller, RemoteReply};
-use crate::record::{ApplicationKind, ApplicationV1, GroupV1, Key, Record};
+use crate::record::{ApplicationKind, ApplicationV1, Feature, GroupV1, Key, Record};
 use crate::time::UnixMillis;
 use crate::token::init::Init;
 
@@ -70,7 +70,7 @@ impl From<&Outcome> for Access {
 fn site(tokens: [(bool, bool); 3]) -> TestState {
     let mut state = as_root();
     state.now = NOW;
-    state.set_format_level(APPLICATIONS_LEVEL);
+    state.set_format_level(Feature::Applications.level());
     for (user, group) in state.directory.iter_mut().zip(["vpn", "ops"]) {
         let entry = Arc::make_mut(&mut user.entry);
         entry.attributes.insert("groups".to_owned(), group.to_owned());

@@ -17,7 +17,7 @@ const SECRET: &str = "0123456789abcdef0123456789abcdef";
 /// Alice is in the group `vpn`, and Bob is in none.
 fn site() -> TestState {
     let mut state = as_root();
-    state.set_format_level(APPLICATIONS_LEVEL);
+    state.set_format_level(Feature::Applications.level());
     set_alices_groups(&mut state, "vpn");
     state
 }

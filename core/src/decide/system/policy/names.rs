@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use crate::configuration::Configuration;
-use crate::context::{APPLICATIONS_LEVEL, Context, format_level};
+use crate::context::Context;
 use crate::decide::directory::groups::{find_existing, find_in};
 use crate::decision::{Refusal, Stop};
 use crate::policy::condition::client::ClientCondition;
 use crate::policy::condition::split_negation;
 use crate::policy::condition::user::UserCondition;
 use crate::policy::condition::user_list::{format_group, group_label, split_conditions, typed_group};
-use crate::record::{GroupV1, PolicyV1};
+use crate::record::{Feature, GroupV1, PolicyV1};
 use crate::resolver::roster::{Freshness, MEMBER_OF};
 use crate::user::PolicyName;
 use crate::user::group::Group;
@@ -53,7 +53,7 @@ pub(super) fn resolve_names(
     }
     // An older node would find no members, and so ignore an exclusion.
     if UserCondition::parse(&record.user).is_ok_and(|users| users.groups().next().is_some())
-        && format_level(cx) < APPLICATIONS_LEVEL
+        && !cx.supports(Feature::Applications)
     {
         return Err(Refusal::invalid("user", "groups can be named once all nodes run this version").into());
     }

@@ -7,11 +7,11 @@ use super::not_found;
 use crate::audit::event::destination::Destination;
 use crate::audit::event::filter::is_known_pattern;
 use crate::audit::event::webhook::{encode_secret, signing_key};
-use crate::context::{Context, Request, SINK_OPTIONS_LEVEL, SINKS_LEVEL, format_level};
+use crate::context::{Context, Request};
 use crate::decide::rights::require_sink_rights;
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
+use crate::record::{Feature, Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
 use crate::secret::{Purpose, SecretText, constant_time_eq};
 use crate::settings::masking::{Syntax, mask, unmask};
 use crate::user::SinkName;
@@ -76,7 +76,7 @@ impl SetSink {
             Destination::parse(&sink.url).map_err(|error| Refusal::invalid("url", error.to_string()))?;
         // RFC 5425 prescribes octet counting for TLS.
         let can_detect =
-            !destination.is_webhook && !destination.uses_tls && format_level(cx) >= SINK_OPTIONS_LEVEL;
+            !destination.is_webhook && !destination.uses_tls && cx.supports(Feature::SinkOptions);
         if sink.syslog.framing == SinkFraming::Auto && !can_detect {
             sink.syslog.framing = SinkFraming::OctetCounting;
         }
@@ -102,7 +102,7 @@ impl SetSink {
     }
 
     fn existing_sink(&self, cx: &mut Context<'_>, name: &SinkName) -> Result<Option<Arc<SinkV1>>, Refusal> {
-        if format_level(cx) < SINKS_LEVEL {
+        if !cx.supports(Feature::Sinks) {
             return Err(Refusal::UpgradePending(
                 "event sinks can be added once all nodes run this version".to_owned(),
             ));
@@ -139,7 +139,7 @@ impl SetSink {
             ("BSD framing", self.framing == Some(SinkFraming::Bsd)),
         ];
         match options.into_iter().find(|(_, is_used)| *is_used) {
-            Some((option, _)) if format_level(cx) < SINK_OPTIONS_LEVEL => {
+            Some((option, _)) if !cx.supports(Feature::SinkOptions) => {
                 Err(Refusal::UpgradePending(format!("{option} can be used once all nodes run this version")))
             }
             Some(_) | None => Ok(()),

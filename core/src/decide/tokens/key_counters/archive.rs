@@ -4,11 +4,11 @@ use data_encoding::BASE64URL_NOPAD;
 use zeroize::Zeroizing;
 
 use super::{Counters, counters_of};
-use crate::context::{Context, TRUST_LEVEL, format_level};
+use crate::context::Context;
 use crate::decide::otp_key::{KeyDigest, OtpKeys};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
 use crate::decision::Stop;
-use crate::record::{Key, Record, TokenV1, UsageV1, UsedOtpsV1};
+use crate::record::{Feature, Key, Record, TokenV1, UsageV1, UsedOtpsV1};
 use crate::secret::hmac_sha256;
 use crate::time::UnixMillis;
 use crate::token::{RestoreWindow, skipped_otps};
@@ -78,7 +78,7 @@ impl Archive {
         holders: &[Holder<'_>],
         used: &Counters,
     ) -> Result<(), Stop> {
-        if holders.is_empty() || used.is_empty() || format_level(cx) < TRUST_LEVEL {
+        if holders.is_empty() || used.is_empty() || !cx.supports(Feature::Trust) {
             return Ok(());
         }
         if self.secret(cx)?.is_none() {

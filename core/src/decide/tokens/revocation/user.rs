@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 pub use super::sessions::SignOutSummary;
 use super::sessions::{LinkScope, end_sessions_of_users};
 use super::{clear_cached_logins, user_aliases};
-use crate::context::{Context, GUARDS_LEVEL, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, queue_key};
 use crate::decide::rights::require_user;
 use crate::decide::tokens::pending::{EnrollmentOrigin, discard};
 use crate::decide::tokens::undo_journal;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{IndexKey, Key};
+use crate::record::{Feature, IndexKey, Key};
 use crate::user::Owner;
 
 /// `admin/endsessions`: ends all of a user's sessions, including admin sessions. Tokens and helpdesk links keep
@@ -43,7 +43,7 @@ impl Request for EndSessions {
             UserResolution::Unknown(user) => return Err(Refusal::UnknownUser(user.login).into()),
             UserResolution::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login).into()),
         };
-        if user.is_administrator() && format_level(cx) < GUARDS_LEVEL {
+        if user.is_administrator() && !cx.supports(Feature::Guards) {
             let text = "administrator sessions can only be revoked once all nodes run this version";
             return Err(Refusal::UpgradePending(text.to_owned()).into());
         }

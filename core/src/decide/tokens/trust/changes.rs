@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{Factors, coverage, is_factor, is_supported, realms_of_token, required, store, stored};
+use super::{Factors, coverage, is_factor, realms_of_token, required, store, stored};
 use crate::context::view::TokenChange;
 use crate::context::{Context, TokenIntent};
 use crate::decide::directory::known_logins::looked_up_users;
@@ -15,6 +15,7 @@ use crate::decide::tokens::revocation::has_new_credential;
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::selfservice::MFA_LOGIN;
+use crate::record::Feature;
 use crate::record::{IndexKey, Key, Record, SessionStage, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel};
 use crate::time::UnixMillis;
 use crate::user::user_input::to_nfc;
@@ -30,7 +31,7 @@ struct Changes {
 
 pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     let changes = cx.view.token_changes();
-    if changes.is_empty() || !is_supported(cx) {
+    if changes.is_empty() || !cx.supports(Feature::Trust) {
         return Ok(());
     }
     remember_unused_devices(cx, &changes);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::aliases::{is_same_person, look_up_elsewhere};
 use super::coverage::{related_realms, was_valid_in};
 use super::linked_accounts::{LinkedAccounts, has_unique_id, is_separate};
-use super::{by_resolver, confirmed_tokens, is_factor, is_supported, linked_accounts, upstream};
+use super::{by_resolver, confirmed_tokens, is_factor, linked_accounts, upstream};
 use crate::context::Context;
 use crate::decide::directory::known_logins::{KnownAccount, accounts_named, all_accounts_named};
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, tokens_of};
@@ -13,6 +13,7 @@ use crate::decide::directory::{is_deleted, resolver_history};
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
+use crate::record::Feature;
 use crate::record::{Key, Record, RequiredFactorV1, TokenV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
@@ -23,7 +24,7 @@ pub(super) fn stored(cx: &Context<'_>, owner: &Owner) -> Option<Arc<RequiredFact
 }
 
 fn read(cx: &mut Context<'_>, owner: &Owner) -> RequiredFactorV1 {
-    match is_supported(cx).then(|| cx.view.get(&Key::RequiredFactor(owner.key_text()))).flatten() {
+    match cx.supports(Feature::Trust).then(|| cx.view.get(&Key::RequiredFactor(owner.key_text()))).flatten() {
         Some(Record::RequiredFactor(required)) => Arc::unwrap_or_clone(required),
         _ => empty(owner),
     }
@@ -53,7 +54,7 @@ pub(super) fn update(
         realms.sort_unstable();
         realms.dedup();
     }
-    if after == before || !is_supported(cx) {
+    if after == before || !cx.supports(Feature::Trust) {
         return false;
     }
     store(cx, after, login);

@@ -11,7 +11,7 @@ use super::parameters::{
 use super::{application_groups, is_valid_name, required};
 use crate::configuration::fields::resolver::PROXY_CREDENTIALS;
 use crate::configuration::fields::secret_masking::resolver_syntax;
-use crate::context::{Context, HTTP_RESOLVERS_LEVEL, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decide::admins::roles;
 use crate::decide::directory::{resolver_history, subject};
 use crate::decide::stored::settings::{mark_modified, remove_setting};
@@ -19,16 +19,13 @@ use crate::decision::facts::{Answer, Question};
 use crate::decision::{Defect, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::condition::user::with_resolver_renamed;
-use crate::record::{Key, Parameter, PolicyV1, RealmV1, Record, ResolverKind, ResolverV1};
+use crate::record::{Feature, Key, Parameter, PolicyV1, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver::failure::ResolverFailure;
 use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, ResolverRef, name_of};
 use crate::settings::masking::{secret_required, unmask};
 use crate::settings::organizations::organization_key;
 use crate::settings::parse_bool;
 use crate::user::{ResolverName, ResolverSpec};
-
-/// Earlier versions would contact the proxy without the credentials.
-const PROXY_CREDENTIALS_LEVEL: u32 = 6;
 
 /// `system/setResolver`: creates, updates or renames a resolver definition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -58,14 +55,14 @@ impl Request for SetResolver {
         cx.audit.info = name.as_str().into();
         let readonly = self.readonly()?;
         let kind = self.kind(&name)?;
-        if kind.is_http() && format_level(cx) < HTTP_RESOLVERS_LEVEL {
+        if kind.is_http() && !cx.supports(Feature::HttpResolvers) {
             let problem = "SCIM and Entra ID resolvers can be added once all nodes run this version";
             return Err(Refusal::UpgradePending(problem.to_owned()).into());
         }
         let previous = self.previous_definition(cx, &name, kind)?;
         let definition = self.definition(cx, &name, kind, readonly, previous.as_ref())?;
         if definition.parameters.contains_key(PROXY_CREDENTIALS.key)
-            && format_level(cx) < PROXY_CREDENTIALS_LEVEL
+            && !cx.supports(Feature::ProxyCredentials)
         {
             let problem = "proxy credentials can be set once all nodes run this version";
             return Err(Refusal::UpgradePending(problem.to_owned()).into());

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tessera_core::context::{GUARDS_LEVEL, Request, TRUST_LEVEL};
+use tessera_core::context::Request;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, SetActive};
@@ -10,7 +10,7 @@ use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decide::tokens::trust::backfill::{Backfill, tokens_without_login, unrecorded_tokens};
 use tessera_core::decide::users::resolver::MigrateResolver;
 use tessera_core::decision::facts::RemoteReply;
-use tessera_core::record::InfoValue;
+use tessera_core::record::{Feature, InfoValue};
 
 use super::familiar_networks::{ATTACKER, HOME};
 use super::forwarding::FORWARD;
@@ -156,10 +156,10 @@ fn upgrade_keeps_trusting_the_realm_of_the_oldest_token() {
     for is_backfilled in [false, true] {
         let mut site = site_with_lab();
         site.state.delete(Key::TokenTrust("H1".into()));
-        site.state.set_format_level(GUARDS_LEVEL);
+        site.state.set_format_level(Feature::Guards.level());
         let stolen = StolenToken::enroll(&mut site);
         issue(&mut site, "PHONE2", "r1");
-        site.state.set_format_level(TRUST_LEVEL);
+        site.state.set_format_level(Feature::Trust.level());
         if is_backfilled {
             site.state.unavailable_resolvers.insert(TestState::spec("res1"));
             site.state

@@ -1,12 +1,11 @@
 //! The `forward_learn` policy.
 
 use serde_json::json;
-use tessera_core::context::TRUST_LEVEL;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::selfservice::verify_factor::{VerifyFactor, VerifyPurpose, VerifyStep};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::facts::{Question, RemoteReply};
-use tessera_core::record::Key;
+use tessera_core::record::{Feature, Key};
 
 use super::{FORWARD_AND_LEARN, slow_pin};
 use crate::policies::cases;
@@ -92,7 +91,7 @@ cases! {
     }
 
     an_exemption_survives_input_that_looks_like_an_otp(site) {
-        site.state.set_format_level(TRUST_LEVEL);
+        site.state.set_format_level(Feature::Trust.level());
         for (user, action, pass, keeps_exemption) in [
             ("a140385", "passthru", "pw-a140385", true),
             ("lotte", "passOnNoToken", "x123456", true),
@@ -107,7 +106,7 @@ cases! {
     }
 
     an_exemption_survives_a_made_up_transaction(site) {
-        site.state.set_format_level(TRUST_LEVEL);
+        site.state.set_format_level(Feature::Trust.level());
         site.policy(policy_with_action("passOnNoToken").name("exemption")).policy(policy_with_action(FORWARD_AND_LEARN));
         site.mock_old_server(("eva", "r1"), "x", RemoteReply::Accepted);
         if let (Question::ForwardLogin { login, .. }, _) = &mut site.state.answers[0] {

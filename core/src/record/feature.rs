@@ -1,0 +1,108 @@
+//! What each format level supports.
+
+use super::{Key, Record};
+use crate::state::StateRead;
+
+/// The highest format level that this version supports.
+///
+/// A released level is frozen, so a new kind of record, key, command or message needs the next one.
+pub const FORMAT_LEVEL: u32 = 7;
+
+/// Something that members of an earlier version cannot decode, or would misread.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Feature {
+    /// The list of completed upgrades. From here on, no member stores the passwords in URLs unencrypted.
+    Upgrades,
+    /// Push and QR tokens, security keys and recovery codes.
+    PhoneTokens,
+    /// Users' sessions, and notices by email.
+    Sessions,
+    /// RADIUS clients and cached logins.
+    RadiusClients,
+    /// Challenges bound to their login, limits on prompts and messages, a key per pairing, attack protection, and signing
+    /// administrators out everywhere.
+    Guards,
+    /// Realm aliases, and cached logins that the spellings of a login share.
+    Aliases,
+    /// SCIM and Entra ID.
+    HttpResolvers,
+    ConfigHistory,
+    /// NAS-Identifiers, recorded accounting and the full syntax of `radius_reply`.
+    RadiusOptions,
+    Undo,
+    /// The time of the last verified backup.
+    VerifiedBackups,
+    Sinks,
+    NoticeQueue,
+    Leavers,
+    InvitationJobs,
+    /// Foreign hashes, and the records of a migration.
+    Migration,
+    IanaZones,
+    /// Trust levels, required factors, linked resolvers, used OTPs by key and roles by user ID.
+    Trust,
+    /// Applications, including OpenID Connect.
+    Applications,
+    /// The account in an audit row.
+    AuditAccounts,
+    AuditGaps,
+    /// The level from which a cluster has risen.
+    RecordedRises,
+    /// Automatic and BSD framing, strict confirmation, the Splunk format and proxies.
+    SinkOptions,
+    PolicyPriority,
+    /// Earlier versions would contact a resolver's proxy without them.
+    ProxyCredentials,
+    /// Sessions that record their proof.
+    Proofs,
+    /// Blocked users, and the suspended tokens of departed ones.
+    Blocks,
+}
+
+impl Feature {
+    /// Level 3 added only rewinding the state's time, which `raft` checks itself.
+    #[must_use]
+    pub const fn level(self) -> u32 {
+        match self {
+            Self::Upgrades => 2,
+            Self::PhoneTokens | Self::Sessions | Self::RadiusClients => 4,
+            Self::Guards
+            | Self::Aliases
+            | Self::HttpResolvers
+            | Self::ConfigHistory
+            | Self::RadiusOptions
+            | Self::Undo
+            | Self::VerifiedBackups
+            | Self::Sinks
+            | Self::NoticeQueue
+            | Self::Leavers
+            | Self::InvitationJobs
+            | Self::Migration
+            | Self::IanaZones => 5,
+            Self::Trust
+            | Self::Applications
+            | Self::AuditAccounts
+            | Self::AuditGaps
+            | Self::RecordedRises
+            | Self::SinkOptions
+            | Self::PolicyPriority
+            | Self::ProxyCredentials => 6,
+            Self::Proofs | Self::Blocks => 7,
+        }
+    }
+
+    /// Decisions use [`crate::context::Context::supports`] instead.
+    #[must_use]
+    pub fn is_supported_by(self, state: &dyn StateRead) -> bool {
+        level_of(state) >= self.level()
+    }
+}
+
+/// Returns the level that all members support.
+#[must_use]
+pub fn level_of(state: &dyn StateRead) -> u32 {
+    match state.record(&Key::FormatLevel).map(|slot| slot.record) {
+        Some(Record::FormatLevel(level)) => level,
+        _ => 1,
+    }
+}
