@@ -8,4 +8,5 @@ pub mod csv_injection;
 pub mod deserializers;
 pub mod percent;
 pub mod text_search;
+pub(crate) mod url;
 pub mod wildcard;

@@ -1,35 +1,26 @@
 //! The URLs that OpenID Connect may send a browser to.
 
-use std::net::{Ipv4Addr, Ipv6Addr};
+use crate::text::url::Url;
 
 /// Returns what is wrong with an issuer or redirect URI.
 ///
 /// Stricter than a browser's parser, because the text is compared and sent as it is: no parser may find another host.
-pub fn check(url: &str) -> Result<(), &'static str> {
-    let Some((scheme @ ("http" | "https"), rest)) = url.split_once("://") else {
-        return Err("must start with https://");
-    };
-    if rest.contains(['#', '*']) {
+pub fn check(text: &str) -> Result<(), &'static str> {
+    let url = Url::parse(text).filter(Url::is_http).ok_or("must start with https://")?;
+    if text.contains(['#', '*']) {
         return Err("must not have a fragment or a wildcard");
     }
-    if !rest.chars().all(|c| c.is_ascii_alphanumeric() || "-._~:/?[]@!$&'()+,;=%".contains(c)) {
+    if !text.chars().all(|c| c.is_ascii_alphanumeric() || "-._~:/?[]@!$&'()+,;=%".contains(c)) {
         return Err("has a character that must be percent-encoded");
     }
-    let authority = rest.split(['/', '?']).next().unwrap_or_default();
-    let (host, port) =
-        authority.rsplit_once(':').filter(|_| !authority.ends_with(']')).unwrap_or((authority, "0"));
-    let ipv6 = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')?.parse::<Ipv6Addr>().ok());
-    let is_label = |label: &str| {
-        !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
-    };
-    let is_host = ipv6.is_some() || host.split('.').all(is_label);
-    if !is_host || port.starts_with('+') || port.parse::<u16>().is_err() {
+    if url.userinfo.is_some() || !url.has_plain_host() || !url.has_valid_port() {
         return Err("must have a valid host and port, and no username");
     }
-    let is_loopback = host == "localhost"
-        || ipv6.is_some_and(|address| address.is_loopback())
-        || host.parse::<Ipv4Addr>().is_ok_and(|address| address.is_loopback());
-    if scheme == "https" || is_loopback { Ok(()) } else { Err("must use https, except on localhost") }
+    if url.scheme == "https" || url.is_loopback() {
+        Ok(())
+    } else {
+        Err("must use https, except on localhost")
+    }
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use super::catalogue::authentication::FORWARD_SERVER;
 use crate::secret::Sealed;
 use crate::secret::url_password::UrlParts;
 use crate::settings::parse_auto;
+use crate::text::url::Url;
 
 /// The associated data that the encrypted secrets are bound to.
 pub const SEAL_CONTEXT: &str = "forward_server";
@@ -101,8 +102,7 @@ pub fn servers(value: &str) -> Vec<Server> {
 
 fn parse_server(url: &str) -> Option<Server> {
     let (base, query) = url.split_once('?').unwrap_or((url, ""));
-    let (scheme, rest) = base.split_once("://")?;
-    let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
+    let Url { scheme, authority, tail, .. } = Url::parse(base)?;
     match scheme {
         "http" | "https" if !authority.is_empty() => {
             let skips_verify = |pair: &str| pair.eq_ignore_ascii_case("verify_ssl_certificate=false");
@@ -113,7 +113,7 @@ fn parse_server(url: &str) -> Option<Server> {
                 password: parse_sealed_secret(url).filter(|_| is_user_only),
             })
         }
-        "radius" if path.is_empty() => {
+        "radius" if matches!(tail, "" | "/") => {
             let (host, port) = host_and_port(authority)?;
             // Fail closed: an unrecognized value may be a typo.
             let must_sign = query_parameter(query, REQUIRE_AUTHENTICATOR)

@@ -7,6 +7,7 @@ use super::notifications::is_event_list;
 use super::value_type::ValueType::{self, Format, List};
 use super::{parse_auto, parse_switch};
 use crate::algo::ocra::Suite;
+use crate::text::url::Url;
 use crate::time::time_zone::Zone;
 
 pub(super) const ADDRESSES: ValueType = List("a comma-separated list of IP addresses and networks", |item| {
@@ -52,7 +53,7 @@ fn is_one_of(words: &str, text: &str) -> bool {
 }
 
 fn is_url(text: &str) -> bool {
-    text.starts_with("https://") || text.starts_with("http://")
+    Url::parse(text).is_some_and(|url| url.is_http())
 }
 
 /// Strips the portal's path, which people copy from the address bar. Returns `None` if `url` is not an HTTP URL.
@@ -61,11 +62,10 @@ pub(super) fn base_url(url: &str) -> Option<&str> {
     url.strip_suffix("/selfservice").into_iter().chain([url]).find(|base| is_url(base))
 }
 
-/// Returns true if a public URL has more than the portal's path after its host. Browsers read a backslash as a slash.
+/// Returns true if a public URL has more than the portal's path after its host.
 #[must_use]
 pub fn has_path(url: &str) -> bool {
-    let parts = base_url(url.trim()).and_then(|base| base.split_once("://"));
-    parts.is_some_and(|(_, rest)| rest.contains(['/', '\\', '?', '#']))
+    base_url(url.trim()).and_then(Url::parse).is_some_and(|url| !url.tail.is_empty())
 }
 
 /// Such a URL is accepted, because links do work behind a proxy that serves both the path and the root.

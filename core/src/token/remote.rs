@@ -24,6 +24,7 @@ use crate::secret::url_password::{SECRET_MASK, UrlParts, mask_all};
 use crate::secret::{Keyring, Purpose, SealError, SecretText};
 use crate::settings::Settings;
 use crate::settings::masking::{self, Syntax};
+use crate::text::url::Url;
 use crate::token::init::{Init, UpstreamParams};
 use crate::user::Serial;
 
@@ -137,7 +138,7 @@ impl Upstream for Remote {
     ) -> Result<Option<bool>, Refusal> {
         let UpstreamParams { server, path, user, serial, realm, res_conf, checks_pin, .. } = &request.remote;
         let server = server.as_deref().ok_or(Refusal::MissingParameter(SERVER))?;
-        let is_url = |url: &str| url.starts_with("https://") || url.starts_with("http://");
+        let is_url = |url: &str| Url::parse(url).is_some_and(|url| url.is_http());
         if !split_server_list(server).all(is_url) || split_server_list(server).next().is_none() {
             return Err(Refusal::invalid(SERVER, "expected one or more space-separated https:// URLs"));
         }

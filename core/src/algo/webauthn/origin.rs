@@ -1,5 +1,7 @@
 //! Validates the origin of a request, which identifies the page or program that called the authenticator.
 
+use crate::text::url::Url;
+
 /// Maximum length in bytes.
 const COMPUTER_NAME_MAX: usize = 255;
 
@@ -13,11 +15,7 @@ pub fn is_within_domain(origin: &str, domain: &str) -> bool {
 /// do not offer passkeys on that origin.
 #[must_use]
 pub fn from_url(url: &str) -> Option<String> {
-    let (scheme, rest) = url.trim().split_once("://")?;
-    let origin = format!("{scheme}://{}", rest.split(['/', '?', '#']).next()?).to_lowercase();
-    let default_port = if origin.starts_with("https:") { ":443" } else { ":80" };
-    let origin = origin.strip_suffix(default_port).unwrap_or(&origin);
-    secure_host(origin).map(|_| origin.to_owned())
+    Some(Url::parse(url.trim())?.origin()).filter(|origin| secure_host(origin).is_some())
 }
 
 /// Returns true if `origin` is a bare host name. The Windows credential provider does not run in a browser, so it uses
@@ -32,9 +30,8 @@ pub(super) fn is_computer_name(origin: &str) -> bool {
 }
 
 fn secure_host(origin: &str) -> Option<&str> {
-    let (scheme, authority) = origin.split_once("://")?;
-    let (host, port) = authority.split_once(':').unwrap_or((authority, "0"));
-    let is_plain = port.parse::<u16>().is_ok() && is_computer_name(host);
+    let url @ Url { scheme, host, userinfo: None, tail: "", .. } = Url::parse(origin)? else { return None };
+    let is_plain = url.has_valid_port() && is_computer_name(host);
     (is_plain && (scheme == "https" || (scheme == "http" && is_in_domain(host, "localhost")))).then_some(host)
 }
 

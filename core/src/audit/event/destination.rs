@@ -1,7 +1,8 @@
 //! The URL of a sink.
 
 use std::fmt;
-use std::net::Ipv6Addr;
+
+use crate::text::url::Url;
 
 const URL_MAX: usize = 2000;
 
@@ -36,32 +37,26 @@ impl Destination {
         if url.len() > URL_MAX || !url.bytes().all(|byte| byte.is_ascii_graphic()) {
             return Err(UrlError::Characters);
         }
-        let (scheme, rest) = url.split_once("://").ok_or(UrlError::Scheme)?;
-        let (is_webhook, uses_tls, default_port) = match scheme.to_ascii_lowercase().as_str() {
+        let url = Url::parse(url).ok_or(UrlError::Scheme)?;
+        let (is_webhook, uses_tls, default_port) = match url.scheme.to_ascii_lowercase().as_str() {
             "tcp" => (false, false, 514),
             "tls" => (false, true, 6514),
             "http" => (true, false, 80),
             "https" => (true, true, 443),
             _ => return Err(UrlError::Scheme),
         };
-        let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
-        if authority.contains('@') {
+        if url.userinfo.is_some() {
             return Err(UrlError::Credentials);
         }
-        if !is_webhook && !matches!(path, "" | "/") {
+        if !is_webhook && !matches!(url.tail, "" | "/") {
             return Err(UrlError::Path);
         }
-        let (host, port) = match authority.rsplit_once(':').filter(|_| !authority.ends_with(']')) {
-            Some((host, port)) => (host, port.parse().ok().filter(|port| *port != 0).ok_or(UrlError::Port)?),
-            None => (authority, default_port),
-        };
-        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
-        let host = match host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
-            Some(address) if address.parse::<Ipv6Addr>().is_ok() => address,
-            None if !host.is_empty() && host.bytes().all(is_plain) => host,
-            Some(_) | None => return Err(UrlError::Host),
-        };
-        Ok(Self { is_webhook, uses_tls, host: host.to_ascii_lowercase(), port })
+        let port = url.port_or(default_port).filter(|port| *port != 0).ok_or(UrlError::Port)?;
+        // A fully qualified name ends in a dot.
+        if !(Url { host: url.host.trim_end_matches('.'), ..url }).has_plain_host() {
+            return Err(UrlError::Host);
+        }
+        Ok(Self { is_webhook, uses_tls, host: url.bare_host().to_ascii_lowercase(), port })
     }
 }
 

@@ -8,6 +8,7 @@ use super::ignored_settings::is_set;
 use super::provider::{OAUTH_PROXY, OAUTH_URL, PROXY_KEYS, fields, supported_fields};
 use super::{Role, by_role};
 use crate::message::provider_class::ProviderClass;
+use crate::text::url::Url;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scheme {
@@ -70,17 +71,14 @@ fn find_entry(entries: &Map<String, Value>, scheme: Scheme) -> Result<Option<&Va
     if are_known { Ok(None) } else { Err(ProxyError::UnknownScheme) }
 }
 
-/// Checks the outline of `[scheme://][user:password@]host[:port]`. Only the connector has a full URL parser.
-fn is_plausible(url: &str) -> bool {
-    let url = url.trim().to_lowercase();
-    let (scheme, rest) = url.split_once("://").unwrap_or(("http", &url));
-    let authority = rest.split(['/', '\\', '?', '#']).find(|part| !part.is_empty()).unwrap_or_default();
-    let server = authority.rsplit('@').next().unwrap_or_default();
-    let (host, port) = server.rsplit_once(':').filter(|_| !server.ends_with(']')).unwrap_or((server, ""));
-    matches!(scheme, "http" | "https")
-        && !host.is_empty()
-        && host.chars().all(|c| c.is_alphanumeric() || "-._[:]".contains(c))
-        && (port.is_empty() || port.parse::<u16>().is_ok())
+/// Checks the outline of `[scheme://][user:password@]host[:port]`. The connector accepts more than a plain host.
+pub(crate) fn is_plausible(url: &str) -> bool {
+    let text = url.trim().to_lowercase();
+    let url = Url::with_default_scheme(&text, "http");
+    url.is_http()
+        && !url.host.is_empty()
+        && url.host.chars().all(|c| c.is_alphanumeric() || "-._[:]".contains(c))
+        && (url.port == Some("") || url.has_valid_port())
 }
 
 /// A proxy setting that a provider's requests will not go through.

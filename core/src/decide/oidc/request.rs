@@ -13,6 +13,7 @@ use crate::decide::directory::subject;
 use crate::record::{OidcClientV1, ProofV1, ScopesV1};
 use crate::secret::SecretText;
 use crate::text::percent::url_encode;
+use crate::text::url::Url;
 
 /// The parameters of authorization and logout requests, with their maximum length in bytes. Others are ignored.
 const PARAMETERS: [(&str, usize); 18] = [
@@ -251,13 +252,10 @@ fn is_registered(client: &OidcClientV1, uri: &str) -> bool {
         .any(|known| **known == *uri || (loopback.is_some() && without_loopback_port(known) == loopback))
 }
 
-/// Returns the text before and after the port, if the host is a loopback address.
+/// Returns the host and the text after the port, if the host is a loopback address.
 fn without_loopback_port(uri: &str) -> Option<(&str, &str)> {
-    let start = ["http://127.0.0.1", "http://[::1]"].into_iter().find(|start| uri.starts_with(start))?;
-    let rest = uri.strip_prefix(start)?;
-    let (port, path) = rest.split_at_checked(rest.find(['/', '?']).unwrap_or(rest.len()))?;
-    let is_port = |digits: &str| !digits.starts_with('+') && digits.parse::<u16>().is_ok();
-    (port.is_empty() || port.strip_prefix(':').is_some_and(is_port)).then_some((start, path))
+    let url = Url::parse(uri).filter(|url| url.scheme == "http" && url.userinfo.is_none())?;
+    (matches!(url.host, "127.0.0.1" | "[::1]") && url.has_valid_port()).then_some((url.host, url.tail))
 }
 
 /// Appends fields to an address, keeping its own query.

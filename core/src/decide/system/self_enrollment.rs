@@ -16,6 +16,7 @@ use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::{Policy, PolicySet, Scope};
 use crate::record::TokenType;
+use crate::text::url::Url;
 use crate::token::fido2::domain_of;
 use crate::user::PolicyName;
 
@@ -77,19 +78,10 @@ fn passkey_domain_for(policy: &Policy, url: &str) -> Option<String> {
 
 /// Returns true for an HTTP or HTTPS URL without credentials, query or fragment.
 #[must_use]
-pub fn is_public_url(url: &str) -> bool {
-    let Some(("http" | "https", rest)) = url.split_once("://") else { return false };
-    let authority = rest.split('/').next().unwrap_or_default();
-    let (host, port) =
-        authority.rsplit_once(':').filter(|_| !authority.ends_with(']')).unwrap_or((authority, "0"));
-    let is_host = match host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
-        Some(address) => address.parse::<IpAddr>().is_ok(),
-        None => host.split('.').all(|label| !label.is_empty() && !label.contains([':', '[', ']', '%', '~'])),
-    };
-    is_host
-        && port.parse::<u16>().is_ok()
-        && url.len() <= URL_BYTES_MAX
-        && rest.chars().all(|c| c.is_ascii_alphanumeric() || "-._~:/[]%".contains(c))
+pub fn is_public_url(text: &str) -> bool {
+    Url::parse(text).is_some_and(|url| url.is_http() && url.has_plain_host() && url.has_valid_port())
+        && text.len() <= URL_BYTES_MAX
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || "-._~:/[]%".contains(c))
 }
 
 /// `system/getSelfEnrollment`.

@@ -28,6 +28,7 @@ use crate::policy::value::WordList;
 use crate::record::token_info::set_text;
 use crate::record::{CREDENTIAL_ID, IndexKey, InfoValue, Key, token_info};
 use crate::text::base64url;
+use crate::text::url::Url;
 use crate::token::TokenDraft;
 use crate::token::challenge::validity_seconds;
 use crate::token::init::EnrollmentDetail;
@@ -40,10 +41,7 @@ const RANDOM_BYTES: usize = 32;
 
 /// Extracts the domain from a policy value, which may be a full URL.
 pub(crate) fn domain_of(configured: &str) -> String {
-    let configured = configured.trim();
-    let rest = configured.split_once("://").map_or(configured, |(_, rest)| rest);
-    let host = rest.split(['/', ':', '?', '#']).next().unwrap_or_default();
-    host.trim_end_matches('.').to_lowercase()
+    Url::with_default_scheme(configured.trim(), "https").host.trim_end_matches('.').to_lowercase()
 }
 
 /// Returns the first word of a policy value, or `fallback`.

@@ -20,6 +20,7 @@ use crate::policy::value::WordList;
 use crate::record::token_info::set_text;
 use crate::record::{Feature, InfoValue, TokenInfo, TokenType, TokenV1, token_info};
 use crate::secret::{Keyring, SecretText, constant_time_eq};
+use crate::text::url::Url;
 use crate::time::UnixMillis;
 use crate::token::init::EnrollmentDetail;
 use crate::token::phone::endpoint::{self, PRIVACYIDEA_PAIRING};
@@ -94,21 +95,16 @@ fn normalize_url(url: &str) -> Result<String, Stop> {
         let text = format!("policy action {}: {problem}", PUSHTOKEN_PAIRING_URL.name);
         Stop::from(Refusal::Conflict(text))
     };
-    let (scheme, rest) = url.trim().split_once("://").ok_or_else(|| refuse("expected a URL"))?;
-    let scheme = scheme.to_lowercase();
-    let (host, path) = rest.split_at_checked(rest.find('/').unwrap_or(rest.len())).unwrap_or((rest, ""));
-    let port = match scheme.as_str() {
-        "https" => ":443",
-        "http" => ":80",
-        _ => return Err(refuse("expected an https:// URL")),
-    };
-    let host = host.to_lowercase();
-    let host = host.strip_suffix(port).unwrap_or(&host);
+    let url = Url::parse(url.trim()).ok_or_else(|| refuse("expected a URL"))?;
+    if !matches!(url.scheme.to_lowercase().as_str(), "http" | "https") {
+        return Err(refuse("expected an https:// URL"));
+    }
+    let normalized = url.origin() + url.tail;
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-._~/:[]".contains(letter);
-    if host.is_empty() || !host.chars().chain(path.chars()).all(is_plain) {
+    if url.host.is_empty() || !normalized.chars().all(is_plain) {
         return Err(refuse("the URL may contain only ASCII letters, digits, - . _ and ~"));
     }
-    Ok(format!("{scheme}://{host}{path}"))
+    Ok(normalized)
 }
 
 /// Starts pairing and adds the pairing URL to the reply. An existing phone keeps working until the new one registers.

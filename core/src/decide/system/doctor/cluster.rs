@@ -1,11 +1,10 @@
 //! Checks cluster members, certificates and backups.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 
 use super::finding::{Certificate, Finding};
 use crate::audit::AuditProblem;
-use crate::policy::forward_server::host_and_port;
+use crate::text::url::Url;
 use crate::time::UnixMillis;
 
 /// Certificates that expire within this many days are reported.
@@ -91,11 +90,11 @@ pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
 
 /// Reports nodes whose public URL uses plain HTTP. The listener is not checked, because a proxy may terminate TLS.
 fn plain_http_finding(nodes: &[NodeFacts]) -> Option<Finding> {
-    let plain: Vec<(u64, &str)> =
-        nodes.iter().filter_map(|node| Some((node.id, node.url.strip_prefix("http://")?))).collect();
+    let urls = nodes.iter().filter_map(|node| Some((node.id, Url::parse(&node.url)?)));
+    let plain: Vec<_> = urls.filter(|(_, url)| url.scheme == "http").collect();
     (!plain.is_empty()).then(|| Finding::PlainHttp {
         nodes: plain.iter().map(|(id, _)| *id).collect(),
-        is_loopback: plain.iter().all(|(_, address)| is_loopback(address)),
+        is_loopback: plain.iter().all(|(_, url)| url.is_loopback()),
     })
 }
 
@@ -112,13 +111,6 @@ fn key_file_findings(nodes: &[NodeFacts]) -> impl Iterator<Item = Finding> {
         .map(Finding::KeyFileUnreadable)
         .into_iter()
         .chain(plain.map(Finding::KeyFileNotWrapped))
-}
-
-fn is_loopback(address: &str) -> bool {
-    let authority = address.split('/').next().unwrap_or_default();
-    host_and_port(authority).is_some_and(|(host, _)| {
-        host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
-    })
 }
 
 /// Groups certificates by kind and expiry date, because nodes share the CA and often other certificates too.

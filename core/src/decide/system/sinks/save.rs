@@ -7,6 +7,7 @@ use super::not_found;
 use crate::audit::event::destination::Destination;
 use crate::audit::event::filter::is_known_pattern;
 use crate::audit::event::webhook::{encode_secret, signing_key};
+use crate::configuration::fields::proxy;
 use crate::context::{Context, Request};
 use crate::decide::rights::require_sink_rights;
 use crate::decision::{ErrorKind, Refusal, Stop};
@@ -14,6 +15,7 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Feature, Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
 use crate::secret::{Purpose, SecretText, constant_time_eq};
 use crate::settings::masking::{Syntax, mask, unmask};
+use crate::text::url::Url;
 use crate::user::SinkName;
 
 /// Each sink reads and formats the audit log separately, on the leader.
@@ -278,12 +280,10 @@ fn set_secret(
 }
 
 fn is_proxy_url(url: &str) -> bool {
-    let (scheme, rest) = url.split_once("://").unwrap_or(("http", url));
-    let (credentials, server) = rest.rsplit_once('@').unwrap_or(("", rest));
+    // An `@` in the tail shows that the credentials have ended the authority, and made the user name the host.
     url.len() <= HEADER_BYTES_MAX
-        // These characters would end the authority, and make the user name the host.
-        && !credentials.contains(['/', '\\', '?', '#'])
-        && Destination::parse(&format!("{scheme}://{server}")).is_ok_and(|proxy| proxy.is_webhook)
+        && proxy::is_plausible(url)
+        && !Url::with_default_scheme(url, "http").tail.contains('@')
 }
 
 fn has_certificate(pem: &str) -> bool {
