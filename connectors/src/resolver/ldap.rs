@@ -21,6 +21,7 @@ mod group_cache;
 mod groups;
 mod happy_eyeballs;
 mod lookup;
+mod password_policy;
 mod roster;
 mod search;
 mod service_connection;
@@ -79,6 +80,7 @@ pub(crate) struct LdapResolver {
     dn_cache: DnCache,
     group_cache: GroupCache,
     domain_cache: DomainCache,
+    policy_cache: password_policy::PolicyCache,
     repeats: lookup::Repeats,
     /// Set once the warning about a multi-valued `UIDTYPE` attribute has been logged.
     has_warned_about_multiple_ids: AtomicBool,
@@ -105,6 +107,7 @@ impl LdapResolver {
                     dn_cache: DnCache::default(),
                     group_cache: GroupCache::default(),
                     domain_cache: DomainCache::default(),
+                    policy_cache: password_policy::PolicyCache::default(),
                     repeats: lookup::Repeats::default(),
                     has_warned_about_multiple_ids: AtomicBool::new(false),
                 });
@@ -216,8 +219,7 @@ impl LdapResolver {
     }
 
     fn status_of(&self, entry: &Entry) -> AccountStatus {
-        let now = UnixMillis::from_seconds(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
-        let account = account::read(entry, now);
+        let account = account::read(entry, now());
         AccountStatus {
             is_system: account.is_system && !self.config().filters.selects_computers(),
             ..account
@@ -228,6 +230,9 @@ impl LdapResolver {
     async fn to_full_user(&self, entry: &Entry, deadline: Instant) -> Result<UserEntry, DirectoryError> {
         let config = self.config();
         let mut user = self.to_user(entry)?;
+        if user.account.restriction.is_none() {
+            user.account.restriction = self.password_restriction(entry, now(), deadline).await;
+        }
         self.dn_cache.insert(&user.user_id, &entry.dn);
         user.groups = self.group_cache.get(entry.texts(MEMBER_OF), Instant::now());
         let resolves_groups = self.resolves_nested_groups(entry);
@@ -434,6 +439,10 @@ impl UserIdResolver for LdapResolver {
     fn test(&self) -> ResolverFuture<'_, ResolverTest> {
         self.run(self.run_test())
     }
+}
+
+fn now() -> UnixMillis {
+    UnixMillis::from_seconds(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs())
 }
 
 #[cfg(test)]

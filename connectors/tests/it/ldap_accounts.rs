@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::AccountStatus;
 use tessera_core::user::account::AccountRestriction;
@@ -118,4 +119,33 @@ async fn wrong_passwords_neither_disable_nor_hide_an_account() {
     }
     assert_eq!(directory.by_login("bob").await.unwrap().unwrap().account, LOCKED);
     assert_eq!(directory.search(&[("username", "bob")]).await.unwrap(), ["bob"]);
+}
+
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
+async fn reset_and_expired_passwords_are_rejected_and_explained() {
+    let slapd = Slapd::with_password_policy(&BTreeSet::new());
+    let assert_restriction = async |login: &str, expected: Option<AccountRestriction>| {
+        // A resolver caches the policies.
+        let directory = ldap_resolver(&uri(slapd.port), &[]);
+        let user = directory.by_login(login).await.unwrap().unwrap();
+        let (resolver, user_id) = (directory.resolver.clone(), user.user_id.clone());
+        let answer =
+            directory.ask(&Question::CheckPassword { resolver, user_id, password: "new".into() }).await;
+        assert_eq!(answer, expected.map_or(Answer::Verdict(true), Answer::PasswordRefused), "{login}");
+        assert_eq!(user.account.restriction, expected, "{login}");
+    };
+    for dn in ["uid=alice,dc=example", "uid=bob,dc=example"] {
+        slapd.set_password(dn, "new").await;
+    }
+    slapd.set("uid=alice,dc=example", "pwdReset", "TRUE").await;
+    assert_restriction("alice", None).await;
+    slapd.set("cn=policy,dc=example", "pwdMustChange", "TRUE").await;
+    assert_restriction("alice", Some(AccountRestriction::PasswordMustChange)).await;
+    assert_restriction("bob", None).await;
+
+    slapd.set("cn=policy,dc=example", "pwdMaxAge", "1").await;
+    // slapd counts whole seconds by its own clock.
+    tokio::time::sleep(std::time::Duration::from_secs(3)).await;
+    assert_restriction("bob", Some(AccountRestriction::PasswordExpired)).await;
 }

@@ -86,6 +86,29 @@ async fn id_follows_a_rename_and_not_the_name() {
 
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
+async fn posix_primary_group_counts_without_a_member_list() {
+    for overlay in ["overlay memberof", ""] {
+        let posix = ("modulepath", "include /etc/ldap/schema/nis.schema\nmodulepath");
+        let slapd = Slapd::with_changes(&[("overlay memberof", overlay), posix]);
+        for (name, number) in [("staff", "7"), ("guests", "8")] {
+            let attributes = [("objectClass", &["posixGroup"][..]), ("gidNumber", &[number])];
+            add(&slapd, &format!("cn={name},dc=example"), &attributes).await;
+        }
+        let classes = &["inetOrgPerson", "posixAccount"][..];
+        let numbers = [("uidNumber", &["8"][..]), ("gidNumber", &["7"])];
+        let names = [("cn", &["Pia"][..]), ("sn", &["P"]), ("homeDirectory", &["/home/pia"])];
+        add(&slapd, "uid=pia,dc=example", &[&[("objectClass", classes)][..], &numbers, &names].concat())
+            .await;
+        let users = ldap_resolver(&uri(slapd.port), &[]);
+        assert_eq!(Vec::from_iter(groups(&users, "pia").await.keys()), ["staff"]);
+        assert!(groups(&users, "bob").await.is_empty());
+        slapd.set("uid=pia,dc=example", "gidNumber", "8").await;
+        assert_eq!(Vec::from_iter(groups(&users, "pia").await.keys()), ["guests"]);
+    }
+}
+
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn warm_lookup_proves_only_current_memberships() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);

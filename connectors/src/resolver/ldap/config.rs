@@ -9,7 +9,7 @@ use tessera_core::secret::url_password::with_masked_password;
 
 use super::super::definition::{Definition, DefinitionError};
 use super::filter::{Filters, LOGIN_PLACEHOLDER, strip_whitespace};
-use super::{account, ad_account};
+use super::{account, ad_account, password_policy};
 
 /// Used when the configured timeout is unlimited, so that a dead server cannot block a request forever.
 const TIMEOUT_MAX: Duration = Duration::from_secs(30);
@@ -18,6 +18,8 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(30);
 pub(super) const MEMBER_OF: &str = "memberOf";
 /// The relative ID of a user's primary group in Active Directory.
 pub(super) const PRIMARY_GROUP_ATTR: &str = "primaryGroupID";
+/// The primary group of a `posixAccount`, and the number of a `posixGroup` (RFC 2307).
+pub(super) const GID_ATTR: &str = "gidNumber";
 pub(super) const SID_ATTR: &str = "objectSid";
 /// Attributes that contain passwords or password hashes.
 const SECRET_ATTRS: [&str; 6] =
@@ -131,6 +133,9 @@ impl LdapConfig {
             }
             requested.sort_unstable();
             requested.dedup();
+        } else {
+            requested.extend(password_policy::USER_ATTRS.map(str::to_owned));
+            requested.extend(with_groups.then(|| GID_ATTR.to_owned()));
         }
         requested
     }

@@ -20,6 +20,7 @@ use super::bind_pool::BindPool;
 use super::config::LdapConfig;
 use super::error::{reason, to_failure};
 use super::happy_eyeballs::Addresses;
+use super::password_policy;
 use super::unresponsive_servers::{PendingAttempts, UnresponsiveServers};
 use crate::resolver::failure_cause::io_failure;
 use crate::resolver::hedge::hedged;
@@ -160,6 +161,7 @@ impl Connector {
         };
         let sent_at = Instant::now();
         let left = deadline.saturating_duration_since(sent_at).max(BIND_TIME_MIN);
+        ldap.with_controls(password_policy::request_control());
         let response = timeout(left, ldap.simple_bind(login.dn, login.password.expose())).await;
         let problem = match response {
             // Some servers close the connection after a failed bind, so reuse the connection only after a successful

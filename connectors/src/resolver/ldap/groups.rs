@@ -10,7 +10,7 @@ use ldap3::Scope;
 use tessera_core::user::UserId;
 use tessera_core::user::group::{Group, VisibleGroups, normalize_dn};
 
-use super::config::{MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
+use super::config::{GID_ATTR, MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
 use super::entry::Entry;
 use super::error::{DirectoryError, INVALID_DN, NO_SUCH_OBJECT};
 use super::filter::{binary_equality_filter, equality_filter};
@@ -110,10 +110,16 @@ impl LdapResolver {
         conditions.extend(user.texts(MEMBER_OF).map(containing));
         let logins = user.sorted_values(&self.config().login_attribute);
         conditions.extend(logins.first().map(|login| equality_filter("memberUid", login)));
-        let mut found = BTreeMap::new();
+        let primary = user.first_value(GID_ATTR).map(|number| equality_filter(GID_ATTR, &number));
+        conditions.extend(primary.map(|number| format!("(&(objectClass=posixGroup){number})")));
+        let (attributes, mut found) = ([&GROUP_ATTRS[..], &[GID_ATTR]].concat(), BTreeMap::new());
         while !conditions.is_empty() {
             let filter = format!("(&{GROUP_FILTER}(|{}))", std::mem::take(&mut conditions));
-            for group in self.find_groups(self.group_base(), filter, &GROUP_ATTRS, deadline).await? {
+            for group in self.find_groups(self.group_base(), filter, &attributes, deadline).await? {
+                // It may be someone's primary group, which `memberOf` omits.
+                if group.first_raw_value(GID_ATTR).is_some() {
+                    self.group_cache.classify(&Arc::new(describe(&group)), false, Instant::now());
+                }
                 let is_new = found.insert(normalize_dn(&group.dn), describe(&group)).is_none();
                 if is_new && user.texts(MEMBER_OF).all(|dn| dn != group.dn) {
                     conditions.push_str(&containing(&group.dn));

@@ -10,7 +10,7 @@ use tessera_core::resolver::roster::{Roster, RosterUser};
 use tessera_core::user::group::{Group, normalize_dn};
 
 use super::LdapResolver;
-use super::config::{MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
+use super::config::{GID_ATTR, MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
 use super::entry::Entry;
 use super::error::DirectoryError;
 use super::groups::{GROUP_ATTRS, GROUP_FILTER, describe, hidden, primary_group_sid};
@@ -21,7 +21,7 @@ impl LdapResolver {
     pub(super) async fn list_with_groups(&self) -> Result<RosterBuilder, DirectoryError> {
         let config = self.config();
         let mut attributes = config.base_attributes();
-        attributes.extend([MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR].map(str::to_owned));
+        attributes.extend([MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR, GID_ATTR].map(str::to_owned));
         attributes.sort_unstable();
         attributes.dedup();
         let query = self.listing_query("", attributes);
@@ -31,8 +31,11 @@ impl LdapResolver {
         // Active Directory always maintains `memberOf`, so its long member lists are not needed.
         let has_member_of = config.is_active_directory()
             || found.entries.iter().any(|user| self.resolves_nested_groups(user));
-        let attributes: &[&str] =
-            if has_member_of { &[MEMBER_OF, SID_ATTR] } else { &["member", "uniqueMember", "memberUid"] };
+        let attributes: &[&str] = if has_member_of {
+            &[MEMBER_OF, SID_ATTR]
+        } else {
+            &["member", "uniqueMember", "memberUid", GID_ATTR]
+        };
         let base = self.group_base();
         let query = Query { base, filter: GROUP_FILTER.to_owned(), ..query }
             .select(&[attributes, &GROUP_ATTRS].concat());
@@ -78,6 +81,7 @@ struct GroupGraph {
     /// Maps the DN of a user or group to the groups that directly contain it.
     parents: BTreeMap<Arc<str>, Vec<Arc<str>>>,
     by_member_login: BTreeMap<String, Vec<Arc<str>>>,
+    by_gid: BTreeMap<String, Vec<Arc<str>>>,
     by_sid: BTreeMap<Vec<u8>, Arc<str>>,
 }
 
@@ -101,6 +105,9 @@ impl GroupGraph {
             for login in group.sorted_values("memberUid") {
                 graph.by_member_login.entry(login).or_default().push(dn.clone());
             }
+            if let Some(number) = group.first_value(GID_ATTR) {
+                graph.by_gid.entry(number).or_default().push(dn.clone());
+            }
             graph.by_sid.extend(group.first_raw_value(SID_ATTR).map(|sid| (sid.to_vec(), dn.clone())));
             graph.parents.entry(dn).or_default().extend(member_of(group));
         }
@@ -114,7 +121,8 @@ impl GroupGraph {
     /// Returns a user's groups, including nested groups.
     fn groups_of(&mut self, user: &Entry, login: &str) -> Vec<Arc<Group>> {
         let mut queue = member_of(user);
-        let listed = [self.parents.get(&normalize(&user.dn)), self.by_member_login.get(login)];
+        let primary = user.first_value(GID_ATTR).and_then(|number| self.by_gid.get(&number));
+        let listed = [self.parents.get(&normalize(&user.dn)), self.by_member_login.get(login), primary];
         queue.extend(listed.into_iter().flatten().flatten().cloned());
         queue.extend(primary_group_sid(user).and_then(|sid| self.by_sid.get(&sid)).cloned());
         let mut visited = BTreeSet::new();

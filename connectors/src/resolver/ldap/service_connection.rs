@@ -21,6 +21,7 @@ use super::connect::{BindCredentials, BoundConnection, Connector, Endpoint, User
 use super::error::{
     DirectoryError, ENCRYPTION_REQUIRED, bind_failure_reason, parse_restriction, service_bind_failure,
 };
+use super::password_policy::bind_restriction;
 use crate::password::PasswordVerdict;
 use crate::resolver::failed_servers::FailedServers;
 use crate::tls::TrustError;
@@ -247,10 +248,11 @@ impl Servers {
 
     /// Interprets the result of a user's bind. Wrong passwords are not logged.
     fn bind_outcome(&self, uri: &str, dn: &str, result: &LdapResult) -> PasswordVerdict {
-        if result.rc == 0 {
+        let restriction =
+            bind_restriction(result).or_else(|| parse_restriction(&result.text).filter(|_| result.rc != 0));
+        if result.rc == 0 && restriction.is_none() {
             return PasswordVerdict::Match;
         }
-        let restriction = parse_restriction(&result.text);
         if result.rc != INVALID_CREDENTIALS || restriction.is_some() {
             tracing::info!(
                 resolver.name = %self.config.name,
