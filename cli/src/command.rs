@@ -41,6 +41,7 @@ mod man_pages;
 mod migrate;
 mod monitor;
 mod not_found;
+mod person;
 mod policy;
 mod prompt;
 mod protection;

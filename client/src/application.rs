@@ -149,6 +149,8 @@ pub struct ApplicationLogin {
     pub result: String,
     /// The reason code of a rejection.
     pub reason: Option<String>,
+    /// What an accepted login has shown: a token type, `password`, `none` or `forwarded`.
+    pub method: Option<String>,
 }
 
 /// The callers that belong to no application.

@@ -36,6 +36,7 @@ mod application;
 mod application_change;
 mod audit;
 mod backup;
+mod block;
 mod builder;
 mod client;
 mod cluster;
@@ -61,6 +62,7 @@ mod protection;
 mod provider;
 mod radius;
 mod realm;
+mod replace_resolver;
 mod reply;
 mod resolver;
 mod role;
@@ -93,6 +95,7 @@ pub use application_change::{
 };
 pub use audit::{AuditGap, AuditPage, AuditQuery, AuditRecord, AuditStatus};
 pub use backup::Download;
+pub use block::UserBlock;
 pub use builder::ClientBuilder;
 pub use client::{Client, Method};
 pub use cluster::{ClusterReport, ClusterStatus, JoinToken, NodeHealth, NodeStatus, SnapshotBegun};
@@ -120,6 +123,7 @@ pub use radius::{
     DroppedPacket, RadiusClient, RadiusClientChange, RadiusClientOptions, RadiusClients, RadiusTrial,
 };
 pub use realm::Realm;
+pub use replace_resolver::{ReplaceMode, ResolverReplacement, RuleDifference, UnmatchedGroup, UnmatchedUser};
 pub use resolver::{Resolver, ResolverCheck, ResolverDetail, ResolverReport, passwd_resolver_spec};
 pub use role::{PolicyChange, Role, RoleAssignment, RoleHolder};
 pub use rollout::{

@@ -13,6 +13,7 @@ pub mod distinct_logins;
 mod encoding;
 pub mod event;
 pub mod event_type;
+pub mod login_method;
 pub mod login_outcome;
 pub mod reason;
 pub mod search;
@@ -84,6 +85,15 @@ impl<Text: Deref<Target = str>> GenericAuditRow<Text> {
     pub fn login_result(&self) -> Option<LoginResult> {
         let class = self.class().filter(|class| ActionClass::LOGINS.contains(class))?;
         LoginResult::new(class, self.success, Detail::parse(&self.action_detail))
+    }
+
+    /// Returns `None` unless the row is an accepted login or sign-in.
+    #[must_use]
+    pub fn login_method(&self) -> Option<login_method::LoginMethod> {
+        let class = self.class()?;
+        let result = LoginResult::new(class, self.success, Detail::parse(&self.action_detail));
+        login_method::LoginMethod::of(class, &self.action_detail, &self.token_type)
+            .filter(|_| result == Some(LoginResult::Accepted))
     }
 
     /// Returns why the login failed, or `None` for a success, a challenge or a row without a reason.

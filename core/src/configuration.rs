@@ -60,6 +60,8 @@ pub struct Configuration {
     pub sinks: BTreeMap<SinkName, Arc<SinkV1>>,
     pub policies: PolicySet,
     pub time_zone: Zone,
+    /// Whether a user has ever been blocked or a token suspended. If not, logins need not look.
+    pub has_suspensions: bool,
 }
 
 impl Configuration {
@@ -270,6 +272,7 @@ impl Configuration {
             (Key::Sink(name), Record::Sink(sink)) => {
                 self.sinks.insert(name.clone(), sink);
             }
+            (Key::Suspensions, _) => self.has_suspensions = true,
             (Key::Setting(name), Record::Setting(setting)) => self.settings.insert(name.clone(), setting),
             _ => {}
         }

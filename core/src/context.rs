@@ -23,11 +23,12 @@ use crate::decision::facts::{
 };
 use crate::decision::{Defect, Effect, LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Feature, Key, TokenV1, level_of};
+use crate::record::{Feature, Key, TokenV1};
 use crate::resolver::failure::ResolverFailure;
 use crate::resolver::roster::Roster;
 use crate::secret::random::Random;
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
+use crate::state::level_of;
 use crate::user::{Owner, Serial, TransactionId, UserEntry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -126,6 +127,11 @@ pub struct Context<'a> {
     pub login: LoginObservations,
     /// Whether the decision is committed; see [`Self::skip_commit`].
     pub(crate) commits: bool,
+    /// Whether the writes are discarded once every guard has accepted them.
+    pub(crate) is_preview: bool,
+    /// False if the accounts themselves leave their realms, which ends their sessions at the next use. Reading the sessions
+    /// would make the request conflict with every sign-in.
+    pub(crate) revokes_sessions: bool,
     /// Maps the new names of renamed resolvers to the old ones, for the configuration history.
     pub(crate) renamed_resolvers: BTreeMap<String, String>,
     /// Set if a resolver did not respond, in which case "unknown user" and "no token" results are unreliable.
@@ -180,6 +186,8 @@ impl<'a> Context<'a> {
             ended_sessions: Vec::new(),
             disabled_accounts: BTreeSet::new(),
             notifies_owners: true,
+            is_preview: false,
+            revokes_sessions: true,
             token_permissions: BTreeSet::new(),
             may_clear_realms: false,
             counter_rule: CounterRule::Continue,

@@ -23,6 +23,7 @@ pub mod migration;
 pub mod oidc;
 pub(crate) mod otp_key;
 pub(crate) mod password;
+pub mod person;
 pub mod pin;
 pub(crate) mod policy_lookup;
 pub mod protection;
@@ -93,8 +94,13 @@ pub fn decide_dyn(
     let mut cx = Context::new(View::new(state, configuration), facts);
     let allowed = meta.right.map_or(Ok(()), |right| rights::require_system_right(&mut cx, right));
     let result = allowed.and_then(|()| handler(&mut cx));
+    let preview = cx.is_preview.then(|| cx.audit.clone());
     let reply = match result.and_then(|()| follow_writes(&mut cx, meta.right)) {
         Ok(()) => {
+            if let Some(audit) = preview {
+                cx.discard_changes();
+                cx.audit = audit;
+            }
             protection::record_outcome(&mut cx);
             Ok(())
         }
@@ -148,9 +154,12 @@ fn follow_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(),
     directory::resolver_history::follow_writes(cx);
 
     // Revocation removes pending tokens, so it precedes the steps that record what happened to tokens.
-    tokens::revocation::revoke_changed_tokens(cx)?;
+    if cx.revokes_sessions {
+        tokens::revocation::revoke_changed_tokens(cx)?;
+    }
     undo::later_changes::supersede_entries(cx);
     tokens::trust::changes::record_changes(cx)?;
+    tokens::suspension::follow_writes(cx);
     tokens::leaver_marks::update_marks(cx);
     tokens::owner_notices::notify_owners(cx)?;
     reports::recorded_counts::record_count_changes(cx)

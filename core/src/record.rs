@@ -36,6 +36,7 @@ mod migration;
 mod node;
 mod notice;
 mod oidc;
+mod person;
 mod policy;
 mod proof;
 mod protection;
@@ -50,6 +51,7 @@ mod trust;
 mod undo;
 
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::time::UnixMillis;
@@ -73,7 +75,7 @@ pub use config_history::{ConfigChangeV1, ConfigHistoryV1};
 pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
-pub use feature::{FORMAT_LEVEL, Feature, level_of};
+pub use feature::{FORMAT_LEVEL, Feature};
 pub use invitation_job::{
     InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
     RecipientsV1,
@@ -90,6 +92,7 @@ pub use oidc::{
     AuthorizationV1, OidcClientV1, OidcSessionV1, OidcSubjectV1, ProofV1, ProvenFactor, ScopesV1,
     SigningAlgorithm, SigningKeyV1, SubjectHolder,
 };
+pub use person::{BlockV1, BlocksV1, DepartureV1, Recognition};
 pub use policy::PolicyV1;
 pub use proof::{ProvenSessionV1, SessionProofV1, ShownFactorV1, UserSession};
 pub use protection::{
@@ -103,7 +106,7 @@ pub use sink::{
 };
 pub use token::{
     AutoResync, CREDENTIAL_ID, ForeignPin, InfoValue, OtpSkipV1, PAIRING_STATE_KEY, Pin, TokenInfo,
-    TokenType, TokenV1, UNVERIFIED_KEY, UsageV1, UsedOtpsV1,
+    TokenType, TokenV1, UNVERIFIED_KEY, UsageV1, UsedOtpsV1, WAS_PAIRED_KEY,
 };
 pub use token_view::{InfoHead, NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
 pub use trust::{RequiredFactorV1, TokenIssuer, TokenTrustV1, TrustLevel};
@@ -226,6 +229,15 @@ pub enum Key {
     ResolverHistory,
     /// Keyed by [`AccountMoveV1::accounts`]. Requires format level 6.
     MovedAccounts(Arc<str>),
+    /// Requires format level 7.
+    ResolverLinks,
+    /// Keyed by [`Owner::key_text`]. Requires format level 7.
+    Blocks(Arc<str>),
+    /// Requires format level 7.
+    Departure(Serial),
+    /// Counts the changes to blocks and departures. It is part of the configuration, on which every login depends anyway, so
+    /// logins read those records without a precondition. Requires format level 7.
+    Suspensions,
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -303,6 +315,10 @@ pub enum Record {
     MovedAccounts(Arc<[MovedAccountV1]>),
     /// Stored under [`Key::Session`]. Requires format level 7.
     ProvenSession(Arc<ProvenSessionV1>),
+    /// Each pair is a resolver and its replacement.
+    ResolverLinks(Arc<BTreeSet<(ResolverName, ResolverName)>>),
+    Blocks(Arc<BlocksV1>),
+    Departure(Arc<DepartureV1>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -333,7 +349,7 @@ pub enum IndexKey {
     Undo,
     /// Undo entries by the token's former owner. Requires format level 5.
     UndoOfOwner(Owner),
-    /// Trust records and required factors by lowercase login. The empty login lists the tokens whose owner has yet to
+    /// Trust records, required factors and blocks by lowercase login. The empty login lists the tokens whose owner has yet to
     /// be looked up. Requires format level 6.
     FactorsOfLogin(Arc<str>),
 }
@@ -408,6 +424,8 @@ impl Record {
                 "" => Vec::new(),
                 login => vec![IndexKey::FactorsOfLogin(login.into())],
             },
+            (Self::Blocks(blocks), _) => vec![IndexKey::FactorsOfLogin((*blocks.login).into())],
+            (Self::Counter(_), Key::Suspensions) => vec![IndexKey::Configuration],
             (Self::Admin(_), _) => vec![IndexKey::Admins],
             (Self::Message(_), _) => vec![IndexKey::Outbox],
             (Self::Notice(_), _) => vec![IndexKey::Notices],
@@ -436,6 +454,8 @@ impl Record {
                 | Self::OidcSubject(_)
                 | Self::ResolverHistory(_)
                 | Self::MovedAccounts(_)
+                | Self::ResolverLinks(_)
+                | Self::Departure(_)
                 | Self::SigningKeys(_)
                 | Self::ConfigHistory(_)
                 | Self::ConfigChange(_)
@@ -523,6 +543,9 @@ impl Record {
             | Self::OidcSubject(_)
             | Self::ResolverHistory(_)
             | Self::MovedAccounts(_)
+            | Self::ResolverLinks(_)
+            | Self::Blocks(_)
+            | Self::Departure(_)
             | Self::SigningKeys(_)
             | Self::ConfigHistory(_)
             | Self::ConfigChange(_)

@@ -3,7 +3,7 @@
 pub mod txn;
 
 use self::txn::Revision;
-use crate::record::{IndexKey, Key, Record, TokenHead, UsageV1};
+use crate::record::{Feature, IndexKey, Key, Record, TokenHead, UsageV1};
 use crate::time::UnixMillis;
 use crate::user::Serial;
 use std::ops::ControlFlow;
@@ -58,5 +58,22 @@ pub trait StateRead {
             Some(Record::Usage(usage)) => usage,
             _ => Arc::default(),
         }
+    }
+}
+
+impl Feature {
+    /// Decisions use [`crate::context::Context::supports`] instead.
+    #[must_use]
+    pub fn is_supported_by(self, state: &dyn StateRead) -> bool {
+        level_of(state) >= self.level()
+    }
+}
+
+/// Returns the level that all members support.
+#[must_use]
+pub fn level_of(state: &dyn StateRead) -> u32 {
+    match state.record(&Key::FormatLevel).map(|slot| slot.record) {
+        Some(Record::FormatLevel(level)) => level,
+        _ => 1,
     }
 }

@@ -4,6 +4,7 @@
 
 pub mod account;
 pub mod group;
+pub mod id_class;
 pub mod user_input;
 
 use std::borrow::Borrow;
@@ -223,5 +224,15 @@ pub struct Owner {
     pub user_id: UserId,
 }
 
-/// Minimum length of a globally unique id, such as a GUID or DN. Shorter ids can collide across resolvers.
-pub const UNIQUE_ID_LENGTH: usize = 16;
+impl Owner {
+    /// Returns the account with the same ID in another resolver.
+    pub(crate) fn in_resolver(&self, resolver: &ResolverSpec) -> Self {
+        Self { resolver: resolver.clone(), user_id: self.user_id.clone() }
+    }
+}
+
+impl UserEntry {
+    pub(crate) fn account_in(&self, resolver: &ResolverSpec) -> Owner {
+        Owner { resolver: resolver.clone(), user_id: self.user_id.clone() }
+    }
+}

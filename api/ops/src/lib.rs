@@ -16,6 +16,7 @@ pub mod invitations;
 pub mod license_upload;
 pub mod login_outcome;
 pub mod login_stats;
+pub mod person;
 pub mod radius_clients;
 pub mod reporting;
 pub mod role_params;

@@ -29,6 +29,9 @@ const LINOTP_CONTROLLERS: [&str; 14] = [
 
 /// Tessera's additions under LinOTP's paths.
 const EXTENSIONS: &[&str] = &[
+    "/admin/block",
+    "/admin/unblock",
+    "/tools/replace_resolver",
     "/admin/endsessions",
     "/admin/grouplist",
     "/admin/invite",

@@ -226,6 +226,9 @@ impl Set {
             return impact::dry_run(client, format, DraftChange::SetRealm(&self.name, &specs), false).await;
         }
         what_changed::in_config(client, &["realms.*"], client.set_realm(&self.name, &specs)).await?;
+        for spec in &specs {
+            super::resolver::note_links(client, super::resolver::resolver_name(spec)).await;
+        }
         let value = json!({ "name": self.name, "resolvers": specs });
         output::result(format, &format!("realm {} set", self.name), &value)
     }

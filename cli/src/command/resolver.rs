@@ -1,10 +1,11 @@
 //! `tessera resolver`: manage the resolvers that look up users.
 
 mod add;
+mod replace;
 
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use tessera_client::{Client, ResolverCheck};
+use tessera_client::{Client, Method, ResolverCheck};
 use tessera_core::resolver::failure::FailureCause;
 
 use super::not_found;
@@ -41,6 +42,16 @@ pub(crate) enum Resolver {
         The file must exist at this path on every node."
     )]
     AddPasswd(AddPasswd),
+    /// Put a new resolver in the place of an old one, everywhere and at once.
+    ///
+    /// Moves tokens, blocks, realms, applications, policies and roles. Users are matched by login, and groups by ID or name.
+    /// Both directories must be available. It is safe to repeat, and then moves what has found a match since.
+    ///
+    /// The old resolver's users are signed out. Requires the Owner role.
+    #[command(
+        after_help = "Examples:\n  tessera resolver replace staff staff-new --dry-run\n  tessera resolver replace staff staff-new"
+    )]
+    Replace(replace::Replace),
     /// Delete a resolver that no realm uses.
     Delete(Delete),
 }
@@ -76,6 +87,19 @@ pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -
     if is_known { Ok(()) } else { not_found::report(format, &format!("resolver {bare_name} not found")) }
 }
 
+/// Says so if a resolver counts as having replaced another, which costs namesakes their exemptions.
+pub(super) async fn note_links(client: &Client, name: &str) {
+    let reply = client.call(Method::Get, "/system/getResolver", &[("resolver", name)]).await;
+    let reply = side_request::or_warn("check for linked resolvers", reply).unwrap_or_default();
+    if let Some(linked) = reply.pointer("/result/value/linked_resolvers") {
+        output::note(&format!(
+            "resolver {name} counts as holding the same people as {}; if it does not, give them different values of \
+             resolver_organization.NAME",
+            output::to_plain_text(linked)
+        ));
+    }
+}
+
 #[derive(Args, Debug)]
 pub(crate) struct NameArgs {
     /// Resolver name
@@ -106,6 +130,7 @@ impl Resolver {
             Self::List => list(client, format).await,
             Self::Show(NameArgs { name }) => show(client, format, &name).await,
             Self::Add(add) => add.run(client, format).await,
+            Self::Replace(replace) => replace.run(client, format).await,
             Self::Test(NameArgs { name }) => test(client, format, &name).await,
             Self::AddPasswd(AddPasswd { name, file, test_first }) => {
                 let exists = client.resolver(&name).await?.is_some();
@@ -259,6 +284,7 @@ async fn show(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
                 vec!["spec".to_owned(), resolver.spec.clone()],
             ];
             output::table(&["PARAMETER", "VALUE"], head.into_iter().chain(parameters));
+            note_links(client, name).await;
             Ok(())
         }
     }

@@ -1,5 +1,6 @@
 //! `tessera user`: list, import and invite users, and end their sessions.
 
+mod block;
 mod end_sessions;
 mod groups;
 mod invitations;
@@ -84,6 +85,18 @@ pub(crate) enum User {
         after_help = "Examples:\n  tessera user end-sessions alice --realm demo\n  tessera user end-sessions eve --realm linotp_admins"
     )]
     EndSessions(EndSessions),
+    /// Keep a user out of a realm, whether or not they have tokens.
+    ///
+    /// Also ends their sessions, revokes their invitations, and bars them from signing in as an administrator. Their tokens
+    /// stay as they are. Requires the `disable` permission in the realm.
+    #[command(after_help = "Example:\n  tessera user block alice --realm demo")]
+    Block(block::BlockArgs),
+    /// Lift a user's block.
+    ///
+    /// Also resumes the tokens that were suspended when a user with this ID and login left the directory, so make sure that
+    /// it is the same person. Requires the `enable` permission in the realm.
+    #[command(after_help = "Example:\n  tessera user unblock alice --realm demo")]
+    Unblock(block::BlockArgs),
 }
 
 #[derive(Args, Debug)]
@@ -357,6 +370,8 @@ impl User {
             Self::Status(status) => return status.run(client, format).await,
             Self::Invitations(invitations) => return invitations.run(client, format).await,
             Self::EndSessions(end) => return end.run(client, format).await,
+            Self::Block(user) => return user.block(client, format).await,
+            Self::Unblock(user) => return user.unblock(client, format).await,
             Self::Import(import) => return import.run(client, format).await,
         };
         let fields = [("username".to_owned(), list.name)].into_iter().chain(list.matching).collect();

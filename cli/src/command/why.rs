@@ -9,6 +9,7 @@ use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::assumption::TokenlessRule;
 use tessera_core::decide::login::diagnosis::DiagnosisReason as Reason;
 
+use super::person;
 use super::timestamp::format_seconds;
 use crate::output::{self, Format};
 
@@ -150,6 +151,7 @@ impl WhyArgs {
                     for name in [
                         "last_login_unknown",
                         "linked_resolver",
+                        "person",
                         "hash_problem",
                         "recipient_problems",
                         "failure",
@@ -159,21 +161,15 @@ impl WhyArgs {
                         fields.extend(result.get(name).map(|field| (name.to_owned(), field.clone())));
                     }
                 }
+                add_trust(&mut value, result);
                 output::json(&value)?;
             }
             Format::Text => {
                 applications.lines(&diagnosis, notes).iter().for_each(|line| output::line(line));
-                if let Some(problem) = result.get("hash_problem").and_then(Value::as_str) {
-                    output::line(&format!("password logins, including the portal, will fail: {problem}"));
-                }
-                for (serial, problem) in
-                    result.get("recipient_problems").and_then(Value::as_object).into_iter().flatten()
-                {
-                    output::line(&format!(
-                        "cannot send the OTP of {serial}: {}",
-                        problem.as_str().unwrap_or_default()
-                    ));
-                }
+                person::lines(result)
+                    .iter()
+                    .for_each(|(label, text)| output::line(&format!("{label}: {text}")));
+                print_problems(result);
                 print(&diagnosis, notes, password_problem, &networks, applications.application.is_some());
                 if let Some(cause) = unknown.and_then(|unknown| unknown.get("message")?.as_str()) {
                     output::line(&format!("the last login is unknown: {cause}"));
@@ -184,6 +180,28 @@ impl WhyArgs {
             }
         }
         Ok(())
+    }
+}
+
+fn print_problems(result: &Value) {
+    if let Some(problem) = result.get("hash_problem").and_then(Value::as_str) {
+        output::line(&format!("password logins, including the portal, will fail: {problem}"));
+    }
+    for (serial, problem) in result.get("recipient_problems").and_then(Value::as_object).into_iter().flatten()
+    {
+        output::line(&format!("cannot send the OTP of {serial}: {}", problem.as_str().unwrap_or_default()));
+    }
+}
+
+/// Copies each token's `trust`, which [`DiagnosedToken`] lacks.
+fn add_trust(value: &mut Value, reply: &Value) {
+    let reported = reply.get("tokens").and_then(Value::as_array).into_iter().flatten();
+    for (token, reported) in
+        value.get_mut("tokens").and_then(Value::as_array_mut).into_iter().flatten().zip(reported)
+    {
+        if let (Some(fields), Some(trust)) = (token.as_object_mut(), reported.get("trust")) {
+            fields.insert("trust".to_owned(), trust.clone());
+        }
     }
 }
 
@@ -333,6 +351,10 @@ fn summary(diagnosis: &Diagnosis, notes: LoginNotes<'_>) -> String {
         Reason::UnknownUser => "the user was not found in any of the realm's resolvers",
         Reason::AmbiguousUser => "several users in the realm have this username",
         Reason::ResolverUnavailable => "a resolver is not responding; check it with `tessera resolver test`",
+        Reason::UserBlocked => "the user is blocked; lift that with `tessera user unblock`",
+        Reason::Suspended => {
+            "the token's owner has left; enroll a new one, or run `tessera user unblock` if this is the same person"
+        }
         Reason::AccountDisabled => "the account is disabled in the directory",
         Reason::GuestAccount => "the account is a guest, and the resolver lacks --include-guests",
         Reason::AccountExpired => "the account has expired in the directory",

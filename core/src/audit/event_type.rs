@@ -78,6 +78,8 @@ event_types! {
     USER_INVITE = "user.invite", Notice, "Create or manage invitations";
     USER_IMPORT = "user.import", Notice, "Import users";
     USER_END_SESSIONS = "user.end_sessions", Notice, "End a user's sessions";
+    USER_BLOCK = "user.block", Notice, "Block a user";
+    USER_UNBLOCK = "user.unblock", Notice, "Unblock a user";
     PROTECTION_BLOCK = "protection.block", Warning, "Source blocked for password spraying";
     PROTECTION_UNBLOCK = "protection.unblock", Notice, "Unblock a source";
     PROTECTION_DROPPED = "protection.dropped", Warning, "Requests were too frequent to audit";

@@ -72,7 +72,14 @@ impl LoginResult {
 
     /// Matches the logins that have one of the selected results.
     pub fn filter(is_selected: impl Fn(Self) -> bool) -> Filter {
-        let cases = ActionClass::LOGINS.into_iter().flat_map(|class| [(class, true), (class, false)]);
+        Self::filter_in(ActionClass::LOGINS.into_iter(), is_selected)
+    }
+
+    pub(super) fn filter_in(
+        classes: impl Iterator<Item = ActionClass>,
+        is_selected: impl Fn(Self) -> bool,
+    ) -> Filter {
+        let cases = classes.flat_map(|class| [(class, true), (class, false)]);
         let filters = cases.filter_map(|(class, success)| {
             let details: Vec<Detail> = Detail::all()
                 .filter(|detail| Self::new(class, success, *detail).is_some_and(&is_selected))

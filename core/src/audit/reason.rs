@@ -134,6 +134,8 @@ reasons! {
     UnstableUserId = "unstable_user_id", "the user has no permanent ID";
     /// The passkey came from a link or an administrator, and does not replace the password yet.
     PasskeyNeedsPassword = "passkey_needs_password", "the passkey has not been used with the password yet";
+    UserBlocked = "user_blocked", "the user is blocked";
+    TokenSuspended = "token_suspended", "the token is suspended because its owner has left";
 }
 
 impl FailureReason {

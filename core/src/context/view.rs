@@ -12,7 +12,7 @@ use self::small_map::SmallMap;
 use crate::configuration::Configuration;
 use crate::policy::PolicySet;
 use crate::record::{IndexKey, Key, Record, TokenTrustV1, TokenV1, UsageV1};
-use crate::state::txn::{Dependency, Expectation, Revision};
+use crate::state::txn::{Dependency, Expectation, LARGE_TXN_BYTES_MAX, Revision, TXN_BYTES_MAX};
 use crate::state::{Slot, StateRead};
 use crate::user::Serial;
 
@@ -195,10 +195,15 @@ impl<'a> View<'a> {
         self.writes.iter().map(|(key, _)| key)
     }
 
+    /// See [`crate::state::txn::Txn::bytes_max`].
+    pub(crate) fn bytes_max(&self) -> usize {
+        if self.is_written(&Key::ResolverLinks) { LARGE_TXN_BYTES_MAX } else { TXN_BYTES_MAX }
+    }
+
     /// Estimates how much more this decision can write.
     pub(crate) fn spare_bytes(&self) -> usize {
-        /// Of the 4 MiB of a transaction, the rest is for the audit row and for the records derived from the writes.
-        const BUDGET: usize = 3_900_000;
+        /// For the audit row, and for the records derived from the writes.
+        const RESERVE: usize = 300_000;
         let mut size = bincode::enc::write::SizeWriter::default();
         let measured = self.pending_records().try_for_each(|(key, record)| {
             let precondition = (key, u64::MAX);
@@ -208,7 +213,7 @@ impl<'a> View<'a> {
                 bincode::config::standard(),
             )
         });
-        measured.map_or(0, |()| BUDGET.saturating_sub(size.bytes_written))
+        measured.map_or(0, |()| (self.bytes_max() - RESERVE).saturating_sub(size.bytes_written))
     }
 
     pub(crate) fn is_written(&self, key: &Key) -> bool {

@@ -1,11 +1,12 @@
 //! User lookups. Local administrators come from the replicated state, all other users from external resolvers.
 
-pub(crate) mod account_status;
 pub(crate) mod departed;
 pub(crate) mod group_names;
 pub mod groups;
 pub(crate) mod known_logins;
+pub(crate) mod links;
 pub(crate) mod outage;
+pub(crate) mod replaced_groups;
 pub(crate) mod resolver_history;
 pub(crate) mod roster_search;
 pub mod subject;
@@ -123,6 +124,11 @@ pub fn user_by_id(cx: &mut Context<'_>, owner: &Owner) -> Result<UserLookup, Sto
     };
     let answer = cx.ask(Question::UserById { resolver, user_id: owner.user_id.clone() })?;
     lookup_from_answer(cx, &owner.resolver, answer)
+}
+
+/// Like [`user_by_id`], in a resolver whose outage is not an outage of the request's realm.
+pub(crate) fn look_up_elsewhere(cx: &mut Context<'_>, account: &Owner) -> Result<UserLookup, Stop> {
+    Ok(cx.isolating_outages(|cx| user_by_id(cx, account))?.0)
 }
 
 /// Looks up users by ID. If the resolver is unavailable, notes that in the audit row.

@@ -39,7 +39,6 @@ pub mod radius_accounting;
 mod radius_attributes;
 pub(crate) mod rollout_tokens;
 mod setrealm;
-pub(crate) mod token_ownership;
 pub(crate) mod tokenless_user;
 pub mod transaction;
 pub mod u2f_facets;

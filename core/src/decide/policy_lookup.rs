@@ -9,6 +9,7 @@ use super::directory::{LoginMatch, UserLookup, groups, match_login, user_by_id, 
 use crate::context::Context;
 use crate::context::entry_rules::Authorization;
 use crate::decide::directory::is_deleted;
+use crate::decide::directory::replaced_groups;
 use crate::decide::directory::user::{KnownUser, realms_of};
 use crate::decision::facts::{Administrator, ClientKind};
 use crate::decision::{Refusal, Stop};
@@ -119,7 +120,9 @@ impl Directory for Context<'_> {
     ) -> Result<bool, Stop> {
         let configuration = self.view.configuration();
         let name = group.resolver.as_str();
-        let Some(record) = configuration.resolvers.get(&group.resolver) else { return Ok(false) };
+        let Some(record) = configuration.resolvers.get(&group.resolver) else {
+            return replaced_groups::rule_out(self, user, group, effect).map(|()| false);
+        };
         let resolver = spec(record.kind, name);
         let is_own = user.resolver.is_none_or(|own| own == name);
         let realm = user.realm.and_then(|realm| configuration.realms.get(&RealmName::from(realm)));
@@ -127,8 +130,11 @@ impl Directory for Context<'_> {
         let may_be_alias = user.entry.is_some()
             && user.resolver != Some(LOCAL_ADMIN_RESOLVER)
             && realm.is_some_and(|realm| realm.resolvers.contains(&resolver));
-        if user.login.is_empty() || !(is_own || may_be_alias) {
+        if user.login.is_empty() {
             return Ok(false);
+        }
+        if !is_own && !may_be_alias {
+            return replaced_groups::rule_out(self, user, group, effect).map(|()| false);
         }
         if is_own && let Some(entry) = user.entry {
             return groups::matches_condition(self, resolver, entry, group, effect);

@@ -1,6 +1,5 @@
 //! Current and historical token and user counts.
 
-pub(crate) mod enrollment;
 pub mod login_stats;
 pub mod recorded_counts;
 pub mod token_counts;

@@ -17,13 +17,13 @@ use tessera_core::decision::{Decision, Effect, Refusal, Step};
 use tessera_core::message::OutgoingMessage;
 use tessera_core::record::{
     Feature, IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, SettingV1, SettingValue, TokenHead,
-    TokenV1, UsageV1, level_of,
+    TokenV1, UsageV1,
 };
 use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 use tessera_core::resolver::roster::Roster;
 use tessera_core::secret::{KeyId, Keyring, SecretText};
 use tessera_core::state::txn::{Dependency, Outcome, Revision, Txn};
-use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor};
+use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor, level_of};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::group::VisibleGroups;
 use tessera_core::user::{RealmName, ResolverName, ResolverSpec, Serial, SettingKey, UserEntry, UserId};

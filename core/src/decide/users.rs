@@ -1,5 +1,6 @@
 //! Resolvers, realms and user lists.
 
+pub mod block_user;
 pub mod realm;
 pub mod realm_aliases;
 pub mod resolver;

@@ -1,8 +1,5 @@
 //! What each format level supports.
 
-use super::{Key, Record};
-use crate::state::StateRead;
-
 /// The highest format level that this version supports.
 ///
 /// A released level is frozen, so a new kind of record, key, command or message needs the next one.
@@ -57,6 +54,8 @@ pub enum Feature {
     Proofs,
     /// Blocked users, and the suspended tokens of departed ones.
     Blocks,
+    /// Links between resolvers that outlast their history, and the large transaction that replaces a resolver.
+    ResolverLinks,
 }
 
 impl Feature {
@@ -87,22 +86,7 @@ impl Feature {
             | Self::SinkOptions
             | Self::PolicyPriority
             | Self::ProxyCredentials => 6,
-            Self::Proofs | Self::Blocks => 7,
+            Self::Proofs | Self::Blocks | Self::ResolverLinks => 7,
         }
-    }
-
-    /// Decisions use [`crate::context::Context::supports`] instead.
-    #[must_use]
-    pub fn is_supported_by(self, state: &dyn StateRead) -> bool {
-        level_of(state) >= self.level()
-    }
-}
-
-/// Returns the level that all members support.
-#[must_use]
-pub fn level_of(state: &dyn StateRead) -> u32 {
-    match state.record(&Key::FormatLevel).map(|slot| slot.record) {
-        Some(Record::FormatLevel(level)) => level,
-        _ => 1,
     }
 }

@@ -10,6 +10,7 @@ use crate::record::Channel;
 
 impl Key {
     /// Appends the key's order-preserving encoding to `out`.
+    #[expect(clippy::too_many_lines, reason = "one line per kind of key")]
     pub fn write_ordered(&self, out: &mut Vec<u8>) {
         let (kind, text) = match self {
             Self::Token(serial) => (0, serial.as_str()),
@@ -75,6 +76,10 @@ impl Key {
             Self::SigningKeys => (56, ""),
             Self::ResolverHistory => (57, ""),
             Self::MovedAccounts(id) => (58, &**id),
+            Self::ResolverLinks => (59, ""),
+            Self::Blocks(owner) => (60, &**owner),
+            Self::Departure(serial) => (61, serial.as_str()),
+            Self::Suspensions => (62, ""),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -82,6 +87,7 @@ impl Key {
 
     /// Decodes the output of [`Self::write_ordered`].
     #[must_use]
+    #[expect(clippy::too_many_lines, reason = "one line per kind of key")]
     pub fn from_ordered_bytes(bytes: &[u8]) -> Option<Self> {
         let (kind, text) = bytes.split_first()?;
         if *kind == 14 {
@@ -149,6 +155,10 @@ impl Key {
             56 => Self::SigningKeys,
             57 => Self::ResolverHistory,
             58 => Self::MovedAccounts(text.into()),
+            59 => Self::ResolverLinks,
+            60 => Self::Blocks(text.into()),
+            61 => Self::Departure(text.into()),
+            62 => Self::Suspensions,
             _ => return None,
         })
     }
@@ -275,6 +285,10 @@ mod tests {
             Key::SigningKeys,
             Key::ResolverHistory,
             Key::MovedAccounts("a".into()),
+            Key::ResolverLinks,
+            Key::Blocks("a".into()),
+            Key::Departure("a".into()),
+            Key::Suspensions,
             Key::ConfigHistory,
             Key::ConfigChange("1".into()),
             Key::Upgrades,

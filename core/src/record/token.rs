@@ -114,6 +114,9 @@ pub const CREDENTIAL_ID: &str = "credential_id";
 
 /// LinOTP's token info key for the pairing state.
 pub const PAIRING_STATE_KEY: &str = "state";
+/// A Tessera-specific token info key. It is set if the token had been successfully paired with a phone before it was
+/// unpaired.
+pub const WAS_PAIRED_KEY: &str = "was_paired";
 
 /// Token info key that marks a token as waiting for its first valid OTP (a Tessera extension).
 pub const UNVERIFIED_KEY: &str = "first_code";

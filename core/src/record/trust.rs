@@ -64,3 +64,9 @@ pub struct RequiredFactorV1 {
     /// The realms in which an administrator has blocked the user's forwarded logins.
     pub blocked_in: Vec<RealmName>,
 }
+
+impl RequiredFactorV1 {
+    pub(crate) const fn is_lifted(&self) -> bool {
+        self.removed_in.is_empty() && self.upstream_in.is_empty() && self.blocked_in.is_empty()
+    }
+}

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::record::{Parameter, ResolverKind, ResolverV1};
-use crate::user::ResolverSpec;
+use crate::user::{Owner, ResolverSpec};
 
 /// The resolver for local administrators. It is created on first startup and cannot be changed or deleted.
 pub const LOCAL_ADMIN_RESOLVER: &str = "LinOTP_local_admins";
@@ -19,6 +19,14 @@ pub struct ResolverRef {
     pub max_age: Option<u64>,
     /// The attributes that policy conditions need, sorted by name. This avoids fetching all attributes.
     pub attributes: Arc<[Box<str>]>,
+}
+
+impl Owner {
+    /// SCIM (RFC 7643 section 3.1) and Entra ID promise never to reassign an ID, whatever its form.
+    pub(crate) fn has_permanent_id(&self) -> bool {
+        self.user_id.class().is_permanent
+            || parse_spec(self.resolver.as_str()).is_some_and(|(kind, _)| kind.is_http())
+    }
 }
 
 impl ResolverRef {

@@ -36,8 +36,17 @@ impl Settings {
         self.organizations.get(name_of(resolver)).map(AsRef::as_ref)
     }
 
-    pub(crate) fn has_organizations(&self) -> bool {
-        !self.organizations.is_empty()
+    /// Returns the resolvers that have this one's organization, including itself.
+    pub(crate) fn organization_members(&self, resolver: &str) -> Vec<&str> {
+        let own = self.organizations.get(resolver);
+        self.organizations.iter().filter(|(_, other)| Some(*other) == own).map(|(name, _)| &**name).collect()
+    }
+
+    pub(crate) fn organizations_differ(&self, one: &str, other: &str) -> bool {
+        self.organizations
+            .get(one)
+            .zip(self.organizations.get(other))
+            .is_some_and(|(one, other)| one != other)
     }
 
     pub(crate) fn compare_organizations(&self, one: &ResolverSpec, other: &ResolverSpec) -> Organizations {

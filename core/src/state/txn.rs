@@ -9,6 +9,10 @@ use serde::{Deserialize, Serialize};
 use crate::record::{IndexKey, Key, Record};
 use crate::time::UnixMillis;
 
+pub const TXN_BYTES_MAX: usize = 4 << 20;
+/// Replacing a resolver moves all its tokens at once. Members that support that also accept this size.
+pub const LARGE_TXN_BYTES_MAX: usize = 15 << 20;
+
 /// The sequence number of a committed change. 0 means that the record does not exist.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Revision(pub u64);
@@ -39,6 +43,15 @@ pub struct Txn {
     /// Records to store, or to remove where the record is `None`. A key occurs at most once.
     pub writes: Vec<(Key, Option<Record>)>,
     pub audit_rows: Vec<AuditLogRow>,
+}
+
+impl Txn {
+    /// Returns the limit on the encoded size.
+    #[must_use]
+    pub fn bytes_max(&self) -> usize {
+        let replaces_resolver = self.writes.iter().any(|(key, _)| *key == Key::ResolverLinks);
+        if replaces_resolver { LARGE_TXN_BYTES_MAX } else { TXN_BYTES_MAX }
+    }
 }
 
 /// Uniquely identifies a transaction by a node's session and a sequence number. If the outcome is unknown, the

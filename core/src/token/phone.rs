@@ -10,14 +10,10 @@ use crate::decide::policy_lookup::{resolve_owner, value_for_token};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::record::token_info::set_text;
-use crate::record::{PAIRING_STATE_KEY, TokenInfo, TokenV1, token_info};
+use crate::record::{PAIRING_STATE_KEY, TokenInfo, TokenV1, WAS_PAIRED_KEY, token_info};
 
 /// LinOTP's token info key for the token's ID in the phone app.
 pub(super) const TOKEN_ID: &str = "user_token_id";
-
-/// A Tessera-specific token info key. It is set if the token had been successfully paired with a phone before it was
-/// unpaired.
-pub(crate) const WAS_PAIRED_KEY: &str = "was_paired";
 
 /// LinOTP's names for the intermediate pairing states.
 pub(super) const KEY_RECEIVED: &str = "pairing_response_received";

@@ -309,13 +309,13 @@ fn forward_target_uses_its_owners_lockout_policy() {
 }
 
 #[test]
-fn owner_is_not_looked_up_until_the_token_locks() {
+fn a_login_by_serial_looks_its_owner_up_once() {
     let mut state = alice_with_token();
     policy(&mut state, "p", "lock_ends=1h", "alice", "*");
-    state.questions.clear();
-    for (failure, questions) in (1..=12).zip([0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1]) {
+    for failure in 1..=12 {
+        state.questions.clear();
         assert_eq!(check_serial(&mut state, "A", "pin000000"), Ok(false));
-        assert_eq!(state.questions.len(), questions, "after failure {failure}");
+        assert_eq!(state.questions.len(), 1, "at failure {failure}");
     }
 }
 

@@ -24,6 +24,7 @@ mod lockout;
 mod losttoken;
 mod oath;
 mod otp_lookup;
+mod people;
 mod phone;
 mod policies;
 mod property;

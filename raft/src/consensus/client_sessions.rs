@@ -24,7 +24,6 @@ use crate::format::type_config::NodeId;
 
 /// How far a sequence number may run ahead of the oldest pending one. Only 4,096 outcomes are cached per session.
 const MAX_SEQUENCE_SPAN: u64 = 4000;
-pub(crate) const MAX_COMMAND_BYTES: usize = 4 * 1024 * 1024;
 
 #[derive(Debug, Default)]
 struct Sequences {
@@ -94,7 +93,7 @@ impl Sessions {
 
     /// Commits a transaction, retrying until its outcome is known or the deadline passes.
     pub(crate) async fn commit(&self, txn: Txn, deadline: Instant) -> Result<Outcome, CommitError> {
-        let mut unusable = None;
+        let (mut unusable, bytes_max) = (None, txn.bytes_max());
         let mut command = Command::Txn { id: TxnId { session: 0, sequence: 0 }, acked_below: 0, txn };
         loop {
             let session = self.session(unusable.take(), deadline).await?;
@@ -107,7 +106,7 @@ impl Sessions {
                 *acked_below = session.acked_below();
             }
             let bytes = encode_command(&command).map_err(|_| CommitError::TooLarge)?;
-            if bytes.len() > MAX_COMMAND_BYTES {
+            if bytes.len() > bytes_max {
                 return Err(CommitError::TooLarge);
             }
             match self.proposer.propose(bytes, deadline).await? {

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use futures::{Stream, stream};
+use tessera_core::state::txn::LARGE_TXN_BYTES_MAX;
 use tokio::sync::mpsc;
 use tonic::Streaming;
 
 use crate::concurrency::blocking::run_blocking_if_large;
-use crate::consensus::client_sessions::MAX_COMMAND_BYTES;
 use crate::consensus::context::NodeContext;
 use crate::format::batch::ParsedCommand;
 use crate::proto;
@@ -62,7 +62,7 @@ fn handle(context: &NodeContext, request: proto::ForwardRequest, replies: mpsc::
     let reply = match request.request {
         Some(Request::Propose(command)) => {
             // An undecodable entry would stop every node that applies it.
-            if command.len() <= MAX_COMMAND_BYTES
+            if command.len() <= LARGE_TXN_BYTES_MAX
                 && run_blocking_if_large(command.len(), || ParsedCommand::read(&command).is_ok())
             {
                 drop(context.batcher.submit(command, Responder::Stream { id, replies }));

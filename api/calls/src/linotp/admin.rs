@@ -1,5 +1,6 @@
 //! `/admin`: administrator sessions and token management.
 
+pub(crate) mod block;
 pub(crate) mod check_status;
 pub(crate) mod copy;
 pub(crate) mod endsessions;

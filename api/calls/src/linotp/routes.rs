@@ -8,8 +8,8 @@ use tessera_core::decide::rights::Right;
 use tessera_core::policy::catalogue::{access, cluster};
 
 use super::admin::{
-    self, copy, endsessions, find, getsession, init, invite, lifecycle, loadtokens, login, logout, losttoken,
-    owner, resync, set, set_validity, show, testresolver, unpair, userlist, why,
+    self, block, copy, endsessions, find, getsession, init, invite, lifecycle, loadtokens, login, logout,
+    losttoken, owner, resync, set, set_validity, show, testresolver, unpair, userlist, why,
 };
 use super::api_v2::{realms, resolvers, tokens};
 use super::audit::{auditlog, export, key, search, status as audit_status};
@@ -18,7 +18,7 @@ use super::manage::{self, context, users};
 use super::reporting::{self, list};
 use super::system::applications::{self, listing};
 use super::system::{config, policy, provider, radius_clients, realm, resolver, security_module, support};
-use super::tools::{import_users, migrate_resolver, set_password};
+use super::tools::{import_users, migrate_resolver, replace_resolver, set_password};
 use super::validate::{
     check, check_s, check_status, check_t, check_yubikey, facets, ok_and_fail, passkey, phone, samlcheck,
     simplecheck, smspin,
@@ -121,6 +121,8 @@ fn add_token_utility_routes(table: RouteTable) -> RouteTable {
         Post "/admin/setValidity", ADMIN_CHECKED_IN_HANDLER => set_validity::{set_validity, SET_VALIDITY};
         Post "/admin/tokenrealm", ADMIN_CHECKED_IN_HANDLER => owner::{token_realm, TOKEN_REALM};
         Post "/admin/unpair", ADMIN_CHECKED_IN_HANDLER => unpair::{unpair, UNPAIR};
+        Post "/admin/block", ADMIN_CHECKED_IN_HANDLER => block::{block, BLOCK};
+        Post "/admin/unblock", ADMIN_CHECKED_IN_HANDLER => block::{unblock, UNBLOCK};
         Post "/admin/endsessions", ADMIN_CHECKED_IN_HANDLER => endsessions::{end_sessions, END_SESSIONS};
         Any "/admin/getTokenOwner", ADMIN_CHECKED_IN_HANDLER => owner::{get_token_owner, GET_TOKEN_OWNER};
         Any "/admin/checkstatus", ADMIN_CHECKED_IN_HANDLER => admin::check_status::{check_status, CHECK_STATUS};
@@ -140,6 +142,8 @@ fn add_system_routes(table: RouteTable) -> RouteTable {
         Post "/system/setResolver", requires_action(&access::WRITE) => resolver::{set_resolver, SET_RESOLVER};
         Any "/system/getResolvers", requires_action(&access::READ) => resolver::{get_resolvers, GET_RESOLVERS};
         Any "/system/getResolver", requires_action(&access::READ) => resolver::{get_resolver, GET_RESOLVER};
+        Post "/tools/replace_resolver", requires_action(&access::MIGRATE_RESOLVER)
+            => replace_resolver::{replace_resolver, REPLACE_RESOLVER};
         Post "/system/delResolver", requires_action(&access::WRITE) => resolver::{del_resolver, DEL_RESOLVER};
         Post "/system/setRealm", requires_action(&access::WRITE) => realm::{set_realm, SET_REALM};
         Any "/system/getRealms", requires_action(&access::READ) => realm::{get_realms, GET_REALMS};

@@ -5,6 +5,7 @@ use tessera_api_http::endpoint_doc::{Flag, Number, OneOf, Param, Text, optional}
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::audit::action::ActionClass as Class;
 use tessera_core::audit::detail::Detail;
+use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::audit::source::SourceNote;
@@ -19,6 +20,13 @@ use super::patterns;
 use super::search_form::{EventFilter, Search, TimeFilter};
 
 const SECONDS_PER_DAY: u64 = 86_400;
+
+pub const METHOD: Param = optional(
+    "method",
+    Text,
+    "Tessera extension: accepted logins and sign-ins by a token type, `password`, `none` or `forwarded`; `one_factor` selects \
+     `password`, `none`, `pw` and `spass`",
+);
 
 pub const PARAMS: &[Param] = &[
     optional(
@@ -50,6 +58,7 @@ pub const PARAMS: &[Param] = &[
         "Tessera extension: logins that were `accepted`, `rejected`, or failed with this reason code",
     ),
     optional("application", Text, "Tessera extension: logins at this application; `*` is a wildcard"),
+    METHOD,
     optional("logins_realms", Text, "Tessera extension: comma-separated realms for `logins`"),
     optional("logins_since", Number, "Tessera extension: start time for `logins`, in Unix seconds"),
     optional("logins_before", Number, "Tessera extension: exclusive end time for `logins`, in Unix seconds"),
@@ -66,7 +75,9 @@ pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
             return Err(invalid_param(name, "expected a date such as 2026-11-21"));
         }
     }
+    read_method(params)?;
     Ok(Search {
+        method: text("method"),
         text: text("q"),
         application: text("application"),
         events: EventFilter::ALL
@@ -82,6 +93,14 @@ pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
         include_reads: params.flag("looked")?.unwrap_or(include_reads),
         logins: LoginFilter::read(params)?,
     })
+}
+
+/// Parses the `method` parameter.
+pub fn read_method(params: &Params) -> Result<Option<Filter>, Refusal> {
+    let invalid = || {
+        invalid_param("method", "expected one_factor, password, none, forwarded or a token type such as totp")
+    };
+    params.non_empty("method").map(|name| LoginMethod::filter(name.trim()).ok_or_else(invalid)).transpose()
 }
 
 /// Parses the `zone` parameter.
@@ -112,6 +131,7 @@ fn filter(search: &Search) -> Filter {
         all.push(Class::filter(&[Class::Login, Class::Poll, Class::LoginSupport, Class::Accounting]));
         all.push(SourceNote::application_filter(&search.application));
     }
+    all.extend(LoginMethod::filter(&search.method));
     match search.events {
         EventFilter::All => {}
         EventFilter::Refused => {

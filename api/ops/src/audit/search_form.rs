@@ -97,6 +97,8 @@ pub struct Search {
     pub include_reads: bool,
     /// Selects the rows of this application, unless it is empty.
     pub application: String,
+    /// Selects the accepted logins with this method, unless it is empty.
+    pub method: String,
     pub logins: Option<LoginFilter>,
 }
 
@@ -107,6 +109,7 @@ impl Search {
         let all = [
             ("q", self.text.as_str()),
             ("application", &self.application),
+            ("method", &self.method),
             ("show", show.code()),
             ("time", self.time.code()),
             ("from", &self.from),

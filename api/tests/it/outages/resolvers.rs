@@ -29,7 +29,9 @@ const LOGINS: [(&str, &str, u16, &str); 11] = [
     ("/userservice/login", "username=u0&realm=corp&password=correct", 200, "unavailable"),
 ];
 
-const CHANGES: [(&str, &str); 9] = [
+const CHANGES: [(&str, &str); 11] = [
+    ("/admin/block", "user=u13@corp"),
+    ("/admin/unblock", "user=u14@corp"),
     ("/admin/init", "user=u4@corp&type=spass"),
     ("/admin/assign", "user=u5@corp&serial=T0"),
     ("/admin/disable", "user=u6@corp"),

@@ -47,6 +47,9 @@ const OWNER_ONLY: &str = "\
 /admin/losttoken serial=OURS
 /admin/resync serial=OURS&otp1=111111&otp2=222222
 /admin/endsessions user=admin&realm=linotp_admins
+/admin/block user=admin&realm=linotp_admins
+/admin/block user=anna&realm=ours
+/admin/unblock user=anna&realm=ours
 /admin/loadtokens type=oathcsv&realm=ours&overwrite=true&file=OURS,31323334353637383930313233343536
 /admin/totp_lookup serial=OURS&otp=111111
 /gettoken/getotp serial=OURS

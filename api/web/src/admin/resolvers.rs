@@ -7,6 +7,7 @@ pub(crate) mod fields;
 mod form_outcome;
 pub(crate) mod handler;
 mod realm_assignment;
+mod replacement;
 mod test_result;
 mod user_import;
 pub(crate) mod view;

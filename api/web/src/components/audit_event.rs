@@ -4,10 +4,12 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_ops::audit::labels;
 use tessera_api_ops::audit::recent::Unread;
+use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::reason::FailureReason;
 
 use super::Timestamp;
 use super::status::StatusStyle;
+use super::token::type_label;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Event {
@@ -32,7 +34,7 @@ impl Event {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum EventKind {
-    LoggedIn,
+    LoggedIn(Option<LoginMethod>),
     Challenged,
     Repeated,
     Failed(FailureReason),
@@ -49,7 +51,8 @@ pub(crate) enum EventKind {
 impl EventKind {
     pub(crate) const fn style(&self) -> StatusStyle {
         match self {
-            Self::LoggedIn => StatusStyle::Healthy,
+            Self::LoggedIn(Some(method)) if method.is_one_factor() => StatusStyle::Warn,
+            Self::LoggedIn(_) => StatusStyle::Healthy,
             Self::Challenged | Self::Repeated | Self::Call { success: true, .. } => StatusStyle::Off,
             Self::Failed(_) | Self::Refused(_) | Self::Call { success: false, .. } => StatusStyle::Error,
         }
@@ -69,7 +72,14 @@ impl EventKind {
     pub(crate) fn label(&self, language: Language) -> String {
         let rejection = |cause: &str| format!("{}: {cause}", language.say("Rejected", "Abgelehnt"));
         let (english, german) = match self {
-            Self::LoggedIn => ("Logged in", "Angemeldet"),
+            Self::LoggedIn(None) => ("Logged in", "Angemeldet"),
+            Self::LoggedIn(Some(method)) => {
+                return format!(
+                    "{}: {}",
+                    language.say("Logged in", "Angemeldet"),
+                    method_label(language, *method)
+                );
+            }
             Self::Challenged => ("Code requested", "Code angefordert"),
             Self::Repeated => ("Repeated request", "Wiederholte Anfrage"),
             Self::Refused(detail) if detail.is_empty() => ("Rejected", "Abgelehnt"),
@@ -81,6 +91,15 @@ impl EventKind {
             }
         };
         language.say(english, german).to_owned()
+    }
+}
+
+pub(crate) fn method_label(language: Language, method: LoginMethod) -> &'static str {
+    match method {
+        LoginMethod::Token(token_type) => type_label(language, token_type),
+        LoginMethod::Password => language.say("Password only", "Nur Passwort"),
+        LoginMethod::None => language.say("Nothing checked", "Ohne Prüfung"),
+        LoginMethod::Forwarded => language.say("Another server", "Anderer Server"),
     }
 }
 

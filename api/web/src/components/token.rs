@@ -70,6 +70,8 @@ pub(crate) enum State {
     Lost,
     /// Enabled, but its owner no longer exists.
     Orphaned,
+    /// It belongs to a former holder of the owner's ID.
+    Suspended,
     /// Past its validity period or usage limit.
     Expired,
     NotYetValid,
@@ -96,6 +98,7 @@ impl State {
             Self::Disabled => ("Disabled", "Deaktiviert"),
             Self::Lost => ("Lost", "Verloren"),
             Self::Orphaned => ("Orphaned", "Verwaist"),
+            Self::Suspended => ("Suspended", "Ausgesetzt"),
             Self::Expired => ("Expired", "Abgelaufen"),
             Self::NotYetValid => ("Not valid yet", "Noch nicht gültig"),
             Self::Unpaired => ("Setup incomplete", "Nicht eingerichtet"),
@@ -112,7 +115,7 @@ impl State {
             Self::Ready => StatusStyle::Healthy,
             Self::Locked | Self::Corrupt | Self::Expired | Self::Forbidden => StatusStyle::Error,
             Self::Disabled | Self::Unassigned | Self::NotYetValid | Self::Unpaired => StatusStyle::Off,
-            Self::ExpiresIn(_) | Self::Lost | Self::Orphaned => StatusStyle::Warn,
+            Self::ExpiresIn(_) | Self::Lost | Self::Orphaned | Self::Suspended => StatusStyle::Warn,
             Self::NeverUsed => StatusStyle::New,
         };
         style.badge(&self.text(language))

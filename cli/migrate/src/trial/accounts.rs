@@ -8,7 +8,7 @@ use tessera_core::decision::Stop;
 use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::policy::{Directory, Identity};
 use tessera_core::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, name_of};
-use tessera_core::user::{UNIQUE_ID_LENGTH, UserEntry};
+use tessera_core::user::UserEntry;
 
 use crate::plan::Plan;
 
@@ -143,7 +143,7 @@ impl Accounts {
                 other.entry.user_id == account.entry.user_id,
                 other.entry.login == account.entry.login,
                 other.is_listed,
-                other.entry.user_id.as_str().len() >= UNIQUE_ID_LENGTH,
+                other.entry.user_id.class().is_unique,
             ],
             tokens: &other.tokens,
         };

@@ -78,9 +78,10 @@ pub(super) async fn show(client: &Client, format: Format, name: &str) -> anyhow:
                     login.client,
                     login.result,
                     login.reason.unwrap_or_default(),
+                    login.method.unwrap_or_default(),
                 ]
             });
-            output::table(&["TIME", "USER", "CLIENT", "RESULT", "REASON"], rows);
+            output::table(&["TIME", "USER", "CLIENT", "RESULT", "REASON", "METHOD"], rows);
         }
     }
     print_warnings(&[status], logins_unavailable.as_deref());

@@ -9,6 +9,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::{AuditQuery, AuditRecord, Client, ClientError, Download};
 use tessera_core::audit::GenericAuditRow;
+use tessera_core::audit::login_method::LoginMethod;
 
 use crate::command::timestamp::{Timestamp, format_to_the_minute};
 use crate::output::{self, Format};
@@ -56,6 +57,12 @@ pub(crate) struct Filters {
     /// Filter by day, minute or second in UTC, such as 2026-11-21 or '2026-11-21 20:33'; `*` is a wildcard
     #[arg(long, value_name = "TIME", value_parser = time_pattern)]
     at: Option<String>,
+    /// Show only the accepted logins and sign-ins with this method
+    ///
+    /// A method is a token type such as `totp`, `password` for the first factor alone, `none` for an exemption that checks
+    /// nothing, or `forwarded`. `one_factor` selects `password`, `none` and the static passwords `pw` and `spass`.
+    #[arg(long, value_name = "METHOD", conflicts_with = "failed")]
+    method: Option<String>,
     /// Show only failed requests
     ///
     /// With `--json`, each failed login has a `reason` code.
@@ -117,6 +124,7 @@ impl Filters {
             ("action", self.action.clone()),
             ("administrator", administrator),
             ("client", self.client.clone()),
+            ("method", self.method.clone()),
             ("timestamp", self.at.clone()),
             ("success", self.failed.then(|| "false".to_owned())),
         ];
@@ -153,6 +161,10 @@ impl Search {
             page_size: self.limit.max(1),
         };
         let found = client.audit_log(&query).await.inspect_err(note_if_unavailable)?;
+        // An earlier server ignores the parameter.
+        let is_filtered =
+            self.filters.method.is_none() || found.page_records.iter().all(|record| method(record).is_some());
+        anyhow::ensure!(is_filtered, "the server does not support --method; upgrade it");
         if format == Format::Json {
             let records: Vec<Value> = found.page_records.iter().map(to_json_with_reason).collect();
             return output::json(&json!({ "totalRecords": found.total_records, "pageRecords": records }));
@@ -192,7 +204,23 @@ fn to_json_with_reason(record: &AuditRecord) -> Value {
     if let (Some(object), Some(reason)) = (value.as_object_mut(), reason) {
         object.insert("reason".to_owned(), reason.code().into());
     }
+    if let (Some(object), Some(method)) = (value.as_object_mut(), method(record)) {
+        object.insert("method".to_owned(), method.into());
+    }
     value
+}
+
+fn method(record: &AuditRecord) -> Option<&'static str> {
+    let (action, action_detail, token_type) =
+        (record.action.as_str(), record.action_detail.as_str(), record.token_type.as_str());
+    let row = GenericAuditRow {
+        action,
+        action_detail,
+        token_type,
+        success: record.success,
+        ..GenericAuditRow::default()
+    };
+    row.login_method().map(LoginMethod::name)
 }
 
 const HEADER: [&str; 9] =
@@ -220,7 +248,8 @@ fn row(record: &AuditRecord) -> [String; 9] {
         "" => record.user.clone(),
         realm => format!("{}@{realm}", record.user),
     };
-    let texts = [record.action_detail.as_str(), record.info.as_str()];
+    let method = method(record).map(|name| format!("method {name}")).unwrap_or_default();
+    let texts = [record.action_detail.as_str(), record.info.as_str(), &method];
     let detail: Vec<&str> = texts.into_iter().filter(|text| !text.is_empty()).collect();
     let administrator = record.administrator.trim_matches('\'').split(' ').next().unwrap_or_default();
     [

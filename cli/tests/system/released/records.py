@@ -42,6 +42,7 @@ class Records:
         self.migration()
         self.jobs()
         self.replaced_resolver()
+        self.block()
         self.administrators()
         self.trust()
         return self.logins
@@ -176,6 +177,10 @@ class Records:
         tessera("realm", "set", "depot", "--resolver=latter")
         self.expect("a moved token", True, "mia@depot", 0)
         self.logins.append(Login("the password of a moved token's owner", False, {"user": "mia@yard"}, "geheim"))
+
+    def block(self) -> None:
+        self.cluster.tessera("user", "block", "noah", "--realm=yard")
+        self.logins.append(Login("the password of a blocked user", False, {"user": "noah@yard"}, "geheim"))
 
     def administrators(self) -> None:
         self.admin.post("/admins/roles/add", username="helen", password=ADMIN_PASSWORD, role="helpdesk", realms="works")

@@ -206,6 +206,7 @@ actions! {
     }
     Change {
         "admin/assign", TOKEN_ASSIGN, "Token assigned", "Token zugewiesen", TOKEN_NOT_ASSIGNED;
+        "admin/block", USER_BLOCK, "User blocked", "Benutzer blockiert";
         "admin/copyTokenPin", TOKEN_PIN,
             "PIN copied to another token", "PIN auf ein anderes Token kopiert", TOKEN_NOT_CHANGED;
         "admin/copyTokenUser", TOKEN_ASSIGN,
@@ -230,6 +231,7 @@ actions! {
         "admin/testresolver", OTHER, "Resolver tested", "Resolver getestet", TEST_FAILED;
         "admin/tokenrealm", TOKEN_CHANGE, "Token realms changed", "Realms eines Tokens geändert", TOKEN_NOT_CHANGED;
         "admin/unassign", TOKEN_UNASSIGN, "Token unassigned", "Token-Zuweisung aufgehoben", TOKEN_NOT_CHANGED;
+        "admin/unblock", USER_UNBLOCK, "User unblocked", "Benutzer freigegeben";
         "admin/undo/restore", OTHER, "Undo requested", "Rückgängigmachen angefordert";
         "admin/unpair", TOKEN_CHANGE, "Pairing removed", "Kopplung aufgehoben";
         "admin/verify", TOKEN_VERIFY, "New token verified", "Neues Token bestätigt", TEST_FAILED;
@@ -328,6 +330,7 @@ actions! {
         "tools/import_users", USER_IMPORT, "Users imported", "Benutzer importiert", IMPORT_FAILED;
         "tools/migrate_resolver", TOKEN_CHANGE,
             "Tokens moved to another resolver", "Token zu einem anderen Resolver verschoben";
+        "tools/replace_resolver", CONFIG_RESOLVER, "Resolver replaced", "Resolver ersetzt", CONFIGURATION_NOT_CHANGED;
         "tools/setPassword", ADMIN_PASSWORD, "Own password changed", "Eigenes Passwort geändert", PASSWORD_NOT_CHANGED;
         "undo/restore", TOKEN_RESTORE, "Token change undone", "Token-Änderung rückgängig gemacht";
         "userservice/activate_check_status", TOKEN_VERIFY,

@@ -13,11 +13,11 @@ use crate::algo::foreign_hash::ForeignHash;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::account_status::{BlockReason, reported_restriction};
 use crate::decide::directory::user::{KnownUser, UserLookup, resolver_ref, split_login, user_by_login};
 use crate::decide::directory::{outage, prefetch_login};
 use crate::decide::foreign_pin;
 use crate::decide::password::{self, has_encoding_errors};
+use crate::decide::person::account_status::{BlockReason, reported_restriction};
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
 use crate::decide::rights::grants::lacks_role;
@@ -224,7 +224,7 @@ impl AdminLogin {
             return Ok(None);
         }
         checked_accounts.extend(entry.account.guid);
-        if let Some(block_reason) = BlockReason::from_entry(cx, &entry) {
+        if let Some(block_reason) = BlockReason::check_administrator(cx, &owner, &entry)? {
             block_reason.record_for(cx, [owner]);
             return Ok(None);
         }

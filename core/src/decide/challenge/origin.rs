@@ -12,6 +12,7 @@ use super::{ChallengeReply, StoredChallenge, unexpired_for_token};
 use crate::configuration::application::Application;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
+use crate::decide::directory::resolver_history::has_moved_to;
 use crate::record::{
     ChallengeOriginV1, ChallengeOriginV2, EntryPoint, Feature, IndexKey, Key, Record, TokenType, TokenV1,
     transaction_root,
@@ -120,7 +121,7 @@ pub(crate) fn eligible_challenges(
             Responder::Phone => true,
             Responder::ClientOrApp if is_answered_by_app(cx, token, origin.entry) => true,
             Responder::Client | Responder::ClientOrApp => {
-                is_same_user(&origin, auth) && is_same_caller(&origin, auth)
+                is_same_user(cx, &origin, auth) && is_same_caller(&origin, auth)
             }
         }
     });
@@ -135,7 +136,7 @@ pub(crate) fn is_answered_by_app(cx: &mut Context<'_>, token: &TokenV1, entry_po
 
 /// Returns true if the request may poll a challenge. Any address is allowed, since the user's browser may poll.
 pub(crate) fn may_poll(cx: &mut Context<'_>, id: &TransactionId, auth: AuthContext<'_>) -> bool {
-    load(cx, id).is_none_or(|origin| origin.entry == auth.entry && is_same_user(&origin, auth))
+    load(cx, id).is_none_or(|origin| origin.entry == auth.entry && is_same_user(cx, &origin, auth))
 }
 
 /// Returns true if the challenge was opened by the same client from the same address.
@@ -163,9 +164,10 @@ pub(crate) fn realm(cx: &mut Context<'_>, id: &TransactionId) -> Option<RealmNam
 
 /// Checks that the challenge and the response come from the same user. If either request names no user, the token
 /// identifies the user and the check passes.
-fn is_same_user(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
+fn is_same_user(cx: &Context<'_>, origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
     let (Some((opener, realm)), Some(user)) = (&origin.user, auth.user) else { return true };
-    *realm == user.realm && user.owners().any(|owner| owner.user_id == opener.user_id)
+    *realm == user.realm
+        && user.owners().any(|owner| owner.user_id == opener.user_id || has_moved_to(cx, opener, owner))
 }
 
 fn is_same_caller(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {

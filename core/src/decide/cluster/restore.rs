@@ -121,6 +121,10 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::RequiredFactor(_)
         | Key::ResolverHistory
         | Key::MovedAccounts(_)
+        | Key::ResolverLinks
+        | Key::Blocks(_)
+        | Key::Departure(_)
+        | Key::Suspensions
         | Key::MigratedPolicy(_)
         | Key::LearnedLogins(_)
         | Key::Upgrades => true,

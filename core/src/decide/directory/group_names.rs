@@ -8,8 +8,9 @@ use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::record::GroupV1;
 use crate::resolver::resolver_name::name_of;
+use crate::user::ResolverSpec;
 use crate::user::group::Group;
-use crate::user::{ResolverSpec, UNIQUE_ID_LENGTH};
+use crate::user::id_class::IdClass;
 
 /// Returns the sorted names of all the user's groups, and fails rather than return only some.
 ///
@@ -38,7 +39,7 @@ pub(crate) fn claimed_names(
     let has_plain_name = |group: &Group| {
         let name = fold(&group.name);
         // Several resolvers may read one directory.
-        let is_global = group.id.len() >= UNIQUE_ID_LENGTH && *group.id != *group.name;
+        let is_global = IdClass::of(&group.id).is_unique && *group.id != *group.name;
         let is_same = |resolver: &str, id: &str| {
             *id == *group.id && (is_global || user.owners().any(|owner| name_of(&owner.resolver) == resolver))
         };

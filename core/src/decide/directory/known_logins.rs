@@ -1,17 +1,18 @@
 //! The logins of users who have or need a second factor, which stay known when their directory fails or changes.
 
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decision::facts::{Answer, Question};
-use crate::record::{IndexKey, Key, Record};
-use crate::user::{Owner, RealmName, Serial, UserEntry};
+use crate::record::{IndexKey, Key, Record, RequiredFactorV1};
+use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
 
 /// An account that had a login when it was last seen.
 pub(crate) struct KnownAccount {
     pub(crate) owner: Owner,
-    /// The key of its trust record or required factor.
+    /// The key of its trust record, required factor or block.
     pub(crate) key: Key,
     /// The realms of its factor. Empty means all.
     pub(crate) realms: Vec<RealmName>,
@@ -37,12 +38,36 @@ pub(crate) fn all_accounts_named(cx: &Context<'_>, login: &str) -> Vec<KnownAcco
         if let Record::Token(token) = record {
             return Some(KnownAccount { owner: token.owner.clone()?, key, realms: token.realms.clone() });
         }
+        if let Record::Blocks(blocks) = record {
+            let realms = blocks.realms.keys().cloned().collect();
+            return Some(KnownAccount { owner: blocks.owner.clone(), key, realms });
+        }
         let Record::RequiredFactor(required) = record else { return None };
         let realms = [&required.removed_in[..], &required.upstream_in, &required.blocked_in].concat();
         Some(KnownAccount { owner: required.owner.clone(), key, realms })
     };
     let (_, keys) = state.index(&IndexKey::FactorsOfLogin(login.to_lowercase().into()));
     keys.into_iter().filter_map(read).collect()
+}
+
+/// Returns an account's record as it was before this request, without a precondition.
+pub(crate) fn required_factor(cx: &Context<'_>, owner: &Owner) -> Option<Arc<RequiredFactorV1>> {
+    let slot = cx.view.untracked_state().record(&Key::RequiredFactor(owner.key_text()))?;
+    if let Record::RequiredFactor(required) = slot.record { Some(required) } else { None }
+}
+
+pub(crate) fn required_factors(cx: &Context<'_>, resolver: &ResolverSpec) -> Vec<Arc<RequiredFactorV1>> {
+    let first = Key::RequiredFactor(Owner { resolver: resolver.clone(), user_id: "".into() }.key_text());
+    let mut records = Vec::new();
+    cx.view.untracked_state().scan(&first, &mut |_, slot| {
+        let Record::RequiredFactor(found) = &slot.record else { return ControlFlow::Break(()) };
+        if found.owner.resolver != *resolver {
+            return ControlFlow::Break(());
+        }
+        records.push(found.clone());
+        ControlFlow::Continue(())
+    });
+    records
 }
 
 /// Returns the users whom this request has looked up anyway.

@@ -1,15 +1,18 @@
-//! Remembers which resolvers have replaced each other, and which accounts took over whose tokens.
+//! Records, when the change is made, which resolvers have replaced each other and which accounts took over whose tokens.
+//!
+//! The history tracks changes that are under way. A completed replacement is copied to a record of its own, where it stays.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 
-use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::record::{AccountMoveV1, Feature, Key, MovedAccountV1, Record, ResolverHistoryV1, SuccessionV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of, spec};
-use crate::user::{Owner, RealmName, ResolverSpec, UserId};
+use crate::user::{Owner, RealmName, ResolverName, ResolverSpec, UserId};
+
+type Replacements = BTreeSet<(ResolverName, ResolverName)>;
 
 /// Records no precondition, because the history changes together with the configuration or with the tokens concerned.
 pub(crate) fn read(cx: &Context<'_>) -> Option<Arc<ResolverHistoryV1>> {
@@ -28,8 +31,42 @@ fn update(cx: &mut Context<'_>, change: impl FnOnce(&Context<'_>, &mut ResolverH
     let before = read(cx).unwrap_or_default();
     let mut after = ResolverHistoryV1::clone(&before);
     change(cx, &mut after);
+    let known = replacements(cx);
+    let completed = completed_replacements(&after, |key| cx.view.peek(key));
+    for (one, other) in completed.difference(&known).filter(|(one, other)| one != other) {
+        cx.note_once(&format!("resolvers {one} and {other} now count as holding the same people"));
+    }
+    store_replacements(cx, &known | &completed);
     if after != *before {
         cx.view.put(Key::ResolverHistory, Record::ResolverHistory(Arc::new(after)));
+    }
+}
+
+/// Returns the pairs of resolvers of which one has replaced the other. One that was deleted, or pointed at another server,
+/// has replaced itself.
+pub(crate) fn replacements(cx: &Context<'_>) -> Replacements {
+    if let Some(Record::ResolverLinks(stored)) = cx.view.peek(&Key::ResolverLinks) {
+        return Arc::unwrap_or_clone(stored);
+    }
+    // Nothing has changed since format level 6, which had only the history.
+    let stored = |key: &Key| cx.view.untracked_state().record(key).map(|slot| slot.record);
+    read(cx).map(|history| completed_replacements(&history, stored)).unwrap_or_default()
+}
+
+/// Always writes the record, which allows the transaction to be large.
+pub(crate) fn record_replacement(cx: &mut Context<'_>, old: &ResolverSpec, new: &ResolverSpec) {
+    cx.view.read(&Key::ResolverLinks);
+    let mut pairs = replacements(cx);
+    pairs.insert((old.resolver(), new.resolver()));
+    cx.view.put(Key::ResolverLinks, Record::ResolverLinks(Arc::new(pairs)));
+}
+
+fn store_replacements(cx: &mut Context<'_>, pairs: Replacements) {
+    if !pairs.is_empty() && cx.supports(Feature::ResolverLinks) {
+        let record = Record::ResolverLinks(Arc::new(pairs));
+        if cx.view.get(&Key::ResolverLinks).as_ref() != Some(&record) {
+            cx.view.put(Key::ResolverLinks, record);
+        }
     }
 }
 
@@ -133,6 +170,9 @@ pub(crate) fn follow_relocation(cx: &mut Context<'_>, resolver: &ResolverSpec) {
 pub(crate) fn follow_rename(cx: &mut Context<'_>, old: &ResolverSpec, new: &ResolverSpec) {
     // The name may have been that of a deleted resolver.
     follow_new_ids(cx, new);
+    let rename = |name: ResolverName| if name == old.resolver() { new.resolver() } else { name };
+    let renamed = replacements(cx).into_iter().map(|(one, other)| (rename(one), rename(other))).collect();
+    store_replacements(cx, renamed);
     let rename = |spec: &ResolverSpec| if spec == old { new.clone() } else { spec.clone() };
     update(cx, |_, history| {
         for pairs in [&mut history.removals, &mut history.deleted_realms] {
@@ -195,6 +235,15 @@ pub(crate) fn record_move(
     });
 }
 
+/// Returns true if a move has handed this account's tokens to `target`.
+pub(crate) fn has_moved_to(cx: &Context<'_>, account: &Owner, target: &Owner) -> bool {
+    read(cx).is_some_and(|history| {
+        let mut moves =
+            history.moves.iter().filter(|moved| moved.from == account.resolver && !moved.is_stale);
+        moves.any(|moved| destination(cx, moved, &account.user_id).as_ref() == Some(target))
+    })
+}
+
 /// Returns the account that holds the second factors of this user ID after a move.
 pub(crate) fn destination(cx: &Context<'_>, moved: &AccountMoveV1, user_id: &UserId) -> Option<Owner> {
     let Record::MovedAccounts(accounts) = cx.view.peek(&Key::MovedAccounts(moved.accounts.clone()))? else {
@@ -204,27 +253,30 @@ pub(crate) fn destination(cx: &Context<'_>, moved: &AccountMoveV1, user_id: &Use
     Some(Owner { resolver: moved.to.clone(), user_id: accounts.get(index)?.to.clone() })
 }
 
-/// Returns, in both orders, the pairs of resolvers of which one may have replaced the other.
-pub(crate) fn links(
-    configuration: &Configuration,
+fn completed_replacements(
     history: &ResolverHistoryV1,
-) -> BTreeSet<(ResolverSpec, ResolverSpec)> {
+    read: impl Fn(&Key) -> Option<Record>,
+) -> Replacements {
     let moves = history.moves.iter().filter(|moved| !moved.is_stale).map(|moved| (&moved.from, &moved.to));
     let has_left =
         |found: &&SuccessionV1| history.removals.contains(&(found.realm.clone(), found.old.clone()));
-    let recreated = history.deleted_realms.iter().flat_map(|(name, old)| {
-        let realm = configuration.realms.get(name).filter(|realm| !realm.resolvers.contains(old));
-        let resolvers = realm.into_iter().flat_map(|realm| &realm.resolvers);
-        resolvers
-            .filter(|&new| !history.deleted_realms.contains(&(name.clone(), new.clone())))
-            .map(move |new| (old, new))
-    });
-    moves
-        .chain(recreated)
-        .chain(history.successions.iter().filter(has_left).map(|found| (&found.old, &found.new)))
-        .filter(|(one, other)| !is_local_admin_resolver(one) && !is_local_admin_resolver(other))
-        .flat_map(|(one, other)| [(one.clone(), other.clone()), (other.clone(), one.clone())])
-        .collect()
+    let swaps = history.successions.iter().filter(has_left).map(|found| (&found.old, &found.new));
+    let relocations = history.relocations.keys().map(|spec| (spec, spec));
+    let mut pairs: Vec<_> =
+        moves.chain(swaps).chain(relocations).map(|(old, new)| (old.clone(), new.clone())).collect();
+    for (name, old) in &history.deleted_realms {
+        if let Some(Record::Realm(realm)) = read(&Key::Realm(name.clone()))
+            && !realm.resolvers.contains(old)
+        {
+            let added = realm
+                .resolvers
+                .iter()
+                .filter(|&new| !history.deleted_realms.contains(&(name.clone(), new.clone())));
+            pairs.extend(added.map(|new| (old.clone(), new.clone())));
+        }
+    }
+    pairs.retain(|(old, new)| !is_local_admin_resolver(old) && !is_local_admin_resolver(new));
+    pairs.into_iter().map(|(old, new)| (old.resolver(), new.resolver())).collect()
 }
 
 /// Returns true if an existing resolver was taken out of a realm, or if the realm was re-created without it.

@@ -14,7 +14,8 @@ mod user_ids;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use self::account::{Account, Namespace, hash_login, hash_name, successor};
+pub(crate) use self::account::hash_name;
+use self::account::{Account, Namespace, hash_login, successor};
 pub use self::user_ids::resolver_problem;
 pub(crate) use self::user_ids::user_problem;
 use crate::context::Context;

@@ -6,6 +6,7 @@
 mod params;
 mod realm_search;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use self::realm_search::find_spelling;
@@ -96,6 +97,17 @@ impl KnownUser {
             aliases: Vec::new(),
             entry,
         }
+    }
+
+    /// Stands in for a user who has not been looked up.
+    pub(crate) fn recorded(owner: &Owner, login: &str, realm: RealmName) -> Self {
+        let entry = UserEntry::new(owner.user_id.clone(), login.to_owned(), BTreeMap::new());
+        Self::new(Arc::new(entry), owner.clone(), realm, login)
+    }
+
+    /// Compares in any case.
+    pub(crate) fn has_login(&self, login: &str) -> bool {
+        self.login.to_lowercase() == login.to_lowercase()
     }
 
     /// Returns the name to send to an upstream server, which may not recognize the user under a Windows domain.

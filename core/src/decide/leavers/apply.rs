@@ -5,7 +5,7 @@ use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::context::{Context, Request};
 use crate::decide::directory::departed::Logins;
-use crate::decide::directory::subject;
+use crate::decide::person::departure;
 use crate::decide::policy_lookup::realm_of_owner;
 use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::revocation::revoke_inactive;
@@ -60,7 +60,7 @@ impl Request for ApplyChanges {
     }
 }
 
-/// Puts the OpenID Connect subjects of deleted accounts in doubt. Returns false if the resolver is unavailable.
+/// Suspends the tokens of deleted accounts, and puts their OpenID Connect subjects in doubt. Returns false if the resolver is unavailable.
 #[derive(Clone, Debug)]
 pub struct RecordDepartures {
     pub resolver: ResolverSpec,
@@ -80,7 +80,7 @@ impl Request for RecordDepartures {
             return Ok(false);
         };
         for id in self.unlisted.iter().filter(|id| logins.get(id).is_none()) {
-            subject::follow_departure(cx, &Owner { resolver: self.resolver.clone(), user_id: id.clone() });
+            departure::record(cx, &Owner { resolver: self.resolver.clone(), user_id: id.clone() }, None);
         }
         Ok(true)
     }

@@ -1,6 +1,6 @@
 //! Finds what a run would change, and decides whether that needs approval.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::ControlFlow;
 
@@ -10,16 +10,22 @@ use super::apply::RecordDepartures;
 use super::rules::{BATCH_SIZE, Candidate, Change, Confirmed, Rules, Step, confirm};
 use crate::context::{Context, Request};
 use crate::decide::directory::departed::complete_roster;
+use crate::decide::directory::known_logins::recorded_login;
 use crate::decide::directory::roster_search::prefetch_rosters;
 use crate::decide::directory::subject;
+use crate::decide::person::departure;
 use crate::decide::usage::idle::stored_mark;
 use crate::decision::Stop;
 use crate::decision::facts::LongList;
 use crate::record::{DirectoryProblem, LeaverReason, LeaversRunV1, OwnerHead, PlanId};
 use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::resolver::roster::Freshness;
+use crate::resolver::roster::{Freshness, Roster};
 use crate::time::UnixMillis;
-use crate::user::{ResolverSpec, UNIQUE_ID_LENGTH};
+use crate::user::{ResolverSpec, UserId};
+
+/// If an ID is a name, only an administrator can end the suspension. More such departures than this may be a wrong filter, so
+/// they are left to the approved run, which disables the tokens.
+const NAMED_DEPARTURES_MAX: usize = 20;
 
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
@@ -37,6 +43,32 @@ impl Plan {
         self.changes.extend(changes);
         self.skipped_resolvers
             .extend(unavailable.into_iter().map(|spec| (spec, DirectoryProblem::Unavailable)));
+    }
+
+    /// `owners` has the unlisted owner of each token, and whether the ID is a name.
+    fn add_departures(
+        &mut self,
+        spec: &ResolverSpec,
+        roster: Result<&Roster, DirectoryProblem>,
+        subjects: Vec<UserId>,
+        mut owners: Vec<(UserId, bool)>,
+    ) {
+        let roster = match roster {
+            Ok(roster) => roster,
+            Err(problem) => {
+                return self
+                    .skipped_resolvers
+                    .extend((!subjects.is_empty()).then(|| (spec.clone(), problem)));
+            }
+        };
+        if owners.iter().filter(|(_, is_name)| *is_name).count() > NAMED_DEPARTURES_MAX {
+            owners.retain(|(_, is_name)| !is_name);
+        }
+        let subjects = subjects.into_iter().filter(|id| roster.find(id.as_str()).is_none());
+        let ids =
+            Vec::from_iter(subjects.chain(owners.into_iter().map(|(id, _)| id)).collect::<BTreeSet<_>>());
+        let batch = |ids: &[UserId]| RecordDepartures { resolver: spec.clone(), unlisted: ids.to_vec() };
+        self.departures.extend(ids.chunks(BATCH_SIZE).map(batch));
     }
 
     #[must_use]
@@ -132,23 +164,7 @@ impl Request for FindCandidates {
             .filter_map(|(spec, roster)| Some((spec.clone(), *roster.as_ref().err()?)))
             .collect();
         cx.acquire_permit(LongList::Tokens, None)?;
-        for (spec, roster) in &rosters {
-            let mut ids = subject::reusable_ids(cx, spec);
-            match roster {
-                Ok(roster) => {
-                    ids.retain(|id| roster.find(id.as_str()).is_none());
-                    plan.departures.extend(
-                        ids.chunks(BATCH_SIZE).map(|batch| RecordDepartures {
-                            resolver: spec.clone(),
-                            unlisted: batch.to_vec(),
-                        }),
-                    );
-                }
-                Err(problem) => {
-                    plan.skipped_resolvers.extend((!ids.is_empty()).then(|| (spec.clone(), *problem)));
-                }
-            }
-        }
+        let mut unlisted = BTreeMap::<ResolverSpec, Vec<(UserId, bool)>>::new();
         let (rules, mut candidates) = (Rules::load(cx, plan.as_of), Vec::new());
         state.tokens("", &mut |serial, _, token, usage| {
             let owner = token.owner.map(OwnerHead::to_owner);
@@ -165,9 +181,14 @@ impl Request for FindCandidates {
             *plan.assigned.entry(owner.resolver.clone()).or_default() += 1;
             // A globally unique ID is the same person in every resolver, and the token protects all those accounts.
             let id = owner.user_id.as_str();
-            let is_unique = id.len() >= UNIQUE_ID_LENGTH;
+            let is_unique = owner.user_id.class().is_unique;
             let is_listed = roster.find(id).is_some()
                 || (is_unique && rosters.values().flatten().any(|other| other.find(id).is_some()));
+            if !is_listed && departure::stored(state, &serial.into()).is_none() {
+                let login = recorded_login(cx, &serial.into()).unwrap_or_default();
+                let entry = (owner.user_id.clone(), departure::is_name(&owner, &login));
+                unlisted.entry(owner.resolver.clone()).or_default().push(entry);
+            }
             match rules.next_step(&token, &usage(), stored_mark(state, serial), !is_listed) {
                 Some((Step::Remove, LeaverReason::Orphaned)) if is_unique && !unusable.is_empty() => {
                     plan.skipped_resolvers.extend(unusable.iter().cloned());
@@ -177,6 +198,15 @@ impl Request for FindCandidates {
             }
             ControlFlow::Continue(())
         });
+        for (spec, roster) in &rosters {
+            let owners = unlisted.remove(spec).unwrap_or_default();
+            plan.add_departures(
+                spec,
+                roster.as_deref().map_err(|problem| *problem),
+                subject::reusable_ids(cx, spec),
+                owners,
+            );
+        }
         Ok((plan, candidates))
     }
 }

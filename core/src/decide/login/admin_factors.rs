@@ -1,14 +1,15 @@
 //! Which second factor an administrator needs. Only their own tokens count, and the rules for regular users do not apply.
 
-use super::token_ownership::{Enrollment, TokenOwnership};
 use crate::context::Context;
 use crate::decide::admins::recovery::is_in_grace_period;
 use crate::decide::admins::session::find_account;
 use crate::decide::admins::token_requirement::{is_self_enrolled, needs_token};
 use crate::decide::directory::user::{KnownUser, tokens_of};
+use crate::decide::person::enrollment::{Enrollment, TokenOwnership};
+use crate::decide::person::factor::is_factor;
 use crate::decide::policy_lookup::{PolicyTarget, is_on};
 use crate::decide::rights::grants::lacks_role;
-use crate::decide::tokens::trust::is_factor;
+use crate::decide::tokens::trust::proving_tokens;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::user::Serial;
@@ -34,7 +35,7 @@ impl Requirement {
             return Ok(Self::Password);
         }
         let enrollment = Enrollment::load(cx, user)?;
-        let mut tokens = enrollment.trusted_tokens();
+        let mut tokens = proving_tokens(cx, &enrollment);
         tokens.retain(|serial| !needs_token || !is_self_enrolled(cx, serial));
         Ok(match enrollment.any {
             _ if needs_token && tokens.is_empty() => Self::NoToken,

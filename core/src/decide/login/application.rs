@@ -4,16 +4,15 @@
 
 use std::borrow::Cow;
 
-use super::token_ownership::Enrollment;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::configuration::application::{Application, LoginClient, is_second_factor};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserResolution};
 use crate::decide::directory::{groups, subject};
+use crate::decide::person::enrollment::Enrollment;
 use crate::decide::tokens::lost_device::is_lost;
 use crate::decide::tokens::losttoken::replaced_methods;
-use crate::decide::tokens::trust::required;
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::decision::facts::Caller;
@@ -121,8 +120,7 @@ pub(crate) fn is_in_grace(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool
     if end.is_none_or(|end| end <= cx.facts.now) {
         return Ok(false);
     }
-    let enrollment = Enrollment::load(cx, user)?;
-    Ok(!enrollment.needs_factor() && !enrollment.has_unused_device && !required::is_remembered(cx, user)?)
+    Ok(Enrollment::load(cx, user)?.is_new())
 }
 
 /// Returns the tokens that the application accepts, or `None` if it rejects them all. The audit row then says why.

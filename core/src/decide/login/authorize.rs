@@ -5,10 +5,10 @@ use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, forwarded, origin};
-use crate::decide::directory::account_status;
 use crate::decide::directory::user::{
     KnownUser, RequestUser, UserLookup, UserParams, UserResolution, identify_user, realms_of, user_by_login,
 };
+use crate::decide::person::account_status;
 use crate::decide::policy_lookup::{
     PolicyTarget, realm_of_owner, resolve_owner, subject, value, value_for_entry_point,
 };

@@ -12,12 +12,12 @@ use std::sync::Arc;
 
 use super::attempt::append_audit_detail;
 use super::check_request::Check;
-use super::token_ownership::Enrollment;
 use super::verdict::Verdict;
 use crate::context::Context;
 use crate::decide::challenge::is_probably_challenge_response;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::password::{self, AmbiguousInput, OtpFormat, PasswordResult};
+use crate::decide::person::enrollment::Enrollment;
 use crate::decide::pin::{PinOtpSplit, store_pin};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_owner_limits, check_realm_limits};

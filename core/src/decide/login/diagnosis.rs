@@ -10,7 +10,6 @@ use std::net::IpAddr;
 pub use self::reason::DiagnosisReason;
 use super::dry_run::overview::visible_applications;
 use super::dry_run::{Client, DryRun, Outcome, Rejection, Report};
-use super::token_ownership::Enrollment;
 use crate::audit::account::Accounts;
 use crate::audit::reason::FailureReason;
 use crate::audit::search::Filter;
@@ -19,11 +18,14 @@ use crate::context::{Context, Request};
 use crate::decide::admins::audit_access::visible_logins;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, tokens_of};
+use crate::decide::person::enrollment::{Enrollment, Reason};
+use crate::decide::person::required::is_forwarding_blocked;
+use crate::decide::person::{PersonStatus, departure};
 use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::parse_simulated_client;
 use crate::decide::protection::status::ProtectionStatus;
 use crate::decide::rights::{granted_realms, user_access_denied};
-use crate::decide::tokens::trust::required::is_blocked;
+use crate::decide::tokens::trust;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decide::usage::lockout::Lock;
@@ -32,7 +34,7 @@ use crate::message::RecipientProblem;
 use crate::policy::catalogue::admin;
 use crate::policy::value::OtpPinMode;
 use crate::record::Feature;
-use crate::record::{EntryPoint, TokenType};
+use crate::record::{EntryPoint, TokenType, TrustLevel};
 use crate::resolver::hash_problem::HashProblem;
 use crate::time::UnixMillis;
 use crate::token::forward;
@@ -54,6 +56,8 @@ pub struct DiagnosedToken {
     /// When the lock expires, if it is temporary.
     pub locked_until: Option<UnixMillis>,
     pub recipient_problem: Option<RecipientProblem>,
+    /// `None` unless the token is less than fully trusted in other realms.
+    pub limited_trust: Option<TrustLevel>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,6 +77,8 @@ pub struct Diagnosis {
     pub has_former_factor: bool,
     /// The resolver of a linked account whose token counts as the user's, although they cannot log in with it.
     pub linked_resolver: Option<ResolverName>,
+    /// `None` for a login that means nobody.
+    pub person: Option<PersonStatus>,
     /// The user's tokens for this realm, ordered by serial.
     pub tokens: Vec<DiagnosedToken>,
     /// Selects the user's logins in the audit log; `None` if the caller may not see them.
@@ -218,10 +224,17 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
         tokens: Vec::new(),
         has_former_factor: false,
         linked_resolver: None,
+        person: None,
         logins: None,
         accounts: Accounts::default(),
         uses_token_pin: true,
         protection: ProtectionStatus::default(),
+    };
+    found.person = match (&report.user, &found.realm) {
+        (UserResolution::Known(user), _) => Some(PersonStatus::load(cx, user)?),
+        (UserResolution::Unknown(user), Some(realm)) => PersonStatus::of_absent(cx, &user.login, realm),
+        (UserResolution::Unavailable(..), _) => Some(PersonStatus::because(Reason::Outage)),
+        _ => None,
     };
     let UserResolution::Known(user) = &report.user else { return Ok(found) };
     user.record_in(&mut cx.audit);
@@ -233,11 +246,11 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
     let enrollment = Enrollment::load(cx, user)?;
     found.has_former_factor = enrollment.has_former_factor;
     found.linked_resolver =
-        enrollment.linked_resolver.filter(|_| found.has_former_factor).map(|spec| spec.resolver());
+        enrollment.resolver.filter(|_| enrollment.reason == Reason::LinkedToken).map(|spec| spec.resolver());
     found.accounts = Accounts::new(user.owners());
     let of_tokens = match found.tokens.iter().map(|token| token.reason).min() {
         Some(best) => best,
-        None if is_blocked(cx, user)? => DiagnosisReason::Disabled,
+        None if is_forwarding_blocked(cx, user)? => DiagnosisReason::Disabled,
         None => DiagnosisReason::NoToken,
     };
     found.reason = match &report.outcome {
@@ -297,12 +310,15 @@ fn diagnose_tokens(
                 .unwrap_or(DiagnosisReason::Ready),
             Err(_) => DiagnosisReason::Corrupt,
         };
+        let is_suspended = departure::find(cx, &serial, Some(&user.entry)).is_some();
+        let level = trust::stored(cx, &serial).map(|trust| trust.level);
         tokens.push(DiagnosedToken {
+            limited_trust: level.filter(|level| matches!(level, TrustLevel::OwnRealms | TrustLevel::Reserve)),
             recipient_problem: report.recipient_problems.get(&serial).cloned(),
             serial,
             token_type: token.token_type,
             description: token.description.clone(),
-            reason,
+            reason: if is_suspended { DiagnosisReason::Suspended } else { reason },
             locked_until: Lock::from_usage(token.fail_count_max, &usage, now)
                 .end()
                 .max(network_lock.and_then(|lock| lock.locked_until)),

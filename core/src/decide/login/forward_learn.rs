@@ -8,14 +8,14 @@ use std::sync::Arc;
 
 use super::check_request::Check;
 use super::forward_server::{local_copy, policy, suggests_token};
-use super::token_ownership::{Enrollment, TokenOwnership};
 use super::tokenless_user::{has_local_rule, is_explained_by_exemption};
 use super::verdict::{UsedToken, Verdict};
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
+use crate::decide::person::enrollment::Enrollment;
+use crate::decide::person::required::record_upstream_factor;
 use crate::decide::pin::{PinCheck, PinOtpSplit, otp_pin_mode};
-use crate::decide::tokens::trust::required::record_upstream_factor;
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
 use crate::decision::facts::Question;
@@ -84,9 +84,7 @@ fn check_locally(
 ) -> Result<Outcome, Stop> {
     let mut serials = tokens_of(cx, user);
     if serials.is_empty() {
-        let mut enrollment = Enrollment::load(cx, user)?;
-        // The question is what happens once nothing is forwarded.
-        enrollment.forwarded = TokenOwnership::NoTokens;
+        let enrollment = Enrollment::without_forwarding(cx, user)?;
         let has_rule = has_local_rule(cx, user, check, &enrollment)?;
         return Ok(if has_rule { Outcome::Unchecked } else { Outcome::Rejected("the user has no token") });
     }

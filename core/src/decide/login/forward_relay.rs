@@ -16,7 +16,7 @@ use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::challenge::{forwarded, origin};
 use crate::decide::directory::user::{KnownUser, UserResolution, tokens_of};
-use crate::decide::tokens::trust::required::record_upstream_factor;
+use crate::decide::person::required::record_upstream_factor;
 use crate::decision::availability::Availability;
 use crate::decision::facts::{ForwardedLogin, Question, RemoteReply, RemoteServer};
 use crate::decision::upstream_reply::{is_success, reports_outage};

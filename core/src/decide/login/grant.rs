@@ -7,17 +7,19 @@ use std::borrow::Cow;
 
 use super::application;
 use super::authorize::{LoginUser, may_log_in, policy_violation};
-use super::token_ownership::Enrollment;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::context::entry_rules::Authorization;
 use crate::decide::admins::recovery::is_in_grace_period;
 use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::account_status;
 use crate::decide::directory::subject::confirm_holder;
 use crate::decide::directory::user::{KnownUser, UserResolution};
+use crate::decide::person::account_status;
+use crate::decide::person::departure;
+use crate::decide::person::enrollment::Enrollment;
+use crate::decide::person::required::is_forwarding_blocked;
 use crate::decide::protection;
-use crate::decide::tokens::trust::{self, required::is_blocked};
+use crate::decide::tokens::trust;
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::Stop;
 use crate::record::{EntryPoint, ReplyV1, TokenType, UsageV1};
@@ -166,10 +168,16 @@ impl Admission<'_> {
         if let Some(user) = user {
             let counts_here = user.has_token(&token)
                 || (rules.accepts_trusted_tokens
-                    && Enrollment::load(cx, user)?.trusted_tokens().contains(serial));
+                    && Enrollment::load(cx, user)
+                        .map(|found| trust::proving_tokens(cx, &found))?
+                        .contains(serial));
             if !counts_here {
                 return Ok(Some(FailureReason::TokenRealmMismatch));
             }
+            if departure::find(cx, serial, Some(&user.entry)).is_some() {
+                return Ok(Some(FailureReason::TokenSuspended));
+            }
+            departure::end(cx, serial);
             confirm_holder(cx, user, serial, &token);
             if token.owner.as_ref() == Some(&user.owner) {
                 trust::update_login(cx, serial, &user.login);
@@ -190,7 +198,7 @@ pub(crate) fn upstream_objection(
     copy: Option<&Serial>,
 ) -> Result<Option<FailureReason>, Stop> {
     if copy.and_then(|serial| cx.view.token(serial)).is_some_and(|token| !token.active)
-        || is_blocked(cx, user)?
+        || is_forwarding_blocked(cx, user)?
     {
         return Ok(Some(FailureReason::TokenDisabled));
     }

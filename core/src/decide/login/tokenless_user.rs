@@ -3,17 +3,18 @@
 use super::attempt::exempt;
 use super::check_request::Check;
 use super::forward_server::try_forward_without_token;
-use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::Verdict;
 use super::{autoassign, autoenroll};
+use crate::audit::login_method;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::context::assumption::{Assumption, TokenlessRule};
 use crate::context::view::View;
-use crate::decide::directory::account_status::record_password_failure;
 use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::password;
+use crate::decide::person::account_status::record_password_failure;
+use crate::decide::person::enrollment::{Enrollment, Reason, TokenOwnership};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
@@ -47,16 +48,16 @@ pub(crate) fn decide_login(
         None
     };
     match bypass.inspect(|bypass| cx.record_rule(bypass.rule())) {
-        Some(OtpBypass::Setting) => return Ok(exempt(cx, "authenticated by PassOnUserNoToken")),
+        Some(OtpBypass::Setting) => return Ok(exempt(cx, login_method::BY_NO_TOKEN_SETTING)),
         Some(OtpBypass::Passthru) if autoassign::verified_password(cx, user, check)?.is_some() => {
-            return Ok(exempt(cx, "Authenticated against Resolver"));
+            return Ok(exempt(cx, login_method::BY_PASSTHRU));
         }
         Some(OtpBypass::Passthru) => {
             record_password_failure(cx, user);
             return Ok(Verdict::default());
         }
         Some(OtpBypass::PassOnNoToken) => {
-            return Ok(exempt(cx, "Authenticated by passOnNoToken policy"));
+            return Ok(exempt(cx, login_method::BY_NO_TOKEN_POLICY));
         }
         None => {}
     }
@@ -65,27 +66,30 @@ pub(crate) fn decide_login(
     {
         return Ok(verdict);
     }
-    if let Some(resolver) = &enrollment.linked_resolver {
-        cx.note(&format!("a linked account in resolver {} has a token", name_of(resolver)));
-    } else if enrollment.has_former_factor {
-        cx.note("the user has had a second factor, and still needs one");
-    } else if let Some(resolver) = &enrollment.unchecked_resolver {
-        cx.note(&format!("cannot check for a linked account in resolver {}", name_of(resolver)));
-        cx.record_failure_reason(FailureReason::ResolverUnavailable);
-        return Ok(Verdict::default());
-    } else if enrollment.forwarded != TokenOwnership::NoTokens {
-        cx.note("the user may have a token on a forward_server");
-    } else if ownership == TokenOwnership::OtherRealms {
-        cx.note("the user has tokens in other realms only");
-    } else if ownership == TokenOwnership::Unknown && !cx.resolver_unavailable {
-        cx.note("another user of the same name in the realm has a token");
+    record_rejection(cx, enrollment);
+    Ok(Verdict::default())
+}
+
+fn record_rejection(cx: &mut Context<'_>, enrollment: &Enrollment) {
+    match (enrollment.reason, enrollment.resolver.as_ref().map(name_of)) {
+        (Reason::LinkedToken, Some(name)) => {
+            cx.note(&format!("a linked account in resolver {name} has a token"));
+        }
+        (Reason::Outage, name) => {
+            if let Some(name) = name {
+                cx.note(&format!("cannot check for a linked account in resolver {name}"));
+            }
+            return cx.record_failure_reason(FailureReason::ResolverUnavailable);
+        }
+        _ if enrollment.has_former_factor => cx.note("the user has had a second factor, and still needs one"),
+        (Reason::Forwarded, _) => cx.note("the user may have a token on a forward_server"),
+        (Reason::TokenElsewhere, _) => cx.note("the user has tokens in other realms only"),
+        (Reason::Namesake, _) => cx.note("another user of the same name in the realm has a token"),
+        _ => {}
     }
-    if ownership == TokenOwnership::Unknown {
-        cx.record_failed_lookup(FailureReason::UserHasNoToken);
-    } else if !record_unchecked_password(cx) {
+    if !record_unchecked_password(cx) {
         cx.record_failure_reason(FailureReason::UserHasNoToken);
     }
-    Ok(Verdict::default())
 }
 
 /// Checks the first factor of a user whom an application's grace period covers. Without a token there is no PIN, so the
@@ -101,7 +105,7 @@ pub(super) fn log_in_during_grace(
     };
     if cx.login_rules().delegates_first_factor() || password::verify(cx, user, entered.expose())?.is_correct()
     {
-        return Ok(exempt(cx, "accepted without a second factor during the grace period"));
+        return Ok(exempt(cx, login_method::BY_GRACE));
     }
     record_password_failure(cx, user);
     Ok(Verdict::default())
@@ -155,8 +159,7 @@ pub(super) fn is_explained_by_exemption(
     user: &KnownUser,
     pass: &str,
 ) -> Result<bool, Stop> {
-    let mut enrollment = Enrollment::load(cx, user)?;
-    enrollment.forwarded = TokenOwnership::NoTokens;
+    let enrollment = Enrollment::without_forwarding(cx, user)?;
     Ok(match find_bypass(cx, user, enrollment.anywhere())? {
         Some(OtpBypass::Setting | OtpBypass::PassOnNoToken) => true,
         Some(OtpBypass::Passthru) => password::verify(cx, user, pass)?.is_correct(),

@@ -5,6 +5,7 @@
 mod by_serial;
 
 use crate::audit::detail::Step;
+use crate::audit::login_method;
 use crate::audit::reason::FailureReason;
 use crate::context::assumption::TokenlessRule;
 use crate::decide::challenge::find_by_transaction;
@@ -23,13 +24,13 @@ use super::forward_server::{is_forwarded, transactions::challenged_here};
 use super::grant::Claim;
 use super::idempotency::Retry;
 use super::pipeline::{Extras, Login};
-use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::LoginOutcome;
 pub use super::verdict::{UsedToken, Verdict};
 use super::{application, autoassign, credential, forward_relay, push_only, tokenless_user, unknown_user};
 use crate::configuration::application::LoginClient;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
+use crate::decide::person::enrollment::{Enrollment, TokenOwnership};
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::rights::token_selection::audit_realms;
 use crate::decide::tokens::verify_enrollment::is_unverified;
@@ -337,7 +338,7 @@ impl Check {
         }
         let is_anonymous = user.is_none() && non_empty(self.serial.as_deref()).is_none();
         if is_anonymous && cx.view.configuration().settings.allows_users_without_token() {
-            return Ok(exempt(cx, "authenticated by PassOnUserNoToken"));
+            return Ok(exempt(cx, login_method::BY_NO_TOKEN_SETTING));
         }
         let usable = match user {
             Some(user) => !tokens_of(cx, user).is_empty(),
@@ -473,7 +474,7 @@ fn handle_unknown_user(
 ) -> Result<Verdict, Stop> {
     if params.resolver().is_none() && unknown_user::is_accepted(cx, params, user)? {
         cx.record_rule(TokenlessRule::UnknownUser);
-        return Ok(exempt(cx, "authenticated by PassOnUserNotFound"));
+        return Ok(exempt(cx, login_method::BY_UNKNOWN_USER_SETTING));
     }
     cx.record_failed_lookup(FailureReason::UnknownUser);
     Ok(Verdict::default())

@@ -5,12 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::enrollment::{awaits_setup, stored_awaits_setup};
 use super::token_counts::{Counts, TokenCounter, TokenStatus, for_each_token_in_realm, is_in_realm};
 use crate::audit::detail::format_token_count;
 use crate::audit::{AuditLogRow, ReportRowV1};
 use crate::context::view::TokenChange;
 use crate::context::{Context, Request};
+use crate::decide::person::factor::{awaits_setup, stored_awaits_setup};
 use crate::decide::policy_lookup::local_time;
 use crate::decide::rights::visible_realms;
 use crate::decision::Stop;

@@ -8,7 +8,7 @@ use crate::context::Context;
 use crate::decide::otp_key::OtpKeys;
 use crate::record::token_info::{self, FORWARD_SERIAL};
 use crate::record::{IndexKey, Key, Record, TokenType, TokenV1};
-use crate::user::{Owner, Serial, UNIQUE_ID_LENGTH};
+use crate::user::{Owner, Serial};
 
 /// An account with more tokens is not searched for duplicates, because enrolling them would take quadratic time.
 pub(crate) const OWNED_TOKENS_MAX: usize = 100;
@@ -86,7 +86,7 @@ pub(crate) fn owned_serials(cx: &mut Context<'_>, owner: &Owner) -> Vec<Serial> 
         if may_be_login(cx) { cx.view.index(index) } else { state.index(index).1 }
     };
     let mut keys = if state.index_len(&index) <= OWNED_TOKENS_MAX { list(cx, &index) } else { Vec::new() };
-    if owner.user_id.as_str().len() >= UNIQUE_ID_LENGTH {
+    if owner.user_id.class().is_unique {
         for resolver in cx.view.configuration().sources.keys().filter(|spec| **spec != owner.resolver) {
             let index =
                 IndexKey::TokensOfOwner(Owner { resolver: resolver.clone(), user_id: owner.user_id.clone() });

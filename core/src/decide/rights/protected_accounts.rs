@@ -16,7 +16,7 @@ use crate::policy::role::{Holder, Role};
 use crate::record::token_info::{self, FORWARD_SERIAL};
 use crate::record::{IndexKey, Key, Record, TokenType};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use crate::user::{Owner, RealmName, ResolverSpec, Serial, UNIQUE_ID_LENGTH, UserEntry, UserId};
+use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry, UserId};
 
 /// Maximum number of individual user lookups per request. It must stay below the limit on the number of `Question`s.
 const LOOKUPS_MAX: usize = 400;
@@ -135,7 +135,7 @@ fn is_same_person(cx: &mut Context<'_>, owner: &Owner, account: &KnownUser) -> R
     if !owner.user_id.as_str().eq_ignore_ascii_case(account.owner.user_id.as_str()) {
         return Ok(false);
     }
-    if *owner == account.owner || owner.user_id.as_str().len() >= UNIQUE_ID_LENGTH {
+    if *owner == account.owner || owner.user_id.class().is_unique {
         return Ok(true);
     }
     Ok(match user_by_id(cx, owner)? {

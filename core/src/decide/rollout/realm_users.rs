@@ -7,12 +7,13 @@ use super::status::UserStatus;
 use crate::context::Context;
 use crate::decide::directory::roster_search::{SearchWords, prefetch_rosters, roster};
 use crate::decide::directory::user_listing::list_users;
+use crate::decide::person::departure;
 use crate::decide::rights::granted_realms;
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::decision::facts::LongList;
 use crate::policy::catalogue::admin;
-use crate::record::{Key, OwnerHead, Record, SessionStage, TokenHead};
+use crate::record::{DepartureV1, Key, OwnerHead, Record, SessionStage, TokenHead};
 use crate::resolver::resolver_name::name_of;
 use crate::resolver::roster::{Freshness, Roster, RosterUser};
 use crate::time::UnixMillis;
@@ -76,8 +77,14 @@ pub(super) fn load(
     state.tokens("", &mut |serial, _, token, usage| {
         if let Some(owner) = token.owner {
             let status = UserStatus::from_token(state, (serial, &token), usage, now);
+            let left =
+                configuration.has_suspensions.then(|| departure::stored(state, &serial.into())).flatten();
             for users in all.iter_mut().filter(|users| users.includes_token(&token)) {
-                users.raise_status(owner, status);
+                let is_suspended = left.as_ref().is_some_and(|left| !users.is_back(owner, left));
+                users.raise_status(
+                    owner,
+                    if is_suspended { status.min(UserStatus::Disabled) } else { status },
+                );
             }
         }
         ControlFlow::Continue(())
@@ -91,6 +98,13 @@ pub(super) fn load(
             && let Some(users) = all.iter_mut().find(|users| users.realm == session.realm)
         {
             users.raise_status(OwnerHead::from(&session.owner), UserStatus::Invited);
+        }
+        ControlFlow::Continue(())
+    });
+    state.scan(&Key::Blocks("".into()), &mut |_, slot| {
+        let Record::Blocks(blocks) = &slot.record else { return ControlFlow::Break(()) };
+        for users in all.iter_mut().filter(|users| blocks.realms.contains_key(&users.realm)) {
+            users.change_status(OwnerHead::from(&blocks.owner), |_| UserStatus::Disabled);
         }
         ControlFlow::Continue(())
     });
@@ -139,14 +153,24 @@ impl RealmUsers {
     }
 
     fn raise_status(&mut self, owner: OwnerHead<'_>, status: UserStatus) {
-        if status == UserStatus::NotEnrolled {
-            return;
+        if status != UserStatus::NotEnrolled {
+            self.change_status(owner, |known| status.max(known));
         }
+    }
+
+    fn is_back(&self, owner: OwnerHead<'_>, left: &DepartureV1) -> bool {
+        let user = self
+            .locate(owner)
+            .and_then(|(source, position)| self.sources.get(source)?.roster.users().get(position));
+        user.is_some_and(|user| departure::is_back(left, &user.to_entry()))
+    }
+
+    fn change_status(&mut self, owner: OwnerHead<'_>, change: impl FnOnce(UserStatus) -> UserStatus) {
         if let Some((source, position)) = self.locate(owner)
             && let Some(known) =
                 self.sources.get_mut(source).and_then(|source| source.statuses.get_mut(position))
         {
-            *known = status.max(*known);
+            *known = change(*known);
         }
     }
 

@@ -1,6 +1,6 @@
 //! A user's enrollment status.
 
-use crate::decide::reports::enrollment::stored_awaits_setup;
+use crate::decide::person::factor::stored_awaits_setup;
 use crate::decide::usage::lockout::effective_fail_count;
 use crate::record::TokenHead;
 use crate::state::{ReadUsage, StateRead};
@@ -13,7 +13,8 @@ pub enum UserStatus {
     NotEnrolled,
     /// The user has a valid enrollment link, but no token yet.
     Invited,
-    /// All of the user's tokens are disabled or expired, or the user's directory account is disabled or expired.
+    /// All of the user's tokens are disabled, expired or suspended, the user is blocked, or their directory account is
+    /// disabled or expired.
     Disabled,
     /// A token is locked after too many failures, and no other token is usable.
     Locked,

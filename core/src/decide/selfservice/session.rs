@@ -12,8 +12,8 @@ use crate::decide::login::application::has_pin;
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::forward_server::is_forwarded;
 use crate::decide::login::grant::{Evidence, Grant, sign_in_objection};
-use crate::decide::login::token_ownership::{Enrollment, TokenOwnership, has_factor_in_realm};
 use crate::decide::login::without_pin::effective_token;
+use crate::decide::person::enrollment::{Enrollment, TokenOwnership, has_factor_in_realm};
 use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::rights::allows;
@@ -24,6 +24,7 @@ use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decide::tokens::link_issuer::has_lost_its_issuer;
 use crate::decide::tokens::pending::{EnrollmentOrigin, is_first_factor_only, is_pending};
 use crate::decide::tokens::revocation::is_enrolled;
+use crate::decide::tokens::trust::proving_tokens;
 use crate::decision::{LoginSubject, Refusal, Stop, required};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_LOGIN, MFA_PASS_ON_NO_TOKEN};
@@ -505,8 +506,9 @@ pub(super) fn second_factors(
     {
         return Ok(Vec::new());
     }
+    let serials = proving_tokens(cx, &enrollment);
     let read = |serial| cx.view.token(&serial).map(|token| (serial, token));
-    let mut tokens: Vec<_> = enrollment.trusted_tokens().into_iter().filter_map(read).collect();
+    let mut tokens: Vec<_> = serials.into_iter().filter_map(read).collect();
     tokens.retain(|(_, token)| token.token_type.rules().pending_state(&token.info).is_none());
     tokens.sort_by_key(|(_, token)| token.created_at);
     Ok(tokens)

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use super::sessions;
 use crate::context::Context;
-use crate::decide::directory::account_status::account_status_allows;
 use crate::decide::directory::user::{KnownUser, UserParams, identify_user, resolver_ref};
+use crate::decide::person::account_status::account_status_allows;
 use crate::decision::availability::Availability;
 use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};

@@ -7,7 +7,7 @@ use super::subscription::{installed_license, license_problem};
 use crate::configuration::subscription_file::{Volume, count_usage};
 use crate::context::{Context, Request};
 use crate::decide::directory::user_listing::list_users;
-use crate::decide::reports::enrollment::stored_awaits_setup;
+use crate::decide::person::factor::stored_awaits_setup;
 use crate::decide::reports::token_counts::{
     Counts, TokenCounter, TokenStatus, for_each_token, for_each_token_in_realm, is_in_realm,
 };

@@ -10,14 +10,14 @@ use super::enrollment_policies::{
     stored_pin,
 };
 use super::lost_device::is_lost;
-use super::revocation::user::block;
+use super::revocation::user::revoke_access;
 use super::revocation::{allow_pairing, revoke_inactive};
-use super::trust::required;
 use super::undo_journal;
 use super::verify_enrollment::activate;
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
+use crate::decide::person::{departure, required};
 use crate::decide::pin::store_device_pin;
 use crate::decide::rights::token_selection::{
     ChangeCount, ChangesTokens, Selection, UserChange, audit_serials, audit_tokens,
@@ -115,7 +115,7 @@ impl Request for Remove {
         let mut user_change = None;
         if let Some(user) = &user {
             user_change = required::reset(cx, user)?.then_some(UserChange::RequirementLifted);
-            block(cx, user)?;
+            revoke_access(cx, user)?;
         }
         let selection = Selection { user: self.user.clone(), ..Selection::default() };
         cx.audit.success |= user_change.is_some();
@@ -202,9 +202,9 @@ impl Request for SetActive {
             && self.selection.serial_pattern().is_none()
         {
             let change = if self.active { UserChange::Unblocked } else { UserChange::Blocked };
-            user_change = required::set_blocked(cx, user, !self.active)?.then_some(change);
+            user_change = required::block_forwarding(cx, user, !self.active)?.then_some(change);
             if !self.active {
-                block(cx, user)?;
+                revoke_access(cx, user)?;
             }
         }
         cx.audit.success |= user_change.is_some();
@@ -272,6 +272,10 @@ impl Request for Assign {
                 token.pin = pin.unwrap_or_else(|| token.pin.clone());
             });
             clear_failures(cx, serial);
+            // Giving the token to the next holder of its owner's ID may leave it unchanged.
+            if owner.is_some() {
+                departure::end(cx, serial);
+            }
         }
         match &owner {
             Some(user) => subject::follow_assignment(cx, user),

@@ -6,8 +6,8 @@ use super::pending::INVITED_BY_PREFIX;
 use crate::context::Context;
 use crate::context::view::View;
 use crate::decide::admins::session::administrator_from_entry;
-use crate::decide::directory::account_status::BlockReason;
 use crate::decide::directory::user::{KnownUser, UserLookup, UserParams, UserResolution, user_by_id};
+use crate::decide::person::account_status::BlockReason;
 use crate::decide::rights::{require_enroll_permission, require_unprotected_users};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::facts::{Administrator, Caller, Facts};
@@ -53,7 +53,7 @@ pub(crate) fn has_lost_its_issuer(
     let is_namesake = is_local_admin_resolver(&account.resolver)
         && created(Key::Admin(entry.login.as_str().into())) > created(Key::Token(serial.clone()));
     Ok(is_namesake
-        || BlockReason::from_entry(cx, &entry).is_some()
+        || BlockReason::check_administrator(cx, &account, &entry)?.is_some()
         || !may_issue(cx, administrator_from_entry(&entry, "", &account.resolver), user, token)?)
 }
 

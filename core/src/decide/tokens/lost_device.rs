@@ -15,7 +15,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::token_info::{self, FORWARD_SERIAL, LOST};
 use crate::record::{Feature, IndexKey, InfoValue, Record, TokenV1};
-use crate::user::{Serial, UNIQUE_ID_LENGTH};
+use crate::user::Serial;
 
 /// Disables the tokens on a lost device without replacing them.
 #[derive(Clone, Debug)]
@@ -47,8 +47,7 @@ pub(super) fn revoke_all(cx: &mut Context<'_>, lost: &Serial, also: &[Serial]) -
     for serial in &serials {
         let other = cx.existing_token(serial)?.owner.clone();
         let is_same_person = owner.as_ref().zip(other).is_some_and(|(owner, other)| {
-            *owner == other
-                || (owner.user_id == other.user_id && other.user_id.as_str().len() >= UNIQUE_ID_LENGTH)
+            *owner == other || (owner.user_id == other.user_id && other.user_id.class().is_unique)
         });
         if serial != lost && !is_same_person {
             return Err(Refusal::Conflict(format!("tokens {lost} and {serial} have different owners")).into());

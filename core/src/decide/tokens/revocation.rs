@@ -19,7 +19,7 @@ use super::pending::is_pending;
 use super::verify_enrollment;
 use crate::context::Context;
 use crate::context::view::TokenChange;
-use crate::decide::reports::enrollment::PAIRING_WITHDRAWN;
+use crate::decide::person::factor::PAIRING_WITHDRAWN;
 use crate::decision::Stop;
 use crate::record::token_info::FORWARD_SERIAL;
 use crate::record::{IndexKey, InfoValue, Key, PAIRING_STATE_KEY, Record, TokenType, TokenV1, token_info};

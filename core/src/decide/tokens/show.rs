@@ -21,7 +21,7 @@ use std::sync::Arc;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
-use crate::decide::reports::enrollment::stored_awaits_setup;
+use crate::decide::person::factor::stored_awaits_setup;
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::facts::{LongList, Question, SerialPage};
 use crate::decision::{Refusal, Stop};

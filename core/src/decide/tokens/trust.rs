@@ -4,42 +4,25 @@
 //! primary only if its issuer could have taken over those tokens anyway. The level is stored when the token is issued,
 //! so removing other tokens never raises it.
 
-pub(crate) mod aliases;
 pub mod backfill;
-pub(crate) mod by_resolver;
 pub(crate) mod changes;
-pub(crate) mod coverage;
 mod first_token;
-pub(crate) mod linked_accounts;
-pub(crate) mod required;
-pub(crate) mod upstream;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::verify_enrollment::is_unverified;
 use crate::context::Context;
+use crate::decide::directory::known_logins::required_factor;
 use crate::decide::directory::user::realms_of;
-pub(crate) use crate::decide::reports::enrollment::has_completed_enrollment;
+use crate::decide::person::accounts::Person;
+use crate::decide::person::enrollment::Enrollment;
+use crate::decide::person::factor::is_factor;
+use crate::decide::person::required;
 use crate::policy::NO_REALM;
 use crate::record::{IndexKey, Key, Record, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::user_input::to_nfc;
-use crate::user::{Owner, RealmName, Serial, UNIQUE_ID_LENGTH, UserEntry};
-
-pub(crate) fn is_factor(token: &TokenV1) -> bool {
-    token.owner.is_some() && !is_unverified(&token.info) && has_completed_enrollment(token)
-}
-
-/// Returns an account's tokens in all realms, except those whose enrollment awaits verification.
-pub(crate) fn confirmed_tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Serial, Arc<TokenV1>)> {
-    let keys = cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
-    let read = |key| {
-        let Key::Token(serial) = key else { return None };
-        cx.view.token(&serial).filter(|token| !is_unverified(&token.info)).map(|token| (serial, token))
-    };
-    keys.into_iter().filter_map(read).collect()
-}
+use crate::user::{Owner, RealmName, Serial, UserEntry};
 
 pub(crate) fn stored(cx: &Context<'_>, serial: &Serial) -> Option<TokenTrustV1> {
     cx.view.stored_trust(serial).map(Arc::unwrap_or_clone)
@@ -102,8 +85,16 @@ pub(crate) struct Factors {
     weakest: BTreeMap<RealmName, TrustLevel>,
 }
 
+/// Returns the tokens that can prove a user's identity: those in this realm, or else the trusted ones elsewhere.
+pub(crate) fn proving_tokens(cx: &mut Context<'_>, enrollment: &Enrollment) -> Vec<Serial> {
+    match enrollment.tokens_elsewhere() {
+        Some(tokens) => Factors::new(cx, tokens.to_vec()).trusted(),
+        None => enrollment.serials_in_realm.clone(),
+    }
+}
+
 impl Factors {
-    pub(crate) fn new(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> Self {
+    fn new(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> Self {
         let mut tokens: Vec<_> =
             tokens.into_iter().map(|(serial, token)| (stored(cx, &serial), serial, token)).collect();
         tokens.sort_by_key(|(trust, _, token)| (trust.is_none(), token.created_at));
@@ -115,33 +106,15 @@ impl Factors {
         factors
     }
 
-    /// Loads the committed tokens of all accounts that may be this person's.
+    /// Loads the committed tokens of the accounts that are certainly this person's.
     fn load(cx: &mut Context<'_>, owner: &Owner, login: Option<&str>) -> Self {
-        let (configuration, state) = (cx.view.configuration(), cx.view.untracked_state());
-        let others = configuration.sources.keys().filter(|spec| {
-            **spec != owner.resolver
-                && !is_local_admin_resolver(spec)
-                && !is_local_admin_resolver(&owner.resolver)
-        });
-        let (mut tokens, mut removed_in) = (Vec::new(), Vec::new());
-        for resolver in others.chain([&owner.resolver]) {
-            let account = Owner { resolver: resolver.clone(), user_id: owner.user_id.clone() };
-            let is_certain = account == *owner || owner.user_id.as_str().len() >= UNIQUE_ID_LENGTH;
-            if let Some(found) = required::stored(cx, &account)
-                && (is_certain || Some(&*found.login) == login)
-            {
-                removed_in.extend_from_slice(&found.removed_in);
-            }
+        let (state, mut tokens, mut removed_in) = (cx.view.untracked_state(), Vec::new(), Vec::new());
+        for account in Person::recorded(cx, owner, login.unwrap_or_default()) {
+            removed_in
+                .extend(required_factor(cx, &account).into_iter().flat_map(|found| found.removed_in.clone()));
             for key in state.index(&IndexKey::TokensOfOwner(account)).1 {
-                let (Some(Record::Token(token)), Key::Token(serial)) =
+                if let (Some(Record::Token(token)), Key::Token(serial)) =
                     (state.record(&key).map(|slot| slot.record), key)
-                else {
-                    continue;
-                };
-                if is_certain
-                    || stored(cx, &serial)
-                        .and_then(|trust| trust.login)
-                        .is_some_and(|other| Some(&*other) == login)
                 {
                     tokens.push((serial, token));
                 }

@@ -12,6 +12,7 @@ use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::directory::users_by_id;
+use crate::decide::person;
 use crate::decide::rights::token_selection::audit_realms;
 use crate::decide::tokens::pending::is_pending;
 use crate::decide::tokens::revocation::{allow_pairing, has_new_credential, is_enrolled};
@@ -186,7 +187,7 @@ fn remember_use(cx: &mut Context<'_>, entry: &UndoEntryV1, holder: &Owner) {
     let (before, now) = (&entry.usage, cx.view.usage(&entry.serial));
     if now.next_counter > before.next_counter || now.last_success_at > before.last_success_at {
         let login = trust::stored(cx, &entry.serial).and_then(|record| record.login);
-        trust::required::remember(cx, holder, login.as_deref().unwrap_or_default());
+        person::required::remember(cx, holder, login.as_deref().unwrap_or_default());
     }
 }
 

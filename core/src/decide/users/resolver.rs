@@ -9,10 +9,13 @@ mod link_accounts;
 mod lost_users;
 mod migrate_tokens;
 mod parameters;
+mod replace;
 mod save;
 
 use crate::configuration::fields::resolver::implied_values;
 use crate::configuration::fields::secret_masking::resolver_syntax;
+use crate::decide::directory::links::Links;
+use crate::decide::directory::replaced_groups;
 use crate::decide::directory::subject;
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec, type_name};
 use crate::settings::masking::mask;
@@ -31,6 +34,7 @@ pub(crate) use self::draft_test::draft_resolver;
 pub use self::draft_test::{TestDraftConnection, TestResolverDraft, UserSample};
 pub use self::import_users::{ImportUsers, stored_users};
 pub use self::migrate_tokens::{MigrateResolver, MigrationSummary};
+pub use self::replace::{Difference, ReplaceResolver, Replacement};
 pub use self::save::SetResolver;
 pub(crate) use self::save::check_loadable;
 
@@ -71,6 +75,8 @@ pub struct ResolverView {
     pub immutable: bool,
     /// Whether this is a managed resolver, whose users are stored in the cluster. Omitted from replies if false.
     pub readonly: bool,
+    /// The resolvers that hold the same people because of a replacement. Plain lists leave it empty.
+    pub linked: Vec<String>,
 }
 
 impl ResolverView {
@@ -93,6 +99,7 @@ impl ResolverView {
             admin,
             immutable: admin,
             readonly: resolver.readonly,
+            linked: Vec::new(),
         }
     }
 }
@@ -136,7 +143,11 @@ impl Request for GetResolver {
         cx.audit.info = name.into();
         let name = ResolverName::from(name);
         let configuration = cx.view.configuration();
-        Ok(configuration.resolvers.get(&name).map(|resolver| ResolverView::new(&name, resolver)))
+        let view = configuration.resolvers.get(&name).map(|resolver| ResolverView::new(&name, resolver));
+        Ok(view.map(|view| ResolverView {
+            linked: Links::load(cx, &configuration.settings).replacements_of(&view.spec),
+            ..view
+        }))
     }
 }
 
@@ -165,6 +176,7 @@ impl Request for DelResolver {
             let text = format!("resolver {name} is still used by these realms: {}", realm_names.join(", "));
             return Err(Refusal::Conflict(text).into());
         }
+        replaced_groups::check_deletion(cx, name.as_str())?;
         subject::follow_deleted_resolver(cx, &spec);
         cx.view.delete(Key::Resolver(name));
         mark_modified(cx);

@@ -6,6 +6,7 @@ use super::realm::{GetRealms, RealmView};
 use super::resolver::ResolverView;
 use super::resolver_users::ListResolvers;
 use crate::context::{Context, Request};
+use crate::decide::directory::links::Links;
 use crate::decision::Stop;
 use crate::decision::facts::Question;
 use crate::policy::catalogue::access::SystemRight;
@@ -37,9 +38,13 @@ impl Request for GetResolverOverview {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ResolverOverview, Stop> {
-        let resolvers = ListResolvers.decide(cx)?;
+        let mut resolvers = ListResolvers.decide(cx)?;
         let realms = GetRealms::default().decide(cx)?;
         let configuration = cx.view.configuration();
+        let links = Links::load(cx, &configuration.settings);
+        for (view, _) in &mut resolvers {
+            view.linked = links.replacements_of(&view.spec);
+        }
         let should_probe = |name: &str| self.probe_only.as_deref().is_none_or(|requested| requested == name);
         let questions: Vec<(ResolverSpec, Question)> = resolvers
             .iter()

@@ -13,7 +13,7 @@ pub(crate) fn typed_group(condition: &str) -> Option<&str> {
     (!name.is_empty() && !name.starts_with('#')).then_some(name)
 }
 
-pub(super) fn parse_group(condition: &str) -> Option<GroupV1> {
+pub(crate) fn parse_group(condition: &str) -> Option<GroupV1> {
     let (resolver, rest) = condition.split_once(":#")?;
     let (name, id) = rest.strip_prefix(GROUP_PREFIX)?.split_once("==")?;
     Some(GroupV1 { resolver: resolver.into(), id: id.trim().into(), name: name.trim().into() })

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
-use crate::user::{UNIQUE_ID_LENGTH, UserEntry, UserId};
+use crate::user::{UserEntry, UserId};
 
 pub const GROUP_ATTRIBUTE: &str = "memberOf";
 /// The pseudo realm and resolver name that API keys have when policies are matched.
@@ -56,7 +56,7 @@ impl Holder {
     /// Returns true if `entry` is the user who had this name and the ID `id`. Unix UIDs, DNs and email addresses are
     /// reused, so they identify a user only together with the login.
     pub(crate) fn is_user(&self, id: &UserId, entry: &UserEntry) -> bool {
-        let is_unique = id.as_str().len() >= UNIQUE_ID_LENGTH && !id.as_str().contains([',', '@']);
+        let is_unique = id.class().is_unique && !id.class().is_name;
         entry.user_id == *id && (is_unique || self.has_login_of(entry))
     }
 

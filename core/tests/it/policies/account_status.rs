@@ -259,18 +259,16 @@ fn a_second_resolver_with_the_same_user_does_not_hide_the_status() {
 }
 
 #[test]
-fn login_by_serial_needs_the_directory_only_for_directory_users() {
+fn login_by_serial_needs_a_resolver_only_if_it_has_a_status() {
     let mut site = Site::with_directory();
     site.set_account_statuses(AccountStatus::ENABLED);
-    site.state.unavailable_resolvers.insert(directory());
-    site.state.questions.clear();
+    site.state.unavailable_resolvers.extend([directory(), crate::state::TestState::spec("res1")]);
     assert_eq!(site.check_s("H1", &pin_and_otp(0)), Ok(true));
-    assert_eq!(site.state.questions, []);
     assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(false));
     site.state.unavailable_resolvers.clear();
     assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(true));
-    site.state.directory.retain(|user| user.entry.login != "carl");
-    assert_eq!(site.check_s("C1", &pin_and_otp(1)), Ok(false));
+    site.state.directory.retain(|user| user.entry.login == "eva");
+    assert_eq!(["C1", "H1"].map(|serial| site.check_s(serial, &pin_and_otp(1))), [Ok(false), Ok(false)]);
 }
 
 #[test]

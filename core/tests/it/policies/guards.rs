@@ -3,10 +3,12 @@
 
 mod administrators;
 mod applications;
+mod blocks;
 mod browser_user;
 mod by_serial;
 mod challenges;
 mod chap;
+mod departures;
 mod directory_lockout;
 mod entry_points;
 mod familiar_networks;
@@ -19,8 +21,10 @@ mod named_realms;
 mod one_sign_in;
 mod organizations;
 mod pairing;
+mod person_states;
 mod proofs;
 mod push_only;
+mod replace_resolver;
 mod replaced_resolvers;
 mod replay;
 mod retries;

@@ -26,7 +26,7 @@ impl Site {
         reply
     }
 
-    fn leavers_plan(&mut self) -> Plan {
+    pub(super) fn leavers_plan(&mut self) -> Plan {
         let (mut plan, candidates) = self.as_job(&FindCandidates { approved: None });
         plan.add(self.as_job(&ConfirmCandidates { as_of: plan.as_of, candidates }));
         plan
@@ -47,7 +47,7 @@ impl Site {
         Ok(page.map_err(|refusal| refusal.to_string())?.rows.iter().map(|row| row.serial.as_str()).collect())
     }
 
-    fn leave_directory(&mut self, login: &str) {
+    pub(super) fn leave_directory(&mut self, login: &str) {
         self.state.directory.retain(|user| user.entry.login != login);
     }
 

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use tessera_core::record::{
-    AccountMoveV1, MovedAccountV1, Record, RequiredFactorV1, ResolverHistoryV1, SuccessionV1, TokenIssuer,
-    TokenTrustV1, TrustLevel,
+    AccountMoveV1, BlockV1, BlocksV1, DepartureV1, MovedAccountV1, Recognition, Record, RequiredFactorV1,
+    ResolverHistoryV1, SuccessionV1, TokenIssuer, TokenTrustV1, TrustLevel,
 };
 use tessera_core::time::UnixMillis;
 
@@ -42,6 +42,36 @@ pub(super) fn resolver_history() -> Record {
 
 pub(super) fn moved_accounts() -> Record {
     Record::MovedAccounts(Arc::new([MovedAccountV1 { from: [5; 8], to: "7".into() }]))
+}
+
+pub(super) fn resolver_links() -> Record {
+    Record::ResolverLinks(Arc::new([("a".into(), "b".into())].into()))
+}
+
+pub(super) fn blocks() -> Record {
+    let realms = [("a".into(), BlockV1 { at: UnixMillis(300), by: "root".into() })].into();
+    Record::Blocks(Arc::new(BlocksV1 { owner: owner(), login: "eve".into(), realms }))
+}
+
+pub(super) fn departure() -> Record {
+    Record::Departure(Arc::new(DepartureV1 {
+        at: UnixMillis(300),
+        login: "eve".into(),
+        recognized_by: Recognition::Login,
+    }))
+}
+
+#[test]
+fn recognitions_match_golden_bytes() {
+    check_enum(
+        "recognition",
+        vec![
+            ("id", Recognition::Id),
+            ("login", Recognition::Login),
+            ("login_and_name", Recognition::LoginAndName([7; 8])),
+            ("administrator", Recognition::Administrator),
+        ],
+    );
 }
 
 #[test]

@@ -7,9 +7,11 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::audit::recent::{Unread, newest_rows};
 use tessera_api_ops::login_outcome::ExpectedLogin;
+use tessera_api_ops::person;
 use tessera_core::audit::account::Accounts;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
@@ -17,6 +19,7 @@ use tessera_core::audit::search::timestamp;
 use tessera_core::decide::login::diagnosis::{
     Diagnose, DiagnoseApplications, DiagnosedToken, Diagnosis, DiagnosisReason,
 };
+use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::status::UnfamiliarAttempts;
 use tessera_node::audit::CheckedAuditRow;
 
@@ -25,10 +28,10 @@ use tessera_node::audit::CheckedAuditRow;
 struct LoginDiagnosisResponse {
     /// `ready` if the user can log in, otherwise one of:
     ///
-    /// `locked`, `no_recipient`, `used_up`, `expired`, `not_yet_valid`, `disabled`, `unconfirmed`,
+    /// `locked`, `no_recipient`, `used_up`, `expired`, `not_yet_valid`, `disabled`, `suspended`, `unconfirmed`,
     /// `unconnected`, `token_forbidden`, `out_of_scope`, `damaged`, `no_token`,
     /// `user_forbidden`, `source_blocked`, `forwarded`, `unknown_user`, `ambiguous_user`, `silent_store`,
-    /// `guest_account`, `account_disabled`, `account_expired`, `account_locked`, `password_expired`, `password_must_change` or
+    /// `user_blocked`, `guest_account`, `account_disabled`, `account_expired`, `account_locked`, `password_expired`, `password_must_change` or
     /// `unverifiable_password`.
     reason: &'static str,
     /// The code that the audit log would show for the rejection, such as `not_in_group`.
@@ -47,6 +50,9 @@ struct LoginDiagnosisResponse {
     /// The resolver of a linked account whose token rules out exemptions for this user.
     #[serde(skip_serializing_if = "Option::is_none")]
     linked_resolver: Option<String>,
+    /// Absent if the login means nobody.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    person: Option<PersonState>,
     user: String,
     realm: Option<String>,
     /// Settings and policy actions that let unknown users, or users without a token, log in.
@@ -75,6 +81,50 @@ struct LoginDiagnosisResponse {
 }
 
 #[derive(Serialize, JsonSchema)]
+struct PersonState {
+    /// `new`, `reset`, `enrolled`, `blocked`, `departed` or `unknown`.
+    state: &'static str,
+    /// `never_enrolled`, `setup_unfinished`, `tokens_removed`, `token`, `token_elsewhere`, `token_lost`, `linked_token`,
+    /// `namesake`, `forwarded`, `blocked`, `forwarding_blocked`, `departed` or `outage`.
+    reason: &'static str,
+    explanation: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    blocked_at: Option<String>,
+    /// The person's other accounts that have, had or need a token.
+    accounts: Vec<LinkedAccount>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct LinkedAccount {
+    resolver: String,
+    user_id: String,
+    /// Only a certain account's tokens prove the person's identity.
+    certain: bool,
+    /// `same_id`, `unchecked_id`, `namesake`, `organization`, `moved` or `earlier_account`.
+    reason: &'static str,
+    explanation: &'static str,
+}
+
+impl From<PersonStatus> for PersonState {
+    fn from(status: PersonStatus) -> Self {
+        let accounts = status.accounts.iter().map(|(account, matched)| LinkedAccount {
+            resolver: account.resolver.resolver().to_string(),
+            user_id: account.user_id.to_string(),
+            certain: matched.is_certain(),
+            reason: matched.name(),
+            explanation: person::match_label(Language::English, *matched),
+        });
+        Self {
+            state: status.state().name(),
+            reason: status.reason.name(),
+            explanation: person::explanation(Language::English, &status),
+            blocked_at: status.block.as_ref().map(|block| timestamp(block.at)),
+            accounts: accounts.collect(),
+        }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
 struct UnfamiliarFailures {
     serial: String,
     /// All failed attempts, including those during a lock.
@@ -96,6 +146,9 @@ struct Token {
     reason: &'static str,
     /// When the lock expires.
     locked_until: Option<String>,
+    /// `reserve` or `untrusted`, if the token does not count in other realms like a trusted one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trust: Option<&'static str>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -149,6 +202,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         hash_problem,
         has_former_factor,
         linked_resolver,
+        person,
         rules,
         tokens,
         logins,
@@ -167,6 +221,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         linked_resolver: linked_resolver.as_ref().map(ToString::to_string),
         password_problem: password_problem.map(DiagnosisReason::name),
         hash_problem: hash_problem.as_ref().map(ToString::to_string),
+        person: person.map(PersonState::from),
         user: login,
         realm: realm.map(|realm| realm.to_string()),
         rules,
@@ -197,6 +252,7 @@ impl From<DiagnosedToken> for Token {
             token_type: token.token_type.stored_name(),
             description: token.description.into(),
             reason: token.reason.name(),
+            trust: token.limited_trust.map(person::trust_name),
             locked_until: token.locked_until.map(timestamp),
         }
     }

@@ -7,7 +7,9 @@ use tessera_api_http::endpoint_doc::{Doc, Flag, Number, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Reply, to_single_line_json};
+use tessera_api_ops::audit::filter::{METHOD, read_method};
 use tessera_api_ops::audit::{find, patterns};
+use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
 use tessera_core::decision::Refusal;
@@ -42,6 +44,9 @@ struct Record<'a> {
     /// Stable reason code for a failed login, such as `wrong_otp`. Tessera extension.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
+    /// What an accepted login has shown: a token type, `password`, `none` or `forwarded`. Tessera extension.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    method: Option<&'static str>,
 }
 
 /// A page of the audit log.
@@ -81,6 +86,7 @@ pub(crate) const AUDITLOG: Doc = Doc::new("Lists audit log rows, newest first.",
         optional("client", Text, FILTER_DOC),
         optional("logLevel", Text, FILTER_DOC),
         optional("clearanceLevel", Text, FILTER_DOC),
+        METHOD,
     ]])
     .differs_from_linotp(
         "The differences of `/audit/search` apply. Row numbers have gaps, because signatures and reports \
@@ -119,6 +125,7 @@ fn parse_query(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> 
     let skip = page.checked_mul(size).ok_or_else(|| invalid_param("page", "page is out of range"))?;
     Ok(Query {
         conditions,
+        filter: read_method(params)?.unwrap_or_default(),
         sort: params.non_empty("sortBy").and_then(find_column).unwrap_or(Column::Number),
         descending: params.text("sortOrder") != Some("asc"),
         skip,
@@ -149,5 +156,6 @@ fn encode_record(CheckedAuditRow { number, row, integrity_verified: proven }: &C
         clearance_level: CLEARANCE_LEVEL,
         signature_check: *proven,
         reason: row.failure_reason().map(FailureReason::code),
+        method: row.login_method().map(LoginMethod::name),
     })
 }

@@ -45,6 +45,9 @@ struct ResolverResponse {
     /// Present only for managed resolvers, whose users are imported.
     #[serde(skip_serializing_if = "Option::is_none")]
     readonly: Option<bool>,
+    /// The resolvers that hold the same people, because one has replaced the other. Tessera extension.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    linked_resolvers: Vec<String>,
 }
 
 /// The reply when no resolver has the requested name.
@@ -153,6 +156,7 @@ fn render(view: ResolverView) -> Reply {
     reply::value(ResolverResponse {
         kind: view.kind,
         data: view.data,
+        linked_resolvers: view.linked,
         resolver: view.name,
         spec: view.spec.to_string(),
         admin: view.admin,
@@ -187,6 +191,7 @@ mod tests {
             admin: false,
             immutable: false,
             readonly,
+            linked: Vec::new(),
         }
     }
 

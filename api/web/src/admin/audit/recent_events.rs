@@ -53,7 +53,7 @@ fn client_label(row: &AuditRowV1) -> String {
 
 fn classify(row: &AuditRowV1) -> EventKind {
     match row.login_result() {
-        Some(LoginResult::Accepted) => EventKind::LoggedIn,
+        Some(LoginResult::Accepted) => EventKind::LoggedIn(row.login_method()),
         Some(LoginResult::Challenged) => EventKind::Challenged,
         Some(LoginResult::Repeated) => EventKind::Repeated,
         Some(LoginResult::Rejected(Some(reason))) => EventKind::Failed(reason),

@@ -5,9 +5,11 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::audit::search_form::{EventFilter, Search, TimeFilter};
 use tessera_core::audit::AuditRowV1;
+use tessera_core::audit::login_method::{LoginMethod, ONE_FACTOR};
 use tessera_core::audit::search::timestamp;
 
 use crate::components::audit_event::EventKind;
+use crate::components::audit_event::method_label;
 use crate::components::form::{dropdown, url_encode};
 use crate::components::pager::Pager;
 use crate::components::status::StatusStyle;
@@ -118,8 +120,16 @@ impl AuditPage<'_> {
     }
 
     fn form(&self, language: Language) -> Markup {
-        let Search { text, time, from, to, include_reads, application, .. } = self.search;
+        let Search { text, time, from, to, include_reads, application, method, .. } = self.search;
         let time_options = TimeFilter::ALL.map(|time| (time.code(), time.label(language)));
+        let groups = [
+            ("", language.say("Any method", "Jede Methode")),
+            (ONE_FACTOR, language.say("One factor only", "Nur ein Faktor")),
+        ];
+        let methods: Vec<_> = groups
+            .into_iter()
+            .chain(LoginMethod::all().map(|method| (method.name(), method_label(language, method))))
+            .collect();
         let day = |name: &str, label: &str, value: &str| {
             html! { label { (label) input.input type="date" name=(name) value=(value); } }
         };
@@ -135,6 +145,10 @@ impl AuditPage<'_> {
                 label.span {
                     span.hidden { (language.say("Time", "Zeit")) }
                     (dropdown("time", &time_options, time.code()))
+                }
+                label.span {
+                    span.hidden { (language.say("Method", "Methode")) }
+                    (dropdown("method", &methods, method))
                 }
                 div.days {
                     (day("from", language.say("From", "Von"), from))
@@ -376,7 +390,7 @@ mod tests {
     #[test]
     fn collapses_repeated_entries() {
         let wrong_otp = |at| row(at, EventKind::Failed(FailureReason::WrongOtp), "T1");
-        let rows = [wrong_otp(41), wrong_otp(20), wrong_otp(1), row(0, EventKind::LoggedIn, "T1")];
+        let rows = [wrong_otp(41), wrong_otp(20), wrong_otp(1), row(0, EventKind::LoggedIn(None), "T1")];
         let english = page(&rows, Language::English);
         assert!(english.contains("3 times in 40 seconds"), "{english}");
         assert_eq!(english.matches("Logged in").count(), 1);
@@ -410,7 +424,7 @@ mod tests {
 
     #[test]
     fn links_preserve_the_search_parameters() {
-        let text = page(&[row(1, EventKind::LoggedIn, "T1")], Language::English);
+        let text = page(&[row(1, EventKind::LoggedIn(None), "T1")], Language::English);
         for address in [
             "/manage/audit?q=a%20b&amp;show=refused&amp;",
             "/audit/search?q=a%20b&amp;show=logins&amp;looked=false&amp;outform=csv",

@@ -17,6 +17,7 @@ pub(crate) enum Dialog {
     #[default]
     Closed,
     Move,
+    Replace,
     Remove,
 }
 
@@ -24,6 +25,7 @@ impl Dialog {
     pub(crate) fn parse(name: &str) -> Self {
         match name {
             "move" => Self::Move,
+            "replace" => Self::Replace,
             "remove" => Self::Remove,
             _ => Self::Closed,
         }
@@ -35,6 +37,8 @@ pub(crate) struct ResolverPage<'a> {
     pub(crate) name: &'a str,
     pub(crate) kind: ResolverType,
     pub(crate) realms: &'a [String],
+    /// The resolvers that hold the same people because of a replacement.
+    pub(crate) linked: &'a [String],
     /// The number of users, if known without querying the resolver.
     pub(crate) count: Option<u64>,
     pub(crate) problem: Option<Markup>,
@@ -61,10 +65,15 @@ impl ResolverPage<'_> {
                     @else { (language.say("in ", "in ")) (links(language, self.realms, realm_url)) }
                     " · " (reachability_badge(language, self.is_reachable))
                 }
+                @if !self.linked.is_empty() {
+                    p.soft { (say!(language, "Counts as holding the same people as {0}, because of a replacement. If it does not, give them different organizations under Settings.",
+                        "Enthält seit einem Austausch dieselben Personen wie {0}. Falls nicht, geben Sie beiden unter Einstellungen verschiedene Organisationen.", self.linked.join(", "))) }
+                }
                 @if let Some(problem) = &self.problem { (problem) }
                 @match self.dialog {
                     Dialog::Closed => { @if let Some(form) = form { (form) } }
                     Dialog::Move => { (self.move_dialog(language)) }
+                    Dialog::Replace => { (self.replacement_dialog(language)) }
                     Dialog::Remove => { (self.removal_dialog(language)) }
                 }
             }
@@ -77,7 +86,8 @@ impl ResolverPage<'_> {
         html! {
             @if self.kind != ResolverType::Imported { (button("", &copy, None, language.say("Duplicate", "Duplizieren"))) }
             @if !self.migration_targets.is_empty() {
-                (button("", &format!("{page_url}?ask=move"), Some(Icon::Swap), language.say("Move tokens…", "Token verschieben…")))
+                (button("", &format!("{page_url}?ask=replace"), Some(Icon::Swap), language.say("Replace…", "Ersetzen…")))
+                (button("", &format!("{page_url}?ask=move"), None, language.say("Move tokens…", "Token verschieben…")))
             }
             (button("stop", &format!("{page_url}?ask=remove"), None, language.say("Delete…", "Löschen…")))
         }
@@ -107,6 +117,25 @@ impl ResolverPage<'_> {
                 (field("to", label, "", None, &dropdown("to", &options, "")))
                 div.buttons {
                     button.button.main name="action" value="move" { (language.say("Move tokens", "Token verschieben")) }
+                    (self.cancel_button(language))
+                }
+            },
+        )
+    }
+
+    fn replacement_dialog(&self, language: Language) -> Markup {
+        let options: Vec<_> =
+            self.migration_targets.iter().map(|name| (name.as_str(), name.as_str())).collect();
+        self.render_dialog(
+            language.say("Replace this resolver", "Diesen Resolver ersetzen"),
+            language.say(
+                "Tokens, realms, applications, policies and roles switch to the new resolver at once. You see a preview first.",
+                "Token, Realms, Anwendungen, Richtlinien und Rollen wechseln gleichzeitig zum neuen Resolver. Sie sehen zuerst eine Vorschau.",
+            ),
+            &html! {
+                (field("to", language.say("New resolver", "Neuer Resolver"), "", None, &dropdown("to", &options, "")))
+                div.buttons {
+                    button.button.main name="action" value="preview-replacement" { (language.say("Preview", "Vorschau")) }
                     (self.cancel_button(language))
                 }
             },

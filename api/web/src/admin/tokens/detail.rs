@@ -170,6 +170,11 @@ impl TokenDetail<'_> {
                 html! { (language.say("The owner is no longer in the directory.", "Der Besitzer ist nicht mehr im Verzeichnis.")) },
                 html! {},
             ),
+            State::Suspended => (
+                html! { (language.say("The owner has left, so this token is suspended. Delete it, or resume it on the user’s page if they are back.",
+                "Der Besitzer ist ausgeschieden, daher ist dieses Token ausgesetzt. Löschen Sie es, oder lassen Sie es bei einer Rückkehr auf der Benutzerseite wieder zu.")) },
+                html! {},
+            ),
             State::Unassigned => (
                 html! { (language.say("Assign this token to a user.", "Weisen Sie dieses Token einem Benutzer zu.")) },
                 html! { @if self.permissions.assign { (self.dialog_link("main", "assign", language.say("Assign…", "Zuweisen…"))) } },
@@ -186,7 +191,7 @@ impl TokenDetail<'_> {
         };
         let tone = match self.state {
             State::Locked | State::Expired | State::Corrupt => Tone::Error,
-            State::ExpiresIn(_) | State::Lost | State::Orphaned => Tone::Warn,
+            State::ExpiresIn(_) | State::Lost | State::Orphaned | State::Suspended => Tone::Warn,
             State::Ready
             | State::Disabled
             | State::NotYetValid

@@ -83,6 +83,8 @@ impl UserPage<'_> {
             | DiagnosisReason::SourceBlocked
             | DiagnosisReason::UnknownUser
             | DiagnosisReason::AmbiguousUser
+            | DiagnosisReason::UserBlocked
+            | DiagnosisReason::Suspended
             | DiagnosisReason::AccountDisabled
             | DiagnosisReason::GuestAccount
             | DiagnosisReason::AccountExpired
@@ -201,6 +203,13 @@ impl UserPage<'_> {
                 ("A resolver is unreachable.", "Ein Resolver ist nicht erreichbar.")
             }
             DiagnosisReason::SourceBlocked => ("The address is blocked.", "Die Adresse ist blockiert."),
+            DiagnosisReason::UserBlocked => {
+                ("The user is blocked in this realm.", "Der Benutzer ist in diesem Realm blockiert.")
+            }
+            DiagnosisReason::Suspended => (
+                "The tokens belong to a user who has left. If this is someone else, delete them and enroll a new one.",
+                "Die Token gehören einem ausgeschiedenen Benutzer. Ist dies jemand anderes, löschen Sie sie und rollen Sie ein neues aus.",
+            ),
             DiagnosisReason::AccountDisabled => {
                 ("The directory account is disabled.", "Das Verzeichniskonto ist deaktiviert.")
             }
@@ -295,6 +304,7 @@ impl UserPage<'_> {
         let first_token = self.tokens.iter().find(|item| item.state != State::Lost);
         html! {
             @match self.reason {
+                DiagnosisReason::UserBlocked | DiagnosisReason::Suspended => { (self.unblock_button(language)) }
                 DiagnosisReason::Locked => { @if reset { (self.action_button("main", "unlock", language.say("Unlock", "Entsperren"))) } }
                 DiagnosisReason::Disabled if self.has_nothing_to_enable() => {}
                 DiagnosisReason::Disabled => { @if enable { (self.action_button("main", "enable", language.say("Enable", "Aktivieren"))) } }

@@ -1,5 +1,6 @@
 //! Handles the user page with its login diagnosis.
 
+use maud::Markup;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
@@ -13,9 +14,11 @@ use tessera_core::decide::system::policy::{self, GetEffectiveRules};
 use tessera_core::decide::tokens::lifecycle::{Reset, SetActive};
 use tessera_core::decide::tokens::revocation::user::EndSessions;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
+use tessera_core::decide::users::block_user::SetBlocked;
 use tessera_core::decide::users::userlist::UserList;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::SearchTerm;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::user::{RealmName, UserEntry};
 
 use super::access::Access;
@@ -97,6 +100,11 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         password_problem: diagnosis.password_problem,
         has_former_factor: diagnosis.has_former_factor,
         linked_resolver: diagnosis.linked_resolver.as_ref().map(ToString::to_string),
+        person: diagnosis.person.as_ref(),
+        blocked_since: diagnosis
+            .person
+            .as_ref()
+            .and_then(|person| Some(ctx.timestamp(&call, person.block.as_ref()?.at))),
         bypass_rules: &diagnosis.rules,
         protection: &diagnosis.protection,
         lock_ends: lock_ends.map(|end| Some(ctx.timestamp(&call, end?))).collect(),
@@ -109,13 +117,29 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         permissions,
         csrf: &ctx.csrf,
     };
-    let content = match call.params.text("ask") {
-        Some("block") => {
-            content.block_dialog(ctx.language, call.shared.node.configuration().settings.undo_days())
+    Ok(ctx.page_with_flash(&call, &name, &page_or_dialog(&call, ctx.language, &content)))
+}
+
+fn page_or_dialog(call: &Call, language: Language, page: &UserPage<'_>) -> Markup {
+    let configuration = call.shared.node.configuration();
+    match call.params.text("ask") {
+        Some("block") => page.disable_dialog(language, configuration.settings.undo_days()),
+        Some("block-user") => {
+            let own = configuration
+                .realms
+                .get(&RealmName::from(page.realm))
+                .map_or(&[][..], |realm| &realm.resolvers);
+            let sharing = configuration
+                .realms
+                .iter()
+                .filter(|(_, realm)| realm.resolvers.iter().any(|spec| own.contains(spec)));
+            let others = sharing
+                .map(|(name, _)| name.to_string())
+                .filter(|name| name != page.realm && name != ADMIN_REALM);
+            page.block_dialog(language, &Vec::from_iter(others))
         }
-        _ => content.render(ctx.language),
-    };
-    Ok(ctx.page_with_flash(&call, &name, &content))
+        _ => page.render(language),
+    }
 }
 
 fn rule(language: Language, rule: &policy::EffectiveRule) -> Rule {
@@ -133,6 +157,14 @@ async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) ->
         "block" => {
             call.run_as_action("admin/disable", SetActive { selection, active: false }).await.map(drop)?;
         }
+        "block-user" => call
+            .run_as_action("admin/block", SetBlocked { user: selection.user, is_blocked: true })
+            .await
+            .map(drop)?,
+        "unblock-user" => call
+            .run_as_action("admin/unblock", SetBlocked { user: selection.user, is_blocked: false })
+            .await
+            .map(drop)?,
         "sign-out" => {
             call.run_as_action("admin/endsessions", EndSessions { user: selection.user }).await?;
         }
@@ -189,6 +221,7 @@ fn to_user_tokens(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) 
         let state = match found.map(|found| found.reason) {
             _ if token.is_lost() => State::Lost,
             Some(reason) if is_forbidden(reason) => State::Forbidden,
+            Some(DiagnosisReason::Suspended) => State::Suspended,
             Some(DiagnosisReason::Corrupt) => State::Corrupt,
             Some(DiagnosisReason::Unpaired) => State::Unpaired,
             _ => row::state(ctx.now, token),
@@ -199,6 +232,7 @@ fn to_user_tokens(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) 
             description: token.description.clone(),
             kind: TokenTypeLabel::new(token.token_type, token.serial.as_str()),
             state,
+            limited_trust: found.and_then(|found| found.limited_trust),
         }
     };
     let mut items: Vec<UserToken> = rows.iter().map(item).collect();
@@ -213,7 +247,7 @@ fn last_login(recent: &RecentEvents) -> LastLogin {
     }
     match events.first().map(|event| &event.kind) {
         None => LastLogin::NotRecorded,
-        Some(EventKind::LoggedIn) => LastLogin::Accepted,
+        Some(EventKind::LoggedIn(_)) => LastLogin::Accepted,
         Some(EventKind::Failed(FailureReason::WrongOtp)) => LastLogin::WrongCode,
         Some(EventKind::Failed(FailureReason::WrongPin)) => LastLogin::WrongPin,
         Some(EventKind::Failed(FailureReason::WrongPassword)) => LastLogin::WrongCodeOrPassword,

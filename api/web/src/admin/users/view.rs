@@ -4,8 +4,10 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::DiagnosisReason;
+use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::status::ProtectionStatus;
 use tessera_core::import::DEFAULT_DESCRIPTION;
+use tessera_core::record::TrustLevel;
 
 use super::access::Access;
 use super::networks;
@@ -39,6 +41,8 @@ pub(crate) struct UserToken {
     pub(crate) description: String,
     pub(crate) kind: TokenTypeLabel,
     pub(crate) state: State,
+    /// Set if the token does not count in other realms like a trusted one.
+    pub(crate) limited_trust: Option<TrustLevel>,
 }
 
 #[derive(Clone, Debug)]
@@ -62,6 +66,8 @@ pub(crate) struct UserPage<'a> {
     pub(crate) bypass_rules: &'a [&'static str],
     pub(crate) has_former_factor: bool,
     pub(crate) linked_resolver: Option<String>,
+    pub(crate) person: Option<&'a PersonStatus>,
+    pub(crate) blocked_since: Option<Timestamp>,
     pub(crate) last_login: LastLogin,
     pub(crate) protection: &'a ProtectionStatus,
     /// When the lock on each of `protection.tokens` ends.
@@ -77,11 +83,11 @@ pub(crate) struct UserPage<'a> {
 }
 
 impl UserPage<'_> {
-    fn url(&self) -> String {
+    pub(super) fn url(&self) -> String {
         format!("/manage/users/{}/{}", url_encode(self.realm), url_encode(self.login))
     }
 
-    fn form(&self) -> Form<'_> {
+    pub(super) fn form(&self) -> Form<'_> {
         // A form with an empty action posts to the current page.
         Form { action: "", csrf: self.csrf }
     }
@@ -126,6 +132,7 @@ impl UserPage<'_> {
                 (self.header(language))
                 p.soft { (self.login) "@" (self.realm) @for detail in self.contact_details { " · " (detail) } }
                 (self.diagnosis(language))
+                (self.state(language))
                 div.halves {
                     (self.tokens(language))
                     (self.access.render_applications(language))
@@ -145,7 +152,7 @@ impl UserPage<'_> {
     }
 
     /// Asks before disabling all of the user's tokens.
-    pub(crate) fn block_dialog(&self, language: Language, undo_days: u32) -> Markup {
+    pub(crate) fn disable_dialog(&self, language: Language, undo_days: u32) -> Markup {
         let content = html! {
             p {
                 (say!(language, "{0} can no longer log in with a token, and is signed out. ",
@@ -154,8 +161,8 @@ impl UserPage<'_> {
             }
             p { (language.say("Open invitations are revoked for good. Existing VPN or SSH connections stay open. If the user has left, also disable the directory account.",
                 "Offene Einladungen werden endgültig widerrufen. Bestehende VPN- oder SSH-Verbindungen bleiben offen. Deaktivieren Sie bei einem Austritt auch das Verzeichniskonto.")) }
-            p { (language.say("A user without an enrolled token can still log in wherever no token is required.",
-                "Ein Benutzer ohne eingerichtetes Token kann sich weiterhin dort anmelden, wo kein Token nötig ist.")) }
+            p { (language.say("To keep the user out even where no token is required, block them instead.",
+                "Soll sich der Benutzer auch ohne Token nicht anmelden können, blockieren Sie ihn stattdessen.")) }
             ul { @for item in self.tokens { li { (item.kind.name(language)) " " span.soft { (item.serial) } } } }
             div.buttons {
                 button.button.stop name="action" value="block" { (language.say("Disable", "Deaktivieren")) }
@@ -188,6 +195,7 @@ impl UserPage<'_> {
                 @if disable && is_known {
                     (self.action_button("", "sign-out", language.say("End sessions", "Sitzungen beenden")))
                     (button("", &format!("{}?ask=block", self.url()), None, language.say("Disable all tokens…", "Alle Token deaktivieren…")))
+                    (self.block_button(language))
                 }
                 @if enroll && show_enroll { (self.new_token_button(if self.reason == DiagnosisReason::Ready { "main" } else { "" }, language)) }
             }
@@ -219,6 +227,11 @@ impl UserPage<'_> {
                 div {
                     h3 { a href={ (item.address) "?back=" (back) } { (name) } }
                     p.soft { (item.kind.name(language)) ", " (item.serial) }
+                    @if item.limited_trust == Some(TrustLevel::Reserve) {
+                        p.soft.small { (language.say("Reserve: counts in other realms once no trusted token is left", "Reserve: gilt in anderen Realms, sobald kein vertrauenswürdiges Token mehr da ist")) }
+                    } @else if item.limited_trust.is_some() {
+                        p.soft.small { (language.say("Untrusted: counts only in its own realms", "Nicht vertrauenswürdig: gilt nur in den eigenen Realms")) }
+                    }
                 }
                 (item.state.render(language))
                 @if item.state == State::Locked && self.permissions.may_reset {

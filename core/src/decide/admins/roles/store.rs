@@ -95,6 +95,24 @@ pub(crate) fn rename_resolver(cx: &mut Context<'_>, old: &str, new: &str) {
     }
 }
 
+/// Passes a role to its holder in another resolver, unless that holder has one already.
+pub(crate) fn hand_over(
+    cx: &mut Context<'_>,
+    old: &Assignment,
+    new: &Assignment,
+    account: Option<BoundAccount>,
+) {
+    let configuration = cx.view.configuration();
+    if configuration.policies.role_of(&new.holder).is_some() {
+        delete_policies(cx, &old.holder);
+        return;
+    }
+    for policy in configuration.policies.iter().filter(|policy| policy.role.as_ref() == Some(old)) {
+        move_policy(cx, policy, new);
+    }
+    bindings::set(cx, new, account);
+}
+
 /// Stores a role's policy under another holder's name.
 pub(super) fn move_policy(cx: &mut Context<'_>, policy: &Policy, to: &Assignment) {
     let Some(scope) = policy.scope else { return };

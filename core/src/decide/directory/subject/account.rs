@@ -22,7 +22,7 @@ pub(super) fn hash_login(login: &str) -> [u8; 8] {
 }
 
 /// Returns `None` if the resolver has neither a given name nor a surname.
-pub(super) fn hash_name(entry: &UserEntry) -> Option<[u8; 8]> {
+pub(crate) fn hash_name(entry: &UserEntry) -> Option<[u8; 8]> {
     let parts = ["givenname", "surname"].into_iter().filter_map(|field| entry.attributes.get(field));
     let name: String = parts.flat_map(|part| part.split_whitespace()).collect();
     (!name.is_empty()).then(|| derive("oidc name", &[to_nfc(&name).to_lowercase().as_bytes()]))
@@ -103,17 +103,11 @@ impl Namespace {
     }
 
     pub(super) fn account(&self, user_id: &UserId) -> Account {
-        let id = user_id.as_str();
-        let groups = id.trim_matches(['{', '}']).split('-');
-        // The second form is the nsUniqueId of 389 Directory Server.
-        let is_uuid =
-            matches!(groups.clone().map(str::len).collect::<Vec<_>>()[..], [8, 4, 4, 4, 12] | [8, 8, 8, 8])
-                && groups.flat_map(str::bytes).all(|byte| byte.is_ascii_hexdigit());
         Account {
             namespace: self.id,
             user_id: user_id.clone(),
             epoch: self.epoch,
-            is_permanent: self.has_permanent_ids || is_uuid,
+            is_permanent: self.has_permanent_ids || user_id.class().is_permanent,
         }
     }
 }

@@ -19,6 +19,8 @@ pub enum DiagnosisReason {
     Expired,
     NotYetValid,
     Disabled,
+    /// The token belongs to a former holder of the user's ID.
+    Suspended,
     /// The user has not yet confirmed enrollment by entering a code.
     Unconfirmed,
     /// The phone or security key was never paired.
@@ -39,6 +41,7 @@ pub enum DiagnosisReason {
     AmbiguousUser,
     /// A resolver is unavailable, so the result may be incomplete.
     ResolverUnavailable,
+    UserBlocked,
     AccountDisabled,
     /// The account is a guest, and the resolver leaves guests out.
     GuestAccount,
@@ -75,6 +78,7 @@ reason_names! {
     Expired = "expired",
     NotYetValid = "not_yet_valid",
     Disabled = "disabled",
+    Suspended = "suspended",
     Unconfirmed = "unconfirmed",
     Unpaired = "unconnected",
     TokenForbidden = "token_forbidden",
@@ -87,6 +91,7 @@ reason_names! {
     UnknownUser = "unknown_user",
     AmbiguousUser = "ambiguous_user",
     ResolverUnavailable = "silent_store",
+    UserBlocked = "user_blocked",
     AccountDisabled = "account_disabled",
     GuestAccount = "guest_account",
     AccountExpired = "account_expired",
@@ -134,6 +139,8 @@ impl DiagnosisReason {
             | R::ApplicationKeyRequired => Self::UserForbidden,
             R::SourceBlocked => Self::SourceBlocked,
             R::ForwardMisconfigured => Self::Forwarded,
+            R::TokenSuspended => Self::Suspended,
+            R::UserBlocked => Self::UserBlocked,
             R::AccountDisabled => Self::AccountDisabled,
             R::GuestAccount => Self::GuestAccount,
             R::AccountExpired => Self::AccountExpired,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, tokens_of};
-use crate::decide::tokens::trust::confirmed_tokens;
+use crate::decide::person::factor::confirmed_tokens;
 use crate::policy::value::OtpPinMode;
 use crate::record::{IndexKey, Key, TokenType, TokenV1, UsageV1};
 use crate::text::base64url;

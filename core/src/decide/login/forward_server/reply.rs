@@ -3,6 +3,7 @@
 use serde_json::{Map, Value};
 
 use crate::audit::detail::Step;
+use crate::audit::login_method;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::login::attempt::append_audit_detail;
@@ -45,7 +46,7 @@ pub(super) fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply, chec
     let accepted = accepted && (relayed.is_some() || !check.cancels_enrollment());
     cx.audit.success = accepted;
     if accepted {
-        append_audit_detail(cx, "Forwarded, result True");
+        append_audit_detail(cx, login_method::BY_OTHER_SERVER);
     } else {
         cx.record_failure_reason(failure);
     }

@@ -53,8 +53,8 @@ impl Request for EndSessions {
     }
 }
 
-/// Ends the sessions, links and pending enrollments of a user whose tokens were all disabled or removed.
-pub(crate) fn block(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
+/// Ends the sessions, links and pending enrollments of a user who is blocked, or whose tokens were all disabled or removed.
+pub(crate) fn revoke_access(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
     let SignOutSummary { sessions, links, administrator } = end_all_user_sessions(cx, user, LinkScope::All)?;
     cx.audit.success |= sessions > 0 || links > 0 || administrator;
     for owner in user.owners() {

@@ -7,7 +7,7 @@ use super::owner_names::{OwnerIds, OwnerName, OwnerNames};
 use super::status::TokenGroup;
 use crate::context::Context;
 use crate::decide::directory::known_logins::last_known_login;
-use crate::decide::reports::enrollment::awaits_setup;
+use crate::decide::person::factor::awaits_setup;
 use crate::decide::usage::lockout;
 use crate::decide::usage::lockout::Lock;
 use crate::decision::Stop;

@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{Factors, coverage, is_factor, realms_of_token, required, store, stored};
+use super::{Factors, realms_of_token, store, stored};
 use crate::context::view::TokenChange;
 use crate::context::{Context, TokenIntent};
 use crate::decide::directory::known_logins::looked_up_users;
 use crate::decide::directory::subject;
-use crate::decide::reports::enrollment::awaits_first_use;
+use crate::decide::person::factor::awaits_first_use;
+use crate::decide::person::factor::is_factor;
+use crate::decide::person::{coverage, required};
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decide::stored::sessions;
 use crate::decide::tokens::revocation::has_new_credential;

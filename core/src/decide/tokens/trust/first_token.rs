@@ -1,14 +1,13 @@
 //! An account's first token need not be the person's first factor, and then must not be trusted like one.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::aliases::alias_has_tokens;
-use super::linked_accounts::{self, LinkedAccounts, shares_organization};
-use super::{Factors, by_resolver, confirmed_tokens, realms_of_token, required, upstream};
+use super::{Factors, realms_of_token};
 use crate::context::Context;
-use crate::decide::directory::resolver_history::realms_served;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::person::accounts::Person;
+use crate::decide::person::factor::confirmed_tokens;
+use crate::decide::person::{required, upstream};
 use crate::decision::Stop;
 use crate::policy::NO_REALM;
 use crate::record::{TokenTrustV1, TokenV1};
@@ -27,11 +26,11 @@ impl Factors {
         let realms = realms_of_token(cx, token);
         let realm = realms.first().cloned().unwrap_or_else(|| NO_REALM.into());
         let user = KnownUser::new(entry.clone(), owner.clone(), realm, &entry.login);
-        let linked = linked_accounts::find(cx, &user)?;
-        let records = required::find_with(cx, &user, &linked)?;
-        let unchecked = unchecked_realms(cx, &user, &linked);
+        let person = Person::find(cx, &user)?;
+        let records: Vec<_> = person.accounts.keys().map(|account| required::read(cx, account)).collect();
+        let unchecked = person.unchecked_realms(cx, &user);
 
-        let mut forwarded = upstream::forwarded_realms(cx, &user, &linked)?;
+        let mut forwarded = person.forwarded_realms(cx, &user)?;
         forwarded.extend(records.iter().flat_map(|record| record.upstream_in.clone()));
         let (here, elsewhere): (Vec<_>, Vec<_>) =
             forwarded.into_iter().partition(|realm| token.realms.contains(realm));
@@ -45,25 +44,13 @@ impl Factors {
         let ceiling = self.level_for(&trust.issuer, &realms, &self.former_home);
         self.former_home.extend(unchecked);
         self.former_home.extend(records.into_iter().flat_map(|record| record.removed_in));
-        self.add_home_of_accounts(cx, &user, linked.accounts)?;
+        self.add_home_of(cx, person.accounts.into_keys().filter(|account| account != owner));
         self.decide_level(trust, &realms, ceiling);
         Ok(())
     }
 
-    fn add_home_of_accounts(
-        &mut self,
-        cx: &mut Context<'_>,
-        user: &KnownUser,
-        mut accounts: BTreeSet<Owner>,
-    ) -> Result<(), Stop> {
-        // `load` has compared only the recorded logins, which a rename outdates.
-        for resolver in cx.view.configuration().sources.keys().filter(|spec| **spec != user.owner.resolver) {
-            let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
-            if alias_has_tokens(cx, user, &same_id)? {
-                accounts.insert(same_id);
-            }
-        }
-        let tokens = accounts.iter().flat_map(|account| confirmed_tokens(cx, account)).collect();
+    fn add_home_of(&mut self, cx: &mut Context<'_>, accounts: impl Iterator<Item = Owner>) {
+        let tokens = accounts.flat_map(|account| confirmed_tokens(cx, &account)).collect();
         let others = Self::new(cx, tokens);
         if !others.home.is_empty() {
             // A link can be wrong, so the issuer still needs authority over the realms found so far.
@@ -71,33 +58,15 @@ impl Factors {
         }
         self.former_home.extend(others.former_home);
         self.weakest.extend(others.weakest);
-        Ok(())
     }
-}
-
-/// Returns the realms in which the person may have a token that an outage hides.
-fn unchecked_realms(cx: &mut Context<'_>, user: &KnownUser, linked: &LinkedAccounts) -> Vec<RealmName> {
-    let mut realms = Vec::new();
-    for resolver in &linked.unchecked {
-        if shares_organization(&cx.view.configuration().settings, user, resolver)
-            && by_resolver::may_cover(cx, resolver, &user.realm).is_some()
-        {
-            let served = realms_served(cx, resolver);
-            realms.extend(served.is_empty().then(|| NO_REALM.into()));
-            realms.extend(served);
-        }
-    }
-    realms
 }
 
 /// Returns true if the user's own account is or was forwarded in one of `realms`.
 fn is_account_forwarded(cx: &mut Context<'_>, user: &KnownUser, realms: &[RealmName]) -> Result<bool, Stop> {
-    let record = required::stored(cx, &user.owner);
+    let record = required::read(cx, &user.owner);
     for realm in realms {
         let in_realm = KnownUser::new(user.entry.clone(), user.owner.clone(), realm.clone(), &user.login);
-        if record.as_ref().is_some_and(|record| record.upstream_in.contains(realm))
-            || upstream::may_forward(cx, &in_realm)?
-        {
+        if record.upstream_in.contains(realm) || upstream::may_forward(cx, &in_realm)? {
             return Ok(true);
         }
     }

@@ -7,10 +7,10 @@ use crate::decide::directory::groups;
 use crate::decision::{Refusal, Stop};
 use crate::record::{ApplicationV1, GroupReplyV1, GroupV1, Key, Record};
 use crate::resolver::roster::Freshness;
-use crate::user::{ResolverName, ResolverSpec};
+use crate::user::{ApplicationName, ResolverName, ResolverSpec};
 
 pub(super) fn rename(cx: &mut Context<'_>, old: &ResolverName, new: &ResolverName) -> Result<(), Stop> {
-    replace(cx, old, |_, _, group| Ok(vec![GroupV1 { resolver: new.clone(), ..group.clone() }]))
+    replace(cx, old, |_, _, group| Ok(vec![GroupV1 { resolver: new.clone(), ..group.clone() }])).map(drop)
 }
 
 /// Switches to the groups with the same ID, or else name. The old group stays if it has no counterpart, or if token
@@ -22,13 +22,14 @@ pub(super) fn migrate(
     leaves_owners: bool,
 ) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
-    replace(cx, &from.resolver(), |cx, record, group| {
+    replace(cx, &from.resolver(), |cx, (_, record), group| {
         let new = counterpart(cx, to, group)?;
         let is_in_realm =
             configuration.realms.get(&record.realm).is_some_and(|realm| realm.resolvers.contains(from));
         let old = (new.is_none() || (leaves_owners && is_in_realm)).then(|| group.clone());
         Ok(old.into_iter().chain(new).collect())
     })
+    .map(drop)
 }
 
 fn counterpart(cx: &mut Context<'_>, to: &ResolverSpec, group: &GroupV1) -> Result<Option<GroupV1>, Stop> {
@@ -41,16 +42,26 @@ fn counterpart(cx: &mut Context<'_>, to: &ResolverSpec, group: &GroupV1) -> Resu
     Ok(None)
 }
 
-fn replace(
+/// Returns each changed application, as it was and as it is.
+pub(super) fn replace(
     cx: &mut Context<'_>,
     resolver: &ResolverName,
-    successors: impl Fn(&mut Context<'_>, &ApplicationV1, &GroupV1) -> Result<Vec<GroupV1>, Stop>,
-) -> Result<(), Stop> {
+    mut successors: impl FnMut(
+        &mut Context<'_>,
+        (&ApplicationName, &ApplicationV1),
+        &GroupV1,
+    ) -> Result<Vec<GroupV1>, Stop>,
+) -> Result<Vec<(ApplicationName, ApplicationV1, ApplicationV1)>, Stop> {
+    let mut changed = Vec::new();
     for (name, application) in &cx.view.configuration().applications {
         let stored = &*application.record;
         let mut record = ApplicationV1 { groups: Vec::new(), replies: Vec::new(), ..stored.clone() };
         let mut map = |group: &GroupV1| {
-            if group.resolver == *resolver { successors(cx, stored, group) } else { Ok(vec![group.clone()]) }
+            if group.resolver == *resolver {
+                successors(cx, (name, stored), group)
+            } else {
+                Ok(vec![group.clone()])
+            }
         };
         for group in &stored.groups {
             record.groups.extend(map(group)?);
@@ -67,8 +78,9 @@ fn replace(
         record.groups.dedup();
         record.replies.dedup();
         if record != *stored {
-            cx.view.put(Key::Application(name.clone()), Record::Application(Arc::new(record)));
+            cx.view.put(Key::Application(name.clone()), Record::Application(Arc::new(record.clone())));
+            changed.push((name.clone(), stored.clone(), record));
         }
     }
-    Ok(())
+    Ok(changed)
 }

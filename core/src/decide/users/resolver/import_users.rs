@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::is_valid_name;
 use super::parameters::secret_identity;
 use crate::context::{Context, Request};
-use crate::decide::directory::subject;
+use crate::decide::person::departure;
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
@@ -17,7 +17,8 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Keyring, Purpose, SealError};
-use crate::user::{Owner, ResolverName};
+use crate::user::user_input::to_nfc;
+use crate::user::{ResolverName, UserEntry};
 
 /// Replaces the users of a managed resolver, which is created if it does not exist.
 #[derive(Clone, Debug)]
@@ -73,11 +74,11 @@ impl Request for ImportUsers {
         if !self.dry_run && (counts != (0, 0, 0) || stored.is_empty() || ignores_case != ignored_case) {
             self.store(cx, ignores_case)?;
             let resolver = spec(ResolverKind::Sql, self.resolver.as_str());
-            for id in deleted.keys() {
-                subject::follow_departure(
-                    cx,
-                    &Owner { resolver: resolver.clone(), user_id: id.as_str().into() },
-                );
+            let leavers = stored.iter().filter(|user| deleted.contains_key(&user.userid)).map(name_entry);
+            let count: usize =
+                leavers.map(|entry| departure::record(cx, &entry.account_in(&resolver), Some(&entry))).sum();
+            if count > 0 {
+                cx.note(&format!("tokens suspended: {count}"));
             }
         }
         cx.audit.success = true;
@@ -97,6 +98,13 @@ impl ImportUsers {
         mark_modified(cx);
         Ok(())
     }
+}
+
+/// Returns the fields by which a user who returns is recognized.
+fn name_entry(user: &ManagedUser) -> UserEntry {
+    let names = [("givenname", &user.givenname), ("surname", &user.surname)];
+    let attributes = names.map(|(field, value)| (field.to_owned(), value.clone())).into();
+    UserEntry::new(user.userid.as_str().into(), to_nfc(&user.username).into_owned(), attributes)
 }
 
 /// Returns an error if a spreadsheet appears to have mangled a user ID, which would create a new user and orphan the

@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decide::directory::resolver_history;
-use crate::decide::tokens::trust::linked_accounts::has_records;
-use crate::record::IndexKey;
+use crate::decide::person::accounts::has_records;
 use crate::user::{Owner, ResolverSpec, UserEntry, UserId};
 
 /// Maps old user IDs to new ones.
@@ -23,13 +22,13 @@ pub(super) fn link_moved(cx: &mut Context<'_>, from: &ResolverSpec, to: &Resolve
 }
 
 /// Links the users whose login is not in `to` with their likely accounts there. A guess is too weak to hand over a token,
-/// but is enough to keep requiring one. Returns the logins of those whose tokens stay behind.
+/// but is enough to keep requiring one.
 pub(super) fn link_unmatched(
     cx: &mut Context<'_>,
     (from, old_users): (&ResolverSpec, &[Arc<UserEntry>]),
     (to, new_users): (&ResolverSpec, &[Arc<UserEntry>]),
     ids: &UserIdMap,
-) -> Vec<String> {
+) {
     let is_unmatched = |user: &&UserEntry| {
         !ids.contains_key(&user.user_id) && has_records(cx, &account(from, &user.user_id))
     };
@@ -52,8 +51,4 @@ pub(super) fn link_unmatched(
     if !pairs.is_empty() {
         resolver_history::record_move(cx, (to, from), &pairs);
     }
-    let state = cx.view.untracked_state();
-    let has_tokens =
-        |user: &&UserEntry| state.index_len(&IndexKey::TokensOfOwner(account(from, &user.user_id))) > 0;
-    unmatched.into_iter().filter(has_tokens).map(|user| user.login.clone()).collect()
 }

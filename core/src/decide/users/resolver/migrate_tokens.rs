@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
+use std::sync::Arc;
 
 use super::link_accounts::{UserIdMap, link_moved, link_unmatched};
 use super::{ResolverView, application_groups};
@@ -9,10 +10,11 @@ use crate::context::{Context, CounterRule, Request, TokenIntent};
 use crate::decide::directory::outage::truncation;
 use crate::decide::directory::subject;
 use crate::decide::directory::{resolver_history, resolver_ref, search_resolver};
+use crate::decide::person::{block, required};
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::pending;
-use crate::decide::tokens::trust::{self, required};
+use crate::decide::tokens::trust;
 use crate::decide::tokens::undo_journal;
 use crate::decision::facts::LongList;
 use crate::decision::{Refusal, Stop};
@@ -21,10 +23,10 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::record::{IndexKey, Key};
 use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver};
 use crate::settings::organizations::Organizations;
-use crate::user::{Owner, ResolverName, ResolverSpec, Serial, UserId};
+use crate::user::{Owner, ResolverName, ResolverSpec, Serial, UserEntry, UserId};
 
-/// Maximum number of tokens rewritten per transaction. Each takes about 330 bytes of the 4 MB transaction limit.
-const TOKENS_MAX: usize = 10_000;
+/// A moved token takes about this much of the transaction, with its share of the records that follow it.
+const BYTES_PER_TOKEN: usize = 400;
 
 /// The number of tokens moved, and the total in the source resolver.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -49,7 +51,7 @@ pub(super) fn move_tokens(
     }
     // An OpenID Connect subject takes a quarter of a token's space.
     let subjects = cx.view.written_keys().filter(|key| matches!(key, Key::OidcSubject(_))).count();
-    let tokens_max = TOKENS_MAX.saturating_sub(subjects / 4);
+    let tokens_max = (cx.view.bytes_max() / BYTES_PER_TOKEN / 1000 * 1000).saturating_sub(subjects / 4);
     let (mut moving, mut total) = (Vec::<(Serial, UserId)>::new(), 0);
     cx.view.untracked_state().tokens("", &mut |serial, _, token, _| {
         if let Some(owner) = token.owner.filter(|owner| owner.resolver == *from.as_str()) {
@@ -83,6 +85,7 @@ pub(super) fn move_tokens(
     // These two share the rest of the transaction, and each record takes up to twice as much of it as a token.
     let limit = (tokens_max - moving.len()) / 4;
     required::move_accounts(cx, from, limit, new_account);
+    block::move_accounts(cx, from, new_account);
     undo_journal::move_accounts(cx, limit, |token| {
         new_account(token.owner.as_ref().filter(|_| !gains_realms || !token.realms.is_empty())?)
     });
@@ -113,11 +116,20 @@ pub(super) fn move_subjects(
     Ok(())
 }
 
+/// How logins are compared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Case {
+    Exact,
+    /// In any case, if that is how the new resolver finds its users.
+    AsInTarget,
+}
+
 /// Maps user IDs between two resolvers by login. Lists each resolver's users once, regardless of the number of tokens.
 pub(super) fn map_user_ids(
     cx: &mut Context<'_>,
     from: &ResolverRef,
     to: &ResolverRef,
+    case: Case,
 ) -> Result<UserIdMap, Stop> {
     // Limit concurrency, because each request holds two full user lists and thousands of tokens in memory.
     cx.acquire_permit(LongList::Tokens, None)?;
@@ -130,17 +142,80 @@ pub(super) fn map_user_ids(
         all.push(users);
     }
     let [old, new] = all.as_slice() else { return Ok(UserIdMap::new()) };
-    let mut by_login = BTreeMap::new();
-    let mut ambiguous = BTreeSet::new();
-    for user in new {
-        if by_login.insert(user.login.as_str(), &user.user_id).is_some_and(|other| *other != user.user_id) {
-            ambiguous.insert(user.login.as_str());
+    let ignores_case = case == Case::AsInTarget && new.iter().all(|user| user.ignores_case);
+    let (old, new) = (unambiguous(old, ignores_case), unambiguous(new, ignores_case));
+    Ok(old.into_iter().filter_map(|(login, id)| Some((id.clone(), (*new.get(&login)?).clone()))).collect())
+}
+
+/// Leaves out the logins that several users share, since the right owner cannot be determined.
+fn unambiguous(users: &[Arc<UserEntry>], ignores_case: bool) -> BTreeMap<String, &UserId> {
+    let (mut by_login, mut ambiguous) = (BTreeMap::new(), BTreeSet::new());
+    for user in users {
+        let login = if ignores_case { user.login.to_lowercase() } else { user.login.clone() };
+        if by_login.insert(login.clone(), &user.user_id).is_some_and(|other| *other != user.user_id) {
+            ambiguous.insert(login);
         }
     }
-    // Skip ambiguous logins, since the right owner cannot be determined.
     by_login.retain(|login, _| !ambiguous.contains(login));
-    let new_id = |login: &str| by_login.get(login).map(|id| (*id).clone());
-    Ok(old.iter().filter_map(|user| Some((user.user_id.clone(), new_id(&user.login)?))).collect())
+    by_login
+}
+
+/// A permitted move of users between two resolvers.
+pub(super) struct MoveRequest {
+    pub(super) from: ResolverRef,
+    pub(super) to: ResolverRef,
+    views: (ResolverView, ResolverView),
+}
+
+pub(super) struct MovedUsers {
+    pub(super) counts: MoveCounts,
+    /// The logins without a match, and whether each has tokens.
+    pub(super) unmatched: Vec<(String, bool)>,
+}
+
+impl MoveRequest {
+    pub(super) fn new(cx: &mut Context<'_>, from: Option<&str>, to: Option<&str>) -> Result<Self, Stop> {
+        require(cx, &access::MIGRATE_RESOLVER)?;
+        require_system_right(cx, SystemRight::Write)?;
+        cx.notifies_owners = false;
+        let (from, from_view) = find_resolver(cx, from, "from")?;
+        let (to, to_view) = find_resolver(cx, to, "to")?;
+        if from.spec == to.spec {
+            return Err(Refusal::Invalid("source and target must differ".to_owned()).about("to").into());
+        }
+        if cx.view.configuration().settings.compare_organizations(&from.spec, &to.spec)
+            == Organizations::Different
+        {
+            let text =
+                "the resolvers differ in resolver_organization, so the tokens would pass to other people";
+            return Err(Refusal::Conflict(text.to_owned()).about("to").into());
+        }
+        Ok(Self { from, to, views: (from_view, to_view) })
+    }
+
+    pub(super) fn map_users(&self, cx: &mut Context<'_>, case: Case) -> Result<UserIdMap, Stop> {
+        map_user_ids(cx, &self.from, &self.to, case)
+    }
+
+    /// Call this last, because it takes the rest of the transaction.
+    pub(super) fn move_users(&self, cx: &mut Context<'_>, ids: &UserIdMap) -> Result<MovedUsers, Stop> {
+        let Self { from, to, .. } = self;
+        move_subjects(cx, from, &to.spec, ids)?;
+        let counts = move_tokens(cx, &from.spec, &to.spec, Some(ids))?;
+        let users = search_resolver(cx, to, &[])?.needed_to("compare users")?;
+        trust::update_moved_logins(cx, &users);
+        let old_users = search_resolver(cx, from, &[])?.needed_to("compare users")?;
+        link_unmatched(cx, (&from.spec, &old_users), (&to.spec, &users), ids);
+        link_moved(cx, &from.spec, &to.spec, ids);
+        let state = cx.view.untracked_state();
+        let has_tokens =
+            |user: &UserEntry| state.index_len(&IndexKey::TokensOfOwner(user.account_in(&from.spec))) > 0;
+        let unmatched = old_users.iter().filter(|user| !ids.contains_key(&user.user_id));
+        Ok(MovedUsers {
+            counts,
+            unmatched: unmatched.map(|user| (user.login.clone(), has_tokens(user))).collect(),
+        })
+    }
 }
 
 /// `tools/migrate_resolver`: reassigns tokens to the users with the same logins in another resolver.
@@ -168,36 +243,16 @@ impl Request for MigrateResolver {
     const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<MigrationSummary, Stop> {
-        require(cx, &access::MIGRATE_RESOLVER)?;
-        require_system_right(cx, SystemRight::Write)?;
-        cx.notifies_owners = false;
-        let (from, from_view) = find_resolver(cx, self.from.as_deref(), "from")?;
-        let (to, to_view) = find_resolver(cx, self.to.as_deref(), "to")?;
-        if from.spec == to.spec {
-            return Err(Refusal::Invalid("source and target must differ".to_owned()).about("to").into());
-        }
-        if cx.view.configuration().settings.compare_organizations(&from.spec, &to.spec)
-            == Organizations::Different
-        {
-            let text =
-                "the resolvers differ in resolver_organization, so the tokens would pass to other people";
-            return Err(Refusal::Conflict(text.to_owned()).about("to").into());
-        }
-        let ids = map_user_ids(cx, &from, &to)?;
-        move_subjects(cx, &from, &to.spec, &ids)?;
-        let MoveCounts { tokens, total: scanned } = move_tokens(cx, &from.spec, &to.spec, Some(&ids))?;
-        let users = search_resolver(cx, &to, &[])?.needed_to("compare users")?;
-        trust::update_moved_logins(cx, &users);
-        application_groups::migrate(cx, &from.spec, &to.spec, tokens < scanned)?;
-        let old_users = search_resolver(cx, &from, &[])?.needed_to("compare users")?;
-        let unmatched_users = link_unmatched(cx, (&from.spec, &old_users), (&to.spec, &users), &ids);
-        link_moved(cx, &from.spec, &to.spec, &ids);
-        cx.note(&format!(
-            "{tokens} tokens of {scanned} migrated from {} to {}",
-            from_view.name, to_view.name
-        ));
+        let request = MoveRequest::new(cx, self.from.as_deref(), self.to.as_deref())?;
+        let ids = request.map_users(cx, Case::Exact)?;
+        let MovedUsers { counts: MoveCounts { tokens, total }, unmatched } = request.move_users(cx, &ids)?;
+        application_groups::migrate(cx, &request.from.spec, &request.to.spec, tokens < total)?;
+        let (from, to) = request.views;
+        cx.note(&format!("{tokens} tokens of {total} migrated from {} to {}", from.name, to.name));
         cx.audit.success = true;
-        Ok(MigrationSummary { from: from_view, to: to_view, tokens, total: scanned, unmatched_users })
+        let unmatched_users =
+            unmatched.into_iter().filter_map(|(login, has_tokens)| has_tokens.then_some(login)).collect();
+        Ok(MigrationSummary { from, to, tokens, total, unmatched_users })
     }
 }
 
@@ -215,7 +270,8 @@ fn find_resolver(
     let key = ResolverName::from(name);
     let definition = configuration.resolvers.get(&key);
     let view = definition.map(|definition| ResolverView::new(&key, definition));
-    let found = view.and_then(|view| Some((resolver_ref(cx, &view.spec)?, view)));
+    // A cached list could hand a token to a former holder of the login.
+    let found = view.and_then(|view| Some((cx.uncached(|cx| resolver_ref(cx, &view.spec))?, view)));
     match found {
         Some((resolver, _)) if is_local_admin_resolver(&resolver.spec) => {
             Err(Refusal::Denied("local administrators cannot be migrated".to_owned()).into())

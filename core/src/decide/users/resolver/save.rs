@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::link_accounts::link_moved;
-use super::migrate_tokens::{map_user_ids, move_subjects, move_tokens};
+use super::migrate_tokens::{Case, map_user_ids, move_subjects, move_tokens};
 use super::parameters::{
     ParameterReader, PreviousResolver, changes_directory, changes_user_ids, plain_text, reseal_for_rename,
 };
@@ -80,7 +80,7 @@ impl Request for SetResolver {
             let old_spec = crate::resolver::resolver_name::spec(kind, old_name.as_str());
             let before = ResolverRef::new(old_spec.clone(), old.clone());
             let ids = match changes_user_ids(kind, &old, &definition) {
-                true => Some(map_user_ids(cx, &before, &resolver)?),
+                true => Some(map_user_ids(cx, &before, &resolver, Case::Exact)?),
                 false => None,
             };
             if let Some(ids) = &ids {

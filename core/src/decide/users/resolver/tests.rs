@@ -52,6 +52,7 @@ fn creates_updates_and_reads_passwd_resolver() {
         entry: "linotp.passwdresolver.fileName.pwres".into(),
         data: BTreeMap::from([("fileName".into(), "/etc/other".into())]),
         admin: false,
+        linked: Vec::new(),
         immutable: false,
         readonly: false,
     };

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tessera_core::decide::users::realm::{DelRealm, SetRealm};
 use tessera_core::decide::users::resolver::{DelResolver, MigrateResolver, SetResolver};
+use tessera_core::settings::organizations::organization_key;
 
 use super::trust::{by_admin, remove};
 use super::*;
@@ -157,7 +158,7 @@ fn deliberate_exemptions_still_apply() {
 
 #[test]
 fn a_realm_may_switch_in_two_steps_or_at_the_second_attempt() {
-    for steps in [&["old new", "new"][..], &["new", "old", "new"], &["other", "new"]] {
+    for steps in [&["old new", "new"][..], &["new", "old", "new"]] {
         let mut site = old_site(false);
         for names in steps {
             switch(&mut site, "wifi", names);
@@ -167,10 +168,24 @@ fn a_realm_may_switch_in_two_steps_or_at_the_second_attempt() {
 }
 
 #[test]
-fn sharing_a_realm_or_undoing_a_mistake_links_no_one() {
+fn a_mistaken_swap_links_until_the_organizations_differ() {
+    for (realm, steps) in [("wifi", ["other", "new"]), ("tenant", ["old", "other"])] {
+        let mut site = old_site(false);
+        for names in steps {
+            switch(&mut site, realm, names);
+        }
+        site.check("anna@tenant", "x", false).check("ben@tenant", "x", true);
+        for (resolver, organization) in [("old", "corp"), ("new", "corp"), ("other", "tenant")] {
+            site.state.set(&organization_key(resolver), organization);
+        }
+        assert_only_anna_needs_a_token(&mut site);
+    }
+}
+
+#[test]
+fn sharing_a_realm_links_no_one() {
     for (realm, steps) in [
         ("tenant", &["other old", "other"][..]),
-        ("tenant", &["old", "other"]),
         ("shared", &["old other", "other"]),
         ("shared", &["old", "old other", "other"]),
         ("shared", &["old other", "new other"]),

@@ -9,6 +9,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::applications::{OtherCaller, other_callers, recent_logins, warning_text};
 use tessera_api_ops::audit::recent::Unread;
+use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::login::dry_run::overview::Narrowing;
@@ -176,6 +177,8 @@ struct ApplicationLogin {
     result: &'static str,
     /// The reason code of a rejection.
     reason: Option<&'static str>,
+    /// What an accepted login has shown: a token type, `password`, `none` or `forwarded`.
+    method: Option<&'static str>,
 }
 
 impl From<CheckedAuditRow> for ApplicationLogin {
@@ -187,6 +190,7 @@ impl From<CheckedAuditRow> for ApplicationLogin {
             client: row.client.to_string(),
             result: row.login_result().map_or("", LoginResult::name),
             reason: row.failure_reason().map(FailureReason::code),
+            method: row.login_method().map(LoginMethod::name),
         }
     }
 }

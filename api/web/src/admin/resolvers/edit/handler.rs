@@ -27,7 +27,7 @@ use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm_rep
 use crate::admin::resolvers::handler::extract_refusal;
 use crate::admin::resolvers::test_result::{SampleUser, TestResult, render_failure};
 use crate::admin::resolvers::view::{ResolverType, resolver_url, type_selection_page};
-use crate::admin::resolvers::{self, fields, realm_assignment, user_import};
+use crate::admin::resolvers::{self, fields, realm_assignment, replacement, user_import};
 use crate::components::Tone;
 use crate::layout::{Notice, Section};
 
@@ -93,6 +93,9 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let outcome = match call.params.text("action") {
         Some("remove") => remove(&call, &name).await,
         Some("move") => migrate(&call, &name).await,
+        Some(action @ ("replace" | "preview-replacement")) => {
+            Box::pin(replacement::page(&call, &ctx, &name, action != "replace")).await.map(Some)
+        }
         _ => Ok(None),
     };
     let problem = match outcome {
@@ -132,6 +135,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         name: &name,
         kind,
         realms: &realms,
+        linked: &view.linked,
         count: count_users(&call, view).await?,
         is_reachable: unreachable.is_none(),
         problem: problem.or(unreachable.filter(|_| call.params.text("action").is_none())),

@@ -1,8 +1,15 @@
-//! The one definition of an enrolled user: the owner of a token that does not await its setup.
+//! Which tokens count as a second factor: those that do not await their setup. Disabled and locked ones do, or someone who
+//! knows the password could lock the token and enroll another.
 
-use crate::record::{Key, PAIRING_STATE_KEY, Record, TokenHead, TokenType, TokenV1, token_info};
+use std::sync::Arc;
+
+use crate::context::Context;
+use crate::record::{
+    IndexKey, Key, PAIRING_STATE_KEY, Record, TokenHead, TokenType, TokenV1, UNVERIFIED_KEY, WAS_PAIRED_KEY,
+    token_info,
+};
 use crate::state::StateRead;
-use crate::token::phone::WAS_PAIRED_KEY;
+use crate::user::{Owner, Serial};
 
 /// Pairing state in which a token cannot be paired until it is enabled or unpaired. Types without pairing states get an
 /// info key of this name.
@@ -44,4 +51,21 @@ pub(crate) fn stored_awaits_setup(state: &dyn StateRead, serial: &str, token: &T
 fn head_awaits_setup(token: &TokenHead<'_>, lacks_device: impl FnOnce() -> bool) -> bool {
     token.info.is_unverified
         || (!token.active && !matches!(token.token_type, TokenType::Hmac | TokenType::Totp) && lacks_device())
+}
+
+pub(crate) fn is_factor(token: &TokenV1) -> bool {
+    token.owner.is_some() && !token.info.contains_key(UNVERIFIED_KEY) && has_completed_enrollment(token)
+}
+
+/// Returns an account's tokens in all realms, except those whose enrollment awaits verification.
+pub(crate) fn confirmed_tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Serial, Arc<TokenV1>)> {
+    let keys = cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
+    let read = |key| {
+        let Key::Token(serial) = key else { return None };
+        cx.view
+            .token(&serial)
+            .filter(|token| !token.info.contains_key(UNVERIFIED_KEY))
+            .map(|token| (serial, token))
+    };
+    keys.into_iter().filter_map(read).collect()
 }

@@ -1,4 +1,4 @@
-//! Blocks logins for accounts that are disabled or expired in their directory.
+//! Rejects the logins of users who are blocked or gone, or whose directory has disabled them.
 //!
 //! Lookups still find these users, so that administrators can manage their tokens and the rules for unknown users do
 //! not apply. The checks run before any token is examined, so a rejected login consumes no OTP and does not count as a
@@ -7,15 +7,21 @@
 //! Other restrictions, such as a locked account, apply only when the directory checks the password.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
-use super::user::KnownUser;
-use super::{UserLookup, lookup_from_answer, outage, resolver_ref, user_by_login};
+use super::{block, departure};
 use crate::audit::account::account_of;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
+use crate::decide::directory::known_logins::last_known_login;
+use crate::decide::directory::user::{KnownUser, realms_of};
+use crate::decide::directory::{
+    UserLookup, is_deleted, look_up_elsewhere, outage, user_by_id, user_by_login,
+};
 use crate::decision::Stop;
-use crate::decision::facts::{Answer, Question};
-use crate::record::{Parameter, ResolverKind};
+use crate::decision::facts::Answer;
+use crate::record::{Parameter, ResolverKind, TokenV1};
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::account::{AccountRestriction, SQL_DISABLED_FIELD, SQL_ENABLED_FIELD};
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry};
 
@@ -24,6 +30,10 @@ pub(crate) enum BlockReason {
     Disabled,
     Expired,
     Guest,
+    /// By an administrator.
+    Blocked,
+    /// The token belongs to a former holder of the ID.
+    Departed,
     /// The account no longer exists in the directory.
     Deleted,
     /// The account status is unknown because the directory did not respond.
@@ -32,7 +42,7 @@ pub(crate) enum BlockReason {
 
 impl BlockReason {
     /// Evaluates the account status in a user's entry at the current time.
-    pub(crate) fn from_entry(cx: &Context<'_>, entry: &UserEntry) -> Option<Self> {
+    fn from_entry(cx: &Context<'_>, entry: &UserEntry) -> Option<Self> {
         if entry.account.is_disabled {
             return Some(Self::Disabled);
         }
@@ -42,14 +52,30 @@ impl BlockReason {
         entry.account.expires_at.is_some_and(|end| end <= cx.facts.now).then_some(Self::Expired)
     }
 
+    /// Checks the account of an administrator, which has just been looked up.
+    pub(crate) fn check_administrator(
+        cx: &mut Context<'_>,
+        account: &Owner,
+        entry: &Arc<UserEntry>,
+    ) -> Result<Option<Self>, Stop> {
+        let user = KnownUser::new(entry.clone(), account.clone(), ADMIN_REALM.into(), "");
+        Ok(block::find(cx, &user)?.map(|_| Self::Blocked).or_else(|| Self::from_entry(cx, entry)))
+    }
+
     /// Checks every resolver that contains the user. One disabled account is enough to block the login.
     pub(crate) fn check_user(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Self>, Stop> {
+        if block::find(cx, user)?.is_some() {
+            return Ok(Some(Self::Blocked));
+        }
         // For an administrator's request, the user entries may have come from the user cache, so look up each account
         // again.
         if cx.may_use_cache() {
             for owner in user.owners() {
-                if let Some(block_reason) = Self::check_owner(cx, owner)? {
-                    return Ok(Some(block_reason));
+                if reports_account_status(cx, &owner.resolver) {
+                    let found = cx.uncached(|cx| user_by_id(cx, owner))?;
+                    if let Some(block_reason) = Self::from_lookup(cx, &found) {
+                        return Ok(Some(block_reason));
+                    }
                 }
             }
             return Ok(None);
@@ -66,27 +92,51 @@ impl BlockReason {
         Ok(Self::from_entry(cx, &user.entry))
     }
 
-    /// Checks a token's owner, bypassing the user cache. Resolvers without an account status are not queried.
-    fn check_owner(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<Self>, Stop> {
-        if !reports_account_status(cx, &owner.resolver) {
-            return Ok(None);
-        }
-        let Some(mut resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
-        resolver.max_age = resolver.max_age.map(|_| 0);
-        let answer = cx.ask(Question::UserById { resolver, user_id: owner.user_id.clone() })?;
-        Ok(match lookup_from_answer(cx, &owner.resolver, answer)? {
-            UserLookup::Entry(entry) => {
-                let block_reason = Self::from_entry(cx, &entry);
-                // Name the blocked user, so that a search of the audit log finds the row.
-                if block_reason.is_some() && cx.audit.user.is_empty() {
-                    cx.audit.user = entry.login.as_str().into();
-                    cx.audit.account = account_of(owner);
-                }
-                block_reason
-            }
+    fn from_lookup(cx: &Context<'_>, found: &UserLookup) -> Option<Self> {
+        match found {
+            UserLookup::Entry(entry) => Self::from_entry(cx, entry),
             UserLookup::Absent => Some(Self::Deleted),
             UserLookup::Unavailable(_) => Some(Self::Unverified),
-        })
+        }
+    }
+
+    /// Checks the owner of a token that a login names by serial. A block in any of the token's realms counts.
+    fn check_owner(
+        cx: &mut Context<'_>,
+        serial: &Serial,
+        token: &TokenV1,
+        owner: &Owner,
+    ) -> Result<Option<Self>, Stop> {
+        let has_status = reports_account_status(cx, &owner.resolver);
+        let found =
+            match is_deleted(cx, &owner.resolver) {
+                true => UserLookup::Absent,
+                false => cx.uncached(|cx| {
+                    if has_status { user_by_id(cx, owner) } else { look_up_elsewhere(cx, owner) }
+                })?,
+            };
+        let entry = if let UserLookup::Entry(entry) = &found { Some(&**entry) } else { None };
+        let mut reason =
+            Self::from_lookup(cx, &found).filter(|reason| has_status || *reason != Self::Unverified);
+        if reason.is_none() && cx.view.configuration().has_suspensions {
+            reason = departure::find(cx, serial, entry).map(|_| Self::Departed);
+            let login = entry
+                .map(|entry| entry.login.clone())
+                .or_else(|| last_known_login(cx, serial))
+                .unwrap_or_default();
+            for realm in if token.realms.is_empty() { realms_of(cx, owner) } else { token.realms.clone() } {
+                let is_checked = realm.as_str() != ADMIN_REALM || token.realms.contains(&realm);
+                if is_checked && block::find(cx, &KnownUser::recorded(owner, &login, realm))?.is_some() {
+                    reason = Some(Self::Blocked);
+                }
+            }
+        }
+        // Name the user, so that a search of the audit log finds the row.
+        if let Some(entry) = entry.filter(|_| reason.is_some() && cx.audit.user.is_empty()) {
+            cx.audit.user = entry.login.as_str().into();
+            cx.audit.account = account_of(owner);
+        }
+        Ok(reason)
     }
 
     /// Writes the reason to the audit row.
@@ -95,6 +145,8 @@ impl BlockReason {
             Self::Disabled => FailureReason::AccountDisabled,
             Self::Expired => FailureReason::AccountExpired,
             Self::Guest => FailureReason::GuestAccount,
+            Self::Blocked => FailureReason::UserBlocked,
+            Self::Departed => FailureReason::TokenSuspended,
             Self::Deleted => FailureReason::UnknownUser,
             Self::Unverified => FailureReason::ResolverUnavailable,
         };
@@ -159,7 +211,7 @@ pub(crate) fn account_status_allows(cx: &mut Context<'_>, user: &KnownUser) -> R
 pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(true) };
     let Some(owner) = &token.owner else { return Ok(true) };
-    let Some(block_reason) = BlockReason::check_owner(cx, owner)? else { return Ok(true) };
+    let Some(block_reason) = BlockReason::check_owner(cx, serial, &token, owner)? else { return Ok(true) };
     block_reason.record_for(cx, [owner.clone()]);
     if cx.audit.serial.is_empty() {
         cx.audit.serial = serial.as_str().into();
@@ -168,7 +220,7 @@ pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool
     Ok(false)
 }
 
-/// Returns the tokens that may be used for a login, or `None` if the directory blocks all of them.
+/// Returns the tokens that may be used for a login, or `None` if there is an objection to all of them.
 ///
 /// Without a user, each token's owner is checked.
 pub(crate) fn allowed_tokens<'s>(
@@ -177,13 +229,22 @@ pub(crate) fn allowed_tokens<'s>(
     serials: &'s [Serial],
 ) -> Result<Option<Cow<'s, [Serial]>>, Stop> {
     let mut allowed = Cow::Borrowed(serials);
-    if let Some(user) = user {
-        return Ok(account_status_allows(cx, user)?.then_some(allowed));
+    if let Some(user) = user
+        && !account_status_allows(cx, user)?
+    {
+        return Ok(None);
     }
     for serial in serials {
-        if !allows_token(cx, serial)? {
+        let is_allowed = match user {
+            Some(user) => departure::find(cx, serial, Some(&user.entry)).is_none(),
+            None => allows_token(cx, serial)?,
+        };
+        if !is_allowed {
             allowed.to_mut().retain(|other| other != serial);
         }
+    }
+    if user.is_some() && allowed.is_empty() && !serials.is_empty() {
+        BlockReason::Departed.record(cx);
     }
     Ok((serials.is_empty() || !allowed.is_empty()).then_some(allowed))
 }

@@ -1,0 +1,58 @@
+//! `POST /admin/block` and `/admin/unblock`: keeps a user out of a realm. Tessera extension.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, USER, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::users::block_user::SetBlocked;
+
+#[derive(Serialize, JsonSchema)]
+struct UserBlock {
+    user: String,
+    realm: String,
+    /// False if the user was in that state already.
+    changed: bool,
+    /// The user's other realms in which the opposite applies: they are not blocked there after a block, and still blocked
+    /// after an unblock.
+    other_realms: Vec<String>,
+    /// The suspended tokens that work again.
+    resumed_tokens: Vec<String>,
+    /// The tokens that stay suspended, because they belong to an earlier holder of the user's ID.
+    suspended_tokens: Vec<String>,
+}
+
+pub(crate) const BLOCK: Doc = Doc::new("Blocks a user in one realm, with or without tokens.", &[value::<UserBlock>()])
+    .notes(
+        "Requires the `disable` permission in that realm. Also ends the user's sessions and invitations, and bars them from \
+         signing in as an administrator. The tokens stay as they are. Tessera extension.",
+    )
+    .with_params(&[USER]);
+
+pub(crate) const UNBLOCK: Doc = Doc::new("Lifts a user's block in one realm.", &[value::<UserBlock>()])
+    .notes(
+        "Requires the `enable` permission in that realm. Also resumes the tokens that were suspended when a user with this \
+         ID and login left. Tessera extension.",
+    )
+    .with_params(&[USER]);
+
+pub(crate) async fn block(call: Call) -> Result<Reply, Failure> {
+    set_blocked(&call, true).await
+}
+
+pub(crate) async fn unblock(call: Call) -> Result<Reply, Failure> {
+    set_blocked(&call, false).await
+}
+
+async fn set_blocked(call: &Call, is_blocked: bool) -> Result<Reply, Failure> {
+    let summary = call.run(SetBlocked { user: call.user(), is_blocked }).await?;
+    Ok(reply::value(UserBlock {
+        user: summary.login,
+        realm: summary.realm.to_string(),
+        changed: summary.has_changed,
+        other_realms: summary.other_realms.iter().map(ToString::to_string).collect(),
+        resumed_tokens: summary.resumed.iter().map(ToString::to_string).collect(),
+        suspended_tokens: summary.suspended.iter().map(ToString::to_string).collect(),
+    }))
+}

@@ -1,0 +1,96 @@
+//! `POST /tools/replace_resolver`: puts one resolver in another's place everywhere. Tessera extension.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, Flag, Text, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::users::resolver::{Difference, ReplaceResolver};
+
+#[derive(Serialize, JsonSchema)]
+struct ResolverReplacement {
+    /// If true, nothing was changed.
+    dry_run: bool,
+    tokens: usize,
+    /// The tokens that stay with the old resolver, and no longer work.
+    tokens_left: usize,
+    realms: Vec<String>,
+    applications: Vec<String>,
+    policies: Vec<String>,
+    roles: Vec<String>,
+    /// The users whose login the new resolver lacks, or has more than once.
+    unmatched_users: Vec<UnmatchedUser>,
+    unmatched_groups: Vec<UnmatchedGroup>,
+    /// The roles whose holder has no match.
+    ended_roles: Vec<String>,
+    differences: Vec<RuleDifference>,
+    /// Why the replacement needs `force`.
+    objection: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct UnmatchedUser {
+    login: String,
+    has_tokens: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct UnmatchedGroup {
+    group: String,
+    /// An application, policy or role, such as `policy contractors`.
+    used_by: String,
+}
+
+/// An application, policy or role that applies to other users afterwards, because their groups or attributes differ.
+#[derive(Serialize, JsonSchema)]
+struct RuleDifference {
+    subject: String,
+    users: usize,
+    /// Up to ten of their logins.
+    examples: Vec<String>,
+}
+
+pub(crate) const REPLACE_RESOLVER: Doc = Doc::new(
+    "Replaces a resolver in all tokens, realms, applications, policies and roles at once.",
+    &[value::<ResolverReplacement>()],
+)
+.with_params(&[&[
+    required("from", Text, "old resolver"),
+    required("to", Text, "new resolver"),
+    optional("dry_run", Flag, "report the changes without making them"),
+    optional(
+        "force",
+        Flag,
+        "proceed although a rule would apply to other users, or most tokens would stop working",
+    ),
+]])
+.listing()
+.notes("Requires the Owner role. Users are matched by login, and groups by ID or name. Tessera extension.");
+
+pub(crate) async fn replace_resolver(call: Call) -> Result<Reply, Failure> {
+    let (from, to) = (call.params.get_owned("from"), call.params.get_owned("to"));
+    let (dry_run, force) =
+        (call.params.flag("dry_run")? == Some(true), call.params.flag("force")? == Some(true));
+    let done = call.run(ReplaceResolver { from, to, dry_run, force }).await?;
+    let user = |(login, has_tokens)| UnmatchedUser { login, has_tokens };
+    let difference = |Difference { subject, users, examples }| RuleDifference { subject, users, examples };
+    Ok(reply::value(ResolverReplacement {
+        dry_run,
+        objection: done.objection(),
+        tokens: done.tokens,
+        tokens_left: done.tokens_left,
+        realms: done.realms.iter().map(ToString::to_string).collect(),
+        applications: done.applications,
+        policies: done.policies,
+        roles: done.roles,
+        unmatched_users: done.unmatched_users.into_iter().map(user).collect(),
+        unmatched_groups: done
+            .unmatched_groups
+            .into_iter()
+            .map(|(group, used_by)| UnmatchedGroup { group, used_by })
+            .collect(),
+        ended_roles: done.ended_roles,
+        differences: done.differences.into_iter().map(difference).collect(),
+    }))
+}

@@ -1,0 +1,91 @@
+//! `tessera resolver replace`.
+
+use clap::Args;
+use tessera_client::{Client, ReplaceMode, ResolverReplacement};
+
+use crate::command::prompt::Confirmation;
+use crate::output::{self, Format};
+
+/// The number of logins in one line of text. `--json` has all.
+const LOGINS_MAX: usize = 200;
+
+#[derive(Args, Debug)]
+pub(crate) struct Replace {
+    /// Resolver in use
+    old: String,
+    /// Resolver that takes its place
+    new: String,
+    /// Show what would change and what has no match, without changing anything
+    #[arg(long)]
+    dry_run: bool,
+    /// Proceed although an application, policy or role would apply to other users, or most tokens would stop working
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+impl Replace {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        if !self.dry_run && self.confirmation.needs_prompt() {
+            let preview = client.replace_resolver(&self.old, &self.new, ReplaceMode::DryRun).await?;
+            self.describe(&preview).iter().for_each(|line| output::note(line));
+            anyhow::ensure!(self.force || preview.objection.is_none(), "nothing was changed");
+            self.confirmation.confirm(&format!("Replace resolver {} with {}?", self.old, self.new))?;
+        }
+        let mode = match (self.dry_run, self.force) {
+            (true, _) => ReplaceMode::DryRun,
+            (false, true) => ReplaceMode::Forced,
+            (false, false) => ReplaceMode::Checked,
+        };
+        let result = client.replace_resolver(&self.old, &self.new, mode).await?;
+        if format == Format::Json {
+            return output::json(&result);
+        }
+        self.describe(&result).iter().for_each(|line| output::line(line));
+        Ok(())
+    }
+
+    fn describe(&self, result: &ResolverReplacement) -> Vec<String> {
+        let (Self { old, new, .. }, verb) = (self, if result.dry_run { "would replace" } else { "replaced" });
+        let mut lines =
+            vec![format!("{verb} resolver {old} with {new}; both count as holding the same people")];
+        lines.push(format!("tokens: {} moved, {} left behind", result.tokens, result.tokens_left));
+        let logins = |has_tokens: bool| -> Vec<String> {
+            let users = result.unmatched_users.iter().filter(|user| user.has_tokens == has_tokens);
+            users.map(|user| user.login.clone()).collect()
+        };
+        let groups =
+            result.unmatched_groups.iter().map(|one| format!("{} ({})", one.group, one.used_by)).collect();
+        for (label, names) in [
+            ("realms", &result.realms),
+            ("applications", &result.applications),
+            ("policies", &result.policies),
+            ("roles", &result.roles),
+            ("token owners without a match", &logins(true)),
+            ("other users without a match", &logins(false)),
+            ("groups without a match, whose members are rejected until you choose another", &groups),
+            ("roles that end", &result.ended_roles),
+        ] {
+            let (shown, rest) = names.split_at(names.len().min(LOGINS_MAX));
+            let more = if rest.is_empty() {
+                String::new()
+            } else {
+                format!(", and {} more; --json lists all", rest.len())
+            };
+            lines.extend((!names.is_empty()).then(|| format!("{label}: {}{more}", shown.join(", "))));
+        }
+        for one in &result.differences {
+            lines.push(format!(
+                "{} applies differently to {} of the users: {}",
+                one.subject,
+                one.users,
+                one.examples.join(", ")
+            ));
+        }
+        if let Some(objection) = result.objection.as_ref().filter(|_| result.dry_run && !self.force) {
+            lines.push(format!("this needs --force, because {objection}"));
+        }
+        lines
+    }
+}

@@ -1,0 +1,59 @@
+//! `tessera user block` and `unblock`.
+
+use clap::Args;
+use tessera_client::{Client, UserBlock, UserRef};
+
+use crate::output::{self, Format};
+
+#[derive(Args, Debug)]
+pub(crate) struct BlockArgs {
+    /// User's login
+    #[arg(value_name = "LOGIN")]
+    owner: String,
+    /// User's realm [default: the default realm]
+    #[arg(long)]
+    realm: Option<String>,
+}
+
+impl BlockArgs {
+    fn into_user(self) -> UserRef {
+        UserRef { login: self.owner, realm: self.realm, resolver: None }
+    }
+
+    pub(super) async fn block(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let result = client.block_user(&self.into_user()).await?;
+        let UserBlock { user, realm, changed, other_realms, .. } = &result;
+        if !other_realms.is_empty() {
+            output::note(&format!(
+                "{user} can still log in to these realms; block each with --realm: {}",
+                other_realms.join(", ")
+            ));
+        }
+        let text =
+            format!("{user} {} blocked in realm {realm}", if *changed { "is now" } else { "was already" });
+        output::result(format, &text, &serde_json::to_value(&result)?)
+    }
+
+    pub(super) async fn unblock(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let result = client.unblock_user(&self.into_user()).await?;
+        let UserBlock { user, realm, changed, other_realms, resumed_tokens, suspended_tokens, .. } = &result;
+        if !other_realms.is_empty() {
+            output::note(&format!("{user} is still blocked in these realms: {}", other_realms.join(", ")));
+        }
+        if !suspended_tokens.is_empty() {
+            output::note(&format!(
+                "these tokens stay suspended, because they were an earlier user's; remove them, or hand them over with \
+                 `tessera token assign`: {}",
+                suspended_tokens.join(", ")
+            ));
+        }
+        let text = match (changed, resumed_tokens.join(", ").as_str()) {
+            (false, _) => format!("{user} was not blocked in realm {realm}"),
+            (true, "") => format!("{user} is no longer blocked in realm {realm}"),
+            (true, tokens) => format!(
+                "{user} is not blocked in realm {realm}, and these tokens are no longer suspended: {tokens}"
+            ),
+        };
+        output::result(format, &text, &serde_json::to_value(&result)?)
+    }
+}

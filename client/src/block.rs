@@ -1,0 +1,37 @@
+//! `/admin/block` and `/admin/unblock`: keeps a user out of a realm.
+
+use serde::{Deserialize, Serialize};
+
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::user::UserRef;
+
+/// The result of [`Client::block_user`] or [`Client::unblock_user`].
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct UserBlock {
+    /// The login, as the resolver spells it.
+    pub user: String,
+    /// The realm in which the change applies.
+    pub realm: String,
+    /// False if the user was in that state already.
+    pub changed: bool,
+    /// The user's other realms, in which the opposite applies.
+    pub other_realms: Vec<String>,
+    /// The suspended tokens that work again.
+    pub resumed_tokens: Vec<String>,
+    /// The tokens that stay suspended, because they belong to an earlier holder of the user's ID.
+    pub suspended_tokens: Vec<String>,
+}
+
+impl Client {
+    /// Blocks a user in one realm, with or without tokens (Tessera only).
+    pub async fn block_user(&self, user: &UserRef) -> Result<UserBlock, ClientError> {
+        self.post("/admin/block", &Vec::from_iter(user.parameters())).await?.into_value()
+    }
+
+    /// Lifts a block, and resumes the tokens of a user who has returned (Tessera only).
+    pub async fn unblock_user(&self, user: &UserRef) -> Result<UserBlock, ClientError> {
+        self.post("/admin/unblock", &Vec::from_iter(user.parameters())).await?.into_value()
+    }
+}

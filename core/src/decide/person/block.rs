@@ -1,0 +1,88 @@
+//! Blocks keep a user out of a realm, whether or not they have tokens.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use super::accounts::{Match, Person};
+use crate::context::Context;
+use crate::decide::directory::known_logins::accounts_named;
+use crate::decide::directory::user::KnownUser;
+use crate::decision::Stop;
+use crate::record::{BlockV1, BlocksV1, Key, Record};
+use crate::user::{Owner, RealmName, ResolverSpec};
+
+pub(crate) fn stored(cx: &mut Context<'_>, account: &Owner) -> Option<Arc<BlocksV1>> {
+    let has_any = cx.view.configuration().has_suspensions;
+    let record = has_any.then(|| cx.view.peek(&Key::Blocks(account.key_text())))??;
+    if let Record::Blocks(blocks) = record { Some(blocks) } else { None }
+}
+
+/// Returns the account's block in this realm, or in any realm.
+pub(crate) fn of_account(
+    cx: &mut Context<'_>,
+    account: &Owner,
+    realm: Option<&RealmName>,
+) -> Option<BlockV1> {
+    let blocks = stored(cx, account)?;
+    realm.map_or_else(|| blocks.realms.values().next(), |realm| blocks.realms.get(realm)).cloned()
+}
+
+/// Returns the block that keeps the user out. One in any realm also bars an administrator's sign-in.
+pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<BlockV1>, Stop> {
+    let realm = (!user.is_administrator()).then_some(&user.realm);
+    Ok(blocked_accounts(cx, user)?.iter().find_map(|account| of_account(cx, account, realm)))
+}
+
+/// Returns the person's accounts that are blocked somewhere. Asks resolvers only if the user's login was blocked under
+/// another ID.
+pub(crate) fn blocked_accounts(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Owner>, Stop> {
+    if !cx.view.configuration().has_suspensions {
+        return Ok(Vec::new());
+    }
+    let mut accounts: Vec<_> =
+        user.owners().cloned().chain(Person::recorded(cx, &user.owner, &user.login)).collect();
+    let mut named = accounts_named(cx, &user.login).into_iter();
+    if named.any(|named| matches!(named.key, Key::Blocks(_)) && !accounts.contains(&named.owner)) {
+        let found = cx.isolating_outages(|cx| Person::find(cx, user))?.0.accounts.into_iter();
+        // A namesake is another person, and an outage must block nobody.
+        let found = found.filter(|(_, matched)| !matches!(matched, Match::Namesake | Match::UncheckedId));
+        accounts.extend(found.map(|(account, _)| account));
+    }
+    accounts.retain(|account| stored(cx, account).is_some());
+    Ok(accounts)
+}
+
+pub(crate) fn store(cx: &mut Context<'_>, blocks: BlocksV1) {
+    let key = Key::Blocks(blocks.owner.key_text());
+    match blocks.realms.is_empty() {
+        true => cx.view.delete(key),
+        false => cx.view.put(key, Record::Blocks(Arc::new(blocks))),
+    }
+    cx.view.put(Key::Suspensions, Record::Increment);
+}
+
+/// Moves a resolver's blocks to their users' new accounts.
+pub(crate) fn move_accounts(
+    cx: &mut Context<'_>,
+    from: &ResolverSpec,
+    new_account: impl Fn(&Owner) -> Option<Owner>,
+) {
+    let mut moving = Vec::new();
+    let first = Key::Blocks(Owner { resolver: from.clone(), user_id: "".into() }.key_text());
+    cx.view.untracked_state().scan(&first, &mut |_, slot| {
+        let Record::Blocks(blocks) = &slot.record else { return ControlFlow::Break(()) };
+        moving.extend(new_account(&blocks.owner).map(|account| (blocks.clone(), account)));
+        ControlFlow::Continue(())
+    });
+    // Clear all first, because one user's new ID can be another's old one.
+    for (blocks, _) in &moving {
+        cx.view.delete(Key::Blocks(blocks.owner.key_text()));
+    }
+    for (blocks, owner) in moving {
+        let mut moved = BlocksV1 { owner, ..Arc::unwrap_or_clone(blocks) };
+        moved
+            .realms
+            .extend(stored(cx, &moved.owner).into_iter().flat_map(|existing| existing.realms.clone()));
+        store(cx, moved);
+    }
+}

@@ -1,0 +1,103 @@
+//! The realms in which a second factor counts after its realms or its owner's resolver have changed.
+//!
+//! There it rules out even the exemptions that name the realm. That does not make a token valid for logins.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+
+use crate::context::Context;
+use crate::decide::directory::known_logins::required_factors;
+use crate::decide::directory::user::realms_of;
+use crate::decide::directory::{is_deleted, resolver_history};
+use crate::decide::rights::reach::placeholder_for;
+use crate::policy::NO_REALM;
+use crate::record::{IndexKey, RequiredFactorV1, TokenV1};
+use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::user::{Owner, RealmName, ResolverSpec};
+
+/// Returns true if `realms` has this realm, or a deleted one of the same name.
+fn names_realm(realms: &[RealmName], realm: &RealmName) -> bool {
+    realms.contains(realm) || realms.contains(&placeholder_for(realm))
+}
+
+/// Returns true if a token with these realms was valid in `realm` before its resolver left or the realm was deleted.
+pub(super) fn was_valid_in(realms: &[RealmName], realm: &RealmName) -> bool {
+    realms.is_empty() || names_realm(realms, realm)
+}
+
+/// Returns the realms that use or have used the account's resolver, or one from which it has received tokens.
+pub(super) fn related_realms(cx: &mut Context<'_>, account: &Owner) -> Vec<RealmName> {
+    let history = resolver_history::read(cx).unwrap_or_default();
+    let mut resolvers = BTreeSet::from([&account.resolver]);
+    for moved in history.moves.iter().rev() {
+        if resolvers.contains(&moved.to) {
+            resolvers.insert(&moved.from);
+        }
+    }
+    resolvers.into_iter().flat_map(|spec| resolver_history::realms_served(cx, spec)).collect()
+}
+
+/// Returns the realms that keep needing a second factor when an account loses a token without a realm.
+pub(crate) fn implied_realms(cx: &mut Context<'_>, account: &Owner) -> Vec<RealmName> {
+    let mut realms = related_realms(cx, account);
+    realms.retain(|realm| realm.as_str() != ADMIN_REALM);
+    realms
+}
+
+/// A token that names none of its owner's realms counts in all of them, so that moving it never exempts the owner.
+pub(super) fn token_covers(cx: &mut Context<'_>, owner: &Owner, token: &TokenV1, realm: &RealmName) -> bool {
+    let current = realms_of(cx, owner);
+    let served = if current.contains(realm) { current } else { related_realms(cx, owner) };
+    names_realm(&token.realms, realm)
+        || (token.realms.is_empty() && served.is_empty())
+        || (served.contains(realm) && !token.realms.iter().any(|named| served.contains(named)))
+}
+
+/// Returns true if a token that the account has lost was meant for this realm.
+pub(super) fn loss_covers(cx: &mut Context<'_>, required: &RequiredFactorV1, realm: &RealmName) -> bool {
+    let had_no_realm = required.removed_in.iter().any(|named| named.as_str() == NO_REALM);
+    names_realm(&required.removed_in, realm)
+        || (had_no_realm && implied_realms(cx, &required.owner).contains(realm))
+}
+
+/// Returns whether a resolver's users may need a second factor in `realm`, or `None` if they need none anywhere.
+pub(super) fn resolver_covers(
+    cx: &mut Context<'_>,
+    resolver: &ResolverSpec,
+    realm: &RealmName,
+) -> Option<bool> {
+    let served = resolver_history::realms_served(cx, resolver);
+    let scan = || scan_realms(cx, resolver).map(|realms| names_realm(&realms, realm));
+    // The history lacks changes by earlier versions, and those before a realm's last deletion.
+    if served.is_empty() {
+        return scan();
+    }
+    let has_orphans =
+        cx.view.untracked_state().index_len(&IndexKey::TokensInRealm(placeholder_for(realm))) > 0;
+    Some(served.contains(realm) || (has_orphans && scan() == Some(true)))
+}
+
+/// Returns the realms that a resolver's second factors name, or `None` if it has none. Reads all tokens, so a login may
+/// call it only in an outage.
+pub(super) fn scan_realms(cx: &Context<'_>, resolver: &ResolverSpec) -> Option<Vec<RealmName>> {
+    let (records, mut has_tokens) = (required_factors(cx, resolver), false);
+    let recorded = records.iter().flat_map(|found| found.removed_in.iter().chain(&found.upstream_in));
+    let mut names: BTreeSet<_> = recorded.map(RealmName::as_str).collect();
+    cx.view.untracked_state().tokens("", &mut |_, _, token, _| {
+        if token.owner.is_some_and(|owner| owner.resolver == *resolver.as_str()) {
+            has_tokens = true;
+            names.extend(token.realms.iter().map(|realm| realm.as_str()));
+        }
+        ControlFlow::Continue(())
+    });
+    (has_tokens || !names.is_empty()).then(|| names.into_iter().map(RealmName::from).collect())
+}
+
+/// Returns true if a resolver has handed over its tokens and realms, so that its directory may be shut down.
+pub(super) fn is_retired(cx: &mut Context<'_>, resolver: &ResolverSpec) -> bool {
+    let history = resolver_history::read(cx).unwrap_or_default();
+    let last = history.moves.iter().rfind(|moved| moved.from == *resolver || moved.to == *resolver);
+    is_deleted(cx, resolver)
+        || (last.is_some_and(|moved| moved.from == *resolver && !moved.is_stale)
+            && cx.view.configuration().realms.values().all(|realm| !realm.resolvers.contains(resolver)))
+}

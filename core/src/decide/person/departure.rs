@@ -1,0 +1,89 @@
+//! Suspends the tokens of a user who has left, so that they never pass to the next holder of the ID.
+//!
+//! The tokens stay as they are. An account that was dropped by mistake therefore works again as soon as it is back.
+
+use std::sync::Arc;
+
+use crate::context::Context;
+use crate::decide::directory::known_logins::{accounts_named, recorded_login};
+use crate::decide::directory::subject::{self, hash_name};
+use crate::decide::directory::user::realms_of;
+use crate::record::{DepartureV1, Feature, IndexKey, Key, Recognition, Record};
+use crate::state::StateRead;
+use crate::user::{Owner, RealmName, Serial, UserEntry};
+
+pub(crate) fn stored(state: &dyn StateRead, serial: &Serial) -> Option<Arc<DepartureV1>> {
+    let record = state.record(&Key::Departure(serial.clone()))?.record;
+    if let Record::Departure(departure) = record { Some(departure) } else { None }
+}
+
+/// Records a confirmed departure, and returns the number of tokens that it suspends. `last` is the account's last entry, if
+/// that is known.
+pub(crate) fn record(cx: &mut Context<'_>, owner: &Owner, last: Option<&UserEntry>) -> usize {
+    subject::follow_departure(cx, owner);
+    let (state, mut count) = (cx.view.untracked_state(), 0);
+    for key in state.index(&IndexKey::TokensOfOwner(owner.clone())).1 {
+        let Key::Token(serial) = key else { continue };
+        // An earlier record is that of the token's real owner.
+        if stored(state, &serial).is_some() || !cx.supports(Feature::Blocks) {
+            continue;
+        }
+        let login =
+            last.map(|entry| entry.login.to_lowercase().into()).or_else(|| recorded_login(cx, &serial));
+        let login = login.unwrap_or_default();
+        let recognized_by = match last.and_then(hash_name) {
+            _ if owner.has_permanent_id() => Recognition::Id,
+            Some(name) => Recognition::LoginAndName(name),
+            None if is_name(owner, &login) => Recognition::Administrator,
+            None => Recognition::Login,
+        };
+        let departure = DepartureV1 { at: cx.facts.now, login, recognized_by };
+        cx.view.put(Key::Departure(serial), Record::Departure(Arc::new(departure)));
+        cx.view.put(Key::Suspensions, Record::Increment);
+        count += 1;
+    }
+    count
+}
+
+/// Returns true if the ID would be the same for the next holder of the login.
+pub(crate) fn is_name(owner: &Owner, login: &str) -> bool {
+    owner.user_id.class().is_name || owner.user_id.as_str().to_lowercase() == login
+}
+
+/// Returns the departure that suspends a token. `holder` has the owner's ID now, if that is known.
+pub(crate) fn find(cx: &mut Context<'_>, serial: &Serial, holder: Option<&UserEntry>) -> Option<DepartureV1> {
+    let has_any = cx.view.configuration().has_suspensions;
+    let departure = has_any.then(|| stored(cx.view.untracked_state(), serial))??;
+    holder.is_none_or(|holder| !is_back(&departure, holder)).then(|| Arc::unwrap_or_clone(departure))
+}
+
+pub(crate) fn is_back(departure: &DepartureV1, holder: &UserEntry) -> bool {
+    let has_login = holder.login.to_lowercase() == *departure.login;
+    match departure.recognized_by {
+        Recognition::Id => true,
+        Recognition::Login => has_login,
+        Recognition::LoginAndName(name) => has_login && hash_name(holder) == Some(name),
+        Recognition::Administrator => false,
+    }
+}
+
+/// Returns the suspended tokens of a realm's former user.
+pub(super) fn by_login(cx: &mut Context<'_>, login: &str, realm: &RealmName) -> Vec<(Serial, DepartureV1)> {
+    let mut found = Vec::new();
+    for named in accounts_named(cx, login) {
+        if let Key::TokenTrust(serial) = named.key
+            && realms_of(cx, &named.owner).contains(realm)
+            && (named.realms.is_empty() || named.realms.contains(realm))
+        {
+            found.extend(find(cx, &serial, None).map(|departure| (serial, departure)));
+        }
+    }
+    found
+}
+
+/// Forgets a token's departure. A login that still sees it is merely rejected, so this needs to conflict with none.
+pub(crate) fn end(cx: &mut Context<'_>, serial: &Serial) {
+    if cx.view.configuration().has_suspensions && stored(cx.view.untracked_state(), serial).is_some() {
+        cx.view.delete(Key::Departure(serial.clone()));
+    }
+}

@@ -1,0 +1,153 @@
+//! `admin/block` and `admin/unblock`.
+
+use std::sync::Arc;
+
+use crate::context::{Context, Request};
+use crate::decide::directory::user::{KnownUser, UserParams, identify_user, queue_key, realms_of, tokens_of};
+use crate::decide::person::{block, departure, required};
+use crate::decide::rights::{require_unprotected_users, require_user};
+use crate::decide::tokens::revocation::user::revoke_access;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::admin;
+use crate::record::{BlockV1, BlocksV1, Feature};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use crate::user::{RealmName, Serial};
+
+/// Needs the `disable` or `enable` permission in the user's realm.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SetBlocked {
+    pub user: UserParams,
+    pub is_blocked: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BlockSummary {
+    pub login: String,
+    pub realm: RealmName,
+    /// False if the user was in that state already.
+    pub has_changed: bool,
+    /// The user's other realms, in which the opposite applies.
+    pub other_realms: Vec<RealmName>,
+    /// The suspended tokens that work again, because their owner has returned under the same login.
+    pub resumed: Vec<Serial>,
+    /// The tokens that stay suspended, because they were another login's.
+    pub suspended: Vec<Serial>,
+}
+
+impl Request for SetBlocked {
+    type Reply = BlockSummary;
+    /// Cached logins are found by a scan.
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn queue_key(&self) -> Option<String> {
+        Some(queue_key(&self.user, None))
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<BlockSummary, Stop> {
+        let user = self.find_user(cx)?;
+        let (has_changed, (resumed, suspended)) = match self.is_blocked {
+            true => (add_block(cx, &user)?, Default::default()),
+            false => (lift_block(cx, &user)?, resume_tokens(cx, &user)),
+        };
+        let mut other_realms: Vec<_> = user.owners().flat_map(|own| realms_of(cx, own)).collect();
+        other_realms.sort_unstable();
+        other_realms.dedup();
+        let accounts = block::blocked_accounts(cx, &user)?;
+        other_realms.retain(|realm| {
+            let is_blocked =
+                accounts.iter().any(|account| block::of_account(cx, account, Some(realm)).is_some());
+            *realm != user.realm && realm.as_str() != ADMIN_REALM && is_blocked != self.is_blocked
+        });
+        cx.audit.success = true;
+        let has_changed = has_changed || !resumed.is_empty();
+        Ok(BlockSummary {
+            login: user.login,
+            realm: user.realm,
+            has_changed,
+            other_realms,
+            resumed,
+            suspended,
+        })
+    }
+}
+
+impl SetBlocked {
+    fn find_user(&self, cx: &mut Context<'_>) -> Result<KnownUser, Stop> {
+        // The cache may still have a former holder of the login.
+        let identified = cx.uncached(|cx| identify_user(cx, &self.user))?;
+        require_user(
+            cx,
+            if self.is_blocked { &admin::DISABLE } else { &admin::ENABLE },
+            &self.user,
+            &identified,
+        )?;
+        let user = identified.into_new_owner()?.ok_or(Refusal::MissingParameter("user"))?;
+        require_unprotected_users(cx, &user.owners().cloned().collect())?;
+        if !cx.supports(Feature::Blocks) {
+            return Err(Refusal::UpgradePending(
+                "users can be blocked once all nodes run this version".to_owned(),
+            )
+            .into());
+        }
+        if user.is_administrator() || is_local_admin_resolver(&user.owner.resolver) {
+            let text = format!(
+                "users cannot be blocked in {ADMIN_REALM}; name their own realm, or remove the administrator"
+            );
+            return Err(Refusal::Invalid(text).about("realm").into());
+        }
+        Ok(user)
+    }
+}
+
+fn add_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    let caller = cx.facts.caller.administrator.as_ref();
+    if caller.is_some_and(|caller| {
+        user.has_login(&caller.login) && user.owners().any(|own| own.resolver == caller.resolver)
+    }) {
+        return Err(Refusal::Conflict("you cannot block yourself".to_owned()).into());
+    }
+    let has_changed = block::find(cx, user)?.is_none();
+    let new = BlockV1 { at: cx.facts.now, by: caller.map_or("", |caller| &caller.login).into() };
+    for owner in user.owners() {
+        let mut realms = block::stored(cx, owner).map(|blocks| blocks.realms.clone()).unwrap_or_default();
+        if !realms.contains_key(&user.realm) {
+            realms.insert(user.realm.clone(), new.clone());
+            block::store(
+                cx,
+                BlocksV1 { owner: owner.clone(), login: user.login.to_lowercase().into(), realms },
+            );
+        }
+    }
+    revoke_access(cx, user)?;
+    Ok(has_changed)
+}
+
+fn lift_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    let mut has_changed = required::block_forwarding(cx, user, false)?;
+    for account in block::blocked_accounts(cx, user)? {
+        if let Some(mut blocks) = block::stored(cx, &account).map(Arc::unwrap_or_clone)
+            && blocks.realms.remove(&user.realm).is_some()
+        {
+            block::store(cx, blocks);
+            has_changed = true;
+        }
+    }
+    Ok(has_changed)
+}
+
+/// Returns the tokens that work again, and those that stay suspended.
+fn resume_tokens(cx: &mut Context<'_>, user: &KnownUser) -> (Vec<Serial>, Vec<Serial>) {
+    let (mut resumed, mut suspended) = (Vec::new(), Vec::new());
+    for serial in tokens_of(cx, user) {
+        match departure::find(cx, &serial, Some(&user.entry)) {
+            Some(left) if user.has_login(&left.login) => {
+                departure::end(cx, &serial);
+                cx.note(&format!("token {serial} is no longer suspended"));
+                resumed.push(serial);
+            }
+            Some(_) => suspended.push(serial),
+            None => {}
+        }
+    }
+    (resumed, suspended)
+}

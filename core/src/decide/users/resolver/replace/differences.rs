@@ -1,0 +1,162 @@
+//! Finds the users to whom a rule would apply differently, because their groups or attributes differ in the new directory.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::super::link_accounts::UserIdMap;
+use super::super::migrate_tokens::MoveRequest;
+use crate::context::Context;
+use crate::decide::directory::roster_search::roster;
+use crate::decide::directory::search_resolver;
+use crate::decision::{Refusal, Stop};
+use crate::policy::condition::user::UserCondition;
+use crate::policy::{Directory, Identity};
+use crate::record::GroupV1;
+use crate::resolver::resolver_name::{ResolverRef, name_of};
+use crate::resolver::roster::{Freshness, MEMBER_OF};
+use crate::user::group::{KnownGroups, MatchEffect};
+use crate::user::{UserEntry, UserId};
+
+const EXAMPLES_MAX: usize = 10;
+
+/// Whom an application, policy or role applies to, as user columns.
+pub(super) struct Restriction {
+    pub(super) subject: String,
+    pub(super) before: String,
+    pub(super) after: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Difference {
+    /// For example, "policy contractors".
+    pub subject: String,
+    pub users: usize,
+    /// The first of their logins.
+    pub examples: Vec<String>,
+}
+
+impl Restriction {
+    /// Returns `None` if only logins count, which are the same on both sides.
+    fn conditions(&self) -> Option<(UserCondition, UserCondition)> {
+        let (before, after) =
+            (UserCondition::parse(&self.before).ok()?, UserCondition::parse(&self.after).ok()?);
+        (before.groups().next().is_some() || before.attributes().next().is_some()).then_some((before, after))
+    }
+}
+
+/// Each matched user's old and new entry.
+pub(super) struct Comparison<'a> {
+    resolvers: [&'a str; 2],
+    users: Vec<[Arc<UserEntry>; 2]>,
+}
+
+impl<'a> Comparison<'a> {
+    pub(super) fn load(
+        cx: &mut Context<'_>,
+        MoveRequest { from, to, .. }: &'a MoveRequest,
+        ids: &UserIdMap,
+        restrictions: &[Restriction],
+    ) -> Result<Self, Stop> {
+        let mut users = Vec::new();
+        if restrictions.iter().any(|restriction| restriction.conditions().is_some()) {
+            let (old, new) = (entries_with_groups(cx, from)?, entries_with_groups(cx, to)?);
+            users.extend(
+                ids.iter().filter_map(|(one, other)| Some([old.get(one)?.clone(), new.get(other)?.clone()])),
+            );
+        }
+        Ok(Self { resolvers: [name_of(&from.spec), name_of(&to.spec)], users })
+    }
+
+    pub(super) fn differences(&self, restrictions: &[Restriction]) -> Result<Vec<Difference>, Stop> {
+        let mut found = Vec::new();
+        for restriction in restrictions {
+            let Some((before, after)) = restriction.conditions() else { continue };
+            let mut logins = Vec::new();
+            for entries @ [old, new] in &self.users {
+                let mut directory = BothEntries { resolvers: self.resolvers, entries };
+                let [from, to] = self.resolvers;
+                if directory.matches(&before, from, old)? != directory.matches(&after, to, new)? {
+                    logins.push(old.login.clone());
+                }
+            }
+            if !logins.is_empty() {
+                logins.sort_unstable();
+                let users = logins.len();
+                logins.truncate(EXAMPLES_MAX);
+                found.push(Difference { subject: restriction.subject.clone(), users, examples: logins });
+            }
+        }
+        Ok(found)
+    }
+}
+
+/// A listing has the attributes, and a roster the groups.
+fn entries_with_groups(
+    cx: &mut Context<'_>,
+    resolver: &ResolverRef,
+) -> Result<BTreeMap<UserId, Arc<UserEntry>>, Stop> {
+    let roster = roster(cx, &resolver.spec, Freshness::Current)?.needed_to("compare groups")?;
+    if roster.lacks_groups {
+        let name = name_of(&resolver.spec);
+        let text = format!(
+            "failed to compare groups: resolver {name} cannot list all groups; check its account's permissions and size limit"
+        );
+        return Err(Refusal::Unavailable(text).into());
+    }
+    let mut entries = BTreeMap::new();
+    for mut entry in search_resolver(cx, resolver, &[])?.needed_to("compare users")? {
+        if let Some((_, listed)) = roster.find(entry.user_id.as_str()) {
+            let entry = Arc::make_mut(&mut entry);
+            entry.groups =
+                KnownGroups { list: listed.groups.clone(), is_complete: true, ..KnownGroups::default() };
+            if !listed.member_of.is_empty() {
+                let names = listed.member_of.iter().map(|group| group.full_name.to_string());
+                entry.multi_valued.insert(MEMBER_OF.to_owned(), names.collect());
+            }
+        }
+        entries.insert(entry.user_id.clone(), entry);
+    }
+    Ok(entries)
+}
+
+/// Answers a condition's lookups for one user. A group that has no counterpart is judged by the old entry.
+struct BothEntries<'a> {
+    resolvers: [&'a str; 2],
+    entries: &'a [Arc<UserEntry>; 2],
+}
+
+impl BothEntries<'_> {
+    fn matches(
+        &mut self,
+        condition: &UserCondition,
+        resolver: &str,
+        entry: &UserEntry,
+    ) -> Result<bool, Stop> {
+        let identity = Identity {
+            login: &entry.login,
+            realm: Some(""),
+            resolver: Some(resolver),
+            entry: Some(entry),
+            lowercase_login: None,
+        };
+        Ok(condition.specificity(&identity, self)?.is_some())
+    }
+}
+
+impl Directory for BothEntries<'_> {
+    fn find(&mut self, resolver: &str, _: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
+        Ok(self
+            .resolvers
+            .iter()
+            .zip(self.entries)
+            .find(|(name, _)| **name == resolver)
+            .map(|(_, entry)| entry.clone()))
+    }
+
+    fn is_in_group(&mut self, user: &Identity<'_>, group: &GroupV1, _: MatchEffect) -> Result<bool, Stop> {
+        let [from, _] = self.resolvers;
+        let counts = [Some(from), user.resolver].contains(&Some(group.resolver.as_str()));
+        let entry = self.find(group.resolver.as_str(), user.login)?.filter(|_| counts);
+        Ok(entry.is_some_and(|entry| entry.groups.list.iter().any(|own| own.id == group.id)))
+    }
+}

@@ -1,0 +1,127 @@
+//! A block keeps a user out of a realm at every entry point, with or without tokens.
+
+use tessera_core::audit::reason::FailureReason as Reason;
+use tessera_core::decide::admins::session::AdminLogin;
+use tessera_core::decide::users::block_user::{BlockSummary, SetBlocked};
+use tessera_core::record::{FORMAT_LEVEL, TokenType};
+use tessera_core::time::UnixMillis;
+
+use super::applications::{application, assert_reason};
+use super::browser_user::two_realms;
+use super::forwarding::FORWARD;
+use super::replaced_resolvers::{move_tokens, old_site, rename_anna, switch};
+use super::trust::by_admin;
+use super::*;
+use crate::policies::site::{HOTP_CODES, answer, enrollment_policy, pin_and_otp, request};
+
+fn block_request(user: &str, is_blocked: bool) -> SetBlocked {
+    SetBlocked { user: UserParams::login(user), is_blocked }
+}
+
+pub(super) fn set_blocked(site: &mut Site, user: &str, is_blocked: bool) -> BlockSummary {
+    by_admin(site, &block_request(user, is_blocked))
+}
+
+#[test]
+fn a_blocked_user_uses_up_no_otp_and_keeps_the_token() {
+    for entry in LOGIN_ENTRY_POINTS {
+        let mut site = site();
+        assert_eq!([true, false], [(); 2].map(|()| set_blocked(&mut site, "hans", true).has_changed));
+        assert!(!site.log_in_at(entry, request("hans", &pin_and_otp(0))).accepted());
+        assert_reason(&site, Reason::UserBlocked);
+        assert_eq!(site.check_s("H1", &pin_and_otp(0)), Ok(false));
+        assert_eq!([true, false], [(); 2].map(|()| set_blocked(&mut site, "hans", false).has_changed));
+        assert!(site.log_in_at(entry, request("hans", &pin_and_otp(0))).accepted());
+    }
+}
+
+#[test]
+fn no_rule_for_users_without_a_token_overrides_a_block() {
+    let rules: [fn(&mut Site); 6] = [
+        |site| _ = site.policy(policy_with_action("passthru").realm("r1")),
+        |site| _ = site.policy(policy_with_action("passOnNoToken")),
+        |site| _ = site.policy(enrollment_policy("autoenrollment=totp")),
+        |site| _ = site.policy(policy_with_action(FORWARD)),
+        |site| site.state.set("PassOnUserNoToken", "True"),
+        |site| application(site, "vpn", |vpn| vpn.grace_until = Some(UnixMillis(u64::MAX))),
+    ];
+    for rule in rules {
+        let mut site = site();
+        set_blocked(&mut site, "eva", true);
+        rule(&mut site);
+        assert_reason(site.assert_no_challenge(&request("eva", "pw-eva")), Reason::UserBlocked);
+    }
+}
+
+#[test]
+fn a_block_stops_open_challenges_and_cached_logins() {
+    let mut site = site();
+    site.policy(policy_with_action("challenge_response=hmac, auth_cache=1h"));
+    let id = site.check("hans", &pin_and_otp(0), true).challenge(&request("hans", PIN));
+    set_blocked(&mut site, "hans", true);
+    assert!(!site.state.run(&answer("hans", &id, HOTP_CODES[1])).unwrap().accepted());
+    site.check("hans", &pin_and_otp(0), false);
+}
+
+#[test]
+fn a_block_closes_every_way_through_the_browser() {
+    let mut site = two_realms();
+    let mut key = site.issue_device("r1", TokenType::Fido2, "hans").unwrap();
+    let session = site.portal_by_password("r1", &mut key).unwrap();
+    let (link, _) = site.as_admin("superadmin").create_enrollment_link("hans");
+    for is_blocked in [true, false] {
+        set_blocked(&mut site, "hans", is_blocked);
+        let opens = [
+            site.opens_by_passkey("r1", &mut key),
+            site.opens_by_password("r1", &mut key),
+            site.portal_by_passkey(&mut key).is_some(),
+            site.portal_by_password("r1", &mut key).is_some(),
+        ];
+        assert_eq!(opens, [!is_blocked; 4]);
+        assert!(!site.is_valid_session(&session) && !site.is_valid_session(&link));
+    }
+}
+
+#[test]
+fn a_block_covers_one_realm_and_the_admin_sign_in() {
+    let mut site = site();
+    site.state.add_realm(ADMIN_REALM, &["res1"]);
+    site.policy(policy_with_action("passthru"));
+    let sign_in = AdminLogin { login: "eva".to_owned(), password: "pw-eva".into() };
+    assert!(site.state.run(&sign_in).unwrap().is_some());
+    assert_eq!(set_blocked(&mut site, "eva", true).other_realms, ["r12".into()]);
+    site.check("eva", "pw-eva", false).check("eva@r12", "pw-eva", true);
+    assert_eq!(site.state.run(&sign_in), Ok(None));
+}
+
+#[test]
+fn a_block_follows_the_person_and_spares_others() {
+    for (keeps_ids, moves_tokens) in [(false, false), (false, true), (true, false), (true, true)] {
+        let mut site = old_site(keeps_ids);
+        set_blocked(&mut site, "ben@office", true);
+        if moves_tokens {
+            move_tokens(&mut site, "old", "new");
+        }
+        switch(&mut site, "office", "new");
+        assert_reason(site.check("ben@office", "x", false), Reason::UserBlocked);
+        site.check("ben@tenant", "x", true);
+        assert!(set_blocked(&mut site, "ben@office", false).has_changed);
+        site.check("ben@office", "x", true);
+    }
+    let mut site = old_site(true);
+    set_blocked(&mut site, "anna@office", true);
+    rename_anna(&mut site, &["old"]);
+    assert_reason(site.check("anne@office", &pin_and_otp(0), false), Reason::UserBlocked);
+}
+
+#[test]
+fn blocking_needs_the_realm_and_the_format_level() {
+    let mut site = site();
+    for is_blocked in [true, false] {
+        assert!(site.by_desk("r2", &block_request("eva", is_blocked)).is_err());
+        assert!(site.by_desk("r1", &block_request("eva", is_blocked)).unwrap().has_changed);
+    }
+    assert!(site.by_desk("r1", &block_request("nobody", true)).is_err());
+    site.state.set_format_level(FORMAT_LEVEL - 1);
+    assert!(matches!(site.by_desk("r1", &block_request("eva", true)), Err(Refusal::UpgradePending(_))));
+}

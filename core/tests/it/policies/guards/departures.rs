@@ -1,0 +1,126 @@
+//! A leaver's tokens never pass to the next holder of the ID.
+
+use std::sync::Arc;
+
+use tessera_core::audit::reason::FailureReason as Reason;
+use tessera_core::decide::person::PersonState;
+use tessera_core::decide::tokens::lifecycle::Assign;
+use tessera_core::decide::users::resolver::ImportUsers;
+use tessera_core::import::managed_users::ManagedUser;
+use tessera_core::record::{RealmV1, ResolverKind, TokenType};
+use tessera_core::resolver::resolver_name::spec;
+
+use super::applications::assert_reason;
+use super::blocks::set_blocked;
+use super::browser_user::two_realms;
+use super::person_states::state_of;
+use super::trust::by_admin;
+use super::*;
+use crate::policies::site::pin_and_otp;
+
+pub(super) fn record_departures(site: &mut Site) {
+    for batch in site.leavers_plan().departures {
+        site.as_job(&batch);
+    }
+}
+
+/// Ida had token `I1`, and the job has seen that she is gone.
+fn after_departure(id: &str) -> Site {
+    let mut site = site();
+    site.state.add_user("res1", "ida", id);
+    site.enroll("I1", PIN, "ida", "");
+    site.leave_directory("ida");
+    record_departures(&mut site);
+    site
+}
+
+#[test]
+fn the_next_holder_of_the_id_gets_no_token() {
+    let mut site = after_departure("7");
+    assert_eq!(state_of(&mut site, "ida"), PersonState::Departed);
+    site.state.add_user("res1", "joe", "7");
+    assert_reason(site.check("joe", &pin_and_otp(0), false), Reason::TokenSuspended);
+    assert_eq!(site.check_s("I1", &pin_and_otp(0)), Ok(false));
+    assert_eq!(set_blocked(&mut site, "joe", false).suspended, ["I1".into()]);
+    site.enroll("J1", "5678", "joe", "");
+    site.check("joe", &pin_and_otp(0), false).check("joe", "5678755224", true);
+}
+
+#[test]
+fn a_user_who_returns_is_recognized_unless_the_id_is_a_name() {
+    let uuid = "0f8fad5b-d9cb-469f-a165-70867728950e";
+    for (id, login, is_back) in [
+        ("7", "ida", true),
+        (uuid, "ida.new", true),
+        ("uid=ida,dc=example", "ida", false),
+        ("ida", "ida", false),
+    ] {
+        let mut site = after_departure(id);
+        site.state.add_user("res1", login, id);
+        site.check(login, &pin_and_otp(0), is_back);
+        assert_eq!(set_blocked(&mut site, login, false).resumed.is_empty(), is_back, "{id}");
+        site.check(login, &pin_and_otp(1), true);
+    }
+}
+
+#[test]
+fn a_suspended_token_can_be_given_to_someone_else() {
+    let mut site = after_departure("7");
+    let (serials, pin) = (vec!["I1".to_owned()], Some(PIN.into()));
+    by_admin(&mut site, &Assign { serials, user: UserParams::login("eva"), pin });
+    site.check("eva", &pin_and_otp(0), true);
+}
+
+#[test]
+fn an_outage_or_an_empty_listing_suspends_nothing() {
+    for is_down in [true, false] {
+        let mut site = site();
+        site.state.add_user("res1", "ida", "ida");
+        site.enroll("I1", PIN, "ida", "");
+        let users = std::mem::take(&mut site.state.directory);
+        site.state.unavailable_resolvers.extend(is_down.then(|| TestState::spec("res1")));
+        record_departures(&mut site);
+        site.state.directory = users;
+        site.state.unavailable_resolvers.clear();
+        site.check("ida", &pin_and_otp(0), true);
+    }
+}
+
+/// Imports a user with the ID 7, or none, and makes the resolver answer accordingly.
+fn import(site: &mut Site, user: Option<(&str, &str)>) {
+    let resolver = spec(ResolverKind::Sql, "people");
+    site.state.directory.retain(|user| user.resolver != resolver);
+    let users = user.into_iter().map(|(login, surname)| {
+        site.add_user("people", login, &[("surname", surname)]);
+        let added = site.state.directory.last_mut().unwrap();
+        (added.resolver, Arc::make_mut(&mut added.entry).user_id) = (resolver.clone(), "7".into());
+        let [userid, username, surname] = ["7", login, surname].map(str::to_owned);
+        ManagedUser { userid, username, surname, ..ManagedUser::default() }
+    });
+    let other = ManagedUser { userid: "8".to_owned(), username: "kim".to_owned(), ..ManagedUser::default() };
+    let users = users.chain([other]).collect();
+    by_admin(site, &ImportUsers { resolver: "people".into(), users, ignores_case: None, dry_run: false });
+    site.state.put(Key::Realm("r1".into()), Record::Realm(RealmV1 { resolvers: vec![resolver] }.into()));
+}
+
+#[test]
+fn an_import_suspends_at_once_and_recognizes_a_user_by_login_and_name() {
+    for (next, is_back) in [(("ida", "Lund"), true), (("ida", "Berg"), false), (("joe", "Lund"), false)] {
+        let mut site = site();
+        import(&mut site, Some(("ida", "Lund")));
+        site.enroll("I1", PIN, "ida", "");
+        import(&mut site, None);
+        import(&mut site, Some(next));
+        site.check(next.0, &pin_and_otp(0), is_back);
+    }
+}
+
+#[test]
+fn a_passkey_does_not_sign_in_under_a_new_login_without_its_password() {
+    let mut site = two_realms();
+    let mut key = site.issue_device("r1", TokenType::Fido2, "hans").unwrap();
+    assert!(site.opens_by_password("r1", &mut key) && site.opens_by_passkey("r1", &mut key));
+    Arc::make_mut(&mut site.state.directory[0].entry).login = "successor".to_owned();
+    assert!(!site.opens_by_passkey("r1", &mut key) && site.portal_by_passkey(&mut key).is_none());
+    assert_reason(&site, Reason::PasskeyNeedsPassword);
+}
