@@ -127,6 +127,32 @@ test("test a resolver, add it to a realm and delete it", async () => {
   assert.deepEqual(Object.keys(await cluster.call("/system/getResolvers")).sort(), ["LinOTP_local_admins", "people"]);
 });
 
+test("replace a resolver, and block one of its users", async () => {
+  for (const [name, id] of Object.entries({ before: 1, after: 2 })) {
+    const fileName = join(cluster.dir, name);
+    writeFileSync(fileName, `erna:x:${id}:1:Erna Ernst:/:/\n`);
+    await cluster.call("/system/setResolver", { name, type: "passwdresolver", fileName });
+  }
+  await cluster.call("/system/setRealm", { realm: "plant", resolvers: "passwdresolver.before" });
+  await openAndPress("/manage/stores/before", "Replace");
+  await page.getByLabel("New resolver").selectOption("after");
+  await admin.press("Preview");
+  await admin.expectText("Realms: plant");
+  await admin.press("Replace$");
+  await admin.expectText("after has replaced before");
+  assert.match((await cluster.call("/system/getRealms")).plant.useridresolver.join(), /\.after$/);
+
+  const state = async () => (await cluster.call("/admin/why", { user: "erna", realm: "plant" })).person.state;
+  await openAndPress("/manage/users/plant/erna", "Block", "Block$");
+  await admin.expectText("Blocked by");
+  assert.equal(await state(), "blocked");
+  await admin.press("Unblock");
+  await admin.expectText("Has never had a second factor");
+  assert.equal(await state(), "new");
+  await cluster.call("/system/delRealm", { realm: "plant" });
+  for (const resolver of ["before", "after"]) await cluster.call("/system/delResolver", { resolver });
+});
+
 test("test, save and delete a message provider", async () => {
   await openAndPress("/manage/messages/sms/new", "File \\(for testing\\)");
   await admin.fill(/^Name$/, "diary");

@@ -94,7 +94,8 @@ pub(super) async fn note_links(client: &Client, name: &str) {
     if let Some(linked) = reply.pointer("/result/value/linked_resolvers") {
         output::note(&format!(
             "resolver {name} counts as holding the same people as {}; if it does not, give them different values of \
-             resolver_organization.NAME",
+             resolver_organization.NAME. Only `tessera resolver replace` carries policies over: otherwise a restriction by \
+             #memberOf, another attribute or a resolver's name may no longer match",
             output::to_plain_text(linked)
         ));
     }

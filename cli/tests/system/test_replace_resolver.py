@@ -89,6 +89,13 @@ def test_no_login_fails_and_no_restriction_lapses(new_cluster, tmp_path, count):
         cluster.tessera("resolver", "add", "old", *old)
         cluster.tessera("resolver", "add", "new", *new)
         set_up(cluster, tmp_path / "tokens.csv", users)
+        by_id = {"name": "by_id", "scope": "authorization", "action": "authorize=false", "realm": "staff"}
+        account = cluster.administrator().get("/admin/userlist", realm="staff", username="user0")[0]["userid"]
+        cluster.administrator().post("/system/setPolicy", user=f"#entryUUID == {account}", **by_id)
+        differences = cluster.json("resolver", "replace", "old", "new", "--dry-run")["differences"]
+        assert [one["examples"] for one in differences] == [["user0"]], "an attribute that is not mapped"
+        cluster.administrator().post("/system/delPolicy", name="by_id")
+
         (preview, done), *_ = run_concurrently(replace, *(partial(load.run_client, index) for index in range(CLIENTS)))
         assert load.wrong == []
 

@@ -329,8 +329,12 @@ impl LdapResolver {
         terms: &[SearchTerm],
     ) -> Result<(Vec<Arc<UserEntry>>, bool), DirectoryError> {
         let config = self.config();
-        let query =
-            self.listing_query(&filter::conditions(terms, &config.attributes), config.base_attributes());
+        // Replacing a resolver compares these. Groups can be many, and the roster has them.
+        let compared: Vec<_> =
+            config.policy_attributes.iter().filter(|name| !config.groups.contains(name)).collect();
+        let attributes =
+            config.base_attributes().into_iter().chain(compared.iter().copied().cloned()).collect();
+        let query = self.listing_query(&filter::conditions(terms, &config.attributes), attributes);
         let mut connection = self.servers.connect().await?;
         let found = search::find_all(&mut connection.ldap, &query, self.page_size()).await?;
         if found.truncated {
@@ -341,8 +345,13 @@ impl LdapResolver {
             );
         }
         // Skip entries that the service account cannot fully read, instead of failing the whole listing.
-        let users = found.entries.iter().filter_map(|entry| self.to_user(entry).ok());
-        Ok((users.map(Arc::new).collect(), found.truncated))
+        let users = found.entries.iter().filter_map(|entry| {
+            let mut user = self.to_user(entry).ok()?;
+            let values = compared.iter().map(|name| ((*name).clone(), entry.sorted_values(name)));
+            user.multi_valued.extend(values.filter(|(_, values)| !values.is_empty()));
+            Some(Arc::new(user))
+        });
+        Ok((users.collect(), found.truncated))
     }
 
     /// Boxes an operation and reports its failure as [`ResolverError::Unavailable`].

@@ -18,7 +18,7 @@ pub(crate) struct Replace {
     /// Show what would change and what has no match, without changing anything
     #[arg(long)]
     dry_run: bool,
-    /// Proceed although an application, policy or role would apply to other users, or most tokens would stop working
+    /// Proceed although a group has no match, a rule would apply to other users, or most tokens would stop working
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -55,7 +55,7 @@ impl Replace {
             let users = result.unmatched_users.iter().filter(|user| user.has_tokens == has_tokens);
             users.map(|user| user.login.clone()).collect()
         };
-        let groups =
+        let groups: Vec<_> =
             result.unmatched_groups.iter().map(|one| format!("{} ({})", one.group, one.used_by)).collect();
         for (label, names) in [
             ("realms", &result.realms),
@@ -64,7 +64,7 @@ impl Replace {
             ("roles", &result.roles),
             ("token owners without a match", &logins(true)),
             ("other users without a match", &logins(false)),
-            ("groups without a match, whose members are rejected until you choose another", &groups),
+            ("groups without a match", &groups),
             ("roles that end", &result.ended_roles),
         ] {
             let (shown, rest) = names.split_at(names.len().min(LOGINS_MAX));
@@ -74,6 +74,12 @@ impl Replace {
                 format!(", and {} more; --json lists all", rest.len())
             };
             lines.extend((!names.is_empty()).then(|| format!("{label}: {}{more}", shown.join(", "))));
+        }
+        if !groups.is_empty() {
+            lines.push(format!(
+                "such a group admits nobody, and a policy that restricts it rejects its members, users whom {old} lacks, and \
+                 everyone while {old} is down; create the group or edit the rule"
+            ));
         }
         for one in &result.differences {
             lines.push(format!(

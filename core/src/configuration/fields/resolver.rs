@@ -70,7 +70,8 @@ const LDAP: &[Field] = &[
              `ds-pwp-account-disabled`, `ds-pwp-account-expiration-time`, `inetUserStatus` (OpenDJ); \
              `ibm-pwdAccountLocked`; `orclIsEnabled` (Oracle); `ak-active` (authentik). To ignore one, deny \
              access to it. A login with an expired or reset `ppolicy` password always fails; `tessera why` can say so if \
-             the account reads `pwdChangedTime`, `pwdReset` and the policies.",
+             the account reads `pwdChangedTime`, `pwdReset` and the policies, and either the entry names its policy or all \
+             policies agree.",
         ),
     Field::new("BINDPW", Secret, "Bind password").may_be_empty().role(Role::Password).details(
         "Enter it again when you change `LDAPURI`, `LDAPBASE`, `BINDDN` or a TLS parameter. This \

@@ -8,7 +8,7 @@ use crate::decide::challenge::{self, forwarded, origin};
 use crate::decide::directory::user::{
     KnownUser, RequestUser, UserLookup, UserParams, UserResolution, identify_user, realms_of, user_by_login,
 };
-use crate::decide::person::account_status;
+use crate::decide::person::{account_status, block};
 use crate::decide::policy_lookup::{
     PolicyTarget, realm_of_owner, resolve_owner, subject, value, value_for_entry_point,
 };
@@ -110,6 +110,12 @@ impl LoginUser {
         let target = login_user.policy_subject();
         if target.realm.is_some_and(|realm| realm.as_str() == ADMIN_REALM) {
             return login_user.only_with_role(cx);
+        }
+        // Another realm must not take in a user who is blocked in this one.
+        if let Some(user) = login_user.as_known_user()
+            && block::find(cx, user)?.is_some()
+        {
+            return Ok(login_user);
         }
         let mapped = match setrealm::map_unknown_domain(cx, params, &login_user.resolution)? {
             Some(mapped) => Some(mapped),

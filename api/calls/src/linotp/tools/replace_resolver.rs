@@ -62,7 +62,7 @@ pub(crate) const REPLACE_RESOLVER: Doc = Doc::new(
     optional(
         "force",
         Flag,
-        "proceed although a rule would apply to other users, or most tokens would stop working",
+        "proceed although a group has no match, a rule would apply to other users, or most tokens would stop working",
     ),
 ]])
 .listing()

@@ -36,8 +36,8 @@ pub(super) async fn page(
             @if result.objection().is_some() {
                 label.tick {
                     input type="checkbox" name="force" value="true" required;
-                    span { (language.say("Replace it although rules would apply to other users, or most tokens would stop working",
-                        "Ersetzen, obwohl Regeln dann für andere Benutzer gelten oder die meisten Token nicht mehr funktionieren")) }
+                    span { (language.say("Replace it in spite of these problems",
+                        "Trotz dieser Probleme ersetzen")) }
                 }
             }
             div.buttons {
@@ -62,7 +62,8 @@ fn report(language: Language, result: &Replacement) -> Markup {
             .collect()
     };
     let realms = result.realms.iter().map(ToString::to_string).collect();
-    let groups = result.unmatched_groups.iter().map(|(group, user)| format!("{group} ({user})")).collect();
+    let groups: Vec<_> =
+        result.unmatched_groups.iter().map(|(group, user)| format!("{group} ({user})")).collect();
     let differences = result
         .differences
         .iter()
@@ -77,13 +78,7 @@ fn report(language: Language, result: &Replacement) -> Markup {
     let problems = [
         (language.say("Token owners without a match", "Token-Besitzer ohne Entsprechung"), &logins(true)),
         (language.say("Other users without a match", "Weitere Benutzer ohne Entsprechung"), &logins(false)),
-        (
-            language.say(
-                "Groups without a match, whose members are rejected until you choose another",
-                "Gruppen ohne Entsprechung, deren Mitglieder abgelehnt werden, bis Sie eine andere wählen",
-            ),
-            &groups,
-        ),
+        (language.say("Groups without a match", "Gruppen ohne Entsprechung"), &groups),
         (language.say("Roles that end", "Rollen, die enden"), &result.ended_roles),
         (
             language.say("Rules that apply to other users", "Regeln, die für andere Benutzer gelten"),
@@ -94,6 +89,10 @@ fn report(language: Language, result: &Replacement) -> Markup {
         p { (say!(language, "Tokens: {0} moved, {1} left behind.", "Token: {0} verschoben, {1} bleiben zurück.", result.tokens, result.tokens_left)) }
         @for (label, names) in changed { (list("", label, names)) }
         @for (label, names) in problems { (list("problem", label, names)) }
+        @if !groups.is_empty() {
+            p.problem { (language.say("A group without a match admits nobody. A policy that restricts it rejects its members, users whom the old resolver lacks, and everyone while that is down. Create the group or edit the rule.",
+                "Eine Gruppe ohne Entsprechung lässt niemanden zu. Eine Richtlinie, die sie einschränkt, lehnt ihre Mitglieder ab, ebenso im alten Resolver fehlende Benutzer und bei dessen Ausfall alle. Legen Sie die Gruppe an, oder ändern Sie die Regel.")) }
+        }
     }
 }
 

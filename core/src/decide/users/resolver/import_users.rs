@@ -74,7 +74,10 @@ impl Request for ImportUsers {
         if !self.dry_run && (counts != (0, 0, 0) || stored.is_empty() || ignores_case != ignored_case) {
             self.store(cx, ignores_case)?;
             let resolver = spec(ResolverKind::Sql, self.resolver.as_str());
-            let leavers = stored.iter().filter(|user| deleted.contains_key(&user.userid)).map(name_entry);
+            let holders: BTreeMap<_, _> = self.users.iter().map(|user| (&user.userid, user)).collect();
+            let has_left =
+                |old: &&ManagedUser| holders.get(&old.userid).is_none_or(|new| is_someone_else(old, new));
+            let leavers = stored.iter().filter(has_left).map(name_entry);
             let count: usize =
                 leavers.map(|entry| departure::record(cx, &entry.account_in(&resolver), Some(&entry))).sum();
             if count > 0 {
@@ -98,6 +101,15 @@ impl ImportUsers {
         mark_modified(cx);
         Ok(())
     }
+}
+
+/// A rename or a marriage leaves at least one of the three names.
+fn is_someone_else(old: &ManagedUser, new: &ManagedUser) -> bool {
+    let names =
+        [(&old.username, &new.username), (&old.givenname, &new.givenname), (&old.surname, &new.surname)];
+    names
+        .iter()
+        .all(|(old, new)| !old.is_empty() && !new.is_empty() && old.to_lowercase() != new.to_lowercase())
 }
 
 /// Returns the fields by which a user who returns is recognized.

@@ -66,6 +66,9 @@ impl Replacement {
                 self.tokens + self.tokens_left
             ));
         }
+        if let Some((group, rule)) = self.unmatched_groups.first().filter(|_| !self.realms.is_empty()) {
+            return Some(format!("{rule} names the group {group}, which the new resolver lacks"));
+        }
         let first = self.differences.first()?;
         Some(format!(
             "{} would apply differently to {} of the users, such as {}",
@@ -162,6 +165,7 @@ fn switch_applications(
             subject: format!("application {name}"),
             before: column(&before),
             after: column(&after),
+            is_role: false,
         });
         done.applications.push(name.to_string());
     }
@@ -189,6 +193,7 @@ fn switch_policies(
                 subject,
                 before: before.to_owned(),
                 after: after.unwrap_or_else(|| before.to_owned()),
+                is_role: false,
             });
         }
     }
@@ -226,6 +231,7 @@ fn switch_roles(
                 subject: subject.clone(),
                 before: old.holder.condition(),
                 after: holder.condition(),
+                is_role: true,
             });
         }
         if account == Some(BoundAccount::Removed) { &mut done.ended_roles } else { &mut done.roles }

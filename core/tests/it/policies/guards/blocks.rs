@@ -95,6 +95,18 @@ fn a_block_covers_one_realm_and_the_admin_sign_in() {
 }
 
 #[test]
+fn setrealm_leads_around_no_block() {
+    for realm in ["r1", "r12"] {
+        let mut site = site();
+        site.policy(policy_with_action("passthru"));
+        site.policy(policy_with_action("setrealm=r12").name("S").scope("authorization").realm("r1"));
+        site.check("eva", "pw-eva", true);
+        set_blocked(&mut site, &format!("eva@{realm}"), true);
+        assert_reason(site.check("eva", "pw-eva", false), Reason::UserBlocked);
+    }
+}
+
+#[test]
 fn a_block_follows_the_person_and_spares_others() {
     for (keeps_ids, moves_tokens) in [(false, false), (false, true), (true, false), (true, true)] {
         let mut site = old_site(keeps_ids);

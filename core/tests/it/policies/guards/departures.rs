@@ -87,15 +87,15 @@ fn an_outage_or_an_empty_listing_suspends_nothing() {
 }
 
 /// Imports a user with the ID 7, or none, and makes the resolver answer accordingly.
-fn import(site: &mut Site, user: Option<(&str, &str)>) {
+fn import(site: &mut Site, user: Option<[&str; 3]>) {
     let resolver = spec(ResolverKind::Sql, "people");
     site.state.directory.retain(|user| user.resolver != resolver);
-    let users = user.into_iter().map(|(login, surname)| {
-        site.add_user("people", login, &[("surname", surname)]);
+    let users = user.into_iter().map(|[login, givenname, surname]| {
+        site.add_user("people", login, &[("givenname", givenname), ("surname", surname)]);
         let added = site.state.directory.last_mut().unwrap();
         (added.resolver, Arc::make_mut(&mut added.entry).user_id) = (resolver.clone(), "7".into());
-        let [userid, username, surname] = ["7", login, surname].map(str::to_owned);
-        ManagedUser { userid, username, surname, ..ManagedUser::default() }
+        let [userid, username, givenname, surname] = ["7", login, givenname, surname].map(str::to_owned);
+        ManagedUser { userid, username, givenname, surname, ..ManagedUser::default() }
     });
     let other = ManagedUser { userid: "8".to_owned(), username: "kim".to_owned(), ..ManagedUser::default() };
     let users = users.chain([other]).collect();
@@ -104,14 +104,21 @@ fn import(site: &mut Site, user: Option<(&str, &str)>) {
 }
 
 #[test]
-fn an_import_suspends_at_once_and_recognizes_a_user_by_login_and_name() {
-    for (next, is_back) in [(("ida", "Lund"), true), (("ida", "Berg"), false), (("joe", "Lund"), false)] {
+fn an_import_recognizes_a_user_by_login_and_name() {
+    let ida = ["ida", "Ida", "Lund"];
+    for (has_gap, next, is_same) in [
+        (true, ida, true),
+        (true, ["ida", "Ida", "Berg"], false),
+        (true, ["joe", "Ida", "Lund"], false),
+        (false, ["iberg", "Ida", "Berg"], true),
+        (false, ["joe", "Joe", "Berg"], false),
+    ] {
         let mut site = site();
-        import(&mut site, Some(("ida", "Lund")));
+        import(&mut site, Some(ida));
         site.enroll("I1", PIN, "ida", "");
-        import(&mut site, None);
+        import(&mut site, Some(ida).filter(|_| !has_gap));
         import(&mut site, Some(next));
-        site.check(next.0, &pin_and_otp(0), is_back);
+        site.check(next[0], &pin_and_otp(0), is_same);
     }
 }
 

@@ -129,6 +129,18 @@ fn other_members_in_the_new_directory_need_force() {
 }
 
 #[test]
+fn a_new_user_who_would_gain_a_role_is_named() {
+    let mut site = site_with_temp(Some("anna"));
+    let holder = Holder::Group { resolver: "old".to_owned(), group: "temps".to_owned() };
+    let role = RoleParams { name: Some("auditor".to_owned()), realms: None };
+    by_admin(&mut site, &SetRole { holder: (&holder).into(), role });
+    site.state.add_user("new", "zoe", "99");
+    assert_eq!(by_admin(&mut site, &replace_request(true, false)).objection(), None);
+    join(&mut site, "new", "zoe", "temps");
+    assert_eq!(by_admin(&mut site, &replace_request(true, false)).differences[0].examples, ["zoe"]);
+}
+
+#[test]
 fn a_group_without_a_counterpart_fails_closed() {
     for (policy, is_manual) in [ALLOW.user("*, !group:old/temps"), DENY.user("group:old/temps")]
         .into_iter()
@@ -141,8 +153,9 @@ fn a_group_without_a_counterpart_fails_closed() {
             switch(&mut site, "office", "new");
             switch(&mut site, "wifi", "new");
         } else {
+            assert!(site.as_admin("superadmin").state.run(&replace_request(false, false)).is_err());
             assert_eq!(
-                replace(&mut site).unmatched_groups,
+                by_admin(&mut site, &replace_request(false, true)).unmatched_groups,
                 [("temps".to_owned(), "policy Z".to_owned())].into()
             );
         }

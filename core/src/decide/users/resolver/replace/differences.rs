@@ -24,6 +24,8 @@ pub(super) struct Restriction {
     pub(super) subject: String,
     pub(super) before: String,
     pub(super) after: String,
+    /// A new user may well match any other rule, but must not become an administrator unnoticed.
+    pub(super) is_role: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,6 +50,8 @@ impl Restriction {
 pub(super) struct Comparison<'a> {
     resolvers: [&'a str; 2],
     users: Vec<[Arc<UserEntry>; 2]>,
+    /// The users that only the new resolver has.
+    newcomers: Vec<Arc<UserEntry>>,
 }
 
 impl<'a> Comparison<'a> {
@@ -57,24 +61,31 @@ impl<'a> Comparison<'a> {
         ids: &UserIdMap,
         restrictions: &[Restriction],
     ) -> Result<Self, Stop> {
-        let mut users = Vec::new();
+        let (mut users, mut newcomers) = (Vec::new(), Vec::new());
         if restrictions.iter().any(|restriction| restriction.conditions().is_some()) {
-            let (old, new) = (entries_with_groups(cx, from)?, entries_with_groups(cx, to)?);
+            let (old, mut new) = (entries_with_groups(cx, from)?, entries_with_groups(cx, to)?);
             users.extend(
                 ids.iter().filter_map(|(one, other)| Some([old.get(one)?.clone(), new.get(other)?.clone()])),
             );
+            for id in ids.values() {
+                new.remove(id);
+            }
+            newcomers.extend(new.into_values());
         }
-        Ok(Self { resolvers: [name_of(&from.spec), name_of(&to.spec)], users })
+        Ok(Self { resolvers: [name_of(&from.spec), name_of(&to.spec)], users, newcomers })
     }
 
     pub(super) fn differences(&self, restrictions: &[Restriction]) -> Result<Vec<Difference>, Stop> {
         let mut found = Vec::new();
         for restriction in restrictions {
             let Some((before, after)) = restriction.conditions() else { continue };
-            let mut logins = Vec::new();
+            let (mut logins, [from, to]) = (Vec::new(), self.resolvers);
+            for new in self.newcomers.iter().filter(|_| restriction.is_role) {
+                let mut directory = BothEntries { resolvers: [to, to], entries: &[new.clone(), new.clone()] };
+                logins.extend(directory.matches(&after, to, new)?.then(|| new.login.clone()));
+            }
             for entries @ [old, new] in &self.users {
                 let mut directory = BothEntries { resolvers: self.resolvers, entries };
-                let [from, to] = self.resolvers;
                 if directory.matches(&before, from, old)? != directory.matches(&after, to, new)? {
                     logins.push(old.login.clone());
                 }
