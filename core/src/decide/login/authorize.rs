@@ -111,10 +111,12 @@ impl LoginUser {
         if target.realm.is_some_and(|realm| realm.as_str() == ADMIN_REALM) {
             return login_user.only_with_role(cx);
         }
-        // Another realm must not take in a user who is blocked in this one.
-        if let Some(user) = login_user.as_known_user()
-            && block::find(cx, user)?.is_some()
-        {
+        // Another realm must not take in a user who is blocked in this one, even while their resolver is down.
+        let is_blocked = match login_user.as_known_user() {
+            Some(user) => block::find(cx, user)?.is_some(),
+            None => target.realm.is_some_and(|realm| block::names_login(cx, canonical, realm)),
+        };
+        if is_blocked {
             return Ok(login_user);
         }
         let mapped = match setrealm::map_unknown_domain(cx, params, &login_user.resolution)? {

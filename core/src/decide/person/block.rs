@@ -33,6 +33,12 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Bloc
     Ok(blocked_accounts(cx, user)?.iter().find_map(|account| of_account(cx, account, realm)))
 }
 
+/// Returns true if an account was blocked in this realm under this login, without asking a resolver.
+pub(crate) fn names_login(cx: &mut Context<'_>, login: &str, realm: &RealmName) -> bool {
+    cx.view.configuration().has_suspensions
+        && accounts_named(cx, login).iter().any(|named| of_account(cx, &named.owner, Some(realm)).is_some())
+}
+
 /// Returns the person's accounts that are blocked somewhere. Asks resolvers only if the user's login was blocked under
 /// another ID.
 pub(crate) fn blocked_accounts(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Owner>, Stop> {

@@ -19,6 +19,7 @@ use crate::decide::directory::resolver_history;
 use crate::decide::rights::require_all_rights;
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
+use crate::policy::Scope;
 use crate::policy::condition::user_list::format_group;
 use crate::policy::role::{Assignment, Holder};
 use crate::record::{ApplicationV1, BoundAccount, Feature, Key, PolicyV1, RealmV1, Record};
@@ -103,8 +104,8 @@ impl Request for ReplaceResolver {
         switch_roles(cx, &mut translator, &ids, &mut done, &mut restrictions)?;
         done.unmatched_groups = translator.unmatched;
         if !done.realms.is_empty() {
-            done.differences =
-                Comparison::load(cx, &request, &ids, &restrictions)?.differences(&restrictions)?;
+            done.differences = Comparison::load(cx, &request, &ids, &restrictions)?
+                .differences(&restrictions, &done.realms)?;
         }
         if let Some(setting) = cx.view.peek(&Key::Setting(organization_key(name_of(from)).as_str().into())) {
             cx.view.put(Key::Setting(organization_key(name_of(to)).as_str().into()), setting);
@@ -165,7 +166,7 @@ fn switch_applications(
             subject: format!("application {name}"),
             before: column(&before),
             after: column(&after),
-            is_role: false,
+            is_for_administrators: false,
         });
         done.applications.push(name.to_string());
     }
@@ -186,14 +187,14 @@ fn switch_policies(
             cx.view.put(Key::Policy(policy.name.clone()), Record::Policy(Arc::new(record)));
             done.policies.push(policy.name.to_string());
         }
-        if policy.fields.active
-            && done.realms.iter().any(|realm| policy.realm().specificity(realm.as_str()).is_some())
-        {
+        let is_for_administrators = policy.scope.is_some_and(Scope::applies_to_administrators);
+        let is_here = |realm: &RealmName| policy.realm().specificity(realm.as_str()).is_some();
+        if policy.fields.active && (is_for_administrators || done.realms.iter().any(is_here)) {
             restrictions.push(Restriction {
                 subject,
                 before: before.to_owned(),
                 after: after.unwrap_or_else(|| before.to_owned()),
-                is_role: false,
+                is_for_administrators,
             });
         }
     }
@@ -231,7 +232,7 @@ fn switch_roles(
                 subject: subject.clone(),
                 before: old.holder.condition(),
                 after: holder.condition(),
-                is_role: true,
+                is_for_administrators: true,
             });
         }
         if account == Some(BoundAccount::Removed) { &mut done.ended_roles } else { &mut done.roles }

@@ -107,6 +107,17 @@ fn setrealm_leads_around_no_block() {
 }
 
 #[test]
+fn setrealm_leads_around_no_block_during_an_outage() {
+    let mut site = site();
+    site.state.add_user("res2", "eva", "other");
+    site.policy(policy_with_action("passOnNoToken").realm("r2"));
+    site.policy(policy_with_action("setrealm=r2").name("S").scope("authorization").realm("r1"));
+    set_blocked(site.check("eva", "x", true), "eva@r1", true);
+    site.state.unavailable_resolvers.insert(TestState::spec("res1"));
+    site.check("eva", "x", false);
+}
+
+#[test]
 fn a_block_follows_the_person_and_spares_others() {
     for (keeps_ids, moves_tokens) in [(false, false), (false, true), (true, false), (true, true)] {
         let mut site = old_site(keeps_ids);

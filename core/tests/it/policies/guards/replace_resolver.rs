@@ -129,6 +129,21 @@ fn other_members_in_the_new_directory_need_force() {
 }
 
 #[test]
+fn conditions_with_a_realm_and_policies_for_administrators_are_compared() {
+    let rights = policy_with_action("show").scope("admin").realm("tenant");
+    for (policy, expected) in [
+        (DENY.user("*@office#memberOf == temps"), &["anna"][..]),
+        (rights.user("superadmin, #memberOf == temps"), &["anna", "zoe"]),
+    ] {
+        let mut site = site_with_temp(None);
+        site.state.add_user("new", "zoe", "99");
+        join(&mut site, "new", "zoe", "temps");
+        let differences = by_admin(site.policy(policy), &replace_request(true, false)).differences;
+        assert_eq!(differences[0].examples, expected);
+    }
+}
+
+#[test]
 fn a_new_user_who_would_gain_a_role_is_named() {
     let mut site = site_with_temp(Some("anna"));
     let holder = Holder::Group { resolver: "old".to_owned(), group: "temps".to_owned() };

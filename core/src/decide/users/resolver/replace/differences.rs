@@ -15,7 +15,7 @@ use crate::record::GroupV1;
 use crate::resolver::resolver_name::{ResolverRef, name_of};
 use crate::resolver::roster::{Freshness, MEMBER_OF};
 use crate::user::group::{KnownGroups, MatchEffect};
-use crate::user::{UserEntry, UserId};
+use crate::user::{RealmName, UserEntry, UserId};
 
 const EXAMPLES_MAX: usize = 10;
 
@@ -25,7 +25,7 @@ pub(super) struct Restriction {
     pub(super) before: String,
     pub(super) after: String,
     /// A new user may well match any other rule, but must not become an administrator unnoticed.
-    pub(super) is_role: bool,
+    pub(super) is_for_administrators: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,17 +75,23 @@ impl<'a> Comparison<'a> {
         Ok(Self { resolvers: [name_of(&from.spec), name_of(&to.spec)], users, newcomers })
     }
 
-    pub(super) fn differences(&self, restrictions: &[Restriction]) -> Result<Vec<Difference>, Stop> {
+    /// A condition can name a realm, so it is evaluated in each of `realms`.
+    pub(super) fn differences(
+        &self,
+        restrictions: &[Restriction],
+        realms: &[RealmName],
+    ) -> Result<Vec<Difference>, Stop> {
         let mut found = Vec::new();
         for restriction in restrictions {
             let Some((before, after)) = restriction.conditions() else { continue };
             let (mut logins, [from, to]) = (Vec::new(), self.resolvers);
-            for new in self.newcomers.iter().filter(|_| restriction.is_role) {
-                let mut directory = BothEntries { resolvers: [to, to], entries: &[new.clone(), new.clone()] };
-                logins.extend(directory.matches(&after, to, new)?.then(|| new.login.clone()));
+            for new in self.newcomers.iter().filter(|_| restriction.is_for_administrators) {
+                let mut directory =
+                    BothEntries { resolvers: [to, to], entries: &[new.clone(), new.clone()], realms };
+                logins.extend(directory.matches(&after, to, new)?.contains(&true).then(|| new.login.clone()));
             }
             for entries @ [old, new] in &self.users {
-                let mut directory = BothEntries { resolvers: self.resolvers, entries };
+                let mut directory = BothEntries { resolvers: self.resolvers, entries, realms };
                 if directory.matches(&before, from, old)? != directory.matches(&after, to, new)? {
                     logins.push(old.login.clone());
                 }
@@ -134,23 +140,29 @@ fn entries_with_groups(
 struct BothEntries<'a> {
     resolvers: [&'a str; 2],
     entries: &'a [Arc<UserEntry>; 2],
+    realms: &'a [RealmName],
 }
 
 impl BothEntries<'_> {
+    /// Returns whether the condition matches in each realm.
     fn matches(
         &mut self,
         condition: &UserCondition,
         resolver: &str,
         entry: &UserEntry,
-    ) -> Result<bool, Stop> {
-        let identity = Identity {
+    ) -> Result<Vec<bool>, Stop> {
+        let user = Identity {
             login: &entry.login,
-            realm: Some(""),
             resolver: Some(resolver),
             entry: Some(entry),
-            lowercase_login: None,
+            ..Identity::default()
         };
-        Ok(condition.specificity(&identity, self)?.is_some())
+        let realms = self.realms.iter();
+        realms
+            .map(|realm| {
+                Ok(condition.specificity(&Identity { realm: Some(realm.as_str()), ..user }, self)?.is_some())
+            })
+            .collect()
     }
 }
 
