@@ -24,7 +24,7 @@ def has_token(user):
 
 
 def set_up(cluster, tokens, users):
-    cluster.tessera("realm", "set", "staff", "--resolver=old")
+    cluster.tessera("realm", "set", "staff", "--resolver=before")
     rows = (f"T{user.number},{user.seed},hotp,{user.login}\n" for user in users if has_token(user))
     tokens.write_text("serial,key,type,user\n" + "".join(rows))
     cluster.tessera("token", "import", tokens, "--format=oathcsv", "--realm=staff")
@@ -32,7 +32,7 @@ def set_up(cluster, tokens, users):
     for name, scope, action, who in [
         ("logins", "authentication", "otppin=password, passthru", "*"),
         ("allowed", "authorization", "authorize", "*, !group:team-1"),
-        ("denied", "authorization", "authorize=false", f"old:#memberOf == {group('team-2')}"),
+        ("denied", "authorization", "authorize=false", f"before:#memberOf == {group('team-2')}"),
     ]:
         admin.post("/system/setPolicy", name=name, scope=scope, action=action, user=who, realm="staff")
     cluster.tessera("user", "block", f"user{BLOCKED}", "--realm=staff")
@@ -76,9 +76,9 @@ def test_no_login_fails_and_no_restriction_lapses(new_cluster, tmp_path, count):
     def replace():
         try:
             load.wait()
-            preview, done = (cluster.json("resolver", "replace", "old", "new", flag) for flag in ("--dry-run", "--yes"))
+            preview, done = (cluster.json("resolver", "replace", "before", "after", flag) for flag in ("--dry-run", "--yes"))
             load.wait()
-            cluster.tessera("resolver", "delete", "old", "--yes")
+            cluster.tessera("resolver", "delete", "before", "--yes")
             load.wait()
             return preview, done
         finally:
@@ -86,13 +86,13 @@ def test_no_login_fails_and_no_restriction_lapses(new_cluster, tmp_path, count):
 
     # The servers give the same users and groups different entryUUIDs. The last user has no new account.
     with openldap(tmp_path / "old", port, users) as old, openldap(tmp_path / "new", port + 1, users[:-1]) as new:
-        cluster.tessera("resolver", "add", "old", *old)
-        cluster.tessera("resolver", "add", "new", *new)
+        cluster.tessera("resolver", "add", "before", *old)
+        cluster.tessera("resolver", "add", "after", *new)
         set_up(cluster, tmp_path / "tokens.csv", users)
         by_id = {"name": "by_id", "scope": "authorization", "action": "authorize=false", "realm": "staff"}
         account = cluster.administrator().get("/admin/userlist", realm="staff", username="user0")[0]["userid"]
         cluster.administrator().post("/system/setPolicy", user=f"#entryUUID == {account}", **by_id)
-        differences = cluster.json("resolver", "replace", "old", "new", "--dry-run")["differences"]
+        differences = cluster.json("resolver", "replace", "before", "after", "--dry-run")["differences"]
         assert [one["examples"] for one in differences] == [["user0"]], "an attribute that is not mapped"
         cluster.administrator().post("/system/delPolicy", name="by_id")
 
