@@ -112,7 +112,7 @@ def start_webhook():
 def start_rsyslog(number):
     config = Path("rsyslog.conf").resolve()
     config.write_text(RSYSLOG_CONFIG.format(dir=Path.cwd(), run=number, tcp=TCP_PORT, tls=TLS_PORT))
-    rsyslog = Process("/usr/sbin/rsyslogd", "-n", "-iNONE", "-f", config, log=Path("rsyslog.log"), stderr=None)
+    rsyslog = Process("test-rsyslogd", "-n", "-iNONE", "-f", config, log=Path("rsyslog.log"), stderr=None)
     cleanup.callback(rsyslog.stop, signal.SIGKILL)
     return rsyslog
 

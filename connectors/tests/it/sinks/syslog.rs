@@ -27,7 +27,7 @@ struct Receiver {
 
 impl Receiver {
     fn rsyslog(module: &str) -> Self {
-        require_program("/usr/sbin/rsyslogd", "-v");
+        require_program("test-rsyslogd", "-v");
         let (directory, port) = (tempfile::tempdir().unwrap(), free_ports(1));
         let path = directory.path().display();
         let config = format!(
@@ -36,7 +36,7 @@ impl Receiver {
             template(name="line" type="string" string="%syslogfacility-text%|%syslogseverity-text%|%app-name%|%msgid%|%msg%\n")
             ruleset(name="events") {{ action(type="omfile" file="{path}/records" template="line") }}"#
         );
-        Self::start(Command::new("/usr/sbin/rsyslogd").args(["-n", "-iNONE"]), &config, directory, port)
+        Self::start(Command::new("test-rsyslogd").args(["-n", "-iNONE"]), &config, directory, port)
     }
 
     fn syslog_ng(driver: &str, options: &str) -> Self {
