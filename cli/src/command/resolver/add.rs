@@ -1,5 +1,7 @@
 //! `tessera resolver add`: build a resolver from flags and interactive prompts.
 
+mod kept;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
@@ -218,7 +220,23 @@ impl Add {
         let chosen = chosen.or_else(|| ResolverType::of(stored.as_ref()?)).map_or_else(|| self.kind(), Ok)?;
         let (kind, exists) = (chosen.kind(), stored.is_some());
         self.check_flags(kind)?;
-        let parameters = self.parameters(kind, self.starting_point(chosen, stored.as_ref())?)?;
+        let start = self.starting_point(chosen, stored.as_ref())?;
+        // Without --type, the command plainly changes only what it names.
+        if let Some(stored) = stored.as_ref().filter(|_| self.kind.is_some()) {
+            let mut fresh = self.starting_point(chosen, None)?;
+            fresh.extend(self.set.iter().filter_map(|(key, _)| Some((key.clone(), start.get(key)?.clone()))));
+            kept::note(kind, stored, &fresh, &start);
+        }
+        if self.file.is_some()
+            && !self.in_cluster
+            && stored.as_ref().is_some_and(|stored| stored.parameters.contains_key("content"))
+            && !self.unset.iter().any(|key| key == "content")
+        {
+            output::note(
+                "kept the users that are stored in the cluster; pass --in-cluster to read the file again",
+            );
+        }
+        let parameters = self.parameters(kind, start)?;
         let secret = self.password(kind, &parameters, exists)?;
         let proxy_credentials =
             self.proxy_credentials_file.as_deref().map(prompt::read_secret).transpose()?;
