@@ -13,6 +13,7 @@ use futures::future::join_all;
 use http::header::{AUTHORIZATION, COOKIE};
 use http::{Request, StatusCode};
 use serde_json::Value;
+use tessera_core::audit::action::ActionClass;
 use tessera_core::decide::admins::api_key::SCOPES;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
@@ -384,6 +385,36 @@ fn token_records(server: &Server) -> Vec<Option<Record>> {
     let keys =
         TOKENS.iter().flat_map(|(serial, ..)| [Key::Token((*serial).into()), Key::Usage((*serial).into())]);
     keys.map(|key| state.record(&key).map(|slot| slot.record)).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn viewing_a_page_is_not_audited_as_a_change() {
+    let server = Server::with_all_endpoints().await;
+    let admin = server.admin().await;
+    realms(&server, &admin).await;
+    Client::register(&admin, "wiki", "").await;
+    reset_tokens(&admin).await;
+    let changes = async || {
+        let rows = admin.get("/api/v2/auditlog/?pageSize=1000").await.value();
+        let actions = rows["pageRecords"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|row| row["action"].as_str().unwrap().to_owned());
+        actions.filter(|action| ActionClass::of(action) == Some(ActionClass::Change)).collect::<Vec<_>>()
+    };
+    let before = changes().await;
+    assert!(!before.is_empty());
+    for line in Line::all()
+        .iter()
+        .filter(|line| !line.is_post && line.path.starts_with("/manage") && is_page(line.path))
+    {
+        let pairs = line.params.split('&').filter_map(|pair| pair.split_once('='));
+        let path = pairs
+            .fold(line.path.to_owned(), |path, (name, value)| path.replace(&format!("{{{name}}}"), value));
+        admin.get(&path).await;
+        assert_eq!(changes().await, before, "{path}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -35,8 +35,9 @@ const COVERAGE_TIMEOUT: Duration = Duration::from_secs(5);
 const ALL_REALMS: &str = "*";
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
-    let call = call.audited_as("reporting/delete_before");
-    let problem = match call.params.get_owned("action").as_deref() {
+    let action = call.params.get_owned("action");
+    let call = call.audited_as(if action.is_some() { "reporting/delete_before" } else { "reporting/period" });
+    let problem = match action.as_deref() {
         None => None,
         Some("forget") => match delete_old_reports(&call).await {
             Ok((date, _)) => {

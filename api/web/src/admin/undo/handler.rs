@@ -73,7 +73,7 @@ pub(crate) async fn review(call: Call) -> Result<Reply, Failure> {
         }
     }
     let request = RestoreTokens { filter: filter.clone(), after: None, dry_run: true };
-    let batch = call.run_as_action(RESTORE_ACTION, request).await?;
+    let batch = call.run_as_action(LIST_ACTION, request).await?;
     let page = PreviewPage { filter: &filter, list: &list, batch: &batch, csrf: &ctx.csrf };
     Ok(ctx.page(heading, &page.render(ctx.language, heading), None))
 }
