@@ -169,7 +169,7 @@ install_for_deploy() {
         ip:iproute2 sshd:openssh-server pamtester:pamtester openvpn:openvpn eapol_test:eapoltest \
         freeradius:freeradius radclient:freeradius-utils /usr/lib/freeradius/rlm_rest.so:freeradius-rest \
         '/lib/*/security/pam_radius_auth.so:libpam-radius-auth' \
-        lintian:lintian man:man-db systemd-analyze:systemd dpkg-shlibdeps:dpkg-dev "${DEPLOY_PYTHON[@]}"
+        certbot:certbot pebble:pebble lintian:lintian man:man-db systemd-analyze:systemd dpkg-shlibdeps:dpkg-dev "${DEPLOY_PYTHON[@]}"
     [ -x "$TOOLS_DIR/bin/helm" ] || install_helm
     install_for_packaging
 }

@@ -1,5 +1,6 @@
 //! `GET /metrics`: all metrics in the Prometheus text format.
 
+mod doctor;
 mod external;
 mod redact;
 mod sinks;
@@ -38,5 +39,6 @@ pub(crate) async fn metrics(call: Call) -> Result<Reply, Failure> {
     if !has_api_key {
         text = redact::redact(&text, &call.shared.extension::<RandomRounding>());
     }
+    doctor::write(&mut text, &call, has_api_key);
     Ok(Reply::new(HeaderValue::from_static("text/plain; version=0.0.4"), text))
 }

@@ -132,7 +132,9 @@ class ApplicationUser extends User {
     await this.page.waitForURL(`${site}/**`);
     const result = await this.result();
     const { sub, amr, ...profile } = result;
-    assert.deepEqual(profile, { login: this.login, email: `${this.login}@corp.example`, groups: this.group });
+    // The guide's recipe claims no email address, and Apache prints an unset variable as "(none)".
+    const email = name === "wiki" ? "(none)" : `${this.login}@corp.example`;
+    assert.deepEqual(profile, { login: this.login, email, groups: this.group });
     assert.deepEqual(amr.split(",").sort(), method.amr);
     assert.match(sub, /^[\w-]+$/);
     assert.deepEqual(this.errors, []);
@@ -147,7 +149,7 @@ class ApplicationUser extends User {
 test("one sign-in serves three applications, and one sign-out ends their access", async () => {
   const user = await ApplicationUser.enroll(TOTP);
   const identity = await user.signInTo(wiki);
-  for (const application of [shop, notes]) assert.deepEqual(await user.open(application), identity);
+  for (const application of [shop, notes]) assert.deepEqual(await user.open(application), { ...identity, email: `${user.login}@corp.example` });
   await user.signOutOf(wiki);
   assert.deepEqual(await user.open(shop, "/userinfo"), { error: "invalid_token" });
   assert.deepEqual(await user.open(notes, "/page?prompt=none"), { error: "login_required" });
@@ -158,7 +160,7 @@ test("one sign-in serves three applications, and one sign-out ends their access"
 test("a passkey works alone or after the password", async () => {
   const user = await ApplicationUser.enroll(PASSKEY);
   const identity = await user.signInTo(notes);
-  assert.deepEqual(await user.open(wiki), identity);
+  assert.deepEqual(await user.open(wiki), { ...identity, email: "(none)" });
   await user.signOutOf(notes);
   await user.signInTo(shop, {
     amr: [...PASSKEY.amr, "pwd"].sort(),

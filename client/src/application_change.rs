@@ -55,6 +55,14 @@ pub struct ApplicationChange {
     pub algorithm: Option<String>,
     /// Whether email addresses are reported as verified. Only for `oidc`.
     pub email_verified: Option<bool>,
+    /// Whether the application gets refresh tokens. Only for `oidc`.
+    pub refresh_tokens: Option<bool>,
+    /// How long ID tokens and access tokens last, in seconds. Only for `oidc`.
+    pub token_lifetime: Option<u32>,
+    /// The only groups that the `groups` claim can name, or just `*` for all. Only for `oidc`.
+    pub claim_groups: Option<Vec<String>>,
+    /// Whether the email address is sent. Only for `oidc`.
+    pub claim_email: Option<bool>,
     /// Hands dropped addresses and RADIUS clients back to the policies.
     pub release: bool,
     /// Only reports the impact, and saves nothing.
@@ -123,11 +131,12 @@ impl Client {
         change: &ApplicationChange,
     ) -> Result<SavedApplication, ClientError> {
         let bool_param = |is_set: bool| if is_set { "true" } else { "false" };
-        let [methods, addresses, radius_clients] =
-            [&change.methods, &change.addresses, &change.radius_clients]
+        let [methods, addresses, radius_clients, claim_groups] =
+            [&change.methods, &change.addresses, &change.radius_clients, &change.claim_groups]
                 .map(|list| list.as_ref().map(|list| list.join(",")));
         let [redirect_uris, logout_uris] =
             [&change.redirect_uris, &change.logout_uris].map(|list| list.as_ref().map(|list| list.join(" ")));
+        let token_lifetime = change.token_lifetime.map(|seconds| seconds.to_string());
         let replies = change.replies.as_ref().map(|replies| replies.join("\n"));
         let mut parameters = present([
             ("name", Some(name)),
@@ -152,6 +161,10 @@ impl Client {
             ("public", change.public.map(bool_param)),
             ("algorithm", change.algorithm.as_deref()),
             ("email_verified", change.email_verified.map(bool_param)),
+            ("refresh_tokens", change.refresh_tokens.map(bool_param)),
+            ("token_lifetime", token_lifetime.as_deref()),
+            ("claim_groups", claim_groups.as_deref()),
+            ("claim_email", change.claim_email.map(bool_param)),
             ("release", change.release.then_some("true")),
             ("dry_run", change.dry_run.then_some("true")),
         ]);

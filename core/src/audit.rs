@@ -74,6 +74,9 @@ const TOKENS_MAX: usize = 4000;
 /// Maximum characters in a free-text column.
 const TEXT_MAX: usize = 1000;
 
+/// The action of OpenID Connect's token endpoint.
+pub const TOKEN_ACTION: &str = "oidc/token";
+
 impl<Text: Deref<Target = str>> GenericAuditRow<Text> {
     #[must_use]
     pub fn class(&self) -> Option<ActionClass> {
@@ -85,6 +88,13 @@ impl<Text: Deref<Target = str>> GenericAuditRow<Text> {
     pub fn login_result(&self) -> Option<LoginResult> {
         let class = self.class().filter(|class| ActionClass::LOGINS.contains(class))?;
         LoginResult::new(class, self.success, Detail::parse(&self.action_detail))
+    }
+
+    /// Returns why an application got no tokens for a sign-in, or `None` for any other row.
+    #[must_use]
+    pub fn token_failure(&self) -> Option<String> {
+        let texts = [&*self.action_detail, &*self.info].into_iter().filter(|text| !text.is_empty());
+        (*self.action == *TOKEN_ACTION && !self.success).then(|| texts.collect::<Vec<_>>().join("; "))
     }
 
     /// Returns `None` unless the row is an accepted login or sign-in.

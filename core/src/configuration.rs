@@ -269,6 +269,9 @@ impl Configuration {
             (Key::Application(name), Record::Application(record)) => {
                 self.applications.insert(name.clone(), Arc::new(Application::new(name.clone(), record)));
             }
+            (Key::Application(_), Record::ApplicationV2(record)) => {
+                self.add(key, Record::Application(Arc::new(Arc::unwrap_or_clone(record).into())));
+            }
             (Key::Sink(name), Record::Sink(sink)) => {
                 self.sinks.insert(name.clone(), sink);
             }

@@ -27,6 +27,7 @@ mod cluster;
 mod config_history;
 mod configuration;
 mod feature;
+mod group;
 mod invitation_job;
 pub mod key_order;
 mod leavers;
@@ -65,7 +66,7 @@ pub use admin_grants::{
 };
 pub use api_key::ApiKeyV1;
 pub use application::{
-    ApplicationKeyV1, ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1,
+    ApplicationKeyV1, ApplicationKind, ApplicationV1, ApplicationV2, ConnectionV1, FirstFactor, GroupReplyV1,
 };
 pub use audit_gap::AuditGapV1;
 pub(crate) use challenge::root_transaction_id as transaction_root;
@@ -76,6 +77,7 @@ pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
 pub use feature::{FORMAT_LEVEL, Feature};
+pub use group::GroupV1;
 pub use invitation_job::{
     InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
     RecipientsV1,
@@ -89,8 +91,8 @@ pub use migration::{Fingerprint, LearnedLoginsV1, MigratedItemV1, MigratedTokenV
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
 pub use notice::{NoticeV1, TokenEvent};
 pub use oidc::{
-    AuthorizationV1, OidcClientV1, OidcSessionV1, OidcSubjectV1, ProofV1, ProvenFactor, ScopesV1,
-    SigningAlgorithm, SigningKeyV1, SubjectHolder,
+    AuthorizationV1, OidcClientV1, OidcOptionsV1, OidcSessionV1, OidcSubjectV1, ProofV1, ProvenFactor,
+    RefreshGrantV1, RotationV1, ScopesV1, SigningAlgorithm, SigningKeyV1, SubjectHolder,
 };
 pub use person::{BlockV1, BlocksV1, DepartureV1, Recognition};
 pub use policy::PolicyV1;
@@ -319,6 +321,7 @@ pub enum Record {
     ResolverLinks(Arc<BTreeSet<(ResolverName, ResolverName)>>),
     Blocks(Arc<BlocksV1>),
     Departure(Arc<DepartureV1>),
+    ApplicationV2(Arc<ApplicationV2>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -363,11 +366,22 @@ impl IndexKey {
 }
 
 impl Record {
+    /// Chooses the oldest form that can hold the application.
+    #[must_use]
+    pub fn application(mut base: ApplicationV1) -> Self {
+        match base.connection.oidc.as_mut().map(|client| std::mem::take(&mut client.options)) {
+            Some(options) if options != OidcOptionsV1::default() => {
+                Self::ApplicationV2(Arc::new(ApplicationV2 { base, options }))
+            }
+            Some(_) | None => Self::Application(Arc::new(base)),
+        }
+    }
+
     /// Returns a session or link in any of its stored forms, and its proof if that was recorded.
     #[must_use]
     pub fn into_session(self) -> Option<(UserSession, Option<SessionProofV1>)> {
         if let Self::ProvenSession(proven) = self {
-            let ProvenSessionV1 { session, proof } = Arc::unwrap_or_clone(proven);
+            let ProvenSessionV1 { session, proof, .. } = Arc::unwrap_or_clone(proven);
             return Some((session, Some(proof)));
         }
         if let Self::OidcSession(session) = self {
@@ -402,6 +416,7 @@ impl Record {
                 | Self::Provider(_)
                 | Self::Sink(_)
                 | Self::Application(_)
+                | Self::ApplicationV2(_)
                 | Self::RadiusClient(_)
                 | Self::RadiusClientV2(_),
                 _,
@@ -538,6 +553,7 @@ impl Record {
             | Self::ReportFloors(_)
             | Self::Sink(_)
             | Self::Application(_)
+            | Self::ApplicationV2(_)
             | Self::SinkCursor(_)
             | Self::SinkFraming(_)
             | Self::OidcSubject(_)

@@ -156,6 +156,15 @@ groups:
           description: "A node still runs an older version, which keeps the cluster at the older format level. Upgrade that node."
   - name: tessera-nodes
     rules:
+      - alert: TesseraDoctorFinding
+        # To accept a risk, exclude its code here, as in code!="passthru".
+        expr: max by (job, cluster, namespace, service, code, fix) (tessera_doctor_findings{severity="serious"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "tessera doctor has a serious finding: {{ $labels.code }}"
+          description: "{{ $labels.fix }}"
       - alert: TesseraNodeBehind
         expr: max by (job, cluster, namespace, service) (tessera_raft_applied_index) - on (job, cluster, namespace, service) group_right () tessera_raft_applied_index > 10000
         for: 1m
@@ -186,7 +195,7 @@ groups:
           severity: warning
         annotations:
           summary: "A certificate on {{ $labels.instance }} expires in {{ $value }} days"
-          description: "Issue a new certificate with tessera cert node."
+          description: "Run tessera doctor, which names the certificate and how to renew it."
       - alert: TesseraSinkBehind
         expr: min by (job, cluster, namespace, service, sink) (tessera_sink_lag_seconds) > 300 or min by (job, cluster, namespace, service, sink) (tessera_sink_failing) == 1
         for: 5m

@@ -28,7 +28,6 @@ case "$*" in
 esac
 SYSTEMD_OFFLINE=1 /bin/systemctl --quiet enable tessera
 as_service="setpriv --reuid {User} --regid {Group} --clear-groups --no-new-privs"
-$as_service {ExecStartPre} >/dev/null
 exec start-{Type} unshare --mount --propagation unchanged sh -ec "mount --bind -o ro /etc /etc; exec $as_service {ExecStart}"
 """
 # Like Type=notify: succeeds at READY=1, and fails if the service exits first.

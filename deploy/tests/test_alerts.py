@@ -37,6 +37,8 @@ HEALTHY = {
     "tessera_raft_refused_total": ZERO,
     'tessera_api_unserved_total{cause="hashing"}': ZERO,
     "tessera_leavers_halted": ZERO,
+    'tessera_doctor_findings{code="node_behind",severity="warning",fix="Wait."}': "1x{count}",
+    'tessera_doctor_findings{code="node_cloned",severity="serious",fix="Stop it."}': "_x{count}",
     'tessera_notices_total{result="deferred"}': ZERO,
     "tessera_cluster_unreachable_voters": ZERO,
     "tessera_cluster_missing_voters": ZERO,
@@ -83,6 +85,7 @@ CASES = [
     ("a node is cut off", (1,), {"tessera_raft_quorum": ZERO}, {"TesseraNoQuorum"}),
     ("the leavers job has halted", ALL, {"tessera_leavers_halted": "1x{count}"}, {"TesseraLeaversHalted"}),
     ("notices are deferred", (0,), {'tessera_notices_total{result="deferred"}': RISING}, {"TesseraNoticesUndelivered"}),
+    ("a serious finding", ALL, {'tessera_doctor_findings{code="node_cloned"': "1x{count}"}, {"TesseraDoctorFinding"}),
     ("there is no leader", ALL, {"tessera_raft_leader": ZERO}, {"TesseraNoLeader"}),
     (
         "clients get 503",

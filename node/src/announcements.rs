@@ -2,4 +2,10 @@
 
 pub(crate) mod certificate_expiry;
 pub(crate) mod disk_and_clock;
+pub(crate) mod faults;
 pub(crate) mod member_names;
+
+/// Returns the value of the word `name=value`. Earlier versions omit some.
+pub(crate) fn value<'a>(announcement: &'a str, name: &str) -> Option<&'a str> {
+    announcement.split_whitespace().find_map(|word| word.strip_prefix(name)?.strip_prefix('='))
+}

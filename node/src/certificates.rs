@@ -294,6 +294,8 @@ pub struct ServerTls {
     pub expires_at: Option<UnixMillis>,
     /// The certificate's host names. The first label may be a wildcard.
     pub hosts: Vec<String>,
+    /// The issuer's organization, or else its whole name. A public CA signs with several intermediates.
+    pub issuer: String,
 }
 
 impl ServerTls {
@@ -324,7 +326,8 @@ pub fn load_server(certificate: &Path, private_key: &Path) -> Result<ServerTls, 
     let days_left = chain.first().map_or(0, days_left);
     let hosts = chain.first().map(dns_names).unwrap_or_default();
     let expires_at = chain.first().and_then(expires_at);
-    Ok(ServerTls { certificate_pem, private_key_pem, days_left, expires_at, hosts })
+    let issuer = chain.first().and_then(issuer).unwrap_or_default();
+    Ok(ServerTls { certificate_pem, private_key_pem, days_left, expires_at, hosts, issuer })
 }
 
 /// Loads the CA's certificate and private key, and checks that they match.
@@ -390,6 +393,12 @@ fn dns_names(certificate: &CertificateDer<'_>) -> Vec<String> {
         Some((*name).to_owned())
     };
     names.value.general_names.iter().filter_map(as_dns_name).collect()
+}
+
+fn issuer(certificate: &CertificateDer<'_>) -> Option<String> {
+    let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
+    let organization = parsed.issuer().iter_organization().find_map(|name| name.as_str().ok());
+    Some(organization.map_or_else(|| parsed.issuer().to_string(), str::to_owned))
 }
 
 fn expires_at(certificate: &CertificateDer<'_>) -> Option<UnixMillis> {

@@ -7,15 +7,17 @@ use tessera_core::decide::cluster::format_upgrade::unreviewed_level;
 use tessera_core::decide::cluster::setup_issuers::keys_without_node;
 use tessera_core::decide::rollout::sending::delayed_jobs;
 use tessera_core::decide::system::doctor::{
-    CheckConfiguration, ClusterFacts, Finding, NodeFacts, check_cluster, check_leavers, check_tokens,
+    CheckConfiguration, CheckWithoutDirectories, ClusterFacts, Finding, NodeFacts, check_cluster,
+    check_connection_faults, check_leavers, check_tokens,
 };
+use tessera_core::decide::system::sinks::cursor;
 use tessera_core::decide::users::resolver_overview::GetResolverOverview;
 use tessera_core::decision::facts::Caller;
 use tessera_core::decision::{Refusal, Stop};
 use tokio::task::spawn_blocking;
 
-use crate::announcements::certificate_expiry;
 use crate::announcements::disk_and_clock::NodeHealth;
+use crate::announcements::{self, certificate_expiry, faults};
 use crate::membership::autopilot::Members;
 use crate::node::{Node, key_loader};
 use crate::request::RunError;
@@ -51,30 +53,55 @@ impl Node {
         check: &impl Request<Reply = Vec<Finding>>,
         caller: &Caller,
     ) -> Result<Result<Vec<Finding>, Refusal>, RunError> {
-        let state = self.store().view();
         let mut findings = match self.reply_locally(check, caller).await? {
             Ok(findings) => findings,
             Err(refusal) => return Ok(Err(refusal)),
         };
         let may_list =
             self.rights_of(caller).await?.is_ok_and(|rights| rights.has_right_in_realms("admin/show", &[]));
-        findings.extend(check_leavers(&*state, &self.configuration().settings));
-        // Unlike `state`, this view is from after the check's read barrier.
-        let upgrade = unreviewed_level(&*self.store().view(), &self.configuration().settings);
-        findings.extend(upgrade.map(Finding::UpgradeSteps));
+        findings.extend(self.record_findings(may_list).await?);
+        findings.extend(self.health_findings().await?);
+        findings.sort_by_key(Finding::severity);
+        Ok(Ok(findings))
+    }
+
+    /// Returns the findings about the configuration and tokens that need no directory. Checks no permission.
+    pub async fn stored_findings(&self) -> Result<Vec<Finding>, RunError> {
+        let checked = self.reply_locally(&CheckWithoutDirectories, &Caller::default()).await?;
+        let mut findings = checked.map_err(|_| RunError::Unavailable)?;
+        findings.extend(self.record_findings(false).await?);
+        Ok(findings)
+    }
+
+    async fn record_findings(&self, may_list_tokens: bool) -> Result<Vec<Finding>, RunError> {
+        let (state, configuration) = (self.store().view(), self.configuration());
+        let mut findings = Vec::from_iter(check_leavers(&*state, &configuration.settings));
+        findings.extend(unreviewed_level(&*state, &configuration.settings).map(Finding::UpgradeSteps));
         let delayed = delayed_jobs(&*state);
         findings.extend((!delayed.is_empty()).then_some(Finding::InvitationsDelayed(delayed)));
         for gap in state.audit_gaps().after(state.audit_anchor().number) {
             findings.push(Finding::AuditGap { first: gap.first, last: gap.last });
         }
-        let tokens = spawn_blocking(move || check_tokens(&*state, may_list));
+        findings.extend(keys_without_node(&*state, self.store().now()));
+        let tokens = spawn_blocking(move || check_tokens(&*state, may_list_tokens));
         findings.extend(tokens.await.map_err(|_| RunError::Unavailable)?);
+        Ok(findings)
+    }
+
+    /// Returns the findings about the nodes and their connections. Checks no permission.
+    pub async fn health_findings(&self) -> Result<Vec<Finding>, RunError> {
         let mut members = self.members().await;
-        findings.append(&mut members.findings);
+        let mut findings = std::mem::take(&mut members.findings);
+        findings.extend(check_connection_faults(&faults::of_members(
+            members.nodes.iter().map(|(status, _)| status),
+        )));
         findings.extend(check_cluster(&self.cluster_facts(members).await?));
-        findings.extend(keys_without_node(&*self.store().view(), self.store().now()));
-        findings.sort_by_key(Finding::severity);
-        Ok(Ok(findings))
+        for (name, sink) in &self.configuration().sinks {
+            if sink.is_enabled && cursor::read(&*self.store().view(), name).failure.is_some() {
+                findings.push(Finding::SinkFailing(name.clone()));
+            }
+        }
+        Ok(findings)
     }
 
     /// Probes a resolver from this node, without an audit row. Requires permission to read the configuration.
@@ -97,6 +124,7 @@ impl Node {
             is_voter: status.voter,
             is_reachable: status.is_live(),
             certificates: certificate_expiry::parse_announcement(&status.announcement),
+            https_issuer: announcements::value(&status.announcement, "https_issuer").map(str::to_owned),
             key_file: key_loader::parse_announcement(&status.announcement),
             audit_problem: NodeHealth::from_announcement(&status.announcement).audit,
             url: status.api_url,

@@ -24,5 +24,6 @@ pub(crate) mod leavers;
 pub(crate) mod notice_mailer;
 pub(crate) mod outbox_poller;
 pub(crate) mod record_expiry;
+pub mod restart_check;
 pub(crate) mod signing_key_rotation;
 pub(crate) mod store_monitor;

@@ -34,6 +34,7 @@ pub mod telemetry;
 
 pub use announcements::certificate_expiry::Certificates;
 pub use announcements::disk_and_clock::{HealthWarning, health_warnings, warnings};
+pub use announcements::faults::Faults;
 pub use audit::retention::RetentionError;
 pub use config::NodeConfig;
 pub use import::passwords::{HashError, PasswordFormatError, check_passwords, has_password};

@@ -41,6 +41,7 @@ use self::mail_pacer::MailPacer;
 pub use self::pinned_list::PinnedList;
 use crate::announcements::certificate_expiry::Certificates;
 use crate::announcements::disk_and_clock::NodeHealth;
+use crate::announcements::faults::Faults;
 use crate::announcements::member_names::MemberNames;
 use crate::certificates::{self, NodeTls};
 use crate::config::{NodeConfig, TimingProfile};
@@ -69,6 +70,7 @@ struct Inner {
     config: NodeConfig,
     key_loader: KeyLoader,
     certificates: Certificates,
+    faults: Faults,
     member_names: MemberNames,
     fatal_error: watch::Sender<Option<Fatal>>,
     stopping: watch::Sender<bool>,
@@ -129,6 +131,7 @@ impl Node {
             config,
             key_loader,
             certificates: Certificates::new(tls.expiry),
+            faults: Faults::default(),
             member_names: MemberNames::default(),
             fatal_error: watch::Sender::new(None),
             stopping: watch::Sender::new(false),
@@ -315,6 +318,11 @@ impl Node {
     #[must_use]
     pub fn certificates(&self) -> &Certificates {
         &self.inner.certificates
+    }
+
+    #[must_use]
+    pub fn faults(&self) -> &Faults {
+        &self.inner.faults
     }
 
     pub(crate) fn member_names(&self) -> &MemberNames {

@@ -54,6 +54,7 @@ pub use crate::format::type_config::Member;
 pub use crate::integrity::audit_log_repair::LostRows;
 pub use crate::state::State;
 pub use crate::storage::disk::DiskSpace;
+use crate::storage::identity_file::NodeIdentity;
 pub use crate::storage::identity_file::{IdentityError, RandomId};
 pub use crate::transport::join_queue::{JoinDecision, JoinRequest};
 pub use admission::JoinResponse;
@@ -343,6 +344,12 @@ impl Store {
     /// Sets an opaque string to include in this node's status replies.
     pub fn set_announcement(&self, text: String) {
         self.inner.announcement.store(Arc::new(text));
+    }
+
+    /// Reads the identity file as the next start will. Blocks.
+    pub fn check_identity_file(&self) -> Result<(), IdentityError> {
+        let (path, node) = (self.inner.config.data_dir.clone(), self.inner.config.node_id);
+        NodeIdentity::read(&path)?.map(drop).ok_or(IdentityError::NoIdentity { path, node })
     }
 
     /// Returns a reader for this node's audit and reporting rows.

@@ -122,7 +122,7 @@ impl Service {
         let parse = || node_id_from_certificate(certificate, &self.context.config.cluster_id);
         let sender = senders.entry(certificate.to_vec()).or_insert_with(parse).ok_or_else(rejection)?;
         if let Some(source) = request.remote_addr() {
-            locked(&self.context.peers.dialer.last_ips).insert(sender, source.ip().to_canonical());
+            self.context.peers.dialer.record_caller(sender, source.ip().to_canonical());
         }
         Ok(sender)
     }

@@ -63,7 +63,8 @@ pub struct Params {
     garbled: bool,
     /// The names of which a later value was dropped.
     repeated: BTreeSet<String>,
-    has_query: bool,
+    /// The number of leading entries that came from the URL.
+    query_len: usize,
     /// The endpoint's description, used to catch undocumented parameters.
     doc: Option<&'static Doc>,
 }
@@ -107,16 +108,10 @@ impl Params {
             || self.entries.iter().any(|(known, value)| matches!(value, Value::List(_)) && known == name)
     }
 
-    /// Returns true if any parameter [is repeated](Self::is_repeated).
+    /// Returns true if the parameter came from the URL. Only valid until a parameter is taken out.
     #[must_use]
-    pub fn has_repeats(&self) -> bool {
-        !self.repeated.is_empty() || self.entries.iter().any(|(_, value)| matches!(value, Value::List(_)))
-    }
-
-    /// Returns true if the URL has a query string.
-    #[must_use]
-    pub const fn has_query(&self) -> bool {
-        self.has_query
+    pub fn is_in_query(&self, name: &str) -> bool {
+        self.entries.iter().take(self.query_len).any(|(known, _)| known == name)
     }
 
     /// Lowercases all names. If two collide, the first wins.
@@ -313,7 +308,7 @@ mod tests {
             [("a=1", "b=1", false), ("a=1&a=1", "", true), ("a=1", "%61=2", true), ("a=1", "a[]=2", true)]
         {
             let params = decode(Some(query), BodyKind::Form, body.as_bytes()).unwrap();
-            assert_eq!([params.is_repeated("a"), params.has_repeats()], [expected; 2], "{query} {body}");
+            assert_eq!(params.is_repeated("a"), expected, "{query} {body}");
         }
     }
 

@@ -64,9 +64,33 @@ pub fn read(params: &mut Params) -> Result<SetApplication, Refusal> {
             is_public: params.flag("public")?,
             algorithm: choice(params, "algorithm", "expected RS256 or ES256", SigningAlgorithm::find)?,
             email_verified: params.flag("email_verified")?,
+            has_refresh_tokens: params.flag("refresh_tokens")?,
+            token_seconds: params.number("token_lifetime")?,
+            claims_email: params.flag("claim_email")?,
         },
+        claimed_groups: list("claim_groups").map(|names| claimed_groups(&names.join(","))),
         release: params.flag("release")?.unwrap_or(false),
     })
+}
+
+fn claimed_groups(text: &str) -> Option<Vec<GroupChoice>> {
+    let names = text.split(',').map(str::trim).filter(|name| !name.is_empty());
+    (text.trim() != EVERYONE).then(|| names.map(|name| GroupChoice::Named(name.to_owned())).collect())
+}
+
+/// Formats the value of `claim_groups`.
+#[must_use]
+pub fn claimed_groups_text(record: &ApplicationV1) -> String {
+    let Some(groups) =
+        record.connection.oidc.as_ref().and_then(|client| client.options.claimed_groups.as_ref())
+    else {
+        return EVERYONE.to_owned();
+    };
+    let text = |group: &GroupV1| match group_reference(record, group) {
+        text if text.contains(',') => format!("{}/{}", group.resolver, group.id),
+        text => text,
+    };
+    groups.iter().map(text).collect::<Vec<_>>().join(", ")
 }
 
 fn choice<T>(

@@ -4,6 +4,7 @@ mod access;
 pub mod audit_log;
 pub mod cache;
 mod cluster;
+mod connections;
 mod leavers;
 pub mod logins;
 mod member;
@@ -56,6 +57,7 @@ pub fn count_serious(findings: &[Finding]) -> usize {
 }
 
 /// Describes a finding for the API and the admin UI.
+#[expect(clippy::too_many_lines, reason = "lists every finding")]
 pub fn describe(finding: &Finding, language: Language) -> Description {
     match finding {
         Finding::Login(problem) => logins::describe(language, problem),
@@ -117,6 +119,15 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         }
         Finding::NodesUnreachable(nodes) => cluster::describe_unreachable_nodes(language, nodes),
         Finding::Member { node, problem } => member::describe(language, *node, problem),
+        Finding::HttpsIssuersDiffer { nodes, other } => cluster::describe_issuers(language, nodes, *other),
+        Finding::ProviderFailing(name) => connections::describe_provider(language, name),
+        Finding::RadiusClientDropped { name, cause } => {
+            connections::describe_radius_client(language, name, cause)
+        }
+        Finding::TokenRequestsFailing { name, cause } => {
+            connections::describe_token_requests(language, name, cause)
+        }
+        Finding::SinkFailing(name) => connections::describe_sink(language, name.as_str()),
         Finding::UnusedProxy { channel, name, proxy } => {
             provider::describe_unused_proxy(language, *channel, name, *proxy)
         }

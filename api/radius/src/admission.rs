@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use tessera_api_http::language::Language;
 use tessera_api_http::metrics::EndpointMetrics;
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::reply::Unserved;
@@ -18,6 +19,7 @@ use tessera_core::algo::radius::{
     COA_REQUEST, DISCONNECT_NAK, DISCONNECT_REQUEST, Packet, PacketBuilder, STATUS_SERVER,
 };
 use tessera_core::configuration::radius_client::{RadiusClientEntry, clients_for_address};
+use tessera_core::decide::system::doctor::FaultKind;
 use tessera_core::user::{RadiusClientName, RealmName};
 use tessera_node::Cause;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -226,7 +228,20 @@ impl Server {
         if reason == DropReason::Busy {
             self.shared.report(Unserved::Busy(Cause::Overload));
         }
-        self.shared.metrics.drop_tracker.record_drop(reason, peer.ip(), self.shared.node.store().now());
+        let node = &self.shared.node;
+        self.shared.metrics.drop_tracker.record_drop(reason, peer.ip(), node.store().now());
+        if (depends_on_configuration(reason) || reason == DropReason::UnreadableSecret)
+            && let Some(subject) = self.fault_subject(peer)
+        {
+            node.faults().record(FaultKind::RadiusClient, &subject, reason.message(Language::English));
+        }
+    }
+
+    /// Includes the address, so that the other hosts of a network do not hide one with a wrong secret.
+    fn fault_subject(&self, peer: SocketAddr) -> Option<String> {
+        let configuration = self.shared.node.configuration();
+        let clients = clients_for_address(&configuration.radius_clients, peer.ip(), |_| true);
+        Some(format!("{} ({})", clients.first()?.name, peer.ip()))
     }
 
     /// Authenticates a packet. `is_eligible` selects the RADIUS clients that may use the transport on which the packet
@@ -290,6 +305,13 @@ impl Server {
             return Err(DropReason::Busy);
         }
         self.in_flight().insert(identity)?;
+        let faults = self.shared.node.faults();
+        if faults.has_any()
+            && !matches!(service, Service::UnknownNas)
+            && let Some(subject) = self.fault_subject(peer)
+        {
+            faults.clear(FaultKind::RadiusClient, &subject);
+        }
         let (client, realm) = (client.name.clone(), client.record.realm.clone());
         Ok(AdmittedRequest {
             server: self.clone(),

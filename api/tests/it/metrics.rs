@@ -118,8 +118,9 @@ async fn metrics_require_an_allowed_address_or_key() {
 }
 
 /// Background tasks update these metrics at any time, so they are excluded from comparisons.
-const BACKGROUND_METRICS: [&str; 3] = [
+const BACKGROUND_METRICS: [&str; 4] = [
     "tessera_cluster_failure_tolerance",
+    "tessera_doctor_findings",
     "tessera_raft_history_complete_rows",
     "tessera_node_certificate_days",
 ];
@@ -158,7 +159,9 @@ async fn metric_deltas(server: &Server, form: &str) -> BTreeMap<String, String> 
                     0,
                     "{name} shows the size of a login"
                 );
-            } else if !name.contains("_seconds") && !BACKGROUND_METRICS.contains(&name) {
+            } else if !name.contains("_seconds")
+                && !BACKGROUND_METRICS.iter().any(|family| name.starts_with(family))
+            {
                 samples.insert(name.to_owned(), value.to_owned());
             }
         }

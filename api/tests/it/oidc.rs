@@ -14,6 +14,7 @@ mod logout;
 mod methods;
 mod provider;
 mod redemption;
+mod refresh;
 mod revocation;
 mod sessions;
 pub(crate) mod site;

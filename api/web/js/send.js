@@ -1,4 +1,7 @@
 // <button data-part="ID"> submits the form and replaces only element ID. Preserves the input, including passwords.
+// <form data-submit> submits itself.
+
+for (const form of document.forms) if (form.hasAttribute("data-submit")) form.submit();
 
 document.addEventListener("submit", (event) => {
   const [form, button] = [event.target, event.submitter];

@@ -148,6 +148,10 @@ async fn verified_hint(call: &Call) -> Result<Option<IdTokenHint>, Failure> {
     Ok(node.verify_id_token::<Value>(token).await?.and_then(|claims| {
         let claim = |name: &str| claims.get(name)?.as_str().map(str::to_owned);
         let is_own = claim("iss")? == node.configuration().oidc_issuer()?;
-        is_own.then_some(IdTokenHint { subject: claim("sub")?, client_id: claim("aud")? })
+        is_own.then_some(IdTokenHint {
+            subject: claim("sub")?,
+            client_id: claim("aud")?,
+            session: claim("sid")?,
+        })
     }))
 }

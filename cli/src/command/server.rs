@@ -16,7 +16,7 @@ use clap::Args;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tessera_api::{Api, ApiSettings, Limits, Network, Radius, ServerState, Tls};
 use tessera_node::certificates::load_client_cas;
-use tessera_node::jobs::certificate_renewal;
+use tessera_node::jobs::{certificate_renewal, restart_check};
 use tessera_node::{Fatal, Node, NodeConfig, supervise, telemetry};
 use tokio::net::TcpSocket;
 use tokio::runtime::Builder;
@@ -89,7 +89,7 @@ impl Server {
             builder.worker_threads(config.http.threads);
         }
         let runtime = builder.enable_all().thread_name("tessera-http").build()?;
-        let result = runtime.block_on(serve(config, self.stop_with_parent));
+        let result = runtime.block_on(serve(config, self.config, self.stop_with_parent));
         // Do not wait for in-progress password hashing or user file reads.
         runtime.shutdown_background();
         result
@@ -211,7 +211,7 @@ impl RadiusPorts {
     }
 }
 
-async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()> {
+async fn serve(config: NodeConfig, file: PathBuf, stop_with_parent: bool) -> anyhow::Result<()> {
     let mut signals = Signals::new()?;
     let certificates = ListenerCertificates::load(&config)?;
     let https = certificates.as_ref().and_then(ListenerCertificates::for_https);
@@ -236,6 +236,7 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
         let node = node.clone();
         tokio::spawn(supervise("certificate reload", move || certificates.clone().watch(node.clone())));
     }
+    tokio::spawn(restart_check::run(node.clone(), file, std::env::vars().collect()));
     tokio::spawn(doctor_file::answer_request(node.clone()));
     let mut listeners = JoinSet::new();
     listeners.spawn(radius.serve(shutdown_grace, phase_rx.clone()));

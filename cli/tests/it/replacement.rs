@@ -55,6 +55,7 @@ fn a_resolver_keeps_omitted_values(shell: &Shell<'_>) {
     );
     shell.json(&format!("{add} --secret-file {secret} --set LDAPFILTER=(&(uid=%s)(ou=vpn)) --map email=upn"));
     shell.expect(&add, 0, "nothing changed");
+    shell.expect(&add, 0, "kept LDAPFILTER=(&(uid=%s)(ou=vpn)); to reset it, pass --unset LDAPFILTER");
     shell.expect("resolver add corp --no-test --map phone=pager", 0, r#""pager""#);
     assert!(shell.json("resolver show corp")["parameters"]["USERINFO"].as_str().unwrap().contains("upn"));
     shell.expect(&format!("resolver add corp --server ldap://{}", other.address), 1, "pass the secret again");

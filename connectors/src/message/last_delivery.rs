@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Instant;
 
 use tessera_core::message::failover::REPEATED_ERROR_RECIPIENTS;
 use tessera_core::message::{OutgoingMessage, ProviderRef};
@@ -15,6 +16,9 @@ pub struct LastDelivery {
     /// The provider's settings at the time of the delivery. The result no longer applies once the settings change.
     pub definition: Arc<ProviderV1>,
     pub succeeded: bool,
+    pub at: Instant,
+    /// The errors since the last success, except those that concern one recipient.
+    pub failures: u32,
     /// The first recipients who got an unclear error since the last success.
     unclear_recipients: BTreeSet<String>,
 }
@@ -35,13 +39,25 @@ impl DeliveryTracker {
         let (key, definition) = ((message.channel, provider.name.clone()), provider.definition.clone());
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let last = all.remove(&key).filter(|last| error.is_some() && last.definition == definition);
+        let earlier = last.as_ref().map_or(0, |last| last.failures);
+        let failures =
+            earlier.saturating_add(error.is_some_and(|concern| concern != Concern::Recipient).into());
         let mut unclear_recipients = last.map(|last| last.unclear_recipients).unwrap_or_default();
         let is_unclear = error == Some(Concern::Unclear);
         if is_unclear && unclear_recipients.len() < REPEATED_ERROR_RECIPIENTS {
             unclear_recipients.insert(message.content.to.clone());
         }
         let is_repeated = is_unclear && unclear_recipients.len() == REPEATED_ERROR_RECIPIENTS;
-        all.insert(key, LastDelivery { definition, succeeded: error.is_none(), unclear_recipients });
+        all.insert(
+            key,
+            LastDelivery {
+                definition,
+                succeeded: error.is_none(),
+                at: Instant::now(),
+                failures,
+                unclear_recipients,
+            },
+        );
         is_repeated
     }
 

@@ -133,6 +133,7 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::ReportFloors(_)
         | Record::Sink(_)
         | Record::Application(_)
+        | Record::ApplicationV2(_)
         | Record::SinkCursor(_)
         | Record::SinkFraming(_)
         | Record::OidcSession(_)

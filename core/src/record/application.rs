@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{OidcClientV1, TokenType};
+use super::group::GroupV1;
+use super::{OidcClientV1, OidcOptionsV1, TokenType};
 use crate::time::UnixMillis;
-use crate::user::{RadiusClientName, RealmName, ResolverName};
+use crate::user::{RadiusClientName, RealmName};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApplicationV1 {
@@ -23,6 +24,22 @@ pub struct ApplicationV1 {
     pub replies: Vec<GroupReplyV1>,
 }
 
+/// An OpenID Connect client with options. Requires format level 7.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApplicationV2 {
+    pub base: ApplicationV1,
+    pub options: OidcOptionsV1,
+}
+
+impl From<ApplicationV2> for ApplicationV1 {
+    fn from(ApplicationV2 { mut base, options }: ApplicationV2) -> Self {
+        if let Some(client) = &mut base.connection.oidc {
+            client.options = options;
+        }
+        base
+    }
+}
+
 impl ApplicationV1 {
     /// Returns true if some caller can log users in. An address is not enough to be trusted with the first factor.
     #[must_use]
@@ -32,9 +49,11 @@ impl ApplicationV1 {
         accepts_address || !radius_clients.is_empty() || !keys.is_empty() || self.connection.is_public()
     }
 
-    /// Returns the groups that may log in, and those that select reply attributes.
+    /// Returns the groups that may log in, and those that select reply attributes or are claimed.
     pub fn all_groups(&self) -> impl Iterator<Item = &GroupV1> {
-        self.groups.iter().chain(self.replies.iter().filter_map(|reply| reply.group.as_ref()))
+        let claimed =
+            self.connection.oidc.iter().flat_map(|client| client.options.claimed_groups.iter().flatten());
+        self.groups.iter().chain(self.replies.iter().filter_map(|reply| reply.group.as_ref())).chain(claimed)
     }
 }
 
@@ -84,16 +103,6 @@ pub struct ApplicationKeyV1 {
     /// See [`crate::configuration::application::hash_key`].
     pub hash: [u8; 32],
     pub created_at: UnixMillis,
-}
-
-/// A group in a directory.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct GroupV1 {
-    pub resolver: ResolverName,
-    /// The stable ID where the directory has one, or else the group's full name.
-    pub id: Box<str>,
-    /// The name when the group was chosen, for display.
-    pub name: Box<str>,
 }
 
 /// RADIUS attributes that an Access-Accept carries.

@@ -56,6 +56,8 @@ pub enum Feature {
     Blocks,
     /// Links between resolvers that outlast their history, and the large transaction that replaces a resolver.
     ResolverLinks,
+    /// Refresh tokens, token lifetimes and chosen claims.
+    OidcOptions,
 }
 
 impl Feature {
@@ -86,7 +88,7 @@ impl Feature {
             | Self::SinkOptions
             | Self::PolicyPriority
             | Self::ProxyCredentials => 6,
-            Self::Proofs | Self::Blocks | Self::ResolverLinks => 7,
+            Self::Proofs | Self::Blocks | Self::ResolverLinks | Self::OidcOptions => 7,
         }
     }
 }

@@ -1,9 +1,10 @@
-//! OpenID Connect clients, sessions, subjects and signing keys. All require format level 6.
+//! OpenID Connect clients, sessions, subjects and signing keys. All require format level 6, unless noted.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::group::GroupV1;
 use super::{SessionV1, TokenType};
 use crate::secret::Sealed;
 use crate::time::UnixMillis;
@@ -24,6 +25,53 @@ pub struct OidcClientV1 {
     pub email_verified: bool,
     /// The issuer when the application was last saved. Only for the warning that it has changed since.
     pub issuer: Option<Box<str>>,
+    /// Stored beside the application; see [`super::Record::application`].
+    #[serde(skip)]
+    pub options: OidcOptionsV1,
+}
+
+/// Anything but the default requires format level 7.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OidcOptionsV1 {
+    pub has_refresh_tokens: bool,
+    /// `None` for the default.
+    pub token_seconds: Option<u32>,
+    /// `None` claims all of a user's groups.
+    pub claimed_groups: Option<Vec<GroupV1>>,
+    pub omits_email: bool,
+}
+
+impl OidcOptionsV1 {
+    pub const DEFAULT_TOKEN_SECONDS: u32 = 3600;
+
+    /// Returns the lifetime of ID tokens and access tokens.
+    #[must_use]
+    pub fn token_lifetime(&self) -> u32 {
+        self.token_seconds.unwrap_or(Self::DEFAULT_TOKEN_SECONDS)
+    }
+}
+
+/// The chain of refresh tokens that began with one code. Requires format level 7.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefreshGrantV1 {
+    pub application: ApplicationName,
+    /// See [`OidcClientV1::instance`].
+    pub instance: u64,
+    pub scopes: ScopesV1,
+    /// Identifies the [`AuthorizationV1`] that holds its access token.
+    pub code_hash: [u8; 32],
+    /// The hash of the part that all its tokens share, by which a replaced one is recognized.
+    pub family_hash: [u8; 32],
+    pub token_hash: [u8; 32],
+    pub last_rotation: Option<RotationV1>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RotationV1 {
+    pub at: UnixMillis,
+    pub replaced_hash: [u8; 32],
+    /// Together with the replaced token, this yields its successor again.
+    pub salt: [u8; 32],
 }
 
 /// Variants are stored by position, so only append new ones.

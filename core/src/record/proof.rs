@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::oidc::OidcSessionV1;
+use super::oidc::{OidcSessionV1, RefreshGrantV1};
 use super::session::SessionV1;
 use super::token::TokenType;
 use super::trust::TrustLevel;
@@ -15,6 +15,8 @@ use crate::user::{RealmName, Serial};
 pub struct ProvenSessionV1 {
     pub session: UserSession,
     pub proof: SessionProofV1,
+    /// Oldest first. Only a single sign-on session has any.
+    pub refresh_grants: Vec<RefreshGrantV1>,
 }
 
 /// Variants are stored by position, so only append new ones.

@@ -3,21 +3,34 @@
 
 use std::sync::{Mutex, PoisonError};
 
+use data_encoding::HEXLOWER;
 use tessera_core::decide::system::doctor::{CertificateExpiry, EXPIRY_WARNING_DAYS};
+use tessera_core::secret::hmac_sha256;
 use tessera_core::time::UnixMillis;
 
-/// Expiry times of this node's certificates.
+use crate::certificates::ServerTls;
+
+/// Expiry times of this node's certificates, and the word for the HTTPS certificate's issuer.
 #[derive(Debug)]
-pub struct Certificates(Mutex<CertificateExpiry>);
+pub struct Certificates(Mutex<CertificateExpiry>, Mutex<String>);
 
 impl Certificates {
     pub(crate) const fn new(expiry: CertificateExpiry) -> Self {
-        Self(Mutex::new(expiry))
+        Self(Mutex::new(expiry), Mutex::new(String::new()))
     }
 
-    /// Updates the expiry time after the HTTPS certificate has been replaced.
-    pub fn set_https_expiry(&self, expires_at: Option<UnixMillis>) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).https = expires_at;
+    /// Takes the HTTPS certificate that the node presents.
+    pub fn set_https(&self, certificate: &ServerTls) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).https = certificate.expires_at;
+        let issuer = format!(
+            "https_issuer={}",
+            HEXLOWER.encode(&hmac_sha256(b"issuer", &[certificate.issuer.as_bytes()])[..8])
+        );
+        *self.1.lock().unwrap_or_else(PoisonError::into_inner) = issuer;
+    }
+
+    pub(crate) fn issuer_announcement(&self) -> String {
+        self.1.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     pub(crate) fn set_node_and_ca(&self, renewed: CertificateExpiry) {

@@ -35,14 +35,29 @@ pub(super) fn read_node_id_file(path: &Path) -> Result<u64, String> {
 }
 
 impl NodeConfig {
-    /// Checks the referenced files. Returns one message for each problem that would prevent the node from starting.
+    /// Checks the referenced files. Returns one message for each problem.
     #[must_use]
     pub fn check_files(&self) -> Vec<String> {
-        let mut problems = Vec::new();
         let stored = StoredKeys::read(&self.cluster.key_file);
-        if let Err(error) = stored.and_then(|stored| stored.open(self.unattended_key_wrap().as_ref())) {
-            problems.push(format!("cluster.key_file: {}", error_chain(&error)));
-        }
+        let keys = stored.and_then(|stored| stored.open(self.unattended_key_wrap().as_ref()));
+        let key_problem = keys.err().map(|error| format!("cluster.key_file: {}", error_chain(&error)));
+        key_problem
+            .into_iter()
+            .chain(self.check_tls_files())
+            .chain(self.load_https_files().and_then(Result::err))
+            .collect()
+    }
+
+    /// Returns `None` if HTTPS has no certificate of its own. After an error, a node starts with its node certificate.
+    pub(crate) fn load_https_files(&self) -> Option<Result<certificates::ServerTls, String>> {
+        let files =
+            self.http.tls.as_ref().filter(|files| files.certificate != self.cluster.tls.certificate)?;
+        let loaded = certificates::load_server(&files.certificate, &files.private_key);
+        Some(loaded.map_err(|error| format!("[http] TLS files: {}", error_chain(&error))))
+    }
+
+    pub(crate) fn check_tls_files(&self) -> Vec<String> {
+        let mut problems = Vec::new();
         // A node that has the CA's private key renews its own certificate at startup, so the certificate is allowed to
         // be missing or expired here.
         let cluster_tls = match &self.cluster.renewal {
@@ -51,12 +66,6 @@ impl NodeConfig {
         };
         if let Err(error) = cluster_tls {
             problems.push(format!("[cluster] TLS files: {}", error_chain(&error)));
-        }
-        if let Some(files) = &self.http.tls
-            && (self.cluster.renewal.is_none() || files.certificate != self.cluster.tls.certificate)
-            && let Err(error) = certificates::load_server(&files.certificate, &files.private_key)
-        {
-            problems.push(format!("[http] TLS files: {}", error_chain(&error)));
         }
         if let Some((_, ca_file)) = &self.radius.tls
             && let Err(error) = certificates::load_client_cas(ca_file)

@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use tessera_core::decide::system::doctor::{Fault, FaultKind};
+
 use crate::announcements::disk_and_clock::NodeHealth;
-use crate::announcements::member_names;
+use crate::announcements::{faults, member_names};
 use crate::node::Node;
 
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -21,5 +23,25 @@ pub(super) fn announce(node: &Node) {
     let health = NodeHealth::measure(node.store()).announcement();
     let certificates = node.certificates().announcement();
     let name = member_names::announcement(node.name());
-    node.store().set_announcement(format!("{keys} {key_file} {health} {certificates} {name}"));
+    let (issuer, address) =
+        (node.certificates().issuer_announcement(), &node.config().cluster.advertised_address);
+    let faults = faults::announcement(&[node.faults().current(), failing_providers(node)].concat());
+    node.store().set_announcement(format!(
+        "{keys} {key_file} {health} {certificates} {issuer} address={address} {faults} {name}"
+    ));
+}
+
+/// New settings end a provider's fault. The errors are left out, because they can quote a recipient.
+fn failing_providers(node: &Node) -> Vec<Fault> {
+    let configuration = node.configuration();
+    let failing = node.connectors().status().last_deliveries.into_iter().filter(|(provider, last)| {
+        last.failures > 0
+            && last.at.elapsed() < faults::LIFETIME
+            && configuration.providers.get(provider) == Some(&last.definition)
+    });
+    let faults = failing.map(|((channel, name), last)| {
+        let subject = format!("{name} ({})", channel.name());
+        Fault { kind: FaultKind::Provider, subject, count: last.failures, cause: String::new() }
+    });
+    faults.collect()
 }

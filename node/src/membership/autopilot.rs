@@ -84,7 +84,7 @@ impl Autopilot {
         let preferred = preferred.map(|member| member.id).collect();
         // If the voters file cannot be read, no member is removed, and the cluster status reports the problem.
         let surplus = DeclaredVoters::read(node).await.unwrap_or_default().surplus_nodes(&answers);
-        let unconfirmed = self.probe.unconfirmed(node.store(), &record, &status.members).await;
+        let unconfirmed = self.probe.unconfirmed(node, &record, &status.members, &answers).await;
         let view = cluster_view(&status, &self.tracker, preferred, surplus, unconfirmed);
         if let Some(step) = plan::next_step(&record, &view, &read_settings(node)) {
             // A leadership transfer pauses logins, so do not retry a failed one every second.

@@ -85,6 +85,10 @@ impl KeyLoader {
         result
     }
 
+    pub(crate) fn is_readable(&self) -> bool {
+        lock(&self.status).is_readable
+    }
+
     pub(crate) fn wrap_method(&self) -> Option<WrapMethod> {
         lock(&self.status).method
     }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use futures::StreamExt as _;
@@ -29,6 +29,9 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Minimum time between searches for one peer, so that a dead peer costs the others few handshakes.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(1);
 
+/// How long the fallback stays off after two machines were seen with one ID. It outlasts a restart of the original.
+const CLONE_MEMORY: Duration = Duration::from_secs(600);
+
 pub(crate) struct Dialer {
     cluster: String,
     own_address: String,
@@ -37,6 +40,8 @@ pub(crate) struct Dialer {
     pub(crate) tls: ArcSwap<PeerTls>,
     /// The IP address that each peer last connected from.
     pub(crate) last_ips: Mutex<BTreeMap<NodeId, IpAddr>>,
+    /// The IP address before the last, and when the peer last went back to such an address.
+    earlier_ips: Mutex<BTreeMap<NodeId, (IpAddr, Option<Instant>)>>,
     /// The address that each peer last advertised to this node.
     advertised: Mutex<BTreeMap<NodeId, String>>,
 }
@@ -50,6 +55,7 @@ impl Dialer {
             health,
             tls: ArcSwap::from_pointee(PeerTls::new(&config.tls)?),
             last_ips: Mutex::default(),
+            earlier_ips: Mutex::default(),
             advertised: Mutex::default(),
         })
     }
@@ -63,6 +69,27 @@ impl Dialer {
         if !address.is_empty() {
             locked(&self.advertised).insert(node, address);
         }
+    }
+
+    /// A peer that has moved does not call from its old address again, but a clone and its original take turns.
+    pub(crate) fn record_caller(&self, node: NodeId, ip: IpAddr) {
+        let last = locked(&self.last_ips).insert(node, ip);
+        let Some(last) = last.filter(|last| *last != ip && last.is_ipv4() == ip.is_ipv4()) else { return };
+        let mut all = locked(&self.earlier_ips);
+        let (earlier, returned_at) = all.entry(node).or_insert((last, None));
+        if std::mem::replace(earlier, last) == ip
+            && returned_at.replace(Instant::now()).is_none_or(|at| at.elapsed() > CLONE_MEMORY)
+        {
+            tracing::warn!(node, first = %ip, second = %last, "a peer calls from two addresses; if one is a clone, turn it off");
+        }
+    }
+
+    fn fallback_ip(&self, node: NodeId) -> Option<IpAddr> {
+        let returned_at = locked(&self.earlier_ips).get(&node).and_then(|(_, at)| *at);
+        locked(&self.last_ips)
+            .get(&node)
+            .copied()
+            .filter(|_| returned_at.is_none_or(|at| at.elapsed() > CLONE_MEMORY))
     }
 
     /// Checks that `node` answers at exactly this address.
@@ -130,7 +157,7 @@ impl Route {
     /// A failure starts a search for the next attempt. It runs in the background, so a dead peer still fails quickly.
     pub(super) async fn connect(self: Arc<Self>) -> Result<TlsStream<TcpStream>, BoxError> {
         let address = locked(&self.found).clone().unwrap_or_else(|| self.stored.clone());
-        let last_ip = self.target.and_then(|node| locked(&self.dialer.last_ips).get(&node).copied());
+        let last_ip = self.target.and_then(|node| self.dialer.fallback_ip(node));
         let result = self.dialer.connect(self.target, &address, last_ip).await;
         if let (Err(_), Some(node)) = (&result, self.target) {
             locked(&self.found).take_if(|found| *found == address);

@@ -265,6 +265,32 @@ OIDC_SESSION = b"".join(
     ]
 )
 
+APPLICATION = b"".join(
+    [
+        variant(2) + flag(True),
+        many([text("gw")]) + many([bytes([7] * 32) + u(300)]) + many([text("::1/128")]),
+        option(
+            u(300)
+            + many([text("https://a/in")])
+            + many([text("https://a/out")])
+            + flag(True)
+            + variant(1)
+            + flag(False)
+            + option(text("https://b"))
+        ),
+        text("corp") + many([text("staff") + text("42") + text("vpn")]),
+        variant(1) + option(many([variant(1)])) + option(u(400)),
+        many([option(None) + text("Class=a")]),
+    ]
+)
+GROUP = text("a") + text("b") + text("c")
+REFRESH_GRANT = b"".join(
+    [
+        text("wiki") + u(300) + flag(True) + flag(False) + flag(True),
+        bytes([1] * 32 + [2] * 32 + [3] * 32),
+        option(u(200) + bytes([4] * 32 + [5] * 32)),
+    ]
+)
 FILES = {
     "key": {
         "token": variant(0, text("HOTP1")),
@@ -387,23 +413,7 @@ FILES = {
         "leaver_mark": variant(45, variant(2, u(300), variant(1))),
         "token_trust": variant(50, variant(2), variant(1), many([text("a")]), option(text("eve")), option(u(300))),
         "required_factor": variant(51, OWNER, text("eve"), many([text("a")]), many([]), many([text("b")])),
-        "application": variant(
-            54,
-            variant(2) + flag(True),
-            many([text("gw")]) + many([bytes([7] * 32) + u(300)]) + many([text("::1/128")]),
-            option(
-                u(300)
-                + many([text("https://a/in")])
-                + many([text("https://a/out")])
-                + flag(True)
-                + variant(1)
-                + flag(False)
-                + option(text("https://b"))
-            ),
-            text("corp") + many([text("staff") + text("42") + text("vpn")]),
-            variant(1) + option(many([variant(1)])) + option(u(400)),
-            many([option(None) + text("Class=a")]),
-        ),
+        "application": variant(54, APPLICATION),
         "challenge_origin_v2": variant(
             55,
             variant(1) + option(OWNER + text("corp")) + text("10.0.0.1") + option(text("vpn")) + option(None) + u(300),
@@ -425,6 +435,7 @@ FILES = {
             variant(0, USER_SESSION),
             flag(True) + option(PIN_HASH),
             option(option(text("T1")) + many([variant(1)]) + many([text("corp")]) + variant(2) + flag(True) + flag(False)),
+            many([REFRESH_GRANT]),
         ),
         "oidc_subject": variant(58, bytes([5] * 16), bytes([6] * 8), u(300), variant(1), option(bytes([7] * 8)), u(1)),
         "signing_keys": variant(59, many([text("k") + variant(1) + octets(bytes([4, 5])) + SEALED + u(300)])),
@@ -440,6 +451,7 @@ FILES = {
         "resolver_links": variant(63, many([text("a") + text("b")])),
         "blocks": variant(64, OWNER, text("eve"), many([text("a") + u(300) + text("root")])),
         "departure": variant(65, u(300), text("eve"), variant(1)),
+        "application_v2": variant(66, APPLICATION, flag(True), option(u(300)), option(many([GROUP])), flag(False)),
         "learned_logins": variant(30, text("alice@corp"), u(5), u(6), u(7), flag(True), u(300)),
         "familiar_networks": variant(35, many(network + u(300) for network in NETWORKS)),
         "unfamiliar_failures": variant(36, u(13), u(10), u(2), option(u(200)), many(NETWORKS[:1]), option(u(300))),

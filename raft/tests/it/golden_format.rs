@@ -476,6 +476,7 @@ fn records_match_golden_bytes() {
             ("resolver_links", trust::resolver_links()),
             ("blocks", trust::blocks()),
             ("departure", trust::departure()),
+            ("application_v2", oidc::with_options(applications::record())),
             ("learned_logins", level_5::learned_logins()),
             ("familiar_networks", protection::familiar_networks()),
             ("unfamiliar_failures", protection::unfamiliar_failures()),

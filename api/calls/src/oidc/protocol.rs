@@ -9,6 +9,10 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, Unserved};
 use tessera_node::RunError;
 
+const CREDENTIALS: [&str; 5] = ["code", "code_verifier", "client_secret", "access_token", "refresh_token"];
+/// Any further parameter is ignored (RFC 6749 section 3.2).
+const OTHER_PARAMETERS: [&str; 3] = ["grant_type", "client_id", "redirect_uri"];
+
 /// An error as in RFC 6749 section 5.2.
 #[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
 pub(super) struct OauthError {
@@ -76,14 +80,16 @@ impl From<Failure> for OauthError {
 }
 
 /// Returns the credentials in the `Authorization` header, if it has this scheme. Fails if the request is ambiguous, or
-/// has a query, which proxies would log.
+/// has a credential in its URL, which proxies would log.
 pub(super) fn authorization<'a>(call: &'a Call, scheme: &str) -> Result<Option<&'a str>, OauthError> {
     let mut headers = call.headers.get_all(AUTHORIZATION).iter();
     let header = headers.next().and_then(|value| value.to_str().ok()?.split_once(' '));
-    if call.params.has_query() {
-        return Err(OauthError::invalid_request("the URL must not have a query"));
+    if CREDENTIALS.iter().any(|name| call.params.is_in_query(name)) {
+        return Err(OauthError::invalid_request("the URL must not contain a credential"));
     }
-    if call.params.has_repeats() || headers.next().is_some() {
+    if CREDENTIALS.iter().chain(&OTHER_PARAMETERS).any(|name| call.params.is_repeated(name))
+        || headers.next().is_some()
+    {
         return Err(OauthError::invalid_request("a parameter or the Authorization header is repeated"));
     }
     Ok(header

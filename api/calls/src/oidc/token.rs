@@ -9,32 +9,37 @@ use tessera_api_http::endpoint_doc::{Doc, OneOf, Secret, Text, bare_json, option
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::decode_again;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::oidc::redeem::{IssuedTokens, RedeemCode, RedeemError};
+use tessera_core::decide::oidc::issue::{IssuedTokens, TokenClient, TokenError};
+use tessera_core::decide::oidc::redeem::RedeemCode;
+use tessera_core::decide::oidc::refresh::Refresh;
+use tessera_core::decide::system::doctor::FaultKind;
 use tessera_core::secret::SecretText;
 use zeroize::Zeroizing;
 
 use super::protocol::{OauthError, authorization};
 
-const GRANT_TYPE: &str = "authorization_code";
+const CODE_GRANT: &str = "authorization_code";
+const REFRESH_GRANT: &str = "refresh_token";
 
 const INVALID_CLIENT: OauthError = OauthError::new("invalid_client", "client authentication failed")
     .with_challenge(StatusCode::UNAUTHORIZED, "Basic realm=\"Tessera\"");
 
 pub(crate) const TOKEN: Doc = Doc::new(
-    "Exchanges an OpenID Connect authorization code for tokens.",
+    "Exchanges an OpenID Connect authorization code or refresh token for tokens.",
     &[bare_json::<OidcTokens<'static>>(), bare_json::<OauthError>()],
 )
-.notes("Takes no query string. A code works once, and a second attempt revokes its access token.")
+.notes("Takes no credentials in the URL. A code works once, and a second attempt revokes its tokens.")
 .with_params(&[&[
-    required("grant_type", OneOf(&[GRANT_TYPE]), "the grant type"),
-    required("code", Secret, "the code from the redirect"),
-    required("redirect_uri", Text, "as in the authorization request"),
+    required("grant_type", OneOf(&[CODE_GRANT, REFRESH_GRANT]), "the grant type"),
+    optional("code", Secret, "for `authorization_code`: the code from the redirect"),
+    optional("redirect_uri", Text, "for `authorization_code`: as in the authorization request"),
+    optional("refresh_token", Secret, "for `refresh_token`: the newest one"),
     optional("code_verifier", Secret, "if and only if the authorization request had a `code_challenge`"),
     optional("client_id", Text, "the application's name, unless HTTP Basic authentication is used"),
     optional("client_secret", Secret, "unless the client is public or uses HTTP Basic authentication"),
 ]])
 .statuses(&[
-    (400, "The request or the code is invalid."),
+    (400, "The request, code or refresh token is invalid."),
     (401, "Client authentication failed. The audit log has the reason."),
     (503, "The cluster or a directory is unavailable."),
 ]);
@@ -47,6 +52,9 @@ struct OidcTokens<'a> {
     expires_in: u64,
     scope: String,
     id_token: &'a str,
+    /// Only if the application has refresh tokens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refresh_token: Option<&'a str>,
 }
 
 pub(crate) async fn token(call: Call) -> Result<Reply, Failure> {
@@ -55,13 +63,20 @@ pub(crate) async fn token(call: Call) -> Result<Reply, Failure> {
 }
 
 async fn redeem(call: &Call) -> Result<Reply, OauthError> {
-    let request = parse(call)?;
-    // First, so that no code is used up without a key to sign with.
-    let signer = call.shared.node.signer(request.algorithm).await?;
-    let IssuedTokens { access_token, expires_in, scopes, claims } =
-        call.run(request).await?.map_err(|error| match error {
-            RedeemError::InvalidClient(_) => INVALID_CLIENT,
-            RedeemError::InvalidGrant(reason) => OauthError::new("invalid_grant", reason),
+    let (client, grant) = parse(call)?;
+    // First, so that nothing is used up without a key to sign with.
+    let (signer, application) = (call.shared.node.signer(client.algorithm).await?, client.id.clone());
+    let result = match grant {
+        Grant::Code { code, redirect_uri, code_verifier } => {
+            call.run(RedeemCode { client, code, redirect_uri, code_verifier }).await
+        }
+        Grant::Refresh(token) => call.run(Refresh { client, token }).await,
+    };
+    track(call, &application, &result);
+    let IssuedTokens { access_token, refresh_token, expires_in, scopes, claims } =
+        result?.map_err(|error| match error {
+            TokenError::InvalidClient { .. } => INVALID_CLIENT,
+            TokenError::InvalidGrant(reason) => OauthError::new("invalid_grant", reason),
         })?;
     let id_token = signer.sign(claims).await?;
     let names =
@@ -74,17 +89,40 @@ async fn redeem(call: &Call) -> Result<Reply, OauthError> {
         expires_in,
         scope: granted.join(" "),
         id_token: &id_token,
+        refresh_token: refresh_token.as_ref().map(SecretText::expose),
     }))
 }
 
-fn parse(call: &Call) -> Result<RedeemCode, OauthError> {
+/// Tells the doctor about failures that only an operator can mend.
+fn track(call: &Call, application: &str, result: &Result<Result<IssuedTokens, TokenError>, Failure>) {
+    let (faults, kind) = (call.shared.node.faults(), FaultKind::TokenRequests);
+    match result {
+        Ok(Ok(_)) => faults.clear(kind, application),
+        Ok(Err(TokenError::InvalidClient { reason, has_grant: true })) => {
+            faults.record(kind, application, reason);
+        }
+        Err(Failure::Refused { refusal, .. }) => faults.record(kind, application, &refusal.to_string()),
+        Ok(Err(_)) | Err(_) => {}
+    }
+}
+
+enum Grant {
+    Code { code: SecretText, redirect_uri: String, code_verifier: Option<SecretText> },
+    Refresh(SecretText),
+}
+
+fn parse(call: &Call) -> Result<(TokenClient, Grant), OauthError> {
     let basic =
         authorization(call, "Basic")?.map(|text| decode_basic(text).ok_or(INVALID_CLIENT)).transpose()?;
     let text = |name: &str| call.params.non_empty(name).map(str::to_owned);
     let require =
         |name: &str, problem: &'static str| text(name).ok_or_else(|| OauthError::invalid_request(problem));
-    if require("grant_type", "grant_type is missing")? != GRANT_TYPE {
-        return Err(OauthError::new("unsupported_grant_type", "only authorization_code is supported"));
+    let grant_type = require("grant_type", "grant_type is missing")?;
+    if ![CODE_GRANT, REFRESH_GRANT].contains(&grant_type.as_str()) {
+        return Err(OauthError::new(
+            "unsupported_grant_type",
+            "only authorization_code and refresh_token are supported",
+        ));
     }
     let (client_id, client_secret) =
         match (basic, text("client_id"), text("client_secret").map(SecretText::new)) {
@@ -96,14 +134,16 @@ fn parse(call: &Call) -> Result<RedeemCode, OauthError> {
         };
     let configuration = call.shared.node.configuration();
     let client = configuration.oidc_application(&client_id).and_then(|application| application.oidc());
-    Ok(RedeemCode {
-        algorithm: client.map(|client| client.algorithm).unwrap_or_default(),
-        client_id,
-        client_secret,
-        code: SecretText::new(require("code", "code is missing")?),
-        redirect_uri: require("redirect_uri", "redirect_uri is missing")?,
-        code_verifier: text("code_verifier").map(SecretText::new),
-    })
+    let grant = match grant_type == CODE_GRANT {
+        true => Grant::Code {
+            code: SecretText::new(require("code", "code is missing")?),
+            redirect_uri: require("redirect_uri", "redirect_uri is missing")?,
+            code_verifier: text("code_verifier").map(SecretText::new),
+        },
+        false => Grant::Refresh(SecretText::new(require("refresh_token", "refresh_token is missing")?)),
+    };
+    let algorithm = client.map(|client| client.algorithm).unwrap_or_default();
+    Ok((TokenClient { id: client_id, secret: client_secret, algorithm }, grant))
 }
 
 /// Both parts are form-encoded (RFC 6749 section 2.3.1). Some public clients send an empty secret.

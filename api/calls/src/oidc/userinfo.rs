@@ -25,7 +25,7 @@ pub(crate) const USERINFO: Doc = Doc::new(
 )
 .with_params(&[&[optional("access_token", Secret, "instead of the header; only in the body of a POST")]])
 .statuses(&[
-    (400, "The request has a query string or several tokens."),
+    (400, "The request has a token in its URL, or several tokens."),
     (401, "The access token is missing or invalid, or the user no longer has access."),
     (503, "The cluster or a directory is unavailable."),
 ]);

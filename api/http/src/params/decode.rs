@@ -67,19 +67,17 @@ fn boundary(attributes: &str) -> Option<String> {
 /// If the body does not match its type, or there are too many parameters.
 pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params, DecodeError> {
     let mut collector = ParamsBuilder::default();
+    if !matches!(kind, BodyKind::Json) {
+        collector.parse_urlencoded(query.unwrap_or_default().as_bytes())?;
+    }
+    let query_len = collector.entries.len();
     match kind {
         BodyKind::Json => collector.parse_json(body)?,
-        BodyKind::None => collector.parse_urlencoded(query.unwrap_or_default().as_bytes())?,
-        BodyKind::Form => {
-            collector.parse_urlencoded(query.unwrap_or_default().as_bytes())?;
-            collector.parse_urlencoded(body)?;
-        }
-        BodyKind::Multipart(boundary) => {
-            collector.parse_urlencoded(query.unwrap_or_default().as_bytes())?;
-            collector.parse_multipart(body, &boundary)?;
-        }
+        BodyKind::None => {}
+        BodyKind::Form => collector.parse_urlencoded(body)?,
+        BodyKind::Multipart(boundary) => collector.parse_multipart(body, &boundary)?,
     }
-    Ok(collector.finish(query.is_some_and(|query| !query.is_empty())))
+    Ok(collector.finish(query_len))
 }
 
 #[derive(Default)]
@@ -219,13 +217,13 @@ impl ParamsBuilder {
         Ok(())
     }
 
-    fn finish(self, has_query: bool) -> Params {
+    fn finish(self, query_len: usize) -> Params {
         let Self { entries, files, mut control, last_httperror, latin1, garbled, repeated } = self;
         if latin1 || garbled {
             // Matches LinOTP, whose fallback parser lets the last value win.
             control.httperror = last_httperror;
         }
-        Params { entries, files, control, latin1, garbled, repeated, has_query, doc: None }
+        Params { entries, files, control, latin1, garbled, repeated, query_len, doc: None }
     }
 }
 

@@ -123,6 +123,20 @@ pub(crate) fn describe_unreadable_key_file(language: Language, nodes: &[u64]) ->
     node_finding(nodes, message, fix)
 }
 
+pub(crate) fn describe_issuers(language: Language, nodes: &[u64], other: u64) -> Description {
+    let node_names = node_list(language, nodes);
+    let message = say!(
+        language,
+        "The HTTPS certificate on {node_names} has another issuer than that on node {other}, so clients may be unable to fail over.",
+        "Das HTTPS-Zertifikat auf {node_names} hat einen anderen Aussteller als das auf Knoten {other}. Clients können daher womöglich nicht ausweichen."
+    );
+    let fix = language.say(
+        "Install a certificate from the same CA on every node, in `http.certificate_file` and `http.private_key_file`.",
+        "Installieren Sie auf jedem Knoten ein Zertifikat derselben CA, in `http.certificate_file` und `http.private_key_file`.",
+    );
+    node_finding(nodes, message, fix)
+}
+
 pub(crate) fn describe_plain_key_file(language: Language, nodes: &[u64]) -> Description {
     let node_names = node_list(language, nodes);
     let message = say!(

@@ -107,8 +107,8 @@ pub(super) fn describe(language: Language, problem: &LoginProblem) -> Descriptio
         LoginProblem::EmptyGroup { application, group } => (
             AffectedObject::Application,
             application.as_str(),
-            say!(language, "Application {application} admits the group {group}, which is empty, deleted or unreadable.",
-                "Die Anwendung {application} lässt die Gruppe {group} zu, die leer, gelöscht oder nicht lesbar ist."),
+            say!(language, "Application {application} uses the group {group}, which is empty, deleted or unreadable.",
+                "Die Anwendung {application} verwendet die Gruppe {group}, die leer, gelöscht oder nicht lesbar ist."),
             language.say(
                 "Add members or choose another group. If the group was recreated, select it by the ID from `tessera user groups`.",
                 "Fügen Sie Mitglieder hinzu oder wählen Sie eine andere Gruppe. Eine neu angelegte Gruppe wählen Sie mit der ID aus `tessera user groups`.",

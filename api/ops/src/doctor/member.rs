@@ -1,4 +1,4 @@
-//! Messages for problems with a member's copy of the data. The cluster status and the cluster page show them too.
+//! Messages for problems with a member or its copy of the data. The cluster status and the cluster page show them too.
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
@@ -10,7 +10,12 @@ pub(super) fn describe(language: Language, node: u64, problem: &MemberProblem) -
     let command = match problem {
         MemberProblem::Quarantined => Some(format!("sudo tessera setup token --replace {node}")),
         MemberProblem::Diverged => Some("tessera cluster compare".to_owned()),
-        MemberProblem::Behind | MemberProblem::RolledBack | MemberProblem::AddressUnconfirmed(_) => None,
+        MemberProblem::Behind
+        | MemberProblem::RolledBack
+        | MemberProblem::AddressUnconfirmed(_)
+        | MemberProblem::CannotRestart(_)
+        | MemberProblem::HttpsFiles(_)
+        | MemberProblem::Cloned(_) => None,
     };
     let (message, fix) = (message(language, node, problem), fix(language, problem).to_owned());
     Description { object: AffectedObject::Node, names: names(&[node]), message, fix, command }
@@ -39,6 +44,21 @@ fn message(language: Language, node: u64, problem: &MemberProblem) -> String {
             "Knoten {node} hat bestätigte Änderungen verloren: Sein Datenverzeichnis wurde zurückgesetzt, oder seine \
              Festplatte ignoriert fsync."
         ),
+        MemberProblem::CannotRestart(cause) => say!(
+            language,
+            "Node {node} could not restart: {cause}.",
+            "Knoten {node} könnte nicht neu starten: {cause}."
+        ),
+        MemberProblem::HttpsFiles(cause) => say!(
+            language,
+            "Node {node} cannot use its HTTPS certificate files, so clients will not trust it after a restart: {cause}.",
+            "Knoten {node} kann seine HTTPS-Zertifikatsdateien nicht verwenden, daher vertrauen ihm Clients nach einem Neustart nicht: {cause}."
+        ),
+        MemberProblem::Cloned(address) => say!(
+            language,
+            "Two machines have answered as node {node} in the last ten minutes. The one at {address} came second, and is kept out.",
+            "In den letzten zehn Minuten haben zwei Maschinen als Knoten {node} geantwortet. Die unter {address} kam später und bleibt ausgeschlossen."
+        ),
         MemberProblem::AddressUnconfirmed(address) => say!(
             language,
             "Node {node} advertises {address}, but the leader has not reached it there.",
@@ -66,6 +86,18 @@ const fn fix(language: Language, problem: &MemberProblem) -> &'static str {
             "The leader sends the writes again. Check the disk, and never restore a node from a copy or a VM snapshot.",
             "Der Leader sendet die Änderungen erneut. Prüfen Sie die Festplatte, und stellen Sie Knoten nie aus einer \
              Kopie oder einem VM-Snapshot wieder her.",
+        ),
+        MemberProblem::CannotRestart(_) => language.say(
+            "Repair the file before you restart any node. `tessera server --check-config` checks it, if run as the service's user.",
+            "Reparieren Sie die Datei, bevor Sie einen Knoten neu starten. `tessera server --check-config` prüft sie, als Dienstbenutzer ausgeführt.",
+        ),
+        MemberProblem::HttpsFiles(_) => language.say(
+            "Install a valid certificate and its key, with owner `tessera` and mode 0600. With certbot, use the manual's deploy hook.",
+            "Installieren Sie ein gültiges Zertifikat und seinen Schlüssel mit Besitzer `tessera` und Modus 0600. Nutzen Sie mit certbot den Deploy-Hook des Handbuchs.",
+        ),
+        MemberProblem::Cloned(_) => language.say(
+            "Find out which machine is the copy, turn it off and wipe it. A new machine must join with its own ID.",
+            "Ermitteln Sie, welche Maschine die Kopie ist, schalten Sie sie ab und löschen Sie ihre Daten. Eine neue Maschine muss mit eigener ID beitreten.",
         ),
         MemberProblem::AddressUnconfirmed(_) => language.say(
             "Check cluster.advertise on that node, DNS and the firewall.",

@@ -203,6 +203,7 @@ fn tokens() -> Vec<Example> {
 
 fn connections() -> Vec<Example> {
     let settings = vec![IgnoredSetting { key: "PREFERRED_HTTPLIB".into(), reason: Reason::LinotpOnly }];
+    let repeated = "It appears after three failures. A node forgets its share at its next success, or after 15 minutes without a failure.";
     vec![
         (Finding::UnsignedRadius("vpn".into()), "Clients that use TLS are exempt."),
         (
@@ -215,6 +216,19 @@ fn connections() -> Vec<Example> {
             "It applies to Twilio and Vonage. See [phone numbers](phone-numbers.md).",
         ),
         (Finding::InvitationsDelayed(vec![1]), ""),
+        (Finding::ProviderFailing("example (sms)".into()), repeated),
+        (
+            Finding::RadiusClientDropped {
+                name: "vpn (192.0.2.1)".into(),
+                cause: "the shared secret is wrong".into(),
+            },
+            repeated,
+        ),
+        (
+            Finding::TokenRequestsFailing { name: "wiki".into(), cause: "wrong client secret".into() },
+            repeated,
+        ),
+        (Finding::SinkFailing("siem".into()), ""),
         (
             Finding::UnusedProxy {
                 channel: Channel::Sms,
@@ -272,6 +286,15 @@ fn cluster() -> Vec<Example> {
         (Finding::Member { node: 3, problem: MemberProblem::Behind }, ""),
         (Finding::Member { node: 3, problem: MemberProblem::RolledBack }, ""),
         (Finding::Member { node: 3, problem: MemberProblem::AddressUnconfirmed("otp3:7580".into()) }, ""),
+        (
+            Finding::Member {
+                node: 3, problem: MemberProblem::CannotRestart("cluster.key_file: …".into())
+            },
+            "",
+        ),
+        (Finding::Member { node: 3, problem: MemberProblem::HttpsFiles("…".into()) }, ""),
+        (Finding::Member { node: 3, problem: MemberProblem::Cloned("copy:7580".into()) }, ""),
+        (Finding::HttpsIssuersDiffer { nodes: vec![3], other: 1 }, ""),
     ]
 }
 

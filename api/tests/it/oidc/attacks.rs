@@ -331,9 +331,12 @@ async fn credentials_are_answered_with_status_303(site: &Site<'_>) {
 
 async fn there_is_no_other_grant(site: &Site<'_>) {
     let code = site.attempt(&site.wiki.url("scope=openid offline_access"), "alice").await.code();
-    for grant in ["client_credentials", "password", "refresh_token"] {
+    let unsupported = "unsupported_grant_type";
+    for (grant, error) in
+        [("client_credentials", unsupported), ("password", unsupported), ("refresh_token", "invalid_grant")]
+    {
         let form = format!("code&grant_type={grant}&username=alice&password={PASSWORD}&refresh_token={code}");
-        site.wiki.redeem(site.node(), "", &form).await.assert_token_error("unsupported_grant_type", grant);
+        site.wiki.redeem(site.node(), "", &form).await.assert_token_error(error, grant);
     }
     let reply = site.wiki.redeem(site.node(), &code, "").await.json();
     assert!(reply["scope"] == "openid" && reply.get("refresh_token").is_none(), "{reply}");

@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::client::userinfo;
+use super::browser::parse;
+use super::client::{Client, Tokens, userinfo};
 use super::site::{Site, run_cases};
 use crate::cases::cases;
 use crate::server::{Server, form_request};
@@ -10,6 +11,9 @@ use crate::server::{Server, form_request};
 cases! {
     claims_are_truthful: run_cases(&[Server::start().await]);
     scopes_select_the_claims,
+    an_application_chooses_its_claims,
+    unknown_parameters_and_form_post_are_accepted,
+    a_failed_token_request_is_no_successful_login,
     only_the_operator_vouches_for_addresses,
     userinfo_is_current_and_takes_a_post,
     single_sign_on_keeps_the_time_and_methods_of_the_sign_in,
@@ -93,4 +97,52 @@ async fn the_subject_follows_the_person_and_not_the_login(site: &Site<'_>) {
         .await;
     site.admin.enroll("newcomer", "user=alicia").await;
     assert_ne!(subject("alicia").await, first, "a new holder of the login");
+}
+
+async fn an_application_chooses_its_claims(site: &Site<'_>) {
+    let (shop, (mut browser, _)) =
+        (site.add("shop", "claim_groups=staff&claim_email=false").await, site.sign_in("alice").await);
+    for (change, groups) in [
+        ("enabled=true", json!(["staff"])),
+        ("claim_groups=", json!([])),
+        ("claim_groups=*", json!(["admins", "staff"])),
+    ] {
+        site.configure("/system/setApplication", &format!("name=shop&{change}")).await;
+        let tokens = site.tokens(&mut browser, &shop, "scope=openid email groups").await;
+        for claims in [userinfo(site.node(), &tokens.access_token).await.json(), tokens.claims] {
+            assert_eq!(
+                (&claims["groups"], claims.get("email"), claims.get("email_verified")),
+                (&groups, None, None)
+            );
+        }
+    }
+}
+
+async fn unknown_parameters_and_form_post_are_accepted(site: &Site<'_>) {
+    let (mut browser, _) = site.sign_in("alice").await;
+    let page = browser.open(&site.wiki.url("response_mode=form_post")).await;
+    let form = page.form(&format!("action=\"{}\"", site.wiki.redirect_uri()));
+    let fields = parse(&form.fields);
+    let code = fields.iter().find(|(name, _)| name.as_str() == "code").unwrap().1.clone();
+    let tokens =
+        Tokens::read(&site.node().post("/oidc/token?p=x&p=y", &site.wiki.token_form(&code, "")).await);
+    let reply = site
+        .node()
+        .post("/oidc/userinfo?schema=openid", &format!("access_token={}", tokens.access_token))
+        .await;
+    assert_eq!(reply.json()["sub"], tokens.claims["sub"]);
+}
+
+async fn a_failed_token_request_is_no_successful_login(site: &Site<'_>) {
+    let (mut browser, _) = site.sign_in("alice").await;
+    let outdated = Client { secret: Some("outdated".to_owned()), ..site.wiki.clone() };
+    let last_login =
+        async || site.admin.get("/admin/why?user=alice&application=wiki").await.value()["last_login"].clone();
+    outdated.redeem(site.node(), "a guess", "").await.assert_token_error("invalid_client", "no code");
+    assert_eq!(last_login().await["result"], "accepted");
+    let code = browser.open(&site.wiki.url("")).await.code();
+    outdated.redeem(site.node(), &code, "").await.assert_token_error("invalid_client", "a real code");
+    assert!(last_login().await["detail"].as_str().unwrap().contains("wrong client secret"));
+    let listed = site.admin.get("/system/getApplications?name=wiki").await.value();
+    assert_eq!(listed["applications"][0]["recent_logins"][0]["reason"], "token_request_failed");
 }

@@ -84,6 +84,12 @@ impl Client {
         Box::pin(node.send(request.body(merge(&form, changes).into()).unwrap())).await
     }
 
+    pub(crate) async fn refresh(&self, node: &Server, token: &str) -> TestResponse {
+        let changes =
+            format!("grant_type=refresh_token&refresh_token={token}&code&redirect_uri&code_verifier");
+        self.redeem(node, "", &changes).await
+    }
+
     /// Redeems a code and validates the ID token as section 3.1.3.7 of the Core specification requires.
     pub(crate) async fn tokens(&self, node: &Server, code: &str) -> Tokens {
         let tokens = Tokens::read(&self.redeem(node, code, "").await);
@@ -97,6 +103,8 @@ impl Client {
 pub(crate) struct Tokens {
     pub(crate) access_token: String,
     pub(crate) id_token: String,
+    /// Empty if there is none.
+    pub(crate) refresh_token: String,
     pub(crate) header: Value,
     pub(crate) claims: Value,
 }
@@ -108,7 +116,14 @@ impl Tokens {
         let json = reply.json();
         let [access_token, id_token] =
             ["access_token", "id_token"].map(|name| json[name].as_str().unwrap().to_owned());
-        Self { header: segment(&id_token, 0), claims: segment(&id_token, 1), access_token, id_token }
+        let refresh_token = json["refresh_token"].as_str().unwrap_or_default().to_owned();
+        Self {
+            refresh_token,
+            header: segment(&id_token, 0),
+            claims: segment(&id_token, 1),
+            access_token,
+            id_token,
+        }
     }
 
     pub(crate) async fn are_valid(&self, node: &Server) -> bool {

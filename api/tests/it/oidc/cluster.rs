@@ -13,6 +13,7 @@ cases! {
     three_nodes_act_as_one_provider: run_cases(&TestCluster::start_with_long_timeouts().await.servers);
     every_step_runs_on_another_node,
     one_code_sent_to_three_nodes_yields_one_token,
+    one_refresh_token_sent_to_three_nodes_yields_one_successor,
     one_otp_sent_to_three_nodes_yields_one_code,
     simultaneous_requests_of_one_session_lose_nothing,
     an_idempotency_key_yields_no_second_token,
@@ -85,5 +86,17 @@ async fn an_idempotency_key_yields_no_second_token(site: &Site<'_>) {
         let request = form_request("/oidc/token").header("Idempotency-Key", "0123456789abcdef");
         let reply = site.node().send(request.body(site.wiki.token_form(&code, "").into()).unwrap()).await;
         assert_eq!(reply.status, status);
+    }
+}
+
+async fn one_refresh_token_sent_to_three_nodes_yields_one_successor(site: &Site<'_>) {
+    let (shop, (mut browser, _)) =
+        (site.add("shop", "refresh_tokens=true").await, site.sign_in("alice").await);
+    let mut token = site.tokens(&mut browser, &shop, "").await.refresh_token;
+    for _ in 0..3 {
+        let replies = join_all(site.nodes.iter().map(|node| shop.refresh(node, &token))).await;
+        let successors: Vec<_> = replies.iter().map(|reply| Tokens::read(reply).refresh_token).collect();
+        assert!(successors.iter().all(|successor| *successor == successors[0] && *successor != token));
+        token.clone_from(&successors[0]);
     }
 }

@@ -17,6 +17,7 @@ cases! {
     without_a_matching_hint_the_user_must_confirm,
     an_invalid_request_neither_redirects_nor_signs_out,
     another_user_ends_the_previous_session,
+    a_hint_ends_its_session_without_the_cookie,
 }
 
 async fn logout_ends_everything_of_this_browser(site: &Site<'_>) {
@@ -107,4 +108,14 @@ async fn another_user_ends_the_previous_session(site: &Site<'_>) {
     let bob = site.tokens(&mut browser, &site.wiki, "scope=openid profile").await;
     assert_eq!(bob.claims["preferred_username"], "bob");
     assert!(!alice.are_valid(site.node()).await);
+}
+
+async fn a_hint_ends_its_session_without_the_cookie(site: &Site<'_>) {
+    let ((mut browser, first), (_, elsewhere)) = (site.sign_in("alice").await, site.sign_in("alice").await);
+    browser.sign_in(&site.wiki.url("prompt=login"), "alice", PASSWORD, &site.otp()).await.code();
+    assert_eq!(site.node().get(&format!("/oidc/logout?id_token_hint={}", first.id_token)).await.status, 200);
+    assert!(browser.open(&site.wiki.url("")).await.asks_for_password());
+    assert!(!first.are_valid(site.node()).await && elsewhere.are_valid(site.node()).await);
+    site.node().post("/oidc/logout", &format!("id_token_hint={}", elsewhere.id_token)).await;
+    assert!(!elsewhere.are_valid(site.node()).await);
 }

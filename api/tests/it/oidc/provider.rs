@@ -36,8 +36,8 @@ fn check_metadata(metadata: &Value) {
         "code_challenge_methods_supported": ["S256"],
         "authorization_response_iss_parameter_supported": true,
         // The defaults of these three would promise too much.
-        "grant_types_supported": ["authorization_code"],
-        "response_modes_supported": ["query"],
+        "grant_types_supported": ["authorization_code", "refresh_token"],
+        "response_modes_supported": ["query", "form_post"],
         "request_uri_parameter_supported": false,
     });
     for (name, value) in expected.as_object().unwrap() {

@@ -128,11 +128,18 @@ impl<'a> Site<'a> {
         let mut all = records(self.node()).await;
         for record in all.values_mut() {
             let Record::ProvenSession(proven) = record else { continue };
-            let UserSession::Oidc(session) = &mut Arc::make_mut(proven).session else { continue };
+            let proven = Arc::make_mut(proven);
+            let UserSession::Oidc(session) = &mut proven.session else { continue };
             let session = Arc::make_mut(session);
             let mut times = vec![&mut session.created_at, &mut Arc::make_mut(&mut session.base).expires_at];
             times.extend(session.proof.as_mut().map(|proof| &mut proof.at));
             times.extend(session.authorizations.iter_mut().map(|entry| &mut entry.expires_at));
+            times.extend(
+                proven
+                    .refresh_grants
+                    .iter_mut()
+                    .filter_map(|grant| Some(&mut grant.last_rotation.as_mut()?.at)),
+            );
             for time in times {
                 time.0 -= seconds * 1000;
             }

@@ -19,7 +19,9 @@ pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
     let request = read_request(&call).await?;
     let (address, is_post) = (oidc_url("logout", &request), call.page_request.is_post);
     if is_post && call.user_session().is_none() {
-        // A client's POST has neither the cookie nor the CSRF token.
+        // A client's POST has neither the cookie nor the CSRF token. A browser follows the redirect with its cookie, but
+        // a server may not.
+        let _shown_after_redirect = call.run(OidcSignOut { request, is_confirmed: false }).await?;
         return Ok(see_other(&address));
     }
     let reply = match call.run(OidcSignOut { request, is_confirmed: is_post }).await? {
@@ -36,6 +38,6 @@ pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
             public_page(&call, &|viewer, _| view::signed_out(viewer)).await?
         }
     };
-    // If the browser withheld its cookie, the session has not ended.
+    // If the browser withheld its cookie, it may have another session.
     Ok(if call.user_cookie.is_some() { call.with_page_cookie(reply, SessionKind::Oidc, None) } else { reply })
 }

@@ -9,6 +9,7 @@ use tessera_core::decide::oidc::request::{BrowserRequest, Exit, RequestError};
 use tessera_core::decide::oidc::sign_in::Progress;
 use tessera_core::decide::selfservice::login_page::LoginPageInfo;
 use tessera_core::decide::stored::sessions::SessionKind;
+use tessera_core::secret::SecretText;
 
 use super::context::public_page;
 use super::layout::{Layout, PortalPage, Viewer, helpdesk};
@@ -18,6 +19,9 @@ use crate::flow::oidc_url;
 pub(crate) async fn leave(call: &Call, exit: Exit) -> Result<Reply, Failure> {
     match exit {
         Exit::Redirect(location) => Ok(see_other(location.expose())),
+        Exit::Form { address, fields } => {
+            public_page(call, &|viewer, _| response_form(viewer, &address, &fields)).await
+        }
         Exit::Page(error) => {
             let page = public_page(call, &|viewer, info| invalid_request(viewer, error, info)).await?;
             Ok(page.status(StatusCode::BAD_REQUEST).outcome(ReplyOutcome::Refused))
@@ -42,6 +46,17 @@ pub(crate) async fn proceed(
     })
 }
 
+/// Submits itself, if the browser runs scripts.
+fn response_form(viewer: Viewer<'_>, address: &str, fields: &[(String, SecretText)]) -> PortalPage {
+    let form = html! {
+        form.block method="post" action=(address) data-submit {
+            @for (name, value) in fields { input type="hidden" name=(name) value=(value.expose()); }
+            button.button.main.wide { (viewer.say("Continue", "Weiter")) }
+        }
+    };
+    PortalPage::new(Layout::Narrow, viewer.say("Back to the application", "Zurück zur Anwendung"), "", form)
+}
+
 /// Repeats nothing from the request, because anyone can write its text.
 fn invalid_request(viewer: Viewer<'_>, error: RequestError, info: &LoginPageInfo) -> PortalPage {
     let cause = match error {
@@ -62,6 +77,10 @@ fn invalid_request(viewer: Viewer<'_>, error: RequestError, info: &LoginPageInfo
         RequestError::InvalidHint => viewer.say(
             "The ID token in id_token_hint is not valid for the application.",
             "Das ID-Token in id_token_hint gilt nicht für die Anwendung.",
+        ),
+        RequestError::UnknownSession => viewer.say(
+            "No session was ended, because the request has no cookie and its ID token is too old.",
+            "Es wurde keine Sitzung beendet, weil die Anfrage kein Cookie enthält und ihr ID-Token zu alt ist.",
         ),
     };
     let lead = viewer.say(

@@ -82,6 +82,18 @@ pub(super) struct Options {
     /// Report email addresses as verified; only if users cannot change their own in the directory
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = "OpenID Connect")]
     email_verified: Option<bool>,
+    /// Send the user's email address; a new application does
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = "OpenID Connect")]
+    claim_email: Option<bool>,
+    /// The only groups that the `groups` claim can name; empty for none, or `*` for all, as in a new application
+    #[arg(long, value_name = "NAME,…", help_heading = "OpenID Connect")]
+    claim_groups: Option<Vec<String>>,
+    /// Issue refresh tokens, with which the client checks its users again until their session ends
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = "OpenID Connect")]
+    refresh_tokens: Option<bool>,
+    /// How long ID tokens and access tokens last; a new application defaults to 3600
+    #[arg(long, value_name = "SECONDS", help_heading = "OpenID Connect")]
+    token_lifetime: Option<u32>,
 }
 
 /// Rejects an empty name, so that an unset shell variable cannot open the application to everyone.
@@ -114,6 +126,10 @@ impl Options {
         change.public = self.public;
         change.algorithm = self.algorithm;
         change.email_verified = self.email_verified;
+        change.claim_email = self.claim_email;
+        change.claim_groups = self.claim_groups;
+        change.refresh_tokens = self.refresh_tokens;
+        change.token_lifetime = self.token_lifetime;
         Ok(change)
     }
 }

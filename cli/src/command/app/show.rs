@@ -108,6 +108,9 @@ fn fields(status: &ApplicationStatus) -> Vec<(&'static str, String)> {
 
 pub(super) fn oidc_fields(application: &Application) -> Vec<(&'static str, String)> {
     let Some(oidc) = &application.oidc else { return Vec::new() };
+    let yes_or_no = |is_set: bool| if is_set { "yes" } else { "no" }.to_owned();
+    let groups = oidc.claim_groups.as_ref().map(|names| names.join(", "));
+    let groups = groups.as_deref().map_or("(all)", |names| if names.is_empty() { "(none)" } else { names });
     let mut fields = vec![
         ("issuer", oidc.issuer.as_deref().unwrap_or("(none)").to_owned()),
         ("client ID", oidc.client_id.clone()),
@@ -116,7 +119,11 @@ pub(super) fn oidc_fields(application: &Application) -> Vec<(&'static str, Strin
             if oidc.public { "public (no secret, PKCE required)" } else { "confidential" }.to_owned(),
         ),
         ("algorithm", oidc.algorithm.clone()),
-        ("email verified", if oidc.email_verified { "yes" } else { "no" }.to_owned()),
+        ("email claimed", yes_or_no(oidc.claim_email)),
+        ("email verified", yes_or_no(oidc.email_verified)),
+        ("groups claimed", groups.to_owned()),
+        ("refresh tokens", yes_or_no(oidc.refresh_tokens)),
+        ("token lifetime", format!("{} s", oidc.token_lifetime)),
     ];
     fields.extend(oidc.redirect_uris.iter().map(|uri| ("redirect URI", uri.clone())));
     fields.extend(oidc.logout_uris.iter().map(|uri| ("logout URI", uri.clone())));

@@ -33,18 +33,23 @@ impl ListenerCertificates {
         if config.http.tls.is_none() && config.radius.tls.is_none() {
             return Ok(None);
         }
-        let files = config.http.tls.as_ref();
-        let https = files
-            .map(|files| WatchedCertificateFiles::load(&files.certificate, &files.private_key))
-            .transpose()?;
+        let node =
+            WatchedCertificateFiles::load(&config.cluster.tls.certificate, &config.cluster.tls.private_key)?;
+        // The node must still vote and answer RADIUS, and never falls back to plain HTTP.
+        let https = config.http.tls.as_ref().map(|files| {
+            WatchedCertificateFiles::load(&files.certificate, &files.private_key).unwrap_or_else(|error| {
+                let error = exit::explain_error(&error);
+                tracing::error!(%error, "failed to load the HTTPS certificate, using the node certificate until that succeeds");
+                let (certificate, private_key) = (files.certificate.clone(), files.private_key.clone());
+                WatchedCertificateFiles { certificate, private_key, ..node.clone() }
+            })
+        });
         let current = https.as_ref().map(|https| &https.current);
         if let Some(current) = current.filter(|current| current.days_left < certificates::EXPIRY_WARNING_DAYS)
         {
             let state = if has_expired(current) { "has expired" } else { "expires soon" };
             tracing::warn!(certificate.days = current.days_left, "the HTTPS certificate {state}");
         }
-        let node =
-            WatchedCertificateFiles::load(&config.cluster.tls.certificate, &config.cluster.tls.private_key)?;
         let certificates = Self { tls: Tls::new(node.pem(), None)?, https, node };
         certificates.install()?;
         Ok(Some(certificates))
@@ -69,8 +74,9 @@ impl ListenerCertificates {
 
     pub(super) async fn watch(mut self, node: Node) {
         loop {
-            node.certificates()
-                .set_https_expiry(self.https.as_ref().and_then(|https| https.current.expires_at));
+            if let Some(https) = &self.https {
+                node.certificates().set_https(&https.current);
+            }
             tokio::time::sleep(RELOAD_INTERVAL).await;
             let mut has_changed = self.node.reload().await;
             if let Some(https) = &mut self.https {

@@ -105,6 +105,14 @@ impl NewNode {
         lines.extend(radius.listen.map(|address| format!("  UDP {} from RADIUS clients", address.port())));
         if self.has_generated_https_certificate() {
             lines.push(format!("HTTPS clients need the CA certificate {ca}"));
+        } else if let Some(files) = &http.tls {
+            let (certificate, key) = (files.certificate.display(), files.private_key.display());
+            lines.push(format!(
+                "\nThe HTTPS certificate was copied. To renew it, replace {certificate} and {key}."
+            ));
+            lines.push(
+                "Pass --https-certificate and --https-key on every machine that joins, too.".to_owned(),
+            );
         }
         lines
             .push("\nBack up these files once, and store them separately from your data backups:".to_owned());

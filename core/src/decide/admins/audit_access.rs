@@ -3,6 +3,7 @@
 //! `audit/view` opens the whole log. `admin/checkstatus`, which every stored Help desk role has, opens only the logins
 //! of the users and tokens that it covers.
 
+use crate::audit::TOKEN_ACTION;
 use crate::audit::account::{Accounts, Reader};
 use crate::audit::login_outcome::LoginResult;
 use crate::audit::search::{Column, Filter, Pattern};
@@ -146,8 +147,18 @@ fn named(login: &str, pattern: fn(&str) -> Pattern) -> Filter {
     Filter::matching(Column::User, unicode_forms(login).iter().map(|form| pattern(form)).collect())
 }
 
+/// A sign-in to a web application also fails if the application gets no tokens for it.
 fn logins() -> Filter {
-    LoginResult::filter(|result| result != LoginResult::Repeated)
+    let exactly = |column, text| Filter::matching(column, vec![Pattern::exactly(text)]);
+    let without_tokens = [
+        exactly(Column::Action, TOKEN_ACTION),
+        Filter::success(false),
+        Filter::negate(exactly(Column::User, "")),
+    ];
+    Filter::Any(vec![
+        LoginResult::filter(|result| result != LoginResult::Repeated),
+        Filter::All(without_tokens.into()),
+    ])
 }
 
 fn lists_any(column: Column, words: impl IntoIterator<Item = impl AsRef<str>>) -> Filter {

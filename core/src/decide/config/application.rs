@@ -18,11 +18,11 @@ use crate::decide::system::applications::{
 };
 use crate::decide::system::issuer::IssuerProblem;
 use crate::decision::{Refusal, Stop, required};
-use crate::record::{ApplicationKind, FirstFactor, GroupReplyV1, Key, SigningAlgorithm};
+use crate::record::{ApplicationKind, FirstFactor, GroupReplyV1, Key, OidcOptionsV1, SigningAlgorithm};
 use crate::resolver::resolver_name::name_of;
 
 const KEYS: &str = "keys";
-const FIELDS: [&str; 15] = [
+const FIELDS: [&str; 19] = [
     "type",
     "enabled",
     "realm",
@@ -38,6 +38,10 @@ const FIELDS: [&str; 15] = [
     "public",
     "algorithm",
     "email_verified",
+    "refresh_tokens",
+    "token_lifetime",
+    "claim_groups",
+    "claim_email",
 ];
 
 pub(super) fn describe(Application { record, networks, .. }: &Application) -> Item {
@@ -45,6 +49,7 @@ pub(super) fn describe(Application { record, networks, .. }: &Application) -> It
         Item::default().with("group", json!(reply.group)).with("attributes", &*reply.attributes).0
     };
     let oidc = record.connection.oidc.as_ref();
+    let options = oidc.map(|client| client.options.clone()).unwrap_or_default();
     Item::default()
         .with("type", record.kind.name())
         .with("enabled", record.enabled)
@@ -61,6 +66,14 @@ pub(super) fn describe(Application { record, networks, .. }: &Application) -> It
         .with("public", oidc.map(|client| client.is_public))
         .with("algorithm", oidc.map(|client| client.algorithm.name()))
         .with("email_verified", oidc.map(|client| client.email_verified))
+        .with("refresh_tokens", options.has_refresh_tokens.then_some(true))
+        .with("token_lifetime", options.token_seconds)
+        // An empty list would be left out.
+        .with(
+            "claim_groups",
+            options.claimed_groups.map(|groups| if groups.is_empty() { json!(false) } else { json!(groups) }),
+        )
+        .with("claim_email", options.omits_email.then_some(false))
         .with(KEYS, Value::from_iter(record.connection.keys.iter().map(key_id)))
 }
 
@@ -88,7 +101,20 @@ pub(super) fn set(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), 
             algorithm: algorithm
                 .or_else(|| (kind == Some(ApplicationKind::Oidc)).then(SigningAlgorithm::default)),
             email_verified: Some(item.flag("email_verified", false)?),
+            has_refresh_tokens: Some(item.flag("refresh_tokens", false)?),
+            token_seconds: item
+                .parse("token_lifetime", "a number of seconds", |text| text.parse().ok())?
+                .or_else(|| {
+                    (kind == Some(ApplicationKind::Oidc))
+                        .then_some(OidcOptionsV1::DEFAULT_TOKEN_SECONDS.into())
+                }),
+            claims_email: Some(item.flag("claim_email", true)?),
         },
+        claimed_groups: Some(match item.0.get("claim_groups") {
+            None => None,
+            Some(Value::Bool(false)) => Some(Vec::new()),
+            Some(_) => Some(list(item, "claim_groups", "names, or tables with name, resolver and id")?),
+        }),
         ..SetApplication::default()
     };
     request.store(cx)

@@ -70,6 +70,10 @@ fn describe(keyring: &Keyring, id: &ItemId, record: &Record) -> Option<Item> {
         (_, Record::Application(record)) => {
             application::describe(&Application::new(id.name.as_str().into(), record.clone()))
         }
+        (_, Record::ApplicationV2(record)) => {
+            let record = Arc::new(Arc::unwrap_or_clone(record.clone()).into());
+            application::describe(&Application::new(id.name.as_str().into(), record))
+        }
         _ => return None,
     })
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::groups::read_groups;
+use super::groups::{is_member, read_groups};
 use super::user::KnownUser;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
@@ -56,6 +56,21 @@ pub(crate) fn claimed_names(
         if has_plain_name(group) { group.name.to_string() } else { format!("{resolver}/{}", group.id) }
     });
     Ok(Vec::from_iter(names.collect::<BTreeSet<_>>()))
+}
+
+/// Returns the sorted names of those `chosen` groups that the user is in. No other group needs to be readable.
+pub(crate) fn chosen_names(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    chosen: &[GroupV1],
+) -> Result<Vec<String>, Stop> {
+    let mut names = BTreeSet::new();
+    for group in chosen {
+        if is_member(cx, user, std::slice::from_ref(group))?.needed_to("read the user's groups")? {
+            names.insert(group.name.to_string());
+        }
+    }
+    Ok(Vec::from_iter(names))
 }
 
 fn fold(name: &str) -> String {

@@ -88,6 +88,8 @@ pub(super) fn lost_connection(draft: &Draft, client: &Client) -> Option<Effect> 
             != (new.is_public, new.algorithm, issuer)
             || old.redirect_uris.iter().any(|uri| !new.redirect_uris.contains(uri))
             || (old.email_verified && !new.email_verified)
+            || (!old.options.omits_email && new.options.omits_email)
+            || old.options.claimed_groups != new.options.claimed_groups
         {
             return Some(uncertain);
         }

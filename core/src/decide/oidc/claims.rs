@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::configuration::application::Application;
 use crate::context::Context;
-use crate::decide::directory::group_names::claimed_names;
+use crate::decide::directory::group_names::{chosen_names, claimed_names};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Stop;
@@ -61,7 +61,12 @@ impl UserClaims {
         let (given_name, family_name) =
             (attribute("givenname", scopes.profile), attribute("surname", scopes.profile));
         let name = given_name.iter().chain(&family_name).map(String::as_str).collect::<Vec<_>>().join(" ");
-        let email = attribute("email", scopes.email);
+        let options = application.oidc().map(|client| &client.options);
+        let email = attribute("email", scopes.email && options.is_none_or(|options| !options.omits_email));
+        let groups = |cx| match options.and_then(|options| options.claimed_groups.as_deref()) {
+            Some(chosen) => chosen_names(cx, user, chosen),
+            None => claimed_names(cx, user, &application.record.groups),
+        };
         let is_verified = application.oidc().is_some_and(|client| client.email_verified);
         Ok(Self {
             sub: subject::claim(proof.subject),
@@ -72,7 +77,7 @@ impl UserClaims {
             // Some clients take a missing claim to mean true.
             email_verified: email.is_some().then_some(is_verified),
             email,
-            groups: scopes.groups.then(|| claimed_names(cx, user, &application.record.groups)).transpose()?,
+            groups: scopes.groups.then(|| groups(cx)).transpose()?,
         })
     }
 }

@@ -40,6 +40,8 @@ const PARAMETERS: [(&str, usize); 18] = [
     ("registration", usize::MAX),
 ];
 
+const FORM_POST: &str = "form_post";
+
 /// A request's parameters, including repeated ones.
 #[derive(Clone, Default)]
 pub struct Params(pub Vec<(String, String)>);
@@ -82,6 +84,7 @@ impl Params {
 pub struct IdTokenHint {
     pub subject: String,
     pub client_id: String,
+    pub session: String,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -98,6 +101,11 @@ pub enum Exit {
     Page(RequestError),
     /// The client's address with a code or an error.
     Redirect(SecretText),
+    /// The same for `response_mode=form_post`.
+    Form {
+        address: String,
+        fields: Vec<(String, SecretText)>,
+    },
 }
 
 /// An error that is shown to the user, because the browser must not be redirected.
@@ -112,6 +120,8 @@ pub enum RequestError {
     /// A parameter is repeated or too long.
     Malformed,
     InvalidHint,
+    /// A logout has neither a cookie nor a hint by which its session can be found.
+    UnknownSession,
 }
 
 /// An authorization request whose client and redirect URI belong together.
@@ -200,8 +210,8 @@ impl ValidRequest<'_> {
             (INVALID, "response_type is missing")
         } else if differs("response_type", "code") {
             ("unsupported_response_type", "response_type must be code")
-        } else if differs("response_mode", "query") {
-            (INVALID, "response_mode must be query")
+        } else if differs("response_mode", "query") && differs("response_mode", FORM_POST) {
+            (INVALID, "response_mode must be query or form_post")
         } else if !params.has_word("scope", "openid") {
             ("invalid_scope", "scope must include openid")
         } else if client.is_public && !uses_pkce {
@@ -239,6 +249,10 @@ impl ValidRequest<'_> {
     pub(super) fn respond(&self, fields: &[(&str, &str)]) -> Exit {
         let state = self.browser.params.get("state").map(|state| ("state", state));
         let fields = fields.iter().copied().chain(state).chain([("iss", self.issuer.as_str())]);
+        if self.browser.params.get("response_mode") == Some(FORM_POST) {
+            let fields = fields.map(|(name, value)| (name.to_owned(), value.into())).collect();
+            return Exit::Form { address: self.redirect_uri.to_owned(), fields };
+        }
         Exit::Redirect(SecretText::new(with_query(self.redirect_uri, fields)))
     }
 }
@@ -255,7 +269,8 @@ fn is_registered(client: &OidcClientV1, uri: &str) -> bool {
 /// Returns the host and the text after the port, if the host is a loopback address.
 fn without_loopback_port(uri: &str) -> Option<(&str, &str)> {
     let url = Url::parse(uri).filter(|url| url.scheme == "http" && url.userinfo.is_none())?;
-    (matches!(url.host, "127.0.0.1" | "[::1]") && url.has_valid_port()).then_some((url.host, url.tail))
+    (matches!(url.host, "127.0.0.1" | "[::1]" | "localhost") && url.has_valid_port())
+        .then_some((url.host, url.tail))
 }
 
 /// Appends fields to an address, keeping its own query.
@@ -284,7 +299,12 @@ mod tests {
             OidcClientV1 { redirect_uris: uris.map(Box::from).to_vec(), ..OidcClientV1::default() };
         let public = OidcClientV1 { is_public: true, ..confidential.clone() };
         assert!(uris.iter().all(|uri| is_registered(&confidential, uri)));
-        for uri in ["http://127.0.0.1:51004/cb", "http://127.0.0.1/cb", "http://[::1]:61023/cb"] {
+        for uri in [
+            "http://127.0.0.1:51004/cb",
+            "http://127.0.0.1/cb",
+            "http://[::1]:61023/cb",
+            "http://localhost:1/cb",
+        ] {
             assert!(is_registered(&public, uri) && !is_registered(&confidential, uri), "{uri}");
         }
         for uri in [
@@ -294,7 +314,7 @@ mod tests {
             "http://127.0.0.1:65536/cb",
             "http://127.0.0.1:+1/cb",
             "http://127.0.0.1:1/cb#x",
-            "http://localhost:1/cb",
+            "http://localhost.b.example:1/cb",
             "https://a.example:443/cb",
             "https://A.example/cb",
             "https://a.example/cb/",

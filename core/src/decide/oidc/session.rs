@@ -1,4 +1,4 @@
-//! Single sign-on sessions, and the codes and access tokens in them.
+//! Single sign-on sessions, and the codes, access tokens and refresh tokens in them.
 //!
 //! A code or access token is `<session ID>.<secret>`. The ID is a hash of the cookie, so a client cannot derive the
 //! cookie from it.
@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
 
+use crate::audit::account::account_of;
 use crate::configuration::application::{Application, LoginClient};
 use crate::context::Context;
 use crate::decide::directory::subject;
@@ -15,15 +16,16 @@ use crate::decide::login::grant::{self, Evidence};
 use crate::decide::stored::session_check::{self, StoredSession};
 use crate::decide::stored::sessions;
 use crate::decision::{Refusal, Stop};
-use crate::record::{AuthorizationV1, Key, OidcSessionV1, ProofV1, ProvenFactor, UserSession};
+use crate::record::{Key, OidcSessionV1, ProofV1, ProvenFactor, RefreshGrantV1, UserSession};
 use crate::secret::SecretText;
 use crate::text::base64url;
+use crate::user::ApplicationName;
 
-/// The maximum number of codes and access tokens in a session.
+/// The maximum number of codes and access tokens in a session, and of its refresh tokens.
 const AUTHORIZATIONS_MAX: usize = 32;
 
 /// The length of a session ID: a SHA-256 hash in hexadecimal.
-const ID_LEN: usize = 64;
+pub(super) const ID_LEN: usize = 64;
 
 pub(super) fn hash(text: &str) -> [u8; 32] {
     Sha256::digest(text).into()
@@ -50,12 +52,14 @@ pub(super) struct OidcSession {
     pub(super) record: OidcSessionV1,
     pub(super) proof: ProofV1,
     pub(super) id: Arc<str>,
+    pub(super) refresh_grants: Vec<RefreshGrantV1>,
 }
 
 impl OidcSession {
     pub(super) fn open(cx: &mut Context<'_>, id: Arc<str>) -> Option<Self> {
         let record = Arc::unwrap_or_clone(load(cx, &id)?);
-        Some(Self { proof: record.proof.clone()?, record, id })
+        let refresh_grants = sessions::refresh_grants(cx, &Key::Session(id.clone()));
+        Some(Self { proof: record.proof.clone()?, record, id, refresh_grants })
     }
 
     /// Like [`Self::open`], but an unfinished sign-in stands for the session whose cookie it has replaced. Only a
@@ -111,19 +115,35 @@ impl OidcSession {
         Ok(None)
     }
 
+    /// Names the session's user in the audit row.
+    pub(super) fn record_user(&self, cx: &mut Context<'_>) {
+        let base = &self.record.base;
+        (cx.audit.user, cx.audit.realm) = ((*base.login).into(), base.realm.as_str().into());
+        cx.audit.account = account_of(&base.owner);
+    }
+
+    /// Revokes everything that was issued for a code.
+    pub(super) fn revoke(&mut self, code_hash: &[u8; 32]) {
+        self.record.authorizations.retain(|authorization| authorization.code_hash != *code_hash);
+        self.refresh_grants.retain(|grant| grant.code_hash != *code_hash);
+    }
+
     pub(super) fn save(mut self, cx: &mut Context<'_>) {
-        let all = &mut self.record.authorizations;
-        all.retain(|authorization| cx.facts.now < authorization.expires_at);
-        // The application that has the most loses its oldest, so that one in a redirect loop harms no other.
-        let share =
-            |one: &AuthorizationV1| all.iter().filter(|other| other.application == one.application).count();
-        if all.len() > AUTHORIZATIONS_MAX
-            && let Some((index, _)) = all.iter().enumerate().rev().max_by_key(|(_, one)| share(one))
-        {
-            all.remove(index);
-        }
+        self.record.authorizations.retain(|authorization| cx.facts.now < authorization.expires_at);
+        trim(&mut self.record.authorizations, |authorization| &authorization.application);
+        trim(&mut self.refresh_grants, |grant| &grant.application);
         let key = Key::Session(self.id);
-        let proof = sessions::proof(cx, &key);
-        sessions::put(cx, key, UserSession::Oidc(Arc::new(self.record)), proof);
+        let session = (UserSession::Oidc(Arc::new(self.record)), sessions::proof(cx, &key));
+        sessions::put_with_grants(cx, key, session, self.refresh_grants);
+    }
+}
+
+/// The application that has the most loses its oldest, so that one in a redirect loop harms no other.
+fn trim<T>(all: &mut Vec<T>, application: fn(&T) -> &ApplicationName) {
+    let share = |one: &T| all.iter().filter(|other| application(other) == application(one)).count();
+    if all.len() > AUTHORIZATIONS_MAX
+        && let Some((index, _)) = all.iter().enumerate().rev().max_by_key(|(_, one)| share(one))
+    {
+        all.remove(index);
     }
 }

@@ -1,14 +1,18 @@
 //! OpenID Connect RP-Initiated Logout 1.0.
 
+use std::sync::Arc;
+
 use super::request::{BrowserRequest, RequestError, with_query};
 use super::session;
 use crate::audit::account::account_of;
 use crate::configuration::application::LoginClient;
 use crate::context::{Context, Request};
-use crate::decide::stored::sessions::SessionKind;
+use crate::decide::stored::sessions::{self, SessionKind};
 use crate::decision::Stop;
+use crate::record::{Key, OidcSessionV1};
 
-/// `oidc/logout`: ends the browser's sessions with their codes and access tokens. Works even if the resolver is down.
+/// `oidc/logout`: ends the browser's sessions and the one that the hint names, with all their tokens. Works even if the
+/// resolver is down.
 #[derive(Clone, Debug)]
 pub struct OidcSignOut {
     pub request: BrowserRequest,
@@ -51,12 +55,37 @@ impl OidcSignOut {
             if !self.is_confirmed && (location.is_err() || hint_matches != Some(true)) {
                 return Ok(SignOutStep::Confirm { login: base.login.to_string() });
             }
-            (cx.audit.user, cx.audit.realm) = ((*base.login).into(), base.realm.as_str().into());
-            (cx.audit.account, cx.audit.success) = (account_of(&base.owner), true);
-            session::end(cx, &id, &record);
+            end(cx, &id, &record);
+            if location.is_ok() {
+                self.end_hinted(cx);
+            }
             return Ok(SignOutStep::Done { location: location.ok().flatten() });
         }
-        Ok(SignOutStep::Done { location: location? })
+        let location = location?;
+        // Up to 0.3.0, `sid` was a hash of the ID. A browser that still has a cookie has shown that its session is over.
+        if request.cookie.is_none()
+            && request.hint.as_ref().is_some_and(|hint| hint.session.len() != session::ID_LEN)
+        {
+            return Err(RequestError::UnknownSession);
+        }
+        self.end_hinted(cx);
+        Ok(SignOutStep::Done { location })
+    }
+
+    /// Also ends the sessions that have followed it in the same browser, because they would sign the user in again.
+    fn end_hinted(&self, cx: &mut Context<'_>) {
+        let Some(id) = self.request.hint.as_ref().map(|hint| Arc::from(hint.session.as_str())) else {
+            return;
+        };
+        let Some(hinted) = session::load(cx, &id) else { return };
+        for (key, _) in sessions::list_by_owner(cx, &hinted.base.owner) {
+            if let Key::Session(other) = key
+                && let Some(later) = session::load(cx, &other).filter(|later| later.earlier.contains(&id))
+            {
+                end(cx, &other, &later);
+            }
+        }
+        end(cx, &id, &hinted);
     }
 
     /// Returns the address to continue at, if the client has asked for one.
@@ -80,4 +109,13 @@ impl OidcSignOut {
         }
         Ok(Some(with_query(uri, params.get("state").map(|state| ("state", state)))))
     }
+}
+
+fn end(cx: &mut Context<'_>, id: &Arc<str>, record: &OidcSessionV1) {
+    let base = &record.base;
+    if !cx.audit.success {
+        (cx.audit.user, cx.audit.realm) = ((*base.login).into(), base.realm.as_str().into());
+        (cx.audit.account, cx.audit.success) = (account_of(&base.owner), true);
+    }
+    session::end(cx, id, record);
 }

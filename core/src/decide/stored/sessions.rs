@@ -9,8 +9,8 @@ use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Refusal;
 use crate::record::{
-    EntryPoint, Feature, IndexKey, Key, ProvenSessionV1, Record, SessionProofV1, SessionStage, SessionV1,
-    UserSession,
+    EntryPoint, Feature, IndexKey, Key, ProvenSessionV1, Record, RefreshGrantV1, SessionProofV1,
+    SessionStage, SessionV1, UserSession,
 };
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
@@ -132,9 +132,31 @@ pub(crate) fn allocate(cx: &mut Context<'_>, kind: SessionKind, session: &Sessio
     IssuedSession { secret, expires_at: session.expires_at }
 }
 
+/// Keeps the session's refresh grants.
 pub(crate) fn put(cx: &mut Context<'_>, key: Key, session: UserSession, proof: Option<SessionProofV1>) {
+    let grants = refresh_grants(cx, &key);
+    put_with_grants(cx, key, (session, proof), grants);
+}
+
+/// Records no precondition, because the caller has read the session.
+pub(crate) fn refresh_grants(cx: &Context<'_>, key: &Key) -> Vec<RefreshGrantV1> {
+    if let Some(Record::ProvenSession(proven)) = cx.view.peek(key) {
+        proven.refresh_grants.clone()
+    } else {
+        Vec::new()
+    }
+}
+
+pub(crate) fn put_with_grants(
+    cx: &mut Context<'_>,
+    key: Key,
+    (session, proof): (UserSession, Option<SessionProofV1>),
+    refresh_grants: Vec<RefreshGrantV1>,
+) {
     let record = match (session, proof.filter(|_| cx.supports(Feature::Proofs))) {
-        (session, Some(proof)) => Record::ProvenSession(Arc::new(ProvenSessionV1 { session, proof })),
+        (session, Some(proof)) => {
+            Record::ProvenSession(Arc::new(ProvenSessionV1 { session, proof, refresh_grants }))
+        }
         (UserSession::SelfService(session), None) => Record::Session(session),
         (UserSession::Oidc(session), None) => Record::OidcSession(session),
     };

@@ -66,6 +66,8 @@ pub struct SetApplication {
     pub allows_unsigned: Option<bool>,
     pub records_accounting: Option<bool>,
     pub oidc: OidcChange,
+    /// For OpenID Connect. `Some(None)` claims all of a user's groups.
+    pub claimed_groups: Option<Option<Vec<GroupChoice>>>,
     /// Lets dropped addresses and RADIUS clients log in under the policies alone.
     pub release: bool,
 }
@@ -214,7 +216,7 @@ fn version(cx: &mut Context<'_>, name: &ApplicationName) -> u64 {
 }
 
 fn put(cx: &mut Context<'_>, name: &ApplicationName, record: ApplicationV1) {
-    cx.view.put(Key::Application(name.clone()), Record::Application(Arc::new(record)));
+    cx.view.put(Key::Application(name.clone()), Record::application(record));
 }
 
 fn conflict(parameter: &str, problem: String) -> Refusal {

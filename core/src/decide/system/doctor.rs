@@ -6,6 +6,7 @@
 mod administrators;
 mod cluster;
 mod conditions;
+mod faults;
 mod finding;
 mod leavers;
 mod namesakes;
@@ -22,6 +23,7 @@ pub use self::cluster::{
     check_cluster,
 };
 pub use self::conditions::CheckConditions;
+pub use self::faults::{Fault, FaultKind, check_connection_faults, check_member_faults};
 pub use self::finding::{
     Administrators, AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk,
     SafeDefault, Severity, SharedResolver,
@@ -33,8 +35,10 @@ use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::catalogue::access::SystemRight;
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::settings::masking::{Syntax, mask};
 use crate::settings::{find, has_path, needs_plaintext, stored_key};
+use crate::user::ResolverSpec;
 
 /// `system/doctor`: records that the findings were viewed. The checks themselves run on every page load and are not
 /// audited.
@@ -65,27 +69,48 @@ impl Request for CheckConfiguration {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
         let configuration = cx.view.configuration();
-        let mut findings = permissive_settings(&configuration);
-        findings.extend(unreadable_settings(&configuration));
-        findings.extend(has_path(configuration.settings.selfservice_url()).then_some(Finding::PublicUrlPath));
-        findings.extend(policies::risky_actions(&configuration));
-        findings.extend(administrators::check_second_factor(cx)?);
+        let mut findings = check_stored(cx, configuration.admin_resolvers())?;
         findings.extend(administrators::check_spare_token(cx)?);
         findings.extend(administrators::check_role_holders(cx)?);
-        findings.extend(policies::missing_defaults(&configuration));
-        findings.extend(unsigned_radius_clients(&configuration));
-        findings.extend(self_enrolled_passkeys(&configuration));
         findings.extend(resolvers::unavailable(cx)?);
-        findings.extend(resolvers::unstable_user_ids(&configuration));
-        let unknown = configuration.unknown_resolvers().into_iter();
-        findings.extend(unknown.map(|(policy, resolver)| Finding::UnknownResolver { policy, resolver }));
-        findings.extend(providers::check_settings(&configuration, cx.facts.keyring));
         let mut problems = conditions::check_all(cx)?;
         problems.extend(one_factor::check_clients(cx)?);
         problems.extend(namesakes::check(cx)?);
         findings.extend(conditions::into_findings(problems));
         Ok(findings)
     }
+}
+
+/// The part of [`CheckConfiguration`] that asks no directory, for metrics. Checks no permission, and needs no quorum.
+#[derive(Clone, Copy, Debug)]
+pub struct CheckWithoutDirectories;
+
+impl Request for CheckWithoutDirectories {
+    type Reply = Vec<Finding>;
+    const AUDITED: bool = false;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
+        let mut local = cx.view.configuration().admin_resolvers().to_vec();
+        local.retain(is_local_admin_resolver);
+        check_stored(cx, &local)
+    }
+}
+
+fn check_stored(cx: &mut Context<'_>, admin_resolvers: &[ResolverSpec]) -> Result<Vec<Finding>, Stop> {
+    let configuration = cx.view.configuration();
+    let mut findings = permissive_settings(&configuration);
+    findings.extend(unreadable_settings(&configuration));
+    findings.extend(has_path(configuration.settings.selfservice_url()).then_some(Finding::PublicUrlPath));
+    findings.extend(policies::risky_actions(&configuration));
+    findings.extend(administrators::check_second_factor(cx, admin_resolvers)?);
+    findings.extend(policies::missing_defaults(&configuration));
+    findings.extend(unsigned_radius_clients(&configuration));
+    findings.extend(self_enrolled_passkeys(&configuration));
+    findings.extend(resolvers::unstable_user_ids(&configuration));
+    let unknown = configuration.unknown_resolvers().into_iter();
+    findings.extend(unknown.map(|(policy, resolver)| Finding::UnknownResolver { policy, resolver }));
+    findings.extend(providers::check_settings(&configuration, cx.facts.keyring));
+    Ok(findings)
 }
 
 fn permissive_settings(Configuration { settings, .. }: &Configuration) -> Vec<Finding> {

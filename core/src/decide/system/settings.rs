@@ -2,6 +2,7 @@
 
 mod conditional_update;
 mod flat_table;
+mod public_url;
 mod warnings;
 
 use crate::decide::stored::settings::{mark_modified, remove_setting};
@@ -373,7 +374,8 @@ impl Request for DelConfig {
         remove(cx, key)?;
         mark_modified(cx);
         cx.audit.success = true;
-        Ok((key.to_owned(), warnings::issuer_warning(cx)))
+        let warnings = warnings::public_url_warnings(cx);
+        Ok((key.to_owned(), (!warnings.is_empty()).then(|| warnings.join("; "))))
     }
 }
 

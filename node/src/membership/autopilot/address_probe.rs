@@ -3,8 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::join_all;
+use tessera_core::decide::system::doctor::FaultKind;
 use tessera_core::record::{NodeEntry, NodesV1};
-use tessera_raft::cluster::{Member, Store};
+use tessera_raft::cluster::{Member, NodeStatus};
+
+use crate::announcements::{self, faults};
+use crate::node::Node;
 
 /// Returns the address that a member has registered, if Raft still uses another one.
 pub(super) fn new_address<'a>(record: &'a NodesV1, node: u64, in_use: &str) -> Option<&'a str> {
@@ -19,12 +23,13 @@ pub(super) struct AddressProbe {
 }
 
 impl AddressProbe {
-    /// Returns the members that do not answer at their new address.
+    /// Returns the members that must not move to their new address.
     pub(super) async fn unconfirmed(
         &mut self,
-        store: &Store,
+        leader: &Node,
         record: &NodesV1,
         members: &BTreeMap<u64, Member>,
+        statuses: &[NodeStatus],
     ) -> BTreeSet<u64> {
         // A single node has no quorum to lose, and behind NAT it may be unable to reach itself.
         if members.len() == 1 {
@@ -33,17 +38,47 @@ impl AddressProbe {
         let mut probes = Vec::new();
         for (&node, member) in members {
             if let Some(address) = new_address(record, node, &member.raft_addr) {
-                probes.push(async move { (node, address, store.probe(node, address).await) });
+                let status = statuses.iter().find(|status| status.id == node);
+                let announced =
+                    status.and_then(|status| announcements::value(&status.announcement, "address"));
+                probes.push(async move {
+                    let result = check(leader, node, (&member.raft_addr, address), announced).await;
+                    (node, address, result.and_then(|()| check_no_clone(statuses, node, address)))
+                });
             }
         }
         let logged = std::mem::take(&mut self.failed);
         for (node, address, result) in join_all(probes).await {
             let Err(error) = result else { continue };
             if logged.get(&node).is_none_or(|known| known != address) {
-                tracing::warn!(node, address, %error, "a member does not answer at its new address; keeping the old one");
+                tracing::warn!(node, address, %error, "a member does not answer at its new address, or not only there; keeping the old one");
             }
             self.failed.insert(node, address.to_owned());
         }
         self.failed.keys().copied().collect()
     }
+}
+
+/// `announced` is the address that the member's machine advertises. If it has moved, or merely has a new name, that is `new`.
+async fn check(
+    leader: &Node,
+    node: u64,
+    (old, new): (&str, &str),
+    announced: Option<&str>,
+) -> Result<(), String> {
+    let store = leader.store();
+    store.probe(node, new).await.map_err(|error| error.to_string())?;
+    if announced == Some(old) && store.probe(node, old).await.is_ok() {
+        leader.faults().record(FaultKind::Clone, &node.to_string(), new);
+        return Err(format!("another machine with this ID still answers at {old}"));
+    }
+    Ok(())
+}
+
+/// The original may only be restarting. An earlier leader may have seen both machines.
+fn check_no_clone(statuses: &[NodeStatus], node: u64, address: &str) -> Result<(), String> {
+    let is_known = faults::of_members(statuses).iter().any(|(_, fault)| {
+        fault.kind == FaultKind::Clone && fault.subject == node.to_string() && fault.cause == address
+    });
+    if is_known { Err("another machine with this ID has answered recently".to_owned()) } else { Ok(()) }
 }

@@ -1,11 +1,12 @@
 //! How many voters can fail, and the problems of the members that reduce that number.
 
-use tessera_core::decide::system::doctor::{Finding, MemberProblem};
+use tessera_core::decide::system::doctor::{Finding, MemberProblem, check_member_faults};
 use tessera_core::record::NodesV1;
 use tessera_raft::cluster::NodeStatus;
 
 use super::address_probe::new_address;
 use super::plan::{self, ChangeRefused};
+use crate::announcements::faults;
 
 /// Returns how many more voters may fail, whichever they are, or `None` if quorum is already lost.
 ///
@@ -20,14 +21,16 @@ pub(super) fn failure_tolerance(statuses: &[NodeStatus]) -> Option<usize> {
 }
 
 pub(super) fn findings(record: &NodesV1, statuses: &[NodeStatus]) -> Vec<Finding> {
-    let mut findings = Vec::new();
+    let mut findings = check_member_faults(&faults::of_members(statuses));
     for node in statuses {
+        let is_cloned = |finding: &Finding| matches!(finding, Finding::Member { node: id, problem: MemberProblem::Cloned(_) } if *id == node.id);
         let problems = [
             node.quarantined.then_some(MemberProblem::Quarantined),
             (node.diverged && !node.quarantined).then_some(MemberProblem::Diverged),
             (node.behind && node.voter && node.is_live()).then_some(MemberProblem::Behind),
             node.rolled_back.then_some(MemberProblem::RolledBack),
             new_address(record, node.id, &node.raft_addr)
+                .filter(|_| !findings.iter().any(is_cloned))
                 .map(|new| MemberProblem::AddressUnconfirmed(new.into())),
         ];
         findings

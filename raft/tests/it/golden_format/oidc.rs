@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use tessera_core::record::{
-    AuthorizationV1, OidcClientV1, OidcSessionV1, OidcSubjectV1, ProofV1, ProvenFactor, Record, ScopesV1,
-    SigningAlgorithm, SigningKeyV1, SubjectHolder, TokenType,
+    ApplicationV2, AuthorizationV1, GroupV1, OidcClientV1, OidcOptionsV1, OidcSessionV1, OidcSubjectV1,
+    ProofV1, ProvenFactor, Record, RefreshGrantV1, RotationV1, ScopesV1, SigningAlgorithm, SigningKeyV1,
+    SubjectHolder, TokenType,
 };
 use tessera_core::time::UnixMillis;
 
@@ -19,6 +20,31 @@ pub(super) fn client() -> OidcClientV1 {
         algorithm: SigningAlgorithm::Es256,
         email_verified: false,
         issuer: Some("https://b".into()),
+        options: OidcOptionsV1::default(),
+    }
+}
+
+pub(super) fn with_options(application: Record) -> Record {
+    let Record::Application(base) = application else { panic!("{application:?}") };
+    let group = GroupV1 { resolver: "a".into(), id: "b".into(), name: "c".into() };
+    let options = OidcOptionsV1 {
+        has_refresh_tokens: true,
+        token_seconds: Some(300),
+        claimed_groups: Some(vec![group]),
+        omits_email: false,
+    };
+    Record::ApplicationV2(Arc::new(ApplicationV2 { base: Arc::unwrap_or_clone(base), options }))
+}
+
+pub(super) fn refresh_grant() -> RefreshGrantV1 {
+    RefreshGrantV1 {
+        application: "wiki".into(),
+        instance: 300,
+        scopes: ScopesV1 { profile: true, email: false, groups: true },
+        code_hash: [1; 32],
+        family_hash: [2; 32],
+        token_hash: [3; 32],
+        last_rotation: Some(RotationV1 { at: UnixMillis(200), replaced_hash: [4; 32], salt: [5; 32] }),
     }
 }
 

@@ -24,6 +24,7 @@ pub(super) fn session() -> Record {
             password_version: Some(pin_hash()),
             factor: Some(factor),
         },
+        refresh_grants: vec![oidc::refresh_grant()],
     }))
 }
 

@@ -288,7 +288,10 @@ impl LastLogin {
             uncertain: accounts.is_uncertain(&row).then_some(true),
             result: row.login_result().map_or("rejected", LoginResult::name),
             reason: row.failure_reason().map(FailureReason::code),
-            detail: row.action_detail.into(),
+            detail: row.token_failure().map_or_else(
+                || row.action_detail.to_string(),
+                |cause| format!("the application's token request failed: {cause}"),
+            ),
             serial: row.serial.into(),
             client: row.client.into(),
         }

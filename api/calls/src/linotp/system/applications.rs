@@ -61,6 +61,18 @@ const FIELDS: &[Param] = &[
     optional("public", Flag, "for `oidc`: the client has no secret and must use PKCE; revoke its keys first"),
     optional("algorithm", OneOf(&["RS256", "ES256"]), "for `oidc`: signs ID tokens; defaults to `RS256`"),
     optional("email_verified", Flag, "for `oidc`: vouch for the email addresses in the directory"),
+    optional("refresh_tokens", Flag, "for `oidc`: issue refresh tokens"),
+    optional(
+        "token_lifetime",
+        Number,
+        "for `oidc`: seconds for which ID tokens and access tokens last; 3600 by default",
+    ),
+    optional(
+        "claim_groups",
+        List,
+        "for `oidc`: the groups that `groups` may name, separated by commas; `*` for all",
+    ),
+    optional("claim_email", Flag, "for `oidc`: send the email address; `true` by default"),
     optional("new", Flag, "`true` to create only, `false` to update only"),
     optional("version", Number, "fail unless the application still has this version"),
 ];

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
 use tessera_core::decide::system::applications::ApplicationEntry;
-use tessera_core::record::{OidcClientV1, SigningAlgorithm};
+use tessera_core::record::{OidcClientV1, OidcOptionsV1, SigningAlgorithm};
 
 use crate::components::field;
 use crate::components::form::dropdown;
@@ -23,13 +23,35 @@ const fn email_state(language: Language, is_verified: bool) -> &'static str {
     }
 }
 
+const fn email_claim(language: Language, is_sent: bool) -> &'static str {
+    match is_sent {
+        false => language.say("Not sent", "Nicht gesendet"),
+        true => language.say("Sent to the application", "An die Anwendung gesendet"),
+    }
+}
+
+const fn refresh_state(language: Language, is_on: bool) -> &'static str {
+    if is_on { language.say("On", "Ein") } else { language.say("Off", "Aus") }
+}
+
 /// Renders rows of a description list.
 pub(super) fn facts(language: Language, client: &OidcClientV1) -> Markup {
     html! {
         @for uri in &client.redirect_uris { dt { (language.say("Redirect URI", "Redirect-URI")) } dd.code { (uri) } }
         @for uri in &client.logout_uris { dt { (language.say("Logout URI", "Logout-URI")) } dd.code { (uri) } }
         dt { (language.say("Client type", "Client-Typ")) } dd { (client_type(language, client.is_public)) }
-        dt { (language.say("Email addresses", "E-Mail-Adressen")) } dd { (email_state(language, client.email_verified)) }
+        dt { (language.say("Email addresses", "E-Mail-Adressen")) }
+        dd { (if client.options.omits_email { email_claim(language, false) } else { email_state(language, client.email_verified) }) }
+        dt { (language.say("Claimed groups", "Gemeldete Gruppen")) }
+        dd {
+            @match client.options.claimed_groups.as_deref() {
+                None => (language.say("All", "Alle")),
+                Some([]) => (language.say("None", "Keine")),
+                Some(groups) => (groups.iter().map(|group| &*group.name).collect::<Vec<_>>().join(", ")),
+            }
+        }
+        dt { (language.say("Refresh tokens", "Refresh-Token")) } dd { (refresh_state(language, client.options.has_refresh_tokens)) }
+        dt { (language.say("Token lifetime", "Token-Gültigkeit")) } dd { (client.options.token_lifetime()) " s" }
     }
 }
 
@@ -58,11 +80,17 @@ pub(super) fn from_form(params: &Params) -> OidcClientV1 {
         is_public: params.is_set("public"),
         algorithm: params.text("algorithm").and_then(SigningAlgorithm::find).unwrap_or_default(),
         email_verified: params.is_set("email_verified"),
+        options: OidcOptionsV1 {
+            has_refresh_tokens: params.is_set("refresh_tokens"),
+            token_seconds: params.text("token_lifetime").and_then(|text| text.parse().ok()),
+            claimed_groups: None,
+            omits_email: !params.is_set("claim_email"),
+        },
         ..OidcClientV1::default()
     }
 }
 
-pub(super) fn fields(language: Language, draft: &OidcClientV1) -> Markup {
+pub(super) fn fields(language: Language, draft: &OidcClientV1, claimed_groups: &str) -> Markup {
     let urls = |name: &str, urls: &[Box<str>]| {
         html! { textarea.input.code id=(name) name=(name) rows="2" spellcheck="false" autocapitalize="none" { (urls.join("\n")) } }
     };
@@ -77,6 +105,8 @@ pub(super) fn fields(language: Language, draft: &OidcClientV1) -> Markup {
     let algorithms = SigningAlgorithm::ALL.map(|algorithm| (algorithm.name(), algorithm.name()));
     let is_customized = draft.is_public
         || draft.email_verified
+        || draft.options.has_refresh_tokens
+        || draft.options.token_seconds.is_some()
         || !draft.logout_uris.is_empty()
         || draft.algorithm != SigningAlgorithm::default();
     html! {
@@ -85,6 +115,14 @@ pub(super) fn fields(language: Language, draft: &OidcClientV1) -> Markup {
                 language.say("The exact callback URLs, one per line, such as https://wiki.example.com/callback",
                     "Die genauen Callback-URLs, eine pro Zeile, etwa https://wiki.example.com/callback"),
                 None, &urls("redirect_uris", &draft.redirect_uris)))
+            (field("claim_groups", language.say("Claimed groups", "Gemeldete Gruppen"),
+                language.say("The groups by which the application grants rights, separated by commas. * sends all.",
+                    "Die Gruppen, nach denen die Anwendung Rechte vergibt, durch Kommas getrennt. * sendet alle."),
+                None, &html! { input.input #claim_groups name="claim_groups" value=(claimed_groups) spellcheck="false" autocapitalize="none"; }))
+            (field("claim_email", language.say("Email claim", "E-Mail-Claim"),
+                language.say("Applications may link accounts by address, so send it only if users cannot change their own.",
+                    "Anwendungen verknüpfen Konten teils über die Adresse. Senden Sie sie nur, wenn Benutzer die eigene nicht ändern können."),
+                None, &switch("claim_email", email_claim, !draft.options.omits_email)))
             details open[is_customized] {
                 summary.label { (language.say("More client options", "Weitere Client-Optionen")) }
                 (field("logout_uris", language.say("Logout URIs", "Logout-URIs"),
@@ -97,6 +135,11 @@ pub(super) fn fields(language: Language, draft: &OidcClientV1) -> Markup {
                     language.say("Report them as verified only if users cannot change their own in the directory.",
                         "Melden Sie sie nur als bestätigt, wenn Benutzer die eigene im Verzeichnis nicht ändern können."),
                     None, &switch("email_verified", email_state, draft.email_verified)))
+                (field("refresh_tokens", language.say("Refresh tokens", "Refresh-Token"),
+                    language.say("With them, the application notices when a user loses access.", "Damit bemerkt die Anwendung, wenn ein Benutzer den Zugriff verliert."),
+                    None, &switch("refresh_tokens", refresh_state, draft.options.has_refresh_tokens)))
+                (field("token_lifetime", language.say("Token lifetime in seconds", "Token-Gültigkeit in Sekunden"), "", None,
+                    &html! { input.input #token_lifetime name="token_lifetime" type="number" value=(draft.options.token_lifetime()); }))
                 (field("algorithm", language.say("Signature", "Signatur"),
                     language.say("ES256 is faster, but not every client supports it.", "ES256 ist schneller, wird aber nicht von jedem Client unterstützt."),
                     None, &dropdown("algorithm", &algorithms, draft.algorithm.name())))

@@ -1,13 +1,17 @@
 //! Validates the settings of an OpenID Connect client.
 
+use std::ops::RangeInclusive;
+
 use super::conflict;
 use super::consistency::pending_configuration;
 use crate::configuration::web_url;
 use crate::context::Context;
 use crate::decision::Refusal;
-use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, OidcClientV1, SigningAlgorithm};
+use crate::record::{ApplicationKind, ApplicationV1, Feature, FirstFactor, OidcOptionsV1, SigningAlgorithm};
 
 pub(super) const NOT_FOR_OIDC: &str = "does not apply to applications of type oidc";
+pub(super) const OIDC_ONLY: &str = "applies only to applications of type oidc";
+const TOKEN_SECONDS: RangeInclusive<u64> = 10..=86_400;
 const URIS_MAX: usize = 32;
 const URI_BYTES_MAX: usize = 512;
 
@@ -19,6 +23,9 @@ pub struct OidcChange {
     pub is_public: Option<bool>,
     pub algorithm: Option<SigningAlgorithm>,
     pub email_verified: Option<bool>,
+    pub has_refresh_tokens: Option<bool>,
+    pub token_seconds: Option<u64>,
+    pub claims_email: Option<bool>,
 }
 
 impl OidcChange {
@@ -37,8 +44,8 @@ impl OidcChange {
             let problem = "a public client has no secret; revoke the application's keys first";
             return Err(conflict("public", problem.to_owned()));
         }
-        let is_new = record.connection.oidc.is_none();
-        let client = record.connection.oidc.get_or_insert_with(OidcClientV1::default);
+        let client = record.connection.oidc.get_or_insert_default();
+        let is_new = client.redirect_uris.is_empty();
         // A code that was issued without PKCE must not become redeemable without a secret.
         if is_new || self.is_public.is_some_and(|is_public| is_public != client.is_public) {
             client.instance = u64::from_le_bytes(cx.random.bytes());
@@ -46,17 +53,41 @@ impl OidcChange {
         client.is_public = self.is_public.unwrap_or(client.is_public);
         client.algorithm = self.algorithm.unwrap_or(client.algorithm);
         client.email_verified = self.email_verified.unwrap_or(client.email_verified);
-        if let Some(uris) = &self.redirect_uris {
-            client.redirect_uris = checked_uris("redirect_uris", uris)?;
-        }
-        if let Some(uris) = &self.logout_uris {
-            client.logout_uris = checked_uris("logout_uris", uris)?;
+        self.apply_options(cx, &mut client.options)?;
+        for (parameter, stored, uris) in [
+            ("redirect_uris", &mut client.redirect_uris, &self.redirect_uris),
+            ("logout_uris", &mut client.logout_uris, &self.logout_uris),
+        ] {
+            if let Some(uris) = uris {
+                *stored = uris.iter().map(|uri| uri.as_str().into()).collect();
+            }
+            check_uris(parameter, stored, client.is_public)?;
         }
         if client.redirect_uris.is_empty() {
             return Err(Refusal::invalid("redirect_uris", "at least one is required"));
         }
         if let Some(issuer) = pending_configuration(cx).oidc_issuer() {
             client.issuer = Some(issuer.into());
+        }
+        Ok(())
+    }
+
+    fn apply_options(&self, cx: &mut Context<'_>, options: &mut OidcOptionsV1) -> Result<(), Refusal> {
+        options.has_refresh_tokens = self.has_refresh_tokens.unwrap_or(options.has_refresh_tokens);
+        options.omits_email = self.claims_email.map_or(options.omits_email, |is_claimed| !is_claimed);
+        if let Some(seconds) = self.token_seconds {
+            if !TOKEN_SECONDS.contains(&seconds) {
+                let problem = format!("must be {} to {} seconds", TOKEN_SECONDS.start(), TOKEN_SECONDS.end());
+                return Err(Refusal::invalid("token_lifetime", problem));
+            }
+            options.token_seconds = u32::try_from(seconds)
+                .ok()
+                .filter(|seconds| *seconds != OidcOptionsV1::DEFAULT_TOKEN_SECONDS);
+        }
+        if *options != OidcOptionsV1::default() && !cx.supports(Feature::OidcOptions) {
+            let problem =
+                "refresh tokens, token lifetimes and claims can be set once all nodes run this version";
+            return Err(Refusal::UpgradePending(problem.to_owned()));
         }
         Ok(())
     }
@@ -69,23 +100,25 @@ impl OidcChange {
             ("public", self.is_public == Some(true)),
             ("algorithm", self.algorithm.is_some()),
             ("email_verified", self.email_verified == Some(true)),
+            ("refresh_tokens", self.has_refresh_tokens == Some(true)),
+            ("token_lifetime", self.token_seconds.is_some()),
+            ("claim_email", self.claims_email == Some(false)),
         ];
         match options.into_iter().find(|(_, is_set)| *is_set) {
-            Some((name, _)) => Err(Refusal::invalid(name, "applies only to applications of type oidc")),
+            Some((name, _)) => Err(Refusal::invalid(name, OIDC_ONLY)),
             None => Ok(()),
         }
     }
 }
 
-fn checked_uris(parameter: &str, uris: &[String]) -> Result<Vec<Box<str>>, Refusal> {
+fn check_uris(parameter: &str, uris: &[Box<str>], is_public: bool) -> Result<(), Refusal> {
     if uris.len() > URIS_MAX || uris.iter().any(|uri| uri.len() > URI_BYTES_MAX) {
         let problem = format!("at most {URIS_MAX} URLs of up to {URI_BYTES_MAX} bytes are allowed");
         return Err(Refusal::invalid(parameter, problem));
     }
-    let check = |(uri, position): (&String, usize)| match web_url::check(uri) {
-        Ok(()) => Ok(uri.as_str().into()),
-        // The URL itself may contain a password.
-        Err(problem) => Err(Refusal::invalid(parameter, format!("URL {position} {problem}"))),
-    };
-    uris.iter().zip(1..).map(check).collect()
+    let check = if is_public { web_url::check_for_app } else { web_url::check };
+    // The URL itself may contain a password.
+    uris.iter().zip(1..).try_for_each(|(uri, position): (_, usize)| {
+        check(uri).map_err(|problem| Refusal::invalid(parameter, format!("URL {position} {problem}")))
+    })
 }

@@ -1,5 +1,6 @@
 //! Validates who may log in at an application, and how.
 
+use super::oidc::OIDC_ONLY;
 use serde::Deserialize;
 
 use super::connection::RADIUS_ONLY;
@@ -102,6 +103,7 @@ impl SetApplication {
             .iter()
             .flatten()
             .chain(of_replies)
+            .chain(self.claimed_groups.iter().flatten().flatten())
             .any(|choice| matches!(choice, GroupChoice::Named(_)));
         let is_usable = |group: &GroupV1| {
             (is_same_realm && !has_names) || is_in_realm(&configuration, &record.realm, group)
@@ -109,14 +111,23 @@ impl SetApplication {
         let known = record.all_groups().filter(|group| is_usable(group)).cloned().collect();
         let finder = GroupFinder { realm: &record.realm, known };
         if let Some(choices) = &self.groups {
-            record.groups = finder.groups(cx, choices)?;
+            record.groups = finder.groups(cx, "groups", choices)?;
         }
         if let Some(choices) = &self.replies {
             record.replies = finder.replies(cx, record.kind, choices)?;
         }
+        match (&self.claimed_groups, record.kind) {
+            (Some(choices), ApplicationKind::Oidc) => {
+                let groups =
+                    choices.as_ref().map(|choices| finder.groups(cx, "claim_groups", choices)).transpose()?;
+                record.connection.oidc.get_or_insert_default().options.claimed_groups = groups;
+            }
+            (Some(Some(_)), _) => return Err(Refusal::invalid("claim_groups", OIDC_ONLY).into()),
+            (Some(None) | None, _) => {}
+        }
         if let Some(group) = record.all_groups().find(|group| !is_usable(group)) {
             let problem = format!(
-                "group {} of resolver {} is not in realm {}; set both the groups and the replies",
+                "group {} of resolver {} is not in realm {}; set the groups, and any replies or claimed groups, together",
                 group.name, group.resolver, record.realm
             );
             return Err(Refusal::invalid("groups", problem).into());
@@ -203,11 +214,16 @@ struct GroupFinder<'a> {
 }
 
 impl GroupFinder<'_> {
-    fn groups(&self, cx: &mut Context<'_>, choices: &[GroupChoice]) -> Result<Vec<GroupV1>, Stop> {
-        check_size("groups", choices.len(), ENTRIES_MAX, "groups")?;
+    fn groups(
+        &self,
+        cx: &mut Context<'_>,
+        parameter: &str,
+        choices: &[GroupChoice],
+    ) -> Result<Vec<GroupV1>, Stop> {
+        check_size(parameter, choices.len(), ENTRIES_MAX, "groups")?;
         choices
             .iter()
-            .map(|choice| self.find(cx, "groups", choice))
+            .map(|choice| self.find(cx, parameter, choice))
             .collect::<Result<Vec<_>, _>>()
             .map(distinct)
     }

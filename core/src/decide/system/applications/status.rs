@@ -56,7 +56,14 @@ pub fn with_current_names(record: &ApplicationV1, warnings: &[ApplicationWarning
     for warning in warnings {
         let ApplicationWarning::RenamedGroup { group, name, .. } = warning else { continue };
         let of_replies = record.replies.iter_mut().filter_map(|reply| reply.group.as_mut());
-        for stored in record.groups.iter_mut().chain(of_replies).filter(|stored| **stored == *group) {
+        let claimed = record
+            .connection
+            .oidc
+            .iter_mut()
+            .flat_map(|client| client.options.claimed_groups.iter_mut().flatten());
+        for stored in
+            record.groups.iter_mut().chain(of_replies).chain(claimed).filter(|stored| **stored == *group)
+        {
             stored.name.clone_from(name);
         }
     }

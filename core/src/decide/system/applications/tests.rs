@@ -265,7 +265,7 @@ fn groups_and_replies_move_to_a_new_resolver_together() {
         if migrates {
             state.run(&MigrateResolver { from: Some("staff".into()), to: Some("people".into()) }).unwrap();
         } else {
-            assert_fails(state.run(&SetApplication { groups: groups("vpn"), ..named("vpn") }), "the replies");
+            assert_fails(state.run(&SetApplication { groups: groups("vpn"), ..named("vpn") }), "any replies");
             state.run(&vpn).unwrap();
         }
         let record = stored(&state, "vpn");

@@ -27,7 +27,7 @@ use crate::record::{GroupV1, IndexKey, Key};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::resolver::roster::Freshness;
 use crate::user::group::MatchEffect;
-use crate::user::{Owner, PolicyName, RealmName, ResolverSpec, UserEntry};
+use crate::user::{Owner, PolicyName, ResolverSpec, UserEntry};
 
 /// The reason an administrator can sign in with only a password.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -119,11 +119,13 @@ pub(super) fn check_role_holders(cx: &mut Context<'_>) -> Result<Vec<Finding>, S
     Ok(findings)
 }
 
-pub(super) fn check_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
+pub(super) fn check_second_factor(
+    cx: &mut Context<'_>,
+    resolvers: &[ResolverSpec],
+) -> Result<Vec<Finding>, Stop> {
     let configuration = cx.view.configuration();
-    let Some(realm) = configuration.realms.get(&RealmName::from(ADMIN_REALM)) else { return Ok(Vec::new()) };
     let mut findings = Vec::new();
-    for resolver in &realm.resolvers {
+    for resolver in resolvers {
         let Some(users) = administrators(cx, resolver)? else {
             findings.push(Finding::AdminListingFailed(name_of(resolver).into()));
             continue;

@@ -30,6 +30,8 @@ pub struct NodeFacts {
     /// The URL that clients use to reach the node.
     pub url: String,
     pub certificates: CertificateExpiry,
+    /// A hash of the name of the HTTPS certificate's issuer, if the node reports one.
+    pub https_issuer: Option<String>,
     /// `None` if the node does not report it.
     pub key_file: Option<KeyFileState>,
     pub audit_problem: Option<AuditProblem>,
@@ -66,6 +68,7 @@ pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
         |node: &NodeFacts| Some(Finding::AuditLog { node: node.id, problem: node.audit_problem? });
     findings.extend(cluster.nodes.iter().filter_map(audit_finding));
     findings.extend(expiring_certificates(cluster));
+    findings.extend(differing_issuers(&cluster.nodes));
     findings.extend(key_file_findings(&cluster.nodes));
     if cluster.last_backup.is_none_or(|at| at.plus_seconds(BACKUP_AGE_HOURS_MAX * 3600) < cluster.now) {
         findings.push(Finding::NoRecentBackup(cluster.last_backup));
@@ -96,6 +99,14 @@ fn plain_http_finding(nodes: &[NodeFacts]) -> Option<Finding> {
         nodes: plain.iter().map(|(id, _)| *id).collect(),
         is_loopback: plain.iter().all(|(_, url)| url.is_loopback()),
     })
+}
+
+/// A client that trusts one issuer cannot fail over to a node of another.
+fn differing_issuers(nodes: &[NodeFacts]) -> Option<Finding> {
+    let mut issuers = nodes.iter().filter_map(|node| Some((node.id, node.https_issuer.as_ref()?)));
+    let (other, first) = issuers.next()?;
+    let nodes: Vec<u64> = issuers.filter(|(_, issuer)| *issuer != first).map(|(id, _)| id).collect();
+    (!nodes.is_empty()).then_some(Finding::HttpsIssuersDiffer { nodes, other })
 }
 
 /// A plain key file is reported only if the cluster uses wrapping, which a single plain copy defeats.

@@ -96,12 +96,15 @@ pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, Stop>
         if let Some(until) = record.grace_until.filter(|until| cx.facts.now < *until) {
             problems.push(LoginProblem::GracePeriod { application: name.clone(), until });
         }
-        let Some(realm) = configuration.realms.get(&record.realm).filter(|_| !record.groups.is_empty())
+        let Some(realm) =
+            configuration.realms.get(&record.realm).filter(|_| record.all_groups().next().is_some())
         else {
             continue;
         };
         let list = groups::list(cx, &realm.resolvers, Freshness::BestEffort)?;
-        for group in record.groups.iter().filter(|_| application.oidc().is_some()) {
+        let claimed = application.oidc().and_then(|client| client.options.claimed_groups.as_ref());
+        let only_claimed = || claimed.into_iter().flatten().filter(|group| !record.groups.contains(group));
+        for group in record.groups.iter().filter(|_| application.oidc().is_some()).chain(only_claimed()) {
             let renamed =
                 list.get(group).filter(|listed| !listed.group.name.eq_ignore_ascii_case(&group.name));
             problems.extend(renamed.map(|listed| LoginProblem::RenamedGroup {
@@ -110,9 +113,9 @@ pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, Stop>
                 new: listed.group.name.clone(),
             }));
         }
-        for group in
-            record.groups.iter().filter(|group| list.get(group).is_none_or(|listed| listed.members == 0))
-        {
+        let empty =
+            record.groups.iter().filter(|group| list.get(group).is_none_or(|listed| listed.members == 0));
+        for group in empty.chain(only_claimed().filter(|group| list.get(group).is_none())) {
             problems.push(if list.is_complete_for(&group.resolver) {
                 LoginProblem::EmptyGroup { application: name.clone(), group: group.name.clone() }
             } else {

@@ -10,6 +10,7 @@ use crate::settings::security;
 use crate::time::UnixMillis;
 use crate::user::{
     AdminLogin, ApplicationName, PolicyName, ProviderName, RadiusClientName, RealmName, ResolverName, Serial,
+    SinkName,
 };
 
 /// A certificate that expires within this many days is a serious finding. The margin allows for holidays.
@@ -18,7 +19,7 @@ const EXPIRY_SERIOUS_DAYS: i64 = 7;
 /// The urgency of a finding. More urgent values sort first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// The second factor can be bypassed, or the cluster is about to fail.
+    /// The second factor can be bypassed, logins fail, or the cluster is about to fail.
     Serious,
     /// A risk that an operator may accept, for example during a rollout.
     Warning,
@@ -147,6 +148,23 @@ pub enum Finding {
         node: u64,
         problem: MemberProblem,
     },
+    /// The HTTPS certificates of `nodes` have another issuer than that of `other`.
+    HttpsIssuersDiffer {
+        nodes: Vec<u64>,
+        other: u64,
+    },
+    ProviderFailing(String),
+    /// The requests of a registered client get no reply.
+    RadiusClientDropped {
+        name: String,
+        cause: String,
+    },
+    /// Users sign in, but the application gets no tokens for them.
+    TokenRequestsFailing {
+        name: String,
+        cause: String,
+    },
+    SinkFailing(SinkName),
     /// An international SMS service has no setting that says how to read numbers without `+`.
     NoDefaultCountry(ProviderName),
     /// The IDs of the invitation jobs that wait after an error.
@@ -217,7 +235,7 @@ pub enum LoginProblem {
     },
 }
 
-/// A problem with a member's copy of the data, or with replication to it.
+/// A problem with a member, its copy of the data, or replication to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MemberProblem {
     /// The node took itself out of service because its state differed from the majority's.
@@ -230,6 +248,12 @@ pub enum MemberProblem {
     RolledBack,
     /// The leader has not reached the node at this new address.
     AddressUnconfirmed(Box<str>),
+    /// What `tessera server --check-config` would report now.
+    CannotRestart(Box<str>),
+    /// The same for the HTTPS certificate, without which the node still starts.
+    HttpsFiles(Box<str>),
+    /// A second machine at this address has the node's ID.
+    Cloned(Box<str>),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -373,7 +397,15 @@ impl Finding {
                 MemberProblem::Behind => "node_behind",
                 MemberProblem::RolledBack => "node_rolled_back",
                 MemberProblem::AddressUnconfirmed(_) => "node_address_unconfirmed",
+                MemberProblem::CannotRestart(_) => "node_cannot_restart",
+                MemberProblem::HttpsFiles(_) => "https_files_unusable",
+                MemberProblem::Cloned(_) => "node_cloned",
             },
+            Self::HttpsIssuersDiffer { .. } => "https_issuers_differ",
+            Self::ProviderFailing(_) => "provider_failing",
+            Self::RadiusClientDropped { .. } => "radius_client_dropped",
+            Self::TokenRequestsFailing { .. } => "oidc_token_requests_failing",
+            Self::SinkFailing(_) => "sink_failing",
             Self::IgnoredProviderSettings { .. } => "provider_settings_ignored",
             Self::NoDefaultCountry(_) => "provider_country_missing",
             Self::InvitationsDelayed(_) => "invitations_delayed",
@@ -392,11 +424,14 @@ impl Finding {
             | Self::KeyFileUnreadable(_)
             | Self::UnsignedRadius(_)
             | Self::AuditLog { .. }
+            | Self::ProviderFailing(_)
+            | Self::RadiusClientDropped { .. }
+            | Self::TokenRequestsFailing { .. }
             | Self::UnlimitedPairing(_) => true,
             Self::Policy { risk, shared_resolver: shared, .. } => risk.is_serious() || shared.is_some(),
             Self::SafeDefaultOff { is_relevant: relevant, .. } => *relevant,
             Self::Member { problem, .. } => {
-                matches!(problem, MemberProblem::Quarantined | MemberProblem::Diverged)
+                !matches!(problem, MemberProblem::Behind | MemberProblem::AddressUnconfirmed(_))
             }
             Self::PlainHttp { is_loopback, .. } => !*is_loopback,
             Self::CertificateExpiry { days_left, .. } => *days_left < EXPIRY_SERIOUS_DAYS,
@@ -427,6 +462,8 @@ impl Finding {
             | Self::BackupNodesLost(_)
             | Self::KeyFileNotWrapped(_)
             | Self::NoSpareVoter { .. }
+            | Self::HttpsIssuersDiffer { .. }
+            | Self::SinkFailing(_)
             | Self::NodesUnreachable(_) => false,
         };
         if is_serious { Severity::Serious } else { Severity::Warning }

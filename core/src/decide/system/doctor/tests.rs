@@ -335,6 +335,7 @@ fn transport_certificates_backups_and_voters_are_checked() {
         is_reachable: true,
         url: "https://otp.example.com".to_owned(),
         certificates: CertificateExpiry { ca: day(3000), node: day(800), https: day(130) },
+        https_issuer: None,
         key_file: Some(KeyFileState::Plain),
         audit_problem: None,
     };

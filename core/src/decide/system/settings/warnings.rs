@@ -1,7 +1,8 @@
 //! Warns about entries that a request stores although they will not work as written.
 
 use super::conditional_update::MANAGED_KEYS;
-use super::{LegacyProviderKey, writable_key};
+use super::{LegacyProviderKey, public_url, writable_key};
+use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::record::{Channel, Key, Record, SettingValue};
 use crate::settings::branding::is_branding_key;
@@ -22,7 +23,7 @@ pub(crate) fn write_warnings(cx: &mut Context<'_>) -> Vec<String> {
     });
     let mut warnings: Vec<String> = all.by_ref().take(WARNINGS_MAX).collect();
     warnings.extend(all.next().map(|_| "further warnings about settings are omitted".to_owned()));
-    warnings.extend(issuer_warning(cx));
+    warnings.extend(public_url_warnings(cx));
     warnings.extend(organization_warnings(cx, &keys));
     warnings
 }
@@ -47,18 +48,24 @@ fn organization_warnings(cx: &mut Context<'_>, keys: &[Key]) -> Vec<String> {
     warnings.take(WARNINGS_MAX).collect()
 }
 
-pub(super) fn issuer_warning(cx: &mut Context<'_>) -> Option<String> {
+pub(super) fn public_url_warnings(cx: &mut Context<'_>) -> Vec<String> {
     let before = cx.view.configuration();
-    let is_written = cx
+    if !cx
         .view
         .written_keys()
-        .any(|key| matches!(key, Key::Setting(name) if name.as_str() == "selfservice.url"));
-    if !is_written || !before.has_oidc_applications() {
-        return None;
+        .any(|key| matches!(key, Key::Setting(name) if name.as_str() == "selfservice.url"))
+    {
+        return Vec::new();
     }
     let after = cx.view.pending_configuration(Some(before.policies.clone()));
+    let (old, new) = (before.settings.selfservice_url(), after.settings.selfservice_url());
+    let dependents = public_url::dependents(cx, old, new);
+    issuer_warning(&before, &after).into_iter().chain(dependents).collect()
+}
+
+fn issuer_warning(before: &Configuration, after: &Configuration) -> Option<String> {
     let issuer = after.oidc_issuer();
-    if issuer == before.oidc_issuer() || !after.has_oidc_applications() {
+    if issuer == before.oidc_issuer() || !before.has_oidc_applications() || !after.has_oidc_applications() {
         return None;
     }
     let effect = issuer.map_or_else(

@@ -1,7 +1,5 @@
 //! Updates the groups of applications when a resolver is renamed or replaced.
 
-use std::sync::Arc;
-
 use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decision::{Refusal, Stop};
@@ -74,11 +72,19 @@ pub(super) fn replace(
                 None => record.replies.push(reply.clone()),
             }
         }
+        if let Some(claimed) =
+            record.connection.oidc.as_mut().and_then(|client| client.options.claimed_groups.as_mut())
+        {
+            for group in std::mem::take(claimed) {
+                claimed.extend(map(&group)?);
+            }
+            claimed.dedup();
+        }
         // A repeated migration finds the same successors.
         record.groups.dedup();
         record.replies.dedup();
         if record != *stored {
-            cx.view.put(Key::Application(name.clone()), Record::Application(Arc::new(record.clone())));
+            cx.view.put(Key::Application(name.clone()), Record::application(record.clone()));
             changed.push((name.clone(), stored.clone(), record));
         }
     }

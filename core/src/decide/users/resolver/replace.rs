@@ -168,6 +168,14 @@ fn switch_applications(
             after: column(&after),
             is_for_administrators: false,
         });
+        let claimed = |record: ApplicationV1| {
+            record.connection.oidc.and_then(|client| client.options.claimed_groups).unwrap_or_default()
+        };
+        for (old, new) in claimed(before).iter().zip(&claimed(after)) {
+            let [before, after] = [old, new].map(|group| format_group(group).unwrap_or_default());
+            let subject = format!("the claim {} of application {name}", old.name);
+            restrictions.push(Restriction { subject, before, after, is_for_administrators: false });
+        }
         done.applications.push(name.to_string());
     }
     Ok(())

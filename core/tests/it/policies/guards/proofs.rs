@@ -10,6 +10,7 @@ use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::change_token::Change;
 use tessera_core::decide::system::doctor::{Finding, check_tokens};
+use tessera_core::decide::system::settings::DelConfig;
 use tessera_core::decide::tokens::lifecycle::{Assign, SetActive};
 use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decision::facts::{Answer, Question, RemoteReply};
@@ -331,4 +332,15 @@ fn a_refused_login_ends_the_sessions_of_a_disabled_account() {
     site.check("hans", "anything", false);
     Arc::make_mut(&mut site.state.directory[0].entry).account.is_disabled = false;
     assert!(!is_open(&mut site, &idle));
+}
+
+#[test]
+fn a_new_public_url_names_what_depends_on_the_old_one() {
+    let mut site = two_realms();
+    site.add_phone("r1");
+    site.issue_device("r1", TokenType::Fido2, "hans").unwrap();
+    site.as_admin("superadmin").create_enrollment_link("eva");
+    let (_, warning) = site.state.run(&DelConfig { key: Some("selfservice.url".to_owned()) }).unwrap();
+    let expected = "keep serving https://portal.example.org, because these may depend on it: phones: 1, passkeys: 1, open invitations: 1";
+    assert!(warning.as_ref().unwrap().contains(expected), "{warning:?}");
 }

@@ -19,6 +19,8 @@ use tessera_core::decide::system::applications::{
 };
 use tessera_node::audit::CheckedAuditRow;
 
+const TOKEN_FAILURE: &str = "token_request_failed";
+
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Application {
     name: String,
@@ -63,6 +65,14 @@ struct ApplicationOidc {
     algorithm: String,
     /// Whether email addresses are reported as verified.
     email_verified: bool,
+    /// Whether the application gets refresh tokens.
+    refresh_tokens: bool,
+    /// How long ID tokens and access tokens last, in seconds.
+    token_lifetime: u32,
+    /// The only groups that the `groups` claim can name. `null` for all.
+    claim_groups: Option<Vec<String>>,
+    /// Whether the email address is sent.
+    claim_email: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -136,6 +146,14 @@ impl Application {
                 public: client.is_public,
                 algorithm: client.algorithm.name().to_owned(),
                 email_verified: client.email_verified,
+                refresh_tokens: client.options.has_refresh_tokens,
+                token_lifetime: client.options.token_lifetime(),
+                claim_groups: client
+                    .options
+                    .claimed_groups
+                    .as_ref()
+                    .map(|all| all.iter().map(|group| group.name.to_string()).collect()),
+                claim_email: !client.options.omits_email,
             }),
             keys: keys
                 .map(|key| ApplicationKey { id: key_id(key), created: key.created_at.seconds() })
@@ -175,7 +193,7 @@ struct ApplicationLogin {
     client: String,
     /// `accepted`, `rejected` or `challenged`.
     result: &'static str,
-    /// The reason code of a rejection.
+    /// The reason code of a rejection, or `token_request_failed` if the application got no tokens for a sign-in.
     reason: Option<&'static str>,
     /// What an accepted login has shown: a token type, `password`, `none` or `forwarded`.
     method: Option<&'static str>,
@@ -188,8 +206,11 @@ impl From<CheckedAuditRow> for ApplicationLogin {
             user: row.user.to_string(),
             realm: row.realm.to_string(),
             client: row.client.to_string(),
-            result: row.login_result().map_or("", LoginResult::name),
-            reason: row.failure_reason().map(FailureReason::code),
+            result: row.login_result().map_or("rejected", LoginResult::name),
+            reason: row
+                .token_failure()
+                .map(|_| TOKEN_FAILURE)
+                .or_else(|| row.failure_reason().map(FailureReason::code)),
             method: row.login_method().map(LoginMethod::name),
         }
     }

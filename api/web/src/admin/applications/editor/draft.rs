@@ -1,7 +1,7 @@
 //! The form's values, which need not be valid.
 
 use tessera_api_http::params::Params;
-use tessera_api_ops::applications::{group_reference, replies_text};
+use tessera_api_ops::applications::{claimed_groups_text, group_reference, replies_text};
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::applications::ApplicationEntry;
 use tessera_core::decide::system::applications::format_last_day;
@@ -26,6 +26,7 @@ pub(super) struct Draft {
     pub(super) grace_until: String,
     pub(super) replies: String,
     pub(super) oidc: OidcClientV1,
+    pub(super) claimed_groups: String,
     pub(super) release: bool,
 }
 
@@ -64,6 +65,7 @@ impl Draft {
             grace_until: record.grace_until.map(format_last_day).unwrap_or_default(),
             replies: replies_text(record),
             oidc: record.connection.oidc.clone().unwrap_or_default(),
+            claimed_groups: claimed_groups_text(record),
             release: false,
         }
     }
@@ -88,6 +90,7 @@ impl Draft {
             grace_until: text("grace_until"),
             replies: text("replies"),
             oidc: oidc::from_form(params),
+            claimed_groups: params.get_owned("claim_groups").unwrap_or_default(),
             release: params.is_set("release"),
         }
     }

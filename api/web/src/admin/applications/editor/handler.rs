@@ -90,7 +90,7 @@ async fn submit(
     if request.kind == Some(ApplicationKind::Oidc) {
         (request.addresses, request.first_factor) = (None, None);
     } else {
-        request.oidc = OidcChange::default();
+        (request.oidc, request.claimed_groups) = (OidcChange::default(), None);
     }
     let (previewed, impact) = preview(call, request.clone()).await?;
     if is_preview || is_unreviewed(&impact, &call.params) {

@@ -77,7 +77,7 @@ impl Editor<'_> {
             (hidden_input("ask", if draft.version.is_some() { "edit" } else { "create" }))
             (self.feedback())
             (self.connection())
-            @if !draft.is_connected() || draft.kind == ApplicationKind::Oidc { (oidc::fields(language, &draft.oidc)) }
+            @if !draft.is_connected() || draft.kind == ApplicationKind::Oidc { (oidc::fields(language, &draft.oidc, &draft.claimed_groups)) }
             (warnings(language, &self.renames))
             (self.users())
             div.question.first-factor { (self.first_factor()) }
