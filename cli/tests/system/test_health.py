@@ -73,6 +73,8 @@ def prometheus(directory, cluster):
 
         def alerts():
             found = json.loads(Client(f"http://127.0.0.1:{PROMETHEUS}").text("/api/v1/alerts"))["data"]["alerts"]
+            # The host's disk may really be that full.
+            found = [one for one in found if one["labels"]["alertname"] != "TesseraDiskFull"]
             return {one["labels"].get("code", one["labels"]["alertname"]): one["annotations"]["description"] for one in found}
 
         yield alerts
