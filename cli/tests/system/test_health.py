@@ -8,7 +8,6 @@ import shutil
 import socket
 import ssl
 import threading
-import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
@@ -196,10 +195,9 @@ def test_a_clone_does_not_take_the_seat_of_a_node_that_answers(new_cluster, tmp_
         assert seat() == "127.0.0.1:7582"
         assert not any("Move(" in node.log.read_text() for node in cluster.nodes)
         original.stop()
-        # The leader would move the seat within three seconds.
-        time.sleep(6)
-        original.start()
-        wait_for("the status", seat)
-        assert not any("Move(" in node.log.read_text() for node in cluster.nodes)
+        wait_for("the machine to take over, as after a move", lambda: seat() == "127.0.0.1:7589")
+        original.spawn()
+        clone.kill()
+        wait_for("the original to return", lambda: seat() == "127.0.0.1:7582")
     finally:
         clone.kill()

@@ -12,8 +12,8 @@ use tessera_raft::cluster::NodeStatus;
 
 /// A node that gets no further request never sees the success that would end a fault.
 pub(crate) const LIFETIME: Duration = Duration::from_secs(15 * 60);
-/// A clone stays out for this long after its original last answered, which outlasts a reboot.
-const CLONE_LIFETIME: Duration = Duration::from_secs(10 * 60);
+/// The leader checks every second, as long as the second machine keeps asking for the seat.
+const CLONE_LIFETIME: Duration = Duration::from_secs(60);
 /// Every status reply carries them.
 const FAULTS_PER_KIND_MAX: usize = 8;
 const CAUSE_CHARS_MAX: usize = 400;

@@ -227,14 +227,9 @@ impl Health {
             .unwrap_or(Duration::MAX)
     }
 
-    pub(crate) fn member_addresses(&self) -> BTreeMap<NodeId, String> {
-        let Some(metrics) = self.metrics.get() else { return BTreeMap::new() };
-        metrics
-            .borrow()
-            .membership_config
-            .nodes()
-            .map(|(id, member)| (*id, member.raft_addr.clone()))
-            .collect()
+    pub(crate) fn member_addresses(&self) -> Vec<String> {
+        let Some(metrics) = self.metrics.get() else { return Vec::new() };
+        metrics.borrow().membership_config.nodes().map(|(_, member)| member.raft_addr.clone()).collect()
     }
 
     pub(crate) fn quarantine(&self) {

@@ -29,7 +29,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Minimum time between searches for one peer, so that a dead peer costs the others few handshakes.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How long only the stored address counts after two machines were seen with one ID. It outlasts a restart of the original.
+/// How long the fallback stays off after two machines were seen with one ID. It outlasts a restart of the original.
 const CLONE_MEMORY: Duration = Duration::from_secs(600);
 
 pub(crate) struct Dialer {
@@ -42,10 +42,8 @@ pub(crate) struct Dialer {
     pub(crate) last_ips: Mutex<BTreeMap<NodeId, IpAddr>>,
     /// The IP address before the last, and when the peer last went back to such an address.
     earlier_ips: Mutex<BTreeMap<NodeId, (IpAddr, Option<Instant>)>>,
-    /// The address other than the stored one that each peer last advertised to this node.
+    /// The address that each peer last advertised to this node.
     advertised: Mutex<BTreeMap<NodeId, String>>,
-    /// When a peer last advertised such an address although it answered at the stored one.
-    contested_at: Mutex<BTreeMap<NodeId, Instant>>,
 }
 
 impl Dialer {
@@ -59,7 +57,6 @@ impl Dialer {
             last_ips: Mutex::default(),
             earlier_ips: Mutex::default(),
             advertised: Mutex::default(),
-            contested_at: Mutex::default(),
         })
     }
 
@@ -67,24 +64,11 @@ impl Dialer {
         &self.own_address
     }
 
-    /// Ignores an empty address, which earlier versions send, and that of a clone, which would otherwise stand in for the
-    /// original as soon as that restarts.
-    pub(crate) fn record_advertised(self: &Arc<Self>, node: NodeId, address: String) {
-        let stored = self.health.member_addresses().remove(&node);
-        if address.is_empty() || stored.as_ref() == Some(&address) {
-            return;
+    /// Ignores an empty address, which earlier versions send.
+    pub(crate) fn record_advertised(&self, node: NodeId, address: String) {
+        if !address.is_empty() {
+            locked(&self.advertised).insert(node, address);
         }
-        let dialer = self.clone();
-        tokio::spawn(async move {
-            if let Some(stored) = stored
-                && dialer.probe(node, &stored).await.is_ok()
-            {
-                locked(&dialer.contested_at).insert(node, Instant::now());
-                locked(&dialer.advertised).remove(&node);
-            } else if locked(&dialer.contested_at).get(&node).is_none_or(|at| at.elapsed() > CLONE_MEMORY) {
-                locked(&dialer.advertised).insert(node, address);
-            }
-        });
     }
 
     /// A peer that has moved does not call from its old address again, but a clone and its original take turns.
@@ -141,7 +125,7 @@ impl Dialer {
         let mut candidates = self.seeds.clone();
         candidates.extend(locked(&self.advertised).get(&node).cloned());
         // Members may have swapped their addresses.
-        candidates.extend(self.health.member_addresses().into_values());
+        candidates.extend(self.health.member_addresses());
         candidates.retain(|address| address != stored && *address != self.own_address);
         let probe =
             |address: String| async move { self.probe(node, &address).await.is_ok().then_some(address) };

@@ -54,10 +54,10 @@ fn message(language: Language, node: u64, problem: &MemberProblem) -> String {
             "Node {node} cannot use its HTTPS certificate files, so clients will not trust it after a restart: {cause}.",
             "Knoten {node} kann seine HTTPS-Zertifikatsdateien nicht verwenden, daher vertrauen ihm Clients nach einem Neustart nicht: {cause}."
         ),
-        MemberProblem::Cloned(address) => say!(
+        MemberProblem::Cloned(addresses) => say!(
             language,
-            "Two machines have answered as node {node} in the last ten minutes. The one at {address} came second, and is kept out.",
-            "In den letzten zehn Minuten haben zwei Maschinen als Knoten {node} geantwortet. Die unter {address} kam später und bleibt ausgeschlossen."
+            "Two machines have answered as node {node} in the last minute: {addresses}.",
+            "In der letzten Minute haben zwei Maschinen als Knoten {node} geantwortet: {addresses}."
         ),
         MemberProblem::AddressUnconfirmed(address) => say!(
             language,
@@ -96,8 +96,8 @@ const fn fix(language: Language, problem: &MemberProblem) -> &'static str {
             "Installieren Sie ein gültiges Zertifikat und seinen Schlüssel mit Besitzer `tessera` und Modus 0600. Nutzen Sie mit certbot den Deploy-Hook des Handbuchs.",
         ),
         MemberProblem::Cloned(_) => language.say(
-            "Find out which machine is the copy, turn it off and wipe it. A new machine must join with its own ID.",
-            "Ermitteln Sie, welche Maschine die Kopie ist, schalten Sie sie ab und löschen Sie ihre Daten. Eine neue Maschine muss mit eigener ID beitreten.",
+            "Turn the copy off and wipe it. It can be either machine, because it takes over while the original is down. A new machine must join with its own ID.",
+            "Schalten Sie die Kopie ab und löschen Sie ihre Daten. Sie kann jede der beiden sein, denn sie übernimmt, wenn das Original ausfällt. Eine neue Maschine muss mit eigener ID beitreten.",
         ),
         MemberProblem::AddressUnconfirmed(_) => language.say(
             "Check cluster.advertise on that node, DNS and the firewall.",

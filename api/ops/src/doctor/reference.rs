@@ -293,7 +293,7 @@ fn cluster() -> Vec<Example> {
             "",
         ),
         (Finding::Member { node: 3, problem: MemberProblem::HttpsFiles("…".into()) }, ""),
-        (Finding::Member { node: 3, problem: MemberProblem::Cloned("copy:7580".into()) }, ""),
+        (Finding::Member { node: 3, problem: MemberProblem::Cloned("otp3:7580, copy:7580".into()) }, ""),
         (Finding::HttpsIssuersDiffer { nodes: vec![3], other: 1 }, ""),
     ]
 }

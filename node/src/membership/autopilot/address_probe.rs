@@ -7,7 +7,7 @@ use tessera_core::decide::system::doctor::FaultKind;
 use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_raft::cluster::{Member, NodeStatus};
 
-use crate::announcements::{self, faults};
+use crate::announcements;
 use crate::node::Node;
 
 /// Returns the address that a member has registered, if Raft still uses another one.
@@ -42,8 +42,7 @@ impl AddressProbe {
                 let announced =
                     status.and_then(|status| announcements::value(&status.announcement, "address"));
                 probes.push(async move {
-                    let result = check(leader, node, (&member.raft_addr, address), announced).await;
-                    (node, address, result.and_then(|()| check_no_clone(statuses, node, address)))
+                    (node, address, check(leader, node, (&member.raft_addr, address), announced).await)
                 });
             }
         }
@@ -69,16 +68,8 @@ async fn check(
     let store = leader.store();
     store.probe(node, new).await.map_err(|error| error.to_string())?;
     if announced == Some(old) && store.probe(node, old).await.is_ok() {
-        leader.faults().record(FaultKind::Clone, &node.to_string(), new);
+        leader.faults().record(FaultKind::Clone, &node.to_string(), &format!("{old}, {new}"));
         return Err(format!("another machine with this ID still answers at {old}"));
     }
     Ok(())
-}
-
-/// The original may only be restarting. An earlier leader may have seen both machines.
-fn check_no_clone(statuses: &[NodeStatus], node: u64, address: &str) -> Result<(), String> {
-    let is_known = faults::of_members(statuses).iter().any(|(_, fault)| {
-        fault.kind == FaultKind::Clone && fault.subject == node.to_string() && fault.cause == address
-    });
-    if is_known { Err("another machine with this ID has answered recently".to_owned()) } else { Ok(()) }
 }

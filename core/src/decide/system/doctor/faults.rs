@@ -14,7 +14,7 @@ const FAILURES_MIN: u32 = 3;
 pub enum FaultKind {
     Startup,
     HttpsFiles,
-    /// The subject is a node ID, and the cause the second machine's address.
+    /// The subject is a node ID, and the cause both machines' addresses.
     Clone,
     Provider,
     RadiusClient,
