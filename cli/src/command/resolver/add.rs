@@ -227,16 +227,21 @@ impl Add {
             fresh.extend(self.set.iter().filter_map(|(key, _)| Some((key.clone(), start.get(key)?.clone()))));
             kept::note(kind, stored, &fresh, &start);
         }
+        let parameters = self.parameters(kind, start)?;
+        // The server drops the stored users if the file's name changes.
+        let keeps_content = |stored: &ResolverDetail| {
+            let file = stored.parameters.get("fileName").map(output::to_plain_text);
+            stored.parameters.contains_key("content") && file.as_ref() == parameters.get("fileName")
+        };
         if self.file.is_some()
             && !self.in_cluster
-            && stored.as_ref().is_some_and(|stored| stored.parameters.contains_key("content"))
+            && stored.as_ref().is_some_and(keeps_content)
             && !self.unset.iter().any(|key| key == "content")
         {
             output::note(
                 "kept the users that are stored in the cluster; pass --in-cluster to read the file again",
             );
         }
-        let parameters = self.parameters(kind, start)?;
         let secret = self.password(kind, &parameters, exists)?;
         let proxy_credentials =
             self.proxy_credentials_file.as_deref().map(prompt::read_secret).transpose()?;
