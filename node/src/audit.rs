@@ -111,6 +111,7 @@ impl Node {
             ..Query::default()
         };
         let audit_log = self.local_audit_log();
+        self.store().wait_for_audit_log().await.ok()?;
         let found = audit_log.search(query).await.ok()?;
         audit_log.rows(found.row_numbers).await.ok()?.first().map(|found| found.row.at)
     }

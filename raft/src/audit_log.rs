@@ -10,7 +10,7 @@
 use std::ops::RangeInclusive;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, SyncSender, TrySendError, sync_channel};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
@@ -225,6 +225,8 @@ pub struct RowReader {
 pub struct AuditLog {
     reader: RowReader,
     requests: SyncSender<Request>,
+    /// Roughly how many rows have been queued since an append last woke the writer.
+    backlog: AtomicUsize,
     thread: Option<JoinHandle<()>>,
     indexer: Option<(SyncSender<()>, JoinHandle<()>)>,
 }
@@ -245,7 +247,7 @@ impl AuditLog {
             .spawn(move || writer.run())
             .map_err(io_error("start the writer for", dir))?;
         let indexer = Some(spawn_indexer(reader.clone(), dir)?);
-        Ok(Self { reader, requests, thread: Some(thread), indexer })
+        Ok(Self { reader, requests, backlog: AtomicUsize::new(0), thread: Some(thread), indexer })
     }
 
     #[must_use]
@@ -254,9 +256,17 @@ impl AuditLog {
     }
 
     /// Queues rows for writing, blocking while the queue is full. Rows that are already stored are skipped, so log
-    /// replay is safe.
+    /// replay is safe. They become readable within a second, or after [`Self::drain`].
     pub fn append(&self, rows: Vec<ChainedRow>) -> Result<(), AuditLogError> {
+        // Wake the writer for a full batch, or when the queue is half full.
+        let weight = rows.len().max(2 * BATCH_ROWS / QUEUE_CAPACITY);
+        let is_due = self.backlog.fetch_add(weight, Ordering::Relaxed) + weight >= BATCH_ROWS;
         match self.requests.try_send(Request::Append(rows)) {
+            Ok(()) if is_due => {
+                self.backlog.store(0, Ordering::Relaxed);
+                self.wake_writer();
+                Ok(())
+            }
             Ok(()) => Ok(()),
             Err(TrySendError::Full(request)) => run_blocking(|| self.send_and_wake(request)),
             Err(TrySendError::Disconnected(_)) => Err(AuditLogError::Closed),
@@ -265,12 +275,17 @@ impl AuditLog {
 
     /// Sends a request to the writer thread, and wakes the thread if it is waiting for more rows.
     fn send_and_wake(&self, request: Request) -> Result<(), AuditLogError> {
-        let wake = || self.thread.iter().for_each(|writer| writer.thread().unpark());
         // Wake the writer once to make room in the queue, and again to handle the request.
-        wake();
+        self.wake_writer();
         self.requests.send(request).map_err(|_| AuditLogError::Closed)?;
-        wake();
+        self.wake_writer();
         Ok(())
+    }
+
+    fn wake_writer(&self) {
+        if let Some(writer) = &self.thread {
+            writer.thread().unpark();
+        }
     }
 
     /// Verifies rows from a peer against the hash chain and stores them synchronously. If any row fails, none is

@@ -1,11 +1,12 @@
 //! The thread that writes the audit log, and recovers from failed writes.
 //!
-//! Applied rows stay in memory until they are synced. sled never forgets an error, so after a failure the database is
+//! Applied rows stay in memory until they are synced. Each write wakes sled's thread pool, so it gets them only just before
+//! that, or when a reader waits for them. sled never forgets an error, so after a failure the database is
 //! reopened and those rows are written again. Meanwhile `Flush` fails, which keeps their entries in the Raft log.
 
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
-use std::sync::mpsc::{Receiver, RecvTimeoutError, TryRecvError};
+use std::sync::mpsc::{Receiver, TryRecvError};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
@@ -15,8 +16,8 @@ use crate::concurrency::mutex::locked;
 use crate::diagnostics::error_chain::{format_with_source, root_cause};
 use crate::storage::disk::{DiskSpace, MIN_FREE_BYTES, io_error, is_fd_exhaustion};
 
-/// How long the writer waits for more rows, so that blocks fill up under load.
-const LINGER: Duration = Duration::from_millis(20);
+/// The pause between two steps of a scan or a deletion.
+const STEP_INTERVAL: Duration = Duration::from_millis(20);
 /// Interval between syncs, and between attempts to recover.
 const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 /// sled overwrites a 512 KiB segment a few segments after it has moved its pages elsewhere. Syncing after this many
@@ -42,6 +43,8 @@ pub(super) struct Writer {
     requests: Receiver<Request>,
     unsynced: Vec<ChainedRow>,
     unsynced_bytes: usize,
+    /// How many of the unsynced rows sled already has.
+    stored: usize,
     synced_at: Instant,
     salvaged_at: Option<Instant>,
     /// `None` while writes succeed.
@@ -61,6 +64,7 @@ impl Writer {
             requests,
             unsynced: Vec::new(),
             unsynced_bytes: 0,
+            stored: 0,
             synced_at: Instant::now(),
             salvaged_at: None,
             recovery: None,
@@ -70,19 +74,28 @@ impl Writer {
     pub(super) fn run(mut self) {
         while self.unsynced_bytes <= UNSYNCED_BYTES_MAX {
             let idle = SYNC_INTERVAL.saturating_sub(self.synced_at.elapsed());
-            let wait = if self.store.has_background_work() { LINGER.min(idle) } else { idle };
-            let is_open = match self.requests.recv_timeout(wait) {
-                Ok(request) => self.handle(request),
-                Err(error) => error == RecvTimeoutError::Timeout,
-            };
-            if !is_open {
-                break;
+            let wait = if self.store.has_background_work() { STEP_INTERVAL.min(idle) } else { idle };
+            match self.requests.try_recv() {
+                Ok(request) => {
+                    if !self.handle(request) {
+                        break;
+                    }
+                }
+                // Blocking on the queue would wake this thread for every log entry. Senders unpark it if necessary.
+                Err(TryRecvError::Empty) => thread::park_timeout(wait),
+                Err(TryRecvError::Disconnected) => break,
             }
             // Here and below, `write` has already reported the errors that are ignored.
             if self.store.has_background_work() {
                 let _ = self.write(RowStore::background_step);
             }
             if self.synced_at.elapsed() >= SYNC_INTERVAL {
+                // The rows that arrived during the pause belong to this sync.
+                if let Ok(request) = self.requests.try_recv()
+                    && !self.handle(request)
+                {
+                    break;
+                }
                 if let Err(error) = self.recover() {
                     self.fail(&error);
                 }
@@ -101,8 +114,14 @@ impl Writer {
     fn handle(&mut self, request: Request) -> bool {
         let (result, reply) = match request {
             Request::Append(rows) => return self.append(rows).is_none_or(|next| self.handle(next)),
-            Request::Write(action, reply) => (self.write(action), reply),
-            Request::Drain(reply) => (Ok(()), reply),
+            Request::Write(action, reply) => {
+                self.store_pending();
+                (self.write(action), reply)
+            }
+            Request::Drain(reply) => {
+                self.store_pending();
+                (Ok(()), reply)
+            }
             Request::Flush(reply) => (self.sync(), reply),
             Request::Close => return false,
         };
@@ -111,27 +130,16 @@ impl Writer {
         true
     }
 
-    /// Stores `rows` and any appends queued after them. Returns the non-append request that ended the batch, if any.
+    /// Accepts `rows` and any appends queued after them. Returns the non-append request that ended the batch, if any.
     fn append(&mut self, mut rows: Vec<ChainedRow>) -> Option<Request> {
         let mut deferred = None;
-        let mut has_waited = false;
         while rows.len() < BATCH_ROWS && deferred.is_none() {
             match self.requests.try_recv() {
-                Ok(Request::Append(more)) => {
-                    rows.extend(more);
-                    has_waited = false;
-                }
+                Ok(Request::Append(more)) => rows.extend(more),
                 Ok(other) => deferred = Some(other),
-                Err(TryRecvError::Empty) if !has_waited => {
-                    // Park instead of blocking on the queue, which would wake this thread for every log entry. Urgent
-                    // requests unpark the thread.
-                    thread::park_timeout(LINGER);
-                    has_waited = true;
-                }
                 Err(_) => break,
             }
         }
-        let _ = self.write(|store| store.store(&rows, false));
         self.unsynced_bytes +=
             rows.iter().map(|row| size_of::<ChainedRow>() + row.bytes.len()).sum::<usize>();
         self.unsynced.append(&mut rows);
@@ -141,9 +149,20 @@ impl Writer {
         deferred
     }
 
+    /// After a failure, the recovery stores the rows.
+    fn store_pending(&mut self) {
+        let rows = std::mem::take(&mut self.unsynced);
+        if let Some(pending @ [_, ..]) = rows.get(self.stored..) {
+            let _ = self.write(|store| store.store(pending, false));
+        }
+        (self.stored, self.unsynced) = (rows.len(), rows);
+    }
+
     fn sync(&mut self) -> Result<(), AuditLogError> {
+        self.store_pending();
         self.write(RowStore::sync)?;
-        (self.unsynced, self.unsynced_bytes, self.synced_at) = (Vec::new(), 0, Instant::now());
+        (self.unsynced, self.unsynced_bytes, self.stored) = (Vec::new(), 0, 0);
+        self.synced_at = Instant::now();
         Ok(())
     }
 

@@ -171,6 +171,7 @@ pub(crate) async fn check_audit_log(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
     let node = store.status().node_id;
     if let Some(row) = number_param(&call, "row")? {
+        store.wait_for_audit_log().await.map_err(|error| read_failure(&error))?;
         let hash = store.audit_log().hash(row).map_err(|error| read_failure(&error))?;
         return Ok(reply::value(Row { node, row, hash: hash.map(|hash| HEXLOWER.encode(&hash)) }));
     }

@@ -179,6 +179,9 @@ impl Delivery {
         if position >= last {
             return Ok(Vec::new());
         }
+        if audit_log.status().contiguous_up_to <= position {
+            store.wait_for_audit_log().await?;
+        }
         let read = spawn_blocking(move || audit_log.range(position + 1, last, READ_ROWS_MAX));
         let mut rows = read.await.map_err(|_| AuditLogError::Closed)??;
         rows.truncate(consecutive(&rows, position + 1).len());
