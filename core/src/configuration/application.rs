@@ -5,6 +5,7 @@ use std::sync::Arc;
 use ipnet::IpNet;
 use sha2::{Digest as _, Sha256};
 
+use crate::policy::radius_reply::RadiusReply;
 use crate::record::{ApplicationKind, ApplicationV1, EntryPoint, FirstFactor, OidcClientV1, TokenType};
 use crate::secret::{SecretText, constant_time_eq};
 use crate::user::ApplicationName;
@@ -17,12 +18,15 @@ pub struct Application {
     pub name: ApplicationName,
     pub record: Arc<ApplicationV1>,
     pub(crate) networks: Vec<IpNet>,
+    /// The attributes of each of the record's replies.
+    pub(crate) replies: Vec<Result<RadiusReply, String>>,
 }
 
 impl Application {
     pub(crate) fn new(name: ApplicationName, record: Arc<ApplicationV1>) -> Self {
         let networks = record.connection.networks.iter().filter_map(|text| text.parse().ok()).collect();
-        Self { name, record, networks }
+        let replies = record.replies.iter().map(|reply| RadiusReply::parse(&reply.attributes)).collect();
+        Self { name, record, networks, replies }
     }
 
     #[must_use]

@@ -79,5 +79,6 @@ impl MatchEffect {
 
 #[must_use]
 pub fn normalize_dn(dn: &str) -> String {
-    dn.to_lowercase().replace(", ", ",")
+    let lowercase = dn.to_lowercase();
+    if lowercase.contains(' ') { lowercase.replace(", ", ",") } else { lowercase }
 }

@@ -5,6 +5,7 @@ use super::verdict::Verdict;
 use crate::algo::radius::PACKET_MAX;
 use crate::algo::radius::reply_attribute::ReplyAttribute;
 use crate::audit::reason::FailureReason;
+use crate::configuration::application::Application;
 use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decide::policy_lookup::all_values;
@@ -43,12 +44,13 @@ fn attributes(
 ) -> Result<Result<Vec<(String, String)>, String>, Stop> {
     let mut all: Vec<(ReplyAttribute, String, String)> = Vec::new();
     let mut bytes = 0;
-    let mut replies = match application_replies(cx, login_user)? {
+    let application = cx.login.application().cloned();
+    let of_application = match application_replies(cx, application.as_deref(), login_user)? {
         Ok(replies) => replies,
         Err(problem) => return Ok(Err(problem)),
     };
-    replies.extend(all_values(cx, &RADIUS_REPLY, login_user.policy_subject())?);
-    for template in replies.into_iter().flat_map(|reply| reply.0) {
+    let of_policies = all_values(cx, &RADIUS_REPLY, login_user.policy_subject())?;
+    for template in of_application.into_iter().chain(&of_policies).flat_map(|reply| &reply.0) {
         let attribute = template.attribute;
         let expansion = template.expand(login_user.as_known_user().map(|user| &*user.entry));
         if !expansion.omitted.is_empty() {
@@ -82,16 +84,16 @@ fn attributes(
     Ok(Ok(all.into_iter().map(|(_, name, value)| (name, value)).collect()))
 }
 
-fn application_replies(
+fn application_replies<'a>(
     cx: &mut Context<'_>,
+    application: Option<&'a Application>,
     login_user: &LoginUser,
-) -> Result<Result<Vec<RadiusReply>, String>, Stop> {
-    let (Some(application), Some(user)) = (cx.login.application().cloned(), login_user.as_known_user())
-    else {
+) -> Result<Result<Vec<&'a RadiusReply>, String>, Stop> {
+    let (Some(application), Some(user)) = (application, login_user.as_known_user()) else {
         return Ok(Ok(Vec::new()));
     };
     let mut replies = Vec::new();
-    for reply in &application.record.replies {
+    for (reply, attributes) in application.record.replies.iter().zip(&application.replies) {
         if let Some(group) = &reply.group {
             match groups::is_member_for_reply(cx, user, group)? {
                 Availability::Available(true) => {}
@@ -99,7 +101,7 @@ fn application_replies(
                 Availability::Unavailable(outage) => return Ok(Err(outage.0)),
             }
         }
-        replies.push(RadiusReply::parse(&reply.attributes));
+        replies.push(attributes.as_ref().map_err(String::clone));
     }
     Ok(replies.into_iter().collect())
 }
