@@ -13,33 +13,11 @@ from pathlib import Path
 
 from compare import table_row
 from harness.cluster import PASSWORD
-from harness.openldap import User, group, openldap
+from harness.openldap import User, openldap
 from harness.otp import totp
 from servers import RELEASE, BenchCluster, cluster
 
-# Scope, action and conditions. All of them are in the two scopes that a login evaluates.
-POLICIES = [
-    ("authentication", "otppin=password"),
-    ("authentication", "otppin=token_pin", "--owner=svc-.*"),
-    ("authentication", "otppin=only_otp", "--client=10.1.0.0/16"),
-    ("authentication", "otppin=token_pin", f"--owner=#memberOf == {group('contractors')}"),
-    ("authentication", "challenge_response=totp"),
-    ("authentication", "passthru", f"--owner=#memberOf == {group('new-hires')}"),
-    ("authentication", "auth_cache=10s/2", "--client=10.2.0.0/16"),
-    ("authentication", "push_wait=30"),
-    ("authorization", "authorize", f"--owner=#memberOf == {group('vpn-users')}", "--client=127.0.0.0/8"),
-    ("authorization", "authorize", f"--owner=#memberOf == {group('contractors')}", "--time=* 7-18 * * 1-5 *"),
-    ("authorization", "authorize", "--owner=*, !guest", "--client=10.0.0.0/8"),
-    ("authorization", "tokentype=totp push"),
-    ("authorization", "tokentype=fido2", f"--owner=#memberOf == {group('admins')}"),
-    ("authorization", "serial=^HW", "--owner=ceo, cfo"),
-    ("authorization", "detail_on_success", "--client=10.3.0.0/16"),
-    ("authorization", "radius_reply=Session-Timeout=28800; Class={groups:vpn-*}"),
-    *(
-        ("authorization", f"radius_reply=Filter-Id=site-{site}", f"--owner=#memberOf == {group(f'vpn-site-{site}')}")
-        for site in range(4)
-    ),
-]
+POLICIES = Path(__file__).with_name("realistic-policies.txt")
 
 
 def parse_args() -> argparse.Namespace:
@@ -76,10 +54,9 @@ def add_application(nodes: BenchCluster) -> None:
 
 
 def add_policies(nodes: BenchCluster) -> None:
-    for number, (scope, action, *conditions) in enumerate(POLICIES):
-        nodes.tessera(
-            "policy", "set", f"policy{number}", f"--scope={scope}", f"--action={action}", "--realm=bench", *conditions
-        )
+    for number, line in enumerate(POLICIES.read_text().splitlines()[1:]):
+        fields = zip(["scope", "action", "owner", "client", "time"], map(str.strip, line.split("|")), strict=False)
+        nodes.tessera("policy", "set", f"policy{number}", "--realm=bench", *(f"--{name}={text}" for name, text in fields if text))
 
 
 def check_both_factors(nodes: BenchCluster, user: User) -> None:

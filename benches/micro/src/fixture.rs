@@ -13,7 +13,7 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decision::facts::{Answer, Caller, Facts, Question};
 use tessera_core::decision::{Decision, Step};
-use tessera_core::record::{FORMAT_LEVEL, Key, RealmV1, Record, ResolverKind, ResolverV1, UsageV1};
+use tessera_core::record::{FORMAT_LEVEL, IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, UsageV1};
 use tessera_core::secret::{KeyId, Keyring};
 use tessera_core::state::StateRead as _;
 use tessera_core::state::txn::{Outcome, Txn, TxnId};
@@ -26,7 +26,14 @@ use tessera_raft::state::State;
 use crate::reference::Hash;
 
 pub(crate) const NOW: UnixMillis = UnixMillis(1_795_293_000_000);
-const RESOLVER: &str = "useridresolver.PasswdIdResolver.IdResolver.file";
+
+/// A resolver that answers immediately.
+#[derive(Clone, Copy)]
+pub(crate) struct Directory {
+    pub(crate) kind: ResolverKind,
+    pub(crate) spec: &'static str,
+    pub(crate) answer: fn(&Question) -> Answer,
+}
 
 pub(crate) struct Token {
     pub(crate) serial: String,
@@ -51,12 +58,18 @@ pub(crate) struct Fixture {
     pub(crate) state: State,
     pub(crate) keyring: Keyring,
     configuration: Arc<Configuration>,
-    caller: Caller,
+    directory: Directory,
+    pub(crate) caller: Caller,
     sequence: u64,
 }
 
 impl Fixture {
     pub(crate) fn new() -> Self {
+        let spec = "useridresolver.PasswdIdResolver.IdResolver.file";
+        Self::with_directory(Directory { kind: ResolverKind::Passwd, spec, answer: find_anyone })
+    }
+
+    pub(crate) fn with_directory(directory: Directory) -> Self {
         let mut state = State::default();
         let open = Command::OpenSession { node: 1, incarnation: [1; 16] };
         assert_eq!(state.apply(NOW, open, &mut Vec::new()), CommandReply::Session(1));
@@ -64,19 +77,19 @@ impl Fixture {
             configuration: Arc::new(Configuration::load(&state)),
             state,
             keyring: Keyring::new(KeyId(1), &[7; 32]),
+            directory,
             caller: Caller { action: "validate/check".to_owned(), ..Caller::default() },
             sequence: 0,
         };
         fixture.run(&Bootstrap { level: Some(FORMAT_LEVEL), ..Bootstrap::default() });
-        let resolver =
-            ResolverV1 { kind: ResolverKind::Passwd, parameters: BTreeMap::new(), readonly: false };
-        let realm = RealmV1 { resolvers: vec![ResolverSpec::from(RESOLVER)] };
+        let resolver = ResolverV1 { kind: directory.kind, parameters: BTreeMap::new(), readonly: false };
+        let spec = ResolverSpec::from(directory.spec);
+        let realm = RealmV1 { resolvers: vec![spec.clone()] };
         let writes = vec![
             (Key::Realm("bench".into()), Some(Record::Realm(Arc::new(realm)))),
-            (Key::Resolver("file".into()), Some(Record::Resolver(Arc::new(resolver)))),
+            (Key::Resolver(spec.resolver()), Some(Record::Resolver(Arc::new(resolver)))),
         ];
         fixture.commit(Txn { writes, ..Txn::default() });
-        fixture.configuration = Arc::new(Configuration::load(&fixture.state));
         fixture
     }
 
@@ -103,27 +116,28 @@ impl Fixture {
         usage
     }
 
-    /// Decides a request, with a directory that knows every user and answers immediately.
-    pub(crate) fn decide<R: Request>(&self, request: &R) -> Decision<R::Reply> {
-        let mut answers = Vec::new();
+    /// Runs `decide` once.
+    pub(crate) fn step<R: Request>(&self, request: &R, answers: &[(Question, Answer)]) -> Step<R::Reply> {
         let mut entropy = [0; 32];
         entropy[..8].copy_from_slice(&self.sequence.to_le_bytes());
+        let facts =
+            Facts { now: NOW, entropy: &entropy, keyring: &self.keyring, caller: &self.caller, answers };
+        decide(&self.state, self.configuration.clone(), facts, request)
+    }
+
+    pub(crate) fn answer(&self, questions: Vec<Question>) -> impl Iterator<Item = (Question, Answer)> {
+        questions.into_iter().map(|question| {
+            let reply = (self.directory.answer)(&question);
+            (question, reply)
+        })
+    }
+
+    pub(crate) fn decide<R: Request>(&self, request: &R) -> Decision<R::Reply> {
+        let mut answers = Vec::new();
         loop {
-            let facts = Facts {
-                now: NOW,
-                entropy: &entropy,
-                keyring: &self.keyring,
-                caller: &self.caller,
-                answers: &answers,
-            };
-            match decide(&self.state, self.configuration.clone(), facts, request) {
+            match self.step(request, &answers) {
                 Step::Done(decision) => return decision,
-                Step::Ask(questions) => {
-                    answers.extend(questions.into_iter().map(|question| {
-                        let reply = answer(&question);
-                        (question, reply)
-                    }));
-                }
+                Step::Ask(questions) => answers.extend(self.answer(questions)),
                 Step::Defect(defect) => panic!("{defect}"),
             }
         }
@@ -135,6 +149,9 @@ impl Fixture {
         let command = Command::Txn { id, acked_below: self.sequence, txn };
         let reply = self.state.apply(NOW, command, &mut Vec::new());
         assert!(matches!(reply, CommandReply::Txn(Outcome::Committed(_))), "{reply:?}");
+        if self.configuration.revision != self.state.index_revision(&IndexKey::Configuration) {
+            self.configuration = Arc::new(Configuration::load(&self.state));
+        }
     }
 
     pub(crate) fn run<R: Request>(&mut self, request: &R) -> R::Reply {
@@ -145,7 +162,7 @@ impl Fixture {
 }
 
 /// A user's ID is the login.
-fn answer(question: &Question) -> Answer {
+fn find_anyone(question: &Question) -> Answer {
     let login = if let Question::UserByLogin { login, .. } = question {
         login.as_str()
     } else if let Question::UserById { user_id, .. } = question {
