@@ -61,7 +61,7 @@ pub enum Feature {
 }
 
 impl Feature {
-    /// Level 3 added only rewinding the state's time, which `raft` checks itself.
+    /// `raft` checks two features itself: rewinding the state's time (level 3) and compressed log entries (level 7).
     #[must_use]
     pub const fn level(self) -> u32 {
         match self {

@@ -4,6 +4,7 @@
 //! of the cluster size.
 
 use std::fmt;
+use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -16,6 +17,9 @@ use crate::format::codec::{self, CodecError, EnvelopeKind};
 
 /// Large enough to encode a login command without reallocating.
 const INITIAL_CAPACITY: usize = 384;
+
+/// A shorter batch repeats too little. A longer one is an import, whose compression would hold up the Raft thread.
+const COMPRESSED_BYTES: RangeInclusive<usize> = 512..=128 * 1024;
 
 /// A state machine command. Append new variants only: the variant index is part of the stored format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -126,7 +130,7 @@ impl<'a> ParsedCommand<'a> {
 }
 
 impl Batch {
-    /// Returns the batch's time and encoded commands without copying them.
+    /// Returns the batch's time and encoded commands without copying them. `payload` must be [`Payload::expanded`].
     pub(crate) fn read(payload: &Payload) -> Result<(UnixMillis, Vec<&[u8]>), CodecError> {
         Ok(Reader::new(codec::body(EnvelopeKind::Batch, &payload.0)?).decode_exact()?)
     }
@@ -139,7 +143,8 @@ impl Batch {
     }
 
     pub fn decode(payload: &Payload) -> Result<Self, CodecError> {
-        let (time, commands) = Self::read(payload)?;
+        let payload = payload.expanded()?;
+        let (time, commands) = Self::read(&payload)?;
         Ok(Self { time, commands: commands.into_iter().map(Bytes::copy_from_slice).collect() })
     }
 }
@@ -149,6 +154,35 @@ impl Batch {
 /// The leader encodes it once. The log cache, write-ahead log, transport and state machine share the same bytes.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Payload(pub Bytes);
+
+impl Payload {
+    /// Compresses the batch if that pays. Logins repeat their owner, their keys and each other's texts.
+    #[must_use]
+    pub fn compressed(self) -> Self {
+        if !COMPRESSED_BYTES.contains(&self.0.len()) {
+            return self;
+        }
+        let block = Bytes::from(lz4_flex::block::compress(&self.0));
+        let capacity = block.len() + 2 * 9;
+        match codec::encode_with_capacity(EnvelopeKind::CompressedBatch, &(self.0.len(), block), capacity) {
+            Ok(bytes) if bytes.len() < self.0.len() => Self(bytes.into()),
+            Ok(_) | Err(_) => self,
+        }
+    }
+
+    pub(crate) fn expanded(&self) -> Result<Self, CodecError> {
+        if !codec::has_kind(EnvelopeKind::CompressedBatch, &self.0) {
+            return Ok(self.clone());
+        }
+        let (len, block): (u64, &[u8]) =
+            Reader::new(codec::body(EnvelopeKind::CompressedBatch, &self.0)?).decode_exact()?;
+        let len =
+            usize::try_from(len).ok().filter(|len| *len <= codec::MAX_BODY).ok_or(CodecError::Malformed)?;
+        lz4_flex::block::decompress(block, len)
+            .map(|bytes| Self(bytes.into()))
+            .map_err(|_| CodecError::Malformed)
+    }
+}
 
 impl fmt::Display for Payload {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -32,6 +32,8 @@ pub enum EnvelopeKind {
     SnapshotHeader = 3,
     /// Last block of a snapshot file.
     SnapshotFooter = 4,
+    /// The length of a whole [`Self::Batch`] envelope, and its LZ4 block. Requires format level 7.
+    CompressedBatch = 9,
     /// Backup header. Values 5 to 8 are no longer used; all others below 32 are reserved for storage and transport.
     ArchiveHeader = 32,
     ArchiveBlock = 33,
@@ -94,6 +96,11 @@ pub(crate) fn encode_with_capacity<T: Serialize + ?Sized>(
     let head = [MAGIC, FORMAT_VERSION, kind as u8, 0];
     envelope.copy_from_slice([head, checksum(&head, body).to_le_bytes(), len.to_le_bytes()].as_flattened());
     Ok(out)
+}
+
+/// Checks only the header's kind.
+pub(crate) fn has_kind(kind: EnvelopeKind, bytes: &[u8]) -> bool {
+    bytes.get(2) == Some(&(kind as u8))
 }
 
 fn split_envelope(bytes: &[u8]) -> Result<([u8; ENVELOPE_LEN], &[u8]), CodecError> {

@@ -17,6 +17,9 @@ pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The format level that introduced `Command::SetTimeBack`.
 pub(crate) const TIME_REWIND_LEVEL: u32 = 3;
 
+/// The format level that introduced compressed log entries.
+pub(crate) const COMPRESSION_LEVEL: u32 = 7;
+
 /// The initial level of every cluster.
 pub const FIRST_LEVEL: u32 = 1;
 

@@ -161,6 +161,7 @@ impl StoppedStore {
                 self.membership = StoredMembership::new(self.last_entry, membership);
             }
             EntryPayload::Normal(payload) => {
+                let payload = payload.expanded()?;
                 let (time, commands) = Batch::read(&payload)?;
                 for command in commands {
                     self.state.apply_parsed(time, ParsedCommand::from_log(command)?, &mut self.rows);

@@ -23,6 +23,7 @@ use crate::diagnostics::fault_injection::{self, Step};
 use crate::diagnostics::histogram::{self, Histogram, Latency};
 use crate::format::batch::{Batch, CommandReply};
 use crate::format::codec;
+use crate::format::format_level::COMPRESSION_LEVEL;
 use crate::format::type_config::{BatchReply, Payload};
 use crate::proto;
 use crate::proto::forward_reply::Reply;
@@ -255,6 +256,7 @@ impl Worker {
             proposals.into_iter().map(|proposal| (proposal.command, proposal.responder)).unzip();
         self.counters.sizes.add(u64::try_from(commands.len()).unwrap_or(u64::MAX));
         let payload = match (Batch { time: self.clock.now(), commands }).encode() {
+            Ok(payload) if self.health.format_level() >= COMPRESSION_LEVEL => payload.compressed(),
             Ok(payload) => payload,
             Err(error) => {
                 tracing::error!(error = %error, "failed to encode a batch");

@@ -232,6 +232,10 @@ impl Health {
         metrics.borrow().membership_config.nodes().map(|(_, member)| member.raft_addr.clone()).collect()
     }
 
+    pub(crate) fn format_level(&self) -> u32 {
+        self.published_state.format_level()
+    }
+
     pub(crate) fn quarantine(&self) {
         self.is_quarantined.store(true, Ordering::Relaxed);
     }

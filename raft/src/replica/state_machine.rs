@@ -184,7 +184,8 @@ impl StateMachine {
         payload: &Payload,
         rows: &mut Vec<ChainedRow>,
     ) -> io::Result<BatchReply> {
-        let (time, commands) = Batch::read(payload).map_err(io::Error::other)?;
+        let payload = payload.expanded().map_err(io::Error::other)?;
+        let (time, commands) = Batch::read(&payload).map_err(io::Error::other)?;
         // Decode all commands before applying any. An unknown command must stop the node rather than be skipped.
         let commands: Result<Vec<_>, _> = commands.into_iter().map(ParsedCommand::from_log).collect();
         let commands = commands.map_err(|source| {

@@ -52,6 +52,12 @@ def variant(number, *parts):
     return u(number) + b"".join(parts)
 
 
+def lz4_literals(data):
+    """An LZ4 block without matches, for at least 15 bytes."""
+    full, rest = divmod(len(data) - 15, 255)
+    return bytes([0xF0, *[255] * full, rest]) + data
+
+
 def envelope(kind, body):
     head = bytes([0x7E, 1, kind, 0])
     return head + struct.pack("<II", zlib.crc32(head + body), len(body)) + body
@@ -291,6 +297,7 @@ REFRESH_GRANT = b"".join(
         option(u(200) + bytes([4] * 32 + [5] * 32)),
     ]
 )
+BATCH = envelope(1, u(1_795_293_000_000) + many(octets(command) for command in list(COMMANDS.values())[:4]))
 FILES = {
     "key": {
         "token": variant(0, text("HOTP1")),
@@ -607,7 +614,8 @@ FILES = {
         "checkpoint": variant(3, u(300)),
     },
     "batch": {
-        "all": envelope(1, u(1_795_293_000_000) + many(octets(command) for command in list(COMMANDS.values())[:4])),
+        "all": BATCH,
+        "compressed": envelope(9, u(len(BATCH)) + octets(lz4_literals(BATCH))),
     },
     "snapshot_header": {
         "full": b"".join(

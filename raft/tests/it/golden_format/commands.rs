@@ -128,7 +128,23 @@ fn commands_and_batches_match_golden_bytes() {
     let batch = Batch { time: NOW, commands };
     let bytes = read_golden_file("batch").remove("all").unwrap();
     assert_eq!(batch.encode().unwrap().0, bytes, "the batch encoding has changed");
-    assert_eq!(Batch::decode(&Payload(bytes.into())).unwrap(), batch);
+    for bytes in read_golden_file("batch").into_values() {
+        assert_eq!(Batch::decode(&Payload(bytes.into())).unwrap(), batch);
+    }
+}
+
+#[test]
+fn only_a_batch_that_shrinks_is_compressed() {
+    let batch = |command: Vec<u8>| Batch { time: NOW, commands: vec![command.into()] };
+    let repetitive = batch(b"alice".repeat(1000));
+    let compressed = repetitive.encode().unwrap().compressed();
+    assert!(compressed.0.len() < 500, "{compressed:?}");
+    assert_eq!(Batch::decode(&compressed).unwrap(), repetitive);
+    let without_repetition = (0..=255).flat_map(|byte: u8| [byte, byte.reverse_bits(), !byte]).collect();
+    for command in [vec![0; 400], vec![0; 200_000], without_repetition] {
+        let plain = batch(command).encode().unwrap();
+        assert_eq!(plain.clone().compressed(), plain);
+    }
 }
 
 /// Rows inside commands use a separate decoder, and an undecodable command would stop the node.
