@@ -7,8 +7,9 @@ use super::session::{OidcSession, hash};
 use crate::audit::source::SourceNote;
 use crate::configuration::application::{Application, hash_key};
 use crate::context::Context;
+use crate::decide::stored::sessions;
 use crate::decision::{LoginSubject, Refusal, Stop};
-use crate::record::{AuthorizationV1, OidcClientV1, ScopesV1, SigningAlgorithm};
+use crate::record::{AuthorizationV1, Key, OidcClientV1, ScopesV1, SigningAlgorithm};
 use crate::secret::SecretText;
 use crate::text::base64url;
 
@@ -118,7 +119,7 @@ impl TokenClient {
             exp: expires_at.seconds(),
             auth_time: session.proof.at.seconds(),
             amr: authentication_methods(&session.proof),
-            sid: session.id.to_string(),
+            sid: sid(cx, &session),
             at_hash: half_hash(access_token.expose()),
             nonce: authorization.nonce.take(),
             user: UserClaims::read(cx, application, &user, &session.proof, scopes)?,
@@ -146,6 +147,14 @@ pub(super) fn revoke(
     session.revoke(code_hash);
     session.save(cx);
     TokenError::InvalidGrant(reason)
+}
+
+/// A session from before format level 7 keeps the `sid` that applications already have, which cannot be traced back.
+fn sid(cx: &mut Context<'_>, session: &OidcSession) -> String {
+    match sessions::proof(cx, &Key::Session(session.id.clone())) {
+        Some(_) => session.id.to_string(),
+        None => half_hash(&session.id),
+    }
 }
 
 /// The construction of `at_hash`. Both signing algorithms use SHA-256.
