@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from harness.client import Client
-from harness.cluster import PASSWORD, Node
+from harness.cluster import PASSWORD, Cluster, Node
 from harness.manual import block
 from harness.otp import SEED, hotp
 from harness.paths import REPOSITORY
@@ -25,6 +25,13 @@ from harness.wait import wait_for
 pytestmark = pytest.mark.deploy
 
 RADIUS, PROMETHEUS, ACME = 1812, 9090, 14000
+
+
+@pytest.fixture
+def new_cluster(tmp_path):
+    """Every case here uses the same ports, so its cluster ends with the case."""
+    with contextlib.ExitStack() as clusters:
+        yield lambda size=1, **options: clusters.enter_context(Cluster(tmp_path / "cluster", size, **options))
 
 
 def self_signed(directory, name="localhost"):
@@ -59,7 +66,7 @@ def prometheus(directory, cluster):
     """Yields a function that returns the fix of each alert that is pending or firing."""
     targets = [url.partition("//")[2] for url in cluster.urls]
     configuration = {
-        "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+        "global": {"scrape_interval": "3s", "evaluation_interval": "1s"},
         "rule_files": [str(REPOSITORY / "deploy/monitoring/alerts.yml")],
         "scrape_configs": [{"job_name": "tessera", "static_configs": [{"targets": targets}]}],
     }
@@ -103,7 +110,8 @@ def test_each_fault_raises_an_alert_that_names_its_fix(new_cluster, tmp_path):
         wait_for("the rules to run", lambda: "TesseraBackupMissing" in alerts())
         wait_for("the checks", lambda: "no_recent_backup" in cluster.nodes[0].client().text("/metrics"))
         assert radius(0) == ACCEPT
-        assert alerts().keys() == {"TesseraBackupMissing"}
+        # Prometheus staggers its first scrapes, and sees no leader until it has scraped that node.
+        wait_for("no other alert", lambda: alerts().keys() == {"TesseraBackupMissing"})
 
         moved_key = Path(own_key).rename(tmp_path / "moved.key")
         certificate, _ = self_signed(tmp_path / "https")
@@ -120,8 +128,8 @@ def test_each_fault_raises_an_alert_that_names_its_fix(new_cluster, tmp_path):
             "provider_failing": "Test the provider",
             "radius_client_dropped": "same shared secret",
         }
-        wait_for("the alerts", lambda: alerts().keys() >= fixes.keys())
-        assert {code: fix in alerts()[code] for code, fix in fixes.items()} == dict.fromkeys(fixes, True)
+        raised = wait_for("the alerts", lambda: (found := alerts()).keys() >= fixes.keys() and found)
+        assert {code: fix in raised[code] for code, fix in fixes.items()} == dict.fromkeys(fixes, True)
         assert any("Node 2 could not restart" in text for text in admin.get("/cluster/status")["warnings"])
 
         moved_key.rename(own_key)
