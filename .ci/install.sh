@@ -270,7 +270,7 @@ install_for_soak() {
     install_nextest
     install_for_chaos
     install_for_servers
-    require strace:strace valgrind:valgrind
+    require strace:strace valgrind:valgrind perf:linux-perf
     install_conda vault vault=1.21.4
     install_linotp
 }

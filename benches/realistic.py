@@ -56,7 +56,9 @@ def add_application(nodes: BenchCluster) -> None:
 def add_policies(nodes: BenchCluster) -> None:
     for number, line in enumerate(POLICIES.read_text().splitlines()[1:]):
         fields = zip(["scope", "action", "owner", "client", "time"], map(str.strip, line.split("|")), strict=False)
-        nodes.tessera("policy", "set", f"policy{number}", "--realm=bench", *(f"--{name}={text}" for name, text in fields if text))
+        nodes.tessera(
+            "policy", "set", f"policy{number}", "--realm=bench", *(f"--{name}={text}" for name, text in fields if text)
+        )
 
 
 def check_both_factors(nodes: BenchCluster, user: User) -> None:

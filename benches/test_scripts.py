@@ -33,9 +33,9 @@ COMMANDS = {
     "impact": "impact.py --program={program} --users=4 --audit-rows=20 --seconds=1 --rounds=1 --limit=inf",
     "undo": "undo.py --program={program} --tokens=20",
 }
-# Under Valgrind, a debug build takes minutes. `./test soak` runs instructions.py on the optimised build.
+# Under Valgrind, a debug build takes minutes. `./test soak` runs cost.py on the optimised build.
 # It also runs group_login.py, which needs root and a Samba domain.
-EXCLUDED = {"instructions.py", "group_login.py"}
+EXCLUDED = {"cost.py", "group_login.py"}
 FIRST_PORT, PORTS_PER_COMMAND = 30000, 120
 
 
