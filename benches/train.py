@@ -10,8 +10,9 @@ import argparse
 import tempfile
 from pathlib import Path
 
+from harness.cluster import PASSWORD
 from harness.openldap import User, openldap
-from realistic import add_policies, add_users, check_both_factors, radius_options, write_accounts
+from realistic import add_application, add_policies, add_users, check_both_factors, radius_options, write_accounts
 from servers import cluster
 from sizes import LISTS, fill, list_seconds, snapshot
 
@@ -33,20 +34,22 @@ def train(program: Path, directory: Path, port: int, tokens: int, clients: int, 
 
 
 def train_realistic(program: Path, directory: Path, port: int, tokens: int, clients: int, seconds: int) -> None:
-    """Send the logins of `realistic.py` to a cluster of their own."""
+    """Send the logins of `realistic.py` to a cluster with its policies, and to one with its application."""
     users = [User(number) for number in range(tokens + 2 * clients)]
     radius, accounts = port + 20, directory / "accounts.csv"
-    with (
-        openldap(directory / "ldap", port + 30, users) as resolver_options,
-        cluster(program, directory / "site", port, 3, f"--radius-port={radius}") as nodes,
-    ):
-        add_users(nodes, resolver_options, users)
-        add_policies(nodes)
-        check_both_factors(nodes, users.pop())
-        write_accounts(accounts, users)
-        # Each user can log in once. The rate limit and the spare users keep a fast machine from running out of them.
-        pace = ["--warmup=0", f"--rate={tokens // seconds}"]
-        nodes.load(clients, seconds, *pace, *radius_options(radius), f"--accounts={accounts}")
+    write_accounts(accounts, users[:-1])
+    # Each user can log in once. The rate limit and the spare users keep a fast machine from running out of them.
+    options = ["--warmup=0", f"--rate={tokens // seconds}", *radius_options(radius), f"--accounts={accounts}"]
+    with openldap(directory / "ldap", port + 30, users) as resolver_options:
+        with cluster(program, directory / "policies", port, 3, f"--radius-port={radius}") as nodes:
+            add_users(nodes, resolver_options, users)
+            add_policies(nodes)
+            check_both_factors(nodes, users[-1])
+            nodes.load(clients, seconds, *options)
+        with cluster(program, directory / "application", port, 3, f"--radius-port={radius}") as nodes:
+            add_users(nodes, resolver_options, users)
+            add_application(nodes)
+            nodes.load(clients, seconds, *options, f"--radius-secret={PASSWORD}")
 
 
 def main() -> None:
