@@ -6,7 +6,26 @@ use ldap3::asn1::{PL, StructureTag, parse_tag};
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Entry {
     pub(super) dn: String,
-    attributes: Vec<(String, Vec<Vec<u8>>)>,
+    attributes: Vec<Attribute>,
+}
+
+/// A login asks for dozens of absent attributes, so everything that a comparison needs is prepared once.
+#[derive(Debug, PartialEq, Eq)]
+struct Attribute {
+    /// Without a range.
+    name: String,
+    alias: Option<&'static str>,
+    is_truncated: bool,
+    values: Vec<Vec<u8>>,
+}
+
+impl Attribute {
+    fn new(mut description: String, values: Vec<Vec<u8>>) -> Self {
+        let range = description.find(RANGE_OPTION);
+        let is_truncated = range.is_some() && !description.ends_with('*');
+        description.truncate(range.unwrap_or(description.len()));
+        Self { alias: alias_of(&description), name: description, is_truncated, values }
+    }
 }
 
 /// Attribute aliases (RFC 4519, RFC 4524). A server may respond with either name.
@@ -40,15 +59,6 @@ fn alias_of(attribute: &str) -> Option<&'static str> {
     })
 }
 
-/// Returns true if `description` names the attribute, with or without a range.
-///
-/// A login makes hundreds of these comparisons, mostly for absent attributes, so this does not search the text.
-fn is_named(description: &str, attribute: &str) -> bool {
-    description.split_at_checked(attribute.len()).is_some_and(|(name, options)| {
-        (options.is_empty() || options.starts_with(RANGE_OPTION)) && name.eq_ignore_ascii_case(attribute)
-    })
-}
-
 /// Marks a partial value list from Active Directory, such as `member;range=0-1499`.
 const RANGE_OPTION: &str = ";range=";
 
@@ -64,7 +74,7 @@ impl Entry {
             let values = parts.next()?.expect_constructed()?.into_iter().map(StructureTag::expect_primitive);
             let values = values.collect::<Option<Vec<_>>>()?;
             if !values.is_empty() {
-                attributes.push((name, values));
+                attributes.push(Attribute::new(name, values));
             }
         }
         Some(Self { dn, attributes })
@@ -75,16 +85,15 @@ impl Entry {
     ///
     /// This matters in Active Directory, where `street` and `streetAddress` are distinct attributes.
     pub(super) fn values(&self, attribute: &str) -> &[Vec<u8>] {
-        let find = |name: &str| self.attributes.iter().find(|(description, _)| is_named(description, name));
-        let found = find(attribute).or_else(|| find(alias_of(attribute)?));
-        found.map_or(&[], |(_, values)| values)
+        let is_wanted = |name: &str| name.eq_ignore_ascii_case(attribute);
+        let by_alias = || self.attributes.iter().find(|found| found.alias.is_some_and(is_wanted));
+        let found = self.attributes.iter().find(|found| is_wanted(&found.name)).or_else(by_alias);
+        found.map_or(&[], |found| &found.values)
     }
 
     /// Returns true if the server sent only some of the attribute's values.
     pub(super) fn is_truncated(&self, attribute: &str) -> bool {
-        self.attributes.iter().any(|(name, _)| {
-            name.len() > attribute.len() && is_named(name, attribute) && !name.ends_with('*')
-        })
+        self.attributes.iter().any(|found| found.is_truncated && found.name.eq_ignore_ascii_case(attribute))
     }
 
     pub(super) fn has_several_values(&self, attribute: &str) -> bool {
@@ -192,7 +201,8 @@ mod tests {
         let entry = Entry::parse(parse_ber_tag(ENTRY).unwrap()).unwrap();
         assert_eq!(entry.sorted_values("userID"), ["x", "y"]);
         let both = [("street", "A"), ("streetAddress", "B")];
-        let attributes = both.map(|(name, value)| (name.to_owned(), vec![value.as_bytes().to_vec()]));
+        let attributes =
+            both.map(|(name, value)| Attribute::new(name.to_owned(), vec![value.as_bytes().to_vec()]));
         let entry = Entry { dn: "cn=a".to_owned(), attributes: attributes.into() };
         assert_eq!(
             (entry.sorted_values("street"), entry.sorted_values("streetaddress")),
@@ -216,7 +226,8 @@ mod tests {
                 if reversed {
                     values.reverse();
                 }
-                let entry = Entry { dn: dn.to_owned(), attributes: vec![("uid".to_owned(), values)] };
+                let entry =
+                    Entry { dn: dn.to_owned(), attributes: vec![Attribute::new("uid".to_owned(), values)] };
                 assert_eq!(entry.sorted_values("uid"), expected, "{dn}");
             }
         }
@@ -228,7 +239,7 @@ mod tests {
         for (name, is_truncated) in
             [("member;range=0-1499", true), ("member;range=0-*", false), ("member", false)]
         {
-            let attributes = vec![(name.to_owned(), vec![b"x".to_vec()])];
+            let attributes = vec![Attribute::new(name.to_owned(), vec![b"x".to_vec()])];
             let entry = Entry { dn: "cn=a".to_owned(), attributes };
             assert_eq!(
                 (entry.sorted_values("Member"), entry.is_truncated("MEMBER")),
@@ -240,8 +251,10 @@ mod tests {
     #[test]
     fn longer_names_and_other_options_are_different_attributes() {
         for name in ["memberOf", "memberOf;range=0-1499", "member;lang-de", "membe", "membeö"] {
-            let entry =
-                Entry { dn: "cn=a".to_owned(), attributes: vec![(name.to_owned(), vec![b"x".to_vec()])] };
+            let entry = Entry {
+                dn: "cn=a".to_owned(),
+                attributes: vec![Attribute::new(name.to_owned(), vec![b"x".to_vec()])],
+            };
             assert_eq!((entry.first_value("member"), entry.is_truncated("member")), (None, false), "{name}");
         }
     }
