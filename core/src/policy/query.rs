@@ -151,6 +151,26 @@ impl<'a> Lookup<'a> {
     }
 }
 
+/// Applies prohibitions and the lookup's precedence.
+fn winners<'s>(mut matches: Vec<Match<'s>>, lookup: &Lookup<'_>) -> Vec<Match<'s>> {
+    if let Some(action) = lookup.admission() {
+        if let Some(prohibition) = admission::winning_prohibition(&matches, action) {
+            return if lookup.skip_false_actions { Vec::new() } else { vec![prohibition] };
+        }
+        matches.retain(|found| !found.policy.prohibits(action));
+    }
+    if lookup.precedence == Precedence::Strict && matches.len() > 1 {
+        if priority::adding_separator(&matches, lookup).is_some() {
+            matches.retain(|found| found.policy.priority.is_some());
+            return matches;
+        }
+        keep_most_specific(&mut matches, |found| found.user);
+        keep_most_specific(&mut matches, |found| found.realm);
+        keep_most_specific(&mut matches, |found| found.client);
+    }
+    matches
+}
+
 impl PolicySet {
     /// Returns the applicable policies, sorted by name. May suspend evaluation to query a resolver. Fails if a
     /// relevant policy cannot be parsed.
@@ -160,23 +180,7 @@ impl PolicySet {
         subject: &Subject<'_>,
         directory: &mut dyn Directory,
     ) -> Result<Vec<Match<'s>>, Stop> {
-        let mut matches = self.matching(lookup, subject, directory)?;
-        if let Some(action) = lookup.admission() {
-            if let Some(prohibition) = admission::winning_prohibition(&matches, action) {
-                return Ok(if lookup.skip_false_actions { Vec::new() } else { vec![prohibition] });
-            }
-            matches.retain(|found| !found.policy.prohibits(action));
-        }
-        if lookup.precedence == Precedence::Strict && matches.len() > 1 {
-            if priority::adding_separator(&matches, lookup).is_some() {
-                matches.retain(|found| found.policy.priority.is_some());
-                return Ok(matches);
-            }
-            keep_most_specific(&mut matches, |found| found.user);
-            keep_most_specific(&mut matches, |found| found.realm);
-            keep_most_specific(&mut matches, |found| found.client);
-        }
-        Ok(matches)
+        Ok(winners(self.matching(lookup, subject, directory)?, lookup))
     }
 
     /// Returns the policies whose conditions match, including prohibitions, regardless of specificity.
@@ -249,27 +253,25 @@ impl PolicySet {
         subject: &Subject<'_>,
         directory: &mut dyn Directory,
     ) -> Result<Vec<T>, Stop> {
+        let strict = Lookup::strict(action.scope, action.name);
+        let lazy = Lookup { precedence: Precedence::Lazy, ..strict };
+        let all = self.matching(&lazy, subject, directory)?;
+        let mut ranked = all.clone();
+        priority::take_outranked(&mut ranked, &strict);
         let (mut values, mut seen) = (Vec::new(), Vec::new());
-        for selection in [Precedence::Strict, Precedence::Lazy] {
-            for found in self.select(
-                &Lookup { precedence: selection, ..Lookup::strict(action.scope, action.name) },
-                subject,
-                directory,
-            )? {
-                let Some(raw) = found.policy.parsed_actions().ok().and_then(|items| items.get(action.name))
-                else {
-                    continue;
-                };
-                // The second pass finds the first one's policies again, and some values are costly to parse.
-                if seen.contains(&raw) {
-                    continue;
-                }
-                seen.push(raw);
-                let value =
-                    T::read(raw).ok_or_else(|| wrong_type_error::<T>(found.policy, action.name, raw))?;
-                if !values.contains(&value) {
-                    values.push(value);
-                }
+        for found in winners(ranked, &strict).into_iter().chain(winners(all, &lazy)) {
+            let Some(raw) = found.policy.parsed_actions().ok().and_then(|items| items.get(action.name))
+            else {
+                continue;
+            };
+            // The second list repeats the first, and some values are costly to parse.
+            if seen.contains(&raw) {
+                continue;
+            }
+            seen.push(raw);
+            let value = T::read(raw).ok_or_else(|| wrong_type_error::<T>(found.policy, action.name, raw))?;
+            if !values.contains(&value) {
+                values.push(value);
             }
         }
         Ok(values)
