@@ -18,11 +18,10 @@ def command(directory: Path) -> list[str]:
 
 
 def count_thread(dump: Path) -> Counter[str]:
-    counts, function, called, serves_clients = Counter[str](), "", "", False
+    counts, function, called = Counter[str](), "", ""
     for line in dump.read_text().splitlines():
         if line.startswith("fn="):
             function = line[3:]
-            serves_clients |= "tessera_api" in function
         elif line.startswith("cfn="):
             called = line[4:]
         elif line.startswith("calls="):
@@ -39,13 +38,15 @@ def count_thread(dump: Path) -> Counter[str]:
                 # Valgrind hides the CPU's SHA extensions, so hashing in software would dominate.
                 counts["applying"] -= int(line.split()[1])
             called = ""
-    if serves_clients:
+    if counts["decide"]:
         counts["deciding"] = counts.pop("applying")
     return counts
 
 
 class Callgrind:
     """Counts between `start` and `stop`, in a process that runs under `command(directory)`."""
+
+    SETTLE_SECONDS = 0.3
 
     def __init__(self, pid: int, directory: Path) -> None:
         self.pid, self.directory = pid, directory

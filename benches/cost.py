@@ -14,7 +14,7 @@ import tempfile
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, nullcontext
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -62,30 +62,28 @@ class Site:
         # A user's first login writes more, and bare loads have four users per client.
         warm = self.logins() + 10 + self.clients * 6
         counter, log = self.new_counter(), self.nodes.directory / "load.log"
-        # Valgrind takes a second to obey, which would count logins that the metric lacks.
-        hold = paused if isinstance(counter, callgrind.Callgrind) else nullcontext
         with Process(*self.nodes.command(self.clients, 3600, *self.options), log=log) as load:
             wait_for(f"logins; see {log}", lambda: self.logins() > warm)
-            with hold(load):
+            with paused(load, counter.SETTLE_SECONDS):
                 before = self.logins()
                 counter.start()
             time.sleep(seconds)
             if load.poll() is not None:
                 raise RuntimeError(f"the load ended early; raise --users if it ran out of accounts: {log.read_text()}")
-            with hold(load):
-                logins = self.logins() - before
+            with paused(load, counter.SETTLE_SECONDS):
                 counts = counter.stop()
+                logins = self.logins() - before
             if uses_up_accounts:
                 load.wait()
         return {name: count / logins for name, count in counts.items()}
 
 
 @contextmanager
-def paused(load: Process) -> Iterator[None]:
+def paused(load: Process, settle_seconds: float) -> Iterator[None]:
+    """Lets the logins in flight finish, so that metrics can be read without counting that work or missing a login."""
     load.send_signal(signal.SIGSTOP)
     try:
-        # Let in-flight logins finish.
-        time.sleep(0.3)
+        time.sleep(settle_seconds)
         yield
     finally:
         load.send_signal(signal.SIGCONT)

@@ -17,6 +17,8 @@ FILTER = "prev_state & 3"
 class KernelCounts:
     """Counts once, between `start` and `stop`, for all nodes together. Log bytes are those of one node."""
 
+    SETTLE_SECONDS = 0.05
+
     def __init__(self, nodes: BenchCluster, metrics: Client) -> None:
         """`metrics` needs an API key, or the byte count is rounded."""
         self.metrics = metrics
@@ -36,8 +38,8 @@ class KernelCounts:
         self.tell("enable")
 
     def stop(self) -> Counter[str]:
-        counts = Counter({"log bytes": self.read_log_bytes() - self.log_bytes})
         self.tell("disable")
+        counts = Counter({"log bytes": self.read_log_bytes() - self.log_bytes})
         self.perf.send_signal(signal.SIGINT)
         report = self.perf.communicate()[1]
         self.control.close()
