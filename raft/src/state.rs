@@ -209,7 +209,7 @@ impl State {
     /// Returns the keys of up to `limit` expired records, oldest first.
     #[must_use]
     pub fn expired_keys(&self, now: UnixMillis, limit: usize) -> Vec<Key> {
-        self.records.expired_keys(now).take(limit).collect()
+        self.records.expired_keys(now).take(limit).cloned().collect()
     }
 
     #[must_use]

@@ -11,6 +11,7 @@ use std::fmt;
 use std::iter::Peekable;
 use std::ops::{ControlFlow, Deref};
 
+use imbl::OrdSet;
 use serde::Deserialize;
 use tessera_core::record::key_order::{token_serial, usage_serial};
 use tessera_core::record::{IndexKey, Key, RawStr, Record, TokenRecord, UsageRecord, UsageV1};
@@ -32,8 +33,7 @@ pub(super) struct Records {
     index_meta: PagedMap,
     /// The set of (index, key) pairs. Values are empty.
     members: PagedMap,
-    /// The set of (time, key) pairs. Values are empty.
-    expiries: PagedMap,
+    expiries: OrdSet<(UnixMillis, Key)>,
     /// Cached revision of [`IndexKey::Configuration`], which every node reads for every login.
     configuration: Revision,
 }
@@ -141,15 +141,6 @@ fn member_key(index: &IndexKey, key_bytes: &[u8]) -> KeyBuf {
     member
 }
 
-fn expiry_key(at: UnixMillis, key_bytes: &[u8]) -> Vec<u8> {
-    [&at.0.to_be_bytes(), key_bytes].concat()
-}
-
-fn decode_expiry(bytes: &[u8]) -> (UnixMillis, Key) {
-    let (at, key_bytes) = expect_intact(bytes.split_first_chunk().ok_or("failed to decode an expiry"));
-    (UnixMillis(u64::from_be_bytes(*at)), key(key_bytes))
-}
-
 impl Records {
     pub(super) const fn len(&self) -> usize {
         self.slots.len()
@@ -190,12 +181,8 @@ impl Records {
         let expiry = |slot: Option<&Slot>| slot.and_then(|slot| slot.record.expires_at());
         let (old_expiry, new_expiry) = (expiry(old), expiry(new));
         if old_expiry != new_expiry {
-            if let Some(at) = old_expiry {
-                self.expiries.remove(&expiry_key(at, &key_bytes));
-            }
-            if let Some(at) = new_expiry {
-                self.expiries.insert(&expiry_key(at, &key_bytes), &[]);
-            }
+            old_expiry.map(|at| self.expiries.remove(&(at, key.clone())));
+            new_expiry.map(|at| self.expiries.insert((at, key.clone())));
         }
         match new {
             Some(Slot { revision, created, record }) => {
@@ -295,12 +282,8 @@ impl Records {
     }
 
     /// Iterates over the keys of expired records, oldest first.
-    pub(super) fn expired_keys(&self, now: UnixMillis) -> impl Iterator<Item = Key> {
-        self.expiries().take_while(move |(at, _)| *at <= now).map(|(_, key)| key)
-    }
-
-    fn expiries(&self) -> impl Iterator<Item = (UnixMillis, Key)> {
-        self.expiries.iter().map(|(expiry, _)| decode_expiry(expiry))
+    pub(super) fn expired_keys(&self, now: UnixMillis) -> impl Iterator<Item = &Key> {
+        self.expiries.iter().take_while(move |(at, _)| *at <= now).map(|(_, key)| key)
     }
 
     pub(super) fn scan(&self, from: &Key, step: ScanVisitor<'_>) {
@@ -359,7 +342,7 @@ impl Records {
                 codec::write_plain(&key(member.strip_prefix(prefix).unwrap_or_default()), to)
             })?;
         }
-        self.expiries().try_for_each(|expiry| add(&mut |to| codec::write_plain(&expiry, to)))
+        self.expiries.iter().try_for_each(|expiry| add(&mut |to| codec::write_plain(expiry, to)))
     }
 }
 

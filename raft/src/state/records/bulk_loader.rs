@@ -7,7 +7,7 @@ use std::ops::Range;
 use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::state::txn::Revision;
 
-use super::{Records, encode_index_key, encode_key, expiry_key};
+use super::{Records, encode_index_key, encode_key};
 use crate::format::codec::zero_copy::Reader;
 use crate::format::codec::{self, CodecError};
 use crate::state::btree::MapBuilder;
@@ -20,7 +20,6 @@ pub(crate) struct RecordLoader {
     index_meta: MapBuilder,
     /// Index members, grouped by index kind (the first byte). Most groups arrive sorted, so sorting takes one pass.
     unsorted_members: BTreeMap<Option<u8>, PackedKeys>,
-    unsorted_expiries: PackedKeys,
     buffer: Vec<u8>,
 }
 
@@ -31,20 +30,6 @@ struct PackedKeys {
     ranges: Vec<Range<usize>>,
 }
 
-impl PackedKeys {
-    fn push(&mut self, key: &[u8]) {
-        self.ranges.push(self.bytes.len()..self.bytes.len() + key.len());
-        self.bytes.extend_from_slice(key);
-    }
-
-    fn sort_into(self, set: &mut MapBuilder) {
-        let Self { bytes, mut ranges } = self;
-        let key = |range: &Range<usize>| bytes.get(range.clone()).unwrap_or_default();
-        ranges.sort_by_key(key);
-        ranges.iter().for_each(|range| set.push(key(range), &[]));
-    }
-}
-
 impl RecordLoader {
     /// Adds a record in its snapshot encoding: key, revision, creation number and record.
     pub(crate) fn add_record(&mut self, encoded: &[u8]) -> Result<(), CodecError> {
@@ -53,27 +38,28 @@ impl RecordLoader {
             && let (slot, Ok((Revision(_), 0_u64.., record))) = (reader.rest(), reader.next())
             && reader.rest().is_empty()
         {
-            self.insert(&key, &record, slot);
+            self.insert(key, &record, slot);
         } else {
             // Unlike the fast decoder, the general-purpose decoder reports why decoding failed.
             let (key, slot): (Key, (Revision, u64, Record)) = codec::decode_plain(encoded)?;
-            self.insert(&key, &slot.2, &codec::encode_plain(&slot)?);
+            self.insert(key, &slot.2, &codec::encode_plain(&slot)?);
         }
         Ok(())
     }
 
-    fn insert(&mut self, key: &Key, record: &Record, slot: &[u8]) {
-        let key_bytes = encode_key(key);
-        for index in record.indexes(key) {
+    fn insert(&mut self, key: Key, record: &Record, slot: &[u8]) {
+        let key_bytes = encode_key(&key);
+        for index in record.indexes(&key) {
             self.buffer.clear();
             index.write_ordered(&mut self.buffer);
             self.buffer.extend_from_slice(&key_bytes);
-            self.unsorted_members.entry(self.buffer.first().copied()).or_default().push(&self.buffer);
+            let PackedKeys { bytes, ranges } =
+                self.unsorted_members.entry(self.buffer.first().copied()).or_default();
+            ranges.push(bytes.len()..bytes.len() + self.buffer.len());
+            bytes.extend_from_slice(&self.buffer);
         }
         self.slots.push(&key_bytes, slot);
-        if let Some(at) = record.expires_at() {
-            self.unsorted_expiries.push(&expiry_key(at, &key_bytes));
-        }
+        self.records.expiries.extend(record.expires_at().map(|at| (at, key)));
     }
 
     pub(crate) fn add_index(&mut self, index: &IndexKey, revision: Revision) -> Result<(), CodecError> {
@@ -96,15 +82,16 @@ impl RecordLoader {
             return;
         }
         let mut members = MapBuilder::default();
-        take(&mut self.unsorted_members).into_values().for_each(|keys| keys.sort_into(&mut members));
+        for PackedKeys { bytes, mut ranges } in take(&mut self.unsorted_members).into_values() {
+            let key = |range: &Range<usize>| bytes.get(range.clone()).unwrap_or_default();
+            ranges.sort_by_key(key);
+            ranges.iter().for_each(|range| members.push(key(range), &[]));
+        }
         self.records.members = members.finish();
     }
 
     pub(in crate::state) fn finish(mut self) -> Records {
         self.sort_members();
-        let mut expiries = MapBuilder::default();
-        self.unsorted_expiries.sort_into(&mut expiries);
-        let [slots, index_meta, expiries] = [self.slots, self.index_meta, expiries].map(MapBuilder::finish);
-        Records { slots, index_meta, expiries, ..self.records }
+        Records { slots: self.slots.finish(), index_meta: self.index_meta.finish(), ..self.records }
     }
 }
