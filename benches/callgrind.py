@@ -1,4 +1,4 @@
-"""Count a process's instructions and calls with Valgrind, which is insensitive to machine load."""
+"""Count a process's instructions and calls with Valgrind."""
 
 import re
 from collections import Counter

@@ -4,7 +4,8 @@
 The kernel's counts are for three nodes together. Instructions and allocations are for one node under Valgrind, without
 hashing: "deciding" covers the threads that serve clients, and "applying" replication, the log and the audit log.
 
-Requires root, perf, valgrind, slapd, openssl, programs with symbols, and `cargo build --release -p tessera-benches`.
+Requires an idle machine, root, perf, valgrind, slapd, openssl, programs with symbols, and
+`cargo build --release -p tessera-benches`.
 """
 
 import argparse
