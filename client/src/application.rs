@@ -24,6 +24,9 @@ pub struct Application {
     pub groups: Vec<ApplicationGroup>,
     /// `password`, `pin` or `application`.
     pub first_factor: String,
+    /// Whether the first factor alone gets a challenge for the OTP.
+    #[serde(default)]
+    pub otp_prompt: bool,
     /// The allowed token types. `None` means every second factor that the connection supports.
     pub methods: Option<Vec<String>>,
     /// The last day (`YYYY-MM-DD`, UTC) on which unenrolled users need only the first factor.

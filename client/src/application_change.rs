@@ -25,6 +25,8 @@ pub struct ApplicationChange {
     pub groups: Option<Vec<String>>,
     /// `password`, `pin` or `application`.
     pub first_factor: Option<String>,
+    /// Whether the first factor alone gets a challenge for the OTP.
+    pub otp_prompt: Option<bool>,
     /// The allowed token types; empty for every second factor.
     pub methods: Option<Vec<String>>,
     /// The last day of the grace period (`YYYY-MM-DD`, UTC); empty for none.
@@ -146,6 +148,7 @@ impl Client {
             ("realm", change.realm.as_deref()),
             ("groups", change.groups.as_ref().is_some_and(Vec::is_empty).then_some("")),
             ("first_factor", change.first_factor.as_deref()),
+            ("otp_prompt", change.otp_prompt.map(bool_param)),
             ("methods", methods.as_deref()),
             ("grace_until", change.grace_until.as_deref()),
             ("replies", replies.as_deref()),

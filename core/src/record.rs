@@ -369,11 +369,12 @@ impl Record {
     /// Chooses the oldest form that can hold the application.
     #[must_use]
     pub fn application(mut base: ApplicationV1) -> Self {
-        match base.connection.oidc.as_mut().map(|client| std::mem::take(&mut client.options)) {
-            Some(options) if options != OidcOptionsV1::default() => {
-                Self::ApplicationV2(Arc::new(ApplicationV2 { base, options }))
-            }
-            Some(_) | None => Self::Application(Arc::new(base)),
+        let options = base.connection.oidc.as_mut().map(|client| std::mem::take(&mut client.options));
+        let (options, prompts_for_otp) = (options.unwrap_or_default(), std::mem::take(&mut base.prompts_for_otp));
+        if prompts_for_otp || options != OidcOptionsV1::default() {
+            Self::ApplicationV2(Arc::new(ApplicationV2 { base, options, prompts_for_otp }))
+        } else {
+            Self::Application(Arc::new(base))
         }
     }
 

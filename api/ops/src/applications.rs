@@ -48,6 +48,7 @@ pub fn read(params: &mut Params) -> Result<SetApplication, Refusal> {
             "expected password, pin or application",
             FirstFactor::find,
         )?,
+        prompts_for_otp: params.flag("otp_prompt")?,
         methods: list("methods").map(|names| parse_methods(&names.join(","))).transpose()?,
         grace_until: params.text("grace_until").map(parse_last_day).transpose()?,
         replies: list("replies").map(|lines| parse_replies(&lines.join("\n"))),

@@ -16,6 +16,8 @@ pub(crate) struct LoginRules {
     pub(crate) realm: Option<RealmName>,
     /// `None` if the `otppin` policy decides.
     pub(crate) first_factor: Option<FirstFactor>,
+    /// Whether every token issues a challenge for the first factor alone, as with `challenge_response=*`.
+    pub(crate) prompts_for_otp: bool,
     /// Until when a user who has never had a token needs none.
     pub(crate) grace_until: Option<UnixMillis>,
     /// Whether `passthru`, `passOnNoToken` and the `PassOnUser…` settings can let a user in.
@@ -39,6 +41,7 @@ impl LoginRules {
         Self {
             realm: record.map(|record| record.realm.clone()),
             first_factor: record.map(|record| record.first_factor),
+            prompts_for_otp: record.is_some_and(|record| record.prompts_for_otp),
             grace_until: record.and_then(|record| record.grace_until),
             accepts_exemptions: record.is_none(),
             follows_tokenless_policies: record.is_none() && !configuration.settings.rejects_other_clients(),

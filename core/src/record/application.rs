@@ -22,17 +22,22 @@ pub struct ApplicationV1 {
     /// Until then, people who never had a second factor log in with the first alone.
     pub grace_until: Option<UnixMillis>,
     pub replies: Vec<GroupReplyV1>,
+    /// Whether the first factor alone gets a challenge for the OTP. Stored in [`ApplicationV2`].
+    #[serde(skip)]
+    pub prompts_for_otp: bool,
 }
 
-/// An OpenID Connect client with options. Requires format level 7.
+/// An application with an OTP prompt or OpenID Connect options. Requires format level 7.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApplicationV2 {
     pub base: ApplicationV1,
     pub options: OidcOptionsV1,
+    pub prompts_for_otp: bool,
 }
 
 impl From<ApplicationV2> for ApplicationV1 {
-    fn from(ApplicationV2 { mut base, options }: ApplicationV2) -> Self {
+    fn from(ApplicationV2 { mut base, options, prompts_for_otp }: ApplicationV2) -> Self {
+        base.prompts_for_otp = prompts_for_otp;
         if let Some(client) = &mut base.connection.oidc {
             client.options = options;
         }

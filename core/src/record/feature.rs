@@ -58,6 +58,8 @@ pub enum Feature {
     ResolverLinks,
     /// Refresh tokens, token lifetimes and chosen claims.
     OidcOptions,
+    /// An application's separate prompt for the OTP.
+    OtpPrompts,
 }
 
 impl Feature {
@@ -88,7 +90,7 @@ impl Feature {
             | Self::SinkOptions
             | Self::PolicyPriority
             | Self::ProxyCredentials => 6,
-            Self::Proofs | Self::Blocks | Self::ResolverLinks | Self::OidcOptions => 7,
+            Self::Proofs | Self::Blocks | Self::ResolverLinks | Self::OidcOptions | Self::OtpPrompts => 7,
         }
     }
 }

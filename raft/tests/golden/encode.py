@@ -458,7 +458,7 @@ FILES = {
         "resolver_links": variant(63, many([text("a") + text("b")])),
         "blocks": variant(64, OWNER, text("eve"), many([text("a") + u(300) + text("root")])),
         "departure": variant(65, u(300), text("eve"), variant(1)),
-        "application_v2": variant(66, APPLICATION, flag(True), option(u(300)), option(many([GROUP])), flag(False)),
+        "application_v2": variant(66, APPLICATION, flag(True), option(u(300)), option(many([GROUP])), flag(False), flag(True)),
         "learned_logins": variant(30, text("alice@corp"), u(5), u(6), u(7), flag(True), u(300)),
         "familiar_networks": variant(35, many(network + u(300) for network in NETWORKS)),
         "unfamiliar_failures": variant(36, u(13), u(10), u(2), option(u(200)), many(NETWORKS[:1]), option(u(300))),

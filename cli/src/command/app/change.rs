@@ -90,6 +90,9 @@ impl Set {
             client.set_application(&name, &change),
         )
         .await?;
+        if change.otp_prompt.is_some_and(|wanted| wanted != saved.application.otp_prompt) {
+            output::note("warning: the server ignored --otp-prompt; upgrade it");
+        }
         if let Some(oidc) = &saved.application.oidc {
             // An earlier server ignores these parameters.
             let is_applied = change.refresh_tokens.is_none_or(|wanted| wanted == oidc.refresh_tokens)

@@ -23,6 +23,12 @@ pub(super) struct Options {
     /// enter only the OTP, because the application checks a first factor itself.
     #[arg(long, value_name = "FACTOR", value_parser = FirstFactor::ALL.map(FirstFactor::name))]
     first_factor: Option<String>,
+    /// Ask for the OTP in a second step if the user sends only the first factor
+    ///
+    /// The client must be able to show a challenge. Users can still append the OTP. The prompt reveals that the
+    /// password was correct.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    otp_prompt: Option<bool>,
     /// Allowed token types, such as `totp,push`; empty for every second factor
     #[arg(long, value_name = "TYPES", value_delimiter = ',')]
     methods: Option<Vec<String>>,
@@ -110,6 +116,7 @@ impl Options {
         change.realm = self.realm;
         change.groups = (self.everyone || !self.group.is_empty()).then_some(self.group);
         change.first_factor = self.first_factor;
+        change.otp_prompt = self.otp_prompt;
         change.methods = self.methods;
         change.grace_until = self.grace_until;
         change.enabled = self.enabled;

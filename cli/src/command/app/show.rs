@@ -168,8 +168,9 @@ pub(super) fn summary(application: &Application) -> String {
         application.methods.as_ref().is_none_or(|all| all.iter().any(|method| method == "fido2"));
     let passkey =
         if application.oidc.is_some() && allows_passkeys { ", or with a passkey alone" } else { "" };
+    let prompt = if application.otp_prompt { " The OTP has its own prompt." } else { "" };
     let rules = format!(
-        "{state}{who} in realm {} {verb} with {first} and {second}{passkey}. Unenrolled users {unenrolled}.",
+        "{state}{who} in realm {} {verb} with {first} and {second}{passkey}.{prompt} Unenrolled users {unenrolled}.",
         application.realm
     );
     std::iter::once(rules).chain(application.policies.iter().map(policy_note)).collect::<Vec<_>>().join(" ")

@@ -22,12 +22,13 @@ use crate::record::{ApplicationKind, FirstFactor, GroupReplyV1, Key, OidcOptions
 use crate::resolver::resolver_name::name_of;
 
 const KEYS: &str = "keys";
-const FIELDS: [&str; 19] = [
+const FIELDS: [&str; 20] = [
     "type",
     "enabled",
     "realm",
     "groups",
     "first_factor",
+    "otp_prompt",
     "methods",
     "grace_until",
     "replies",
@@ -56,6 +57,7 @@ pub(super) fn describe(Application { record, networks, .. }: &Application) -> It
         .with("realm", record.realm.as_str())
         .with("groups", json!(record.groups))
         .with("first_factor", record.first_factor.name())
+        .with("otp_prompt", record.prompts_for_otp.then_some(true))
         .with("methods", Value::from_iter(record.methods.iter().flatten().map(|method| method.name())))
         .with("grace_until", record.grace_until.map(format_last_day))
         .with("replies", Value::from_iter(record.replies.iter().map(reply)))
@@ -89,6 +91,7 @@ pub(super) fn set(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), 
         realm: Some(required(Some(&item.text("realm")), "realm")?.to_owned()),
         groups: Some(list(item, "groups", "names, or tables with name, resolver and id")?),
         first_factor: Some(first_factor.unwrap_or_default()),
+        prompts_for_otp: Some(item.flag("otp_prompt", false)?),
         methods: Some(parse_methods(&item.text("methods"))?),
         grace_until: Some(parse_last_day(&item.text("grace_until"))?),
         replies: Some(list(item, "replies", "tables with attributes and an optional group")?),

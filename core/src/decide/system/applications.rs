@@ -50,6 +50,7 @@ pub struct SetApplication {
     /// Empty admits everyone in the realm.
     pub groups: Option<Vec<GroupChoice>>,
     pub first_factor: Option<FirstFactor>,
+    pub prompts_for_otp: Option<bool>,
     /// Empty allows every second factor that the connection can carry.
     pub methods: Option<Vec<TokenType>>,
     /// `Some(None)` ends the grace period.

@@ -166,6 +166,7 @@ impl World {
                 first_factor: FirstFactor::Password,
                 methods: None,
                 grace_until: Some(self.state.now.plus_seconds(86_400)),
+                prompts_for_otp: false,
                 replies: Vec::new(),
             };
             self.state.put(Key::Application(realm.into()), Record::Application(Arc::new(application)));

@@ -30,6 +30,7 @@ pub(super) fn record() -> Record {
         first_factor: FirstFactor::Pin,
         methods: Some(vec![TokenType::Totp]),
         grace_until: Some(UnixMillis(400)),
+        prompts_for_otp: false,
         replies: vec![GroupReplyV1 { group: None, attributes: "Class=a".into() }],
     }))
 }

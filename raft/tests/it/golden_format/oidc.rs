@@ -33,7 +33,7 @@ pub(super) fn with_options(application: Record) -> Record {
         claimed_groups: Some(vec![group]),
         omits_email: false,
     };
-    Record::ApplicationV2(Arc::new(ApplicationV2 { base: Arc::unwrap_or_clone(base), options }))
+    Record::ApplicationV2(Arc::new(ApplicationV2 { base: Arc::unwrap_or_clone(base), options, prompts_for_otp: true }))
 }
 
 pub(super) fn refresh_grant() -> RefreshGrantV1 {

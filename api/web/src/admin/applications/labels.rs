@@ -54,6 +54,7 @@ pub(super) fn rules(
         @if record.kind == ApplicationKind::Oidc && record.methods.as_ref().is_none_or(|all| all.contains(&TokenType::Fido2)) {
             (say(" A passkey can replace both.", " Ein Passkey kann beides ersetzen."))
         }
+        @if record.prompts_for_otp { (say(" The code has its own prompt.", " Der Code wird gesondert abgefragt.")) }
         @if record.first_factor == FirstFactor::Application {
             (say(" The application checks the first factor itself.", " Den ersten Faktor prüft die Anwendung selbst."))
         }

@@ -18,14 +18,15 @@ pub(super) struct ChallengeTypes {
 
 impl ChallengeTypes {
     /// Reads the token types that issue challenges from the policies of the user's realm, or of the tokens' realms if
-    /// there is no user. In self-service logins, every token type issues a challenge.
+    /// there is no user. In self-service, and at an application with an OTP prompt, every token type issues one.
     pub(super) fn for_login(
         cx: &mut Context<'_>,
         login: &LoginInput<'_>,
         serials: &[Serial],
     ) -> Result<Self, Stop> {
         let entry = login.auth.entry;
-        let mut preference = Self { all: login.is_second_step && entry.is_self_service(), types: Vec::new() };
+        let all = (login.is_second_step && entry.is_self_service()) || cx.login_rules().prompts_for_otp;
+        let mut preference = Self { all, types: Vec::new() };
         match login.auth.user {
             Some(user) => {
                 preference.add(

@@ -39,6 +39,9 @@ impl OidcChange {
         if record.grace_until.is_some() {
             return Err(Refusal::invalid("grace_until", NOT_FOR_OIDC));
         }
+        if record.prompts_for_otp {
+            return Err(Refusal::invalid("otp_prompt", NOT_FOR_OIDC));
+        }
         // Two steps, so that no stray flag, stale file or rollback can waive a secret that is in use.
         if self.is_public == Some(true) && !record.connection.keys.is_empty() {
             let problem = "a public client has no secret; revoke the application's keys first";

@@ -481,6 +481,7 @@ fn reports_grace_periods_and_empty_groups() {
             first_factor: FirstFactor::Password,
             methods: None,
             grace_until: Some(UnixMillis::from_seconds(until)),
+            prompts_for_otp: false,
             replies: Vec::new(),
         };
         state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
@@ -500,6 +501,7 @@ fn reports_unconnected_applications_and_autoenrollment_at_other_clients() {
         first_factor: FirstFactor::Password,
         methods: Some(vec![TokenType::Totp]),
         grace_until: None,
+        prompts_for_otp: false,
         replies: Vec::new(),
     };
     state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
@@ -534,6 +536,7 @@ fn reports_a_push_only_application_without_plain_confirmation() {
         first_factor: FirstFactor::Application,
         methods: Some(vec![TokenType::Push]),
         grace_until: None,
+        prompts_for_otp: false,
         replies: Vec::new(),
     };
     state.put(Key::Application("desktop".into()), Record::Application(Arc::new(application)));

@@ -41,10 +41,11 @@ pub(super) fn application(site: &mut Site, name: &str, change: impl FnOnce(&mut 
         first_factor: FirstFactor::Password,
         methods: None,
         grace_until: None,
+        prompts_for_otp: false,
         replies: Vec::new(),
     };
     change(&mut record);
-    site.state.put(Key::Application(name.into()), Record::Application(Arc::new(record)));
+    site.state.put(Key::Application(name.into()), Record::application(record));
     send_key(site, Some(name));
 }
 
@@ -215,6 +216,26 @@ fn grace_period_ends_and_covers_only_the_unenrolled() {
         .check("hans", PASSWORD, false);
     site.state.now = end;
     assert_reason(site.check("eva", "pw-eva", false), Reason::UserHasNoToken);
+}
+
+#[test]
+fn an_otp_prompt_needs_the_password_and_belongs_to_its_application() {
+    let mut site = site();
+    application(&mut site, "ssh", |_| ());
+    assert!(site.verdict("hans", PASSWORD).challenges().is_empty());
+    application(&mut site, "vpn", |vpn| vpn.prompts_for_otp = true);
+    for wrong in ["wrong", "", PIN, HOTP_CODES[0]] {
+        let verdict = site.verdict("hans", wrong);
+        assert!(!verdict.accepted() && verdict.challenges().is_empty(), "{wrong}");
+    }
+    let id = transaction(&site.verdict("hans", PASSWORD));
+    for (key, code, is_accepted) in
+        [("ssh", HOTP_CODES[0], false), ("vpn", PASSWORD, false), ("vpn", HOTP_CODES[0], true)]
+    {
+        let verdict = send_key(&mut site, Some(key)).state.run(&answer("hans", code, &id)).unwrap();
+        assert_eq!(verdict.accepted(), is_accepted, "{key} {code}");
+    }
+    site.check("hans", &both(1), true);
 }
 
 #[test]

@@ -33,6 +33,8 @@ pub(super) struct Application {
     groups: Vec<ApplicationGroup>,
     /// `password`, `pin` or `application`.
     first_factor: &'static str,
+    /// Whether the first factor alone gets a challenge for the OTP.
+    otp_prompt: bool,
     /// `null` for every second factor that the connection can carry.
     methods: Option<Vec<&'static str>>,
     /// The last day of the grace period, as `YYYY-MM-DD` in UTC.
@@ -132,6 +134,7 @@ impl Application {
             realm: record.realm.to_string(),
             groups: groups.collect(),
             first_factor: record.first_factor.name(),
+            otp_prompt: record.prompts_for_otp,
             methods: record.methods.as_ref().map(|all| all.iter().map(|method| method.name()).collect()),
             grace_until: record.grace_until.map(format_last_day),
             replies: replies.collect(),

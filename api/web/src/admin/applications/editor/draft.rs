@@ -22,6 +22,7 @@ pub(super) struct Draft {
     pub(super) realm: String,
     pub(super) groups: Vec<String>,
     pub(super) first_factor: FirstFactor,
+    pub(super) prompts_for_otp: bool,
     pub(super) methods: Vec<TokenType>,
     pub(super) grace_until: String,
     pub(super) replies: String,
@@ -61,6 +62,7 @@ impl Draft {
             realm: record.realm.to_string(),
             groups: record.groups.iter().map(|group| group_reference(record, group)).collect(),
             first_factor: record.first_factor,
+            prompts_for_otp: record.prompts_for_otp,
             methods: record.methods.clone().unwrap_or_default(),
             grace_until: record.grace_until.map(format_last_day).unwrap_or_default(),
             replies: replies_text(record),
@@ -86,6 +88,7 @@ impl Draft {
                 .filter(|name| adds_group || !name.trim().is_empty())
                 .collect(),
             first_factor: FirstFactor::find(&text("first_factor")).unwrap_or_default(),
+            prompts_for_otp: params.is_set("otp_prompt"),
             methods: params.list("methods").iter().filter_map(|name| TokenType::find(name)).collect(),
             grace_until: text("grace_until"),
             replies: text("replies"),

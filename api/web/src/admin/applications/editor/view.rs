@@ -80,7 +80,7 @@ impl Editor<'_> {
             @if !draft.is_connected() || draft.kind == ApplicationKind::Oidc { (oidc::fields(language, &draft.oidc, &draft.claimed_groups)) }
             (warnings(language, &self.renames))
             (self.users())
-            div.question.first-factor { (self.first_factor()) }
+            div.question.first-factor { (self.first_factor()) (self.otp_prompt()) }
             @if draft.is_connected() { (self.further_rules()) }
             div.buttons {
                 @if !must_preview { (self.save_button()) }
@@ -181,6 +181,16 @@ impl Editor<'_> {
                     "Tessera akzeptiert dann den Code allein. Wählen Sie das nur, wenn die Anwendung vorher Passwort, SSH-Schlüssel oder Zertifikat prüft.")))
             }
         }
+    }
+
+    fn otp_prompt(&self) -> Markup {
+        let language = self.language;
+        let options = [
+            ("0", language.say("Typed after the first factor", "Direkt nach dem ersten Faktor")),
+            ("1", language.say("Also in a separate prompt", "Auch in einer eigenen Abfrage")),
+        ];
+        let chosen = if self.draft.prompts_for_otp { "1" } else { "0" };
+        field("otp_prompt", language.say("One-time password", "Einmalpasswort"), "", None, &dropdown("otp_prompt", &options, chosen))
     }
 
     fn further_rules(&self) -> Markup {
