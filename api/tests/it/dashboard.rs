@@ -94,6 +94,27 @@ async fn the_checklist_disappears_after_the_last_step() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_checklist_offers_applications_only_until_another_client_exists() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    let is_offered = async || card(&admin, "checklist").await.contains("Use applications only");
+    let offers_pin = async || admin.get("/manage/tokens/new?user=alice").await.text().contains("PIN");
+    admin.enroll("A1", "user=alice").await;
+    admin.post("/system/setRadiusClient", "name=vpn&address=192.0.2.1").await.value();
+    assert!(!is_offered().await);
+    admin.post("/system/setApplication", "name=vpn&radius_clients=vpn").await.value();
+    assert!(is_offered().await && offers_pin().await);
+
+    admin.post("/manage/checklist", &format!("action=applications-only&csrf_token={}", admin.csrf)).await;
+    assert!(!is_offered().await && !offers_pin().await);
+    assert_eq!(server.post("/validate/check", &format!("user=alice&pass={}", OTPS[0])).await.value(), false);
+
+    admin.post("/system/setConfig", "applications.reject_other_clients=False").await.value();
+    assert_eq!(server.post("/validate/check", &format!("user=alice&pass={}", OTPS[0])).await.value(), true);
+    assert!(!is_offered().await && offers_pin().await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn provider_health_reflects_the_last_delivery() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;

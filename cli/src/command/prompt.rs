@@ -114,9 +114,15 @@ pub(super) fn prompt_for_new_secret(description: &str) -> anyhow::Result<Secret>
 
 /// Asks a yes/no question that defaults to no.
 pub(super) fn ask_yes_no(question: &str) -> anyhow::Result<bool> {
-    output::print_prompt(&format!("{question} [y/N] "));
+    ask_with_default(question, false)
+}
+
+/// Asks a yes/no question. An empty answer selects `default`.
+pub(super) fn ask_with_default(question: &str, default: bool) -> anyhow::Result<bool> {
+    output::print_prompt(&format!("{question} [{}] ", if default { "Y/n" } else { "y/N" }));
     let answer = input::line(stdin().lock()).context("cannot read the input")?.unwrap_or_default();
-    Ok(matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes"))
+    let answer = answer.trim().to_ascii_lowercase();
+    Ok(if answer.is_empty() { default } else { matches!(answer.as_str(), "y" | "yes") })
 }
 
 /// The `--yes` flag for commands that cannot be undone.

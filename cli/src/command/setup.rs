@@ -22,7 +22,7 @@ use super::connection::{self, Connection};
 #[command(
     args_conflicts_with_subcommands = true,
     after_help = "Examples:\n  sudo tessera setup\n  \
-    sudo tessera setup --host otp1 --admin olga --admin-password-file FILE\n\n\
+    sudo tessera setup --host otp1 --applications-only \\\n    --admin olga --admin-password-file FILE\n\n\
     Creates a cluster on this machine, starts it, and prints a join command for each additional machine. On a \
     terminal, it prompts for any missing options. The findings of `tessera doctor` at the end do not affect the \
     exit code. --json prints `node`, `url`, `config`, `ready`, `tokens` and `doctor`."

@@ -1,6 +1,7 @@
 //! Cluster configuration: settings, policies, message providers, RADIUS clients and the license.
 
 pub mod applications;
+pub mod applications_only;
 pub mod blocked_sources;
 pub mod doctor;
 pub mod issuer;

@@ -7,6 +7,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::page_request::{PageRequest, SignedInAdmin};
 use tessera_api_http::reply::{Reply, web_page};
 use tessera_api_ops::doctor::cache::DoctorCache;
+use tessera_core::decide::system::applications_only::uses_token_pins;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decision::Refusal;
@@ -30,6 +31,8 @@ pub(crate) struct AdminContext {
     pub(crate) now: UnixMillis,
     /// The reader's time zone.
     pub(crate) zone: Zone,
+    /// False if no login asks for a token's PIN.
+    pub(crate) uses_token_pins: bool,
     brand: Brand,
     section: Option<Section>,
     pub(crate) administrator: String,
@@ -75,6 +78,7 @@ impl AdminContext {
             rights: admin.rights,
             now: admin.now,
             zone: page_request.display_zone(configuration),
+            uses_token_pins: uses_token_pins(configuration),
             brand: Brand::load(configuration),
             section: None,
             administrator: admin.login,

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use serde_json::json;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::secret::SecretText;
 use tessera_node::NodeConfig;
 
@@ -23,6 +24,8 @@ pub(super) struct NewNode {
     pub(super) config_file: PathBuf,
     pub(super) config: NodeConfig,
     pub(super) invitations: Vec<Invitation>,
+    /// Whether to tell the administrator to enroll a second factor.
+    pub(super) needs_admin_token: bool,
     /// The name and password of an administrator to log in, if known.
     pub(super) login: Option<(String, SecretText)>,
 }
@@ -127,6 +130,10 @@ impl NewNode {
             );
         }
         lines.push("Then schedule daily data backups:\n  sudo tessera backup enable".to_owned());
+        if let Some((login, _)) = self.login.as_ref().filter(|_| self.needs_admin_token) {
+            lines.push("\nProtect your account with an authenticator app, which you then need to sign in:".to_owned());
+            lines.push(format!("  sudo tessera token init --type totp --owner {login} --realm {ADMIN_REALM}"));
+        }
         if !self.invitations.is_empty() {
             lines.push("\nWithin an hour, run one of these commands on each additional machine:".to_owned());
             lines.extend(self.invitations.iter().map(|invitation| format!("  {}", invitation.command())));

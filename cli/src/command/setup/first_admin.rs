@@ -51,6 +51,11 @@ fn ask_for_login() -> anyhow::Result<String> {
 }
 
 impl AdminOptions {
+    /// Returns true if setup has to ask for the password, so that no script can be running it.
+    pub(super) const fn is_attended(&self) -> bool {
+        self.admin_password_file.is_none()
+    }
+
     pub(super) fn resolve(&self) -> anyhow::Result<FirstAdmin> {
         let (login, is_strict) = match (&self.admin, &self.admin_password_file) {
             (_, None) if !prompt::is_interactive() => {

@@ -5,6 +5,7 @@ use super::doctor::tokens::is_second_factor;
 use super::self_enrollment::allows_enrollment;
 use crate::configuration::Configuration;
 use crate::decide::system::policy::SetPolicy;
+use crate::policy::PolicySet;
 use crate::policy::catalogue::authentication::{MFA_LOGIN, OTPPIN};
 use crate::policy::condition::Specificity;
 use crate::record::{Channel, IndexKey, Key, Record};
@@ -23,6 +24,8 @@ pub struct SetupProgress {
     /// Also true for a RADIUS client that policies govern, so that a finished checklist stays finished.
     pub has_application: bool,
     pub has_backup: bool,
+    /// Whether other clients are accepted, although no RADIUS client is one.
+    pub can_use_applications_only: bool,
 }
 
 impl SetupProgress {
@@ -40,15 +43,23 @@ impl SetupProgress {
             has_mail_provider: providers.keys().any(|(channel, _)| *channel == Channel::Email),
             has_self_service: active_policies(policies).any(allows_enrollment),
             has_admin_token: admin_tokens.iter().any(is_usable_token),
-            requires_admin_mfa: active_policies(policies).any(|policy| {
-                value(policy, &MFA_LOGIN) == Some(true)
-                    && is_unconditional(policy)
-                    && policy.realm().specificity(ADMIN_REALM).is_some()
-            }),
+            requires_admin_mfa: requires_admin_mfa(policies),
             has_application: !configuration.applications.is_empty() || !radius_clients.is_empty(),
+            can_use_applications_only: !settings.rejects_other_clients()
+                && radius_clients
+                    .iter()
+                    .all(|client| configuration.application_of_radius_client(client.name.as_str()).is_some()),
             has_backup: state.record(&Key::LastBackup).is_some(),
         }
     }
+}
+
+pub(super) fn requires_admin_mfa(policies: &PolicySet) -> bool {
+    active_policies(policies).any(|policy| {
+        value(policy, &MFA_LOGIN) == Some(true)
+            && is_unconditional(policy)
+            && policy.realm().specificity(ADMIN_REALM).is_some()
+    })
 }
 
 /// Builds a new policy that makes administrators who have a token use it to sign in. Their password takes the place of

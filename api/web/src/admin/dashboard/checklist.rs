@@ -8,7 +8,7 @@ use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 use super::card::share_bar;
 use crate::components::form::url_encode;
-use crate::components::{Form, Icon};
+use crate::components::{Form, Icon, Note, Tone};
 use crate::layout::Section;
 
 pub(super) struct Checklist<'a> {
@@ -48,6 +48,7 @@ impl Checklist<'_> {
                         span.soft { (say!(language, "{done} of {total} done", "{done} von {total} erledigt")) }
                         (self.form().button("bare", "action", "hide-checklist", language.say("Hide", "Ausblenden")))
                     }
+                    (self.applications_only(language))
                     (share_bar(done, total))
                     ol {
                         @for (number, step) in (1..).zip(&steps) {
@@ -62,6 +63,26 @@ impl Checklist<'_> {
                 }
             }
         }
+    }
+
+    /// Offered only before the first login, when rejecting other clients cannot interrupt anything.
+    fn applications_only(&self, language: Language) -> Markup {
+        if !self.progress.can_use_applications_only || self.has_accepted_login != Some(false) {
+            return html! {};
+        }
+        let verb = language.say("Use applications only", "Nur Anwendungen verwenden");
+        Note {
+            tone: Tone::Info,
+            title: language.say("Recommended for a new site", "Empfohlen für neue Installationen"),
+            text: language.say(
+                "Accept logins only at the applications that you add. Users then need no PINs and get a portal, and \
+                 administrators sign in with their second factor. Skip this if you are moving from LinOTP or privacyIDEA.",
+                "Anmeldungen gelten nur an den Anwendungen, die Sie anlegen. Benutzer brauchen dann keine PINs und erhalten ein \
+                 Portal, Administratoren nutzen ihren zweiten Faktor. Nicht für den Umstieg von LinOTP oder privacyIDEA.",
+            ),
+            buttons: Some(self.form().button("main", "action", "applications-only", verb)),
+        }
+        .inline()
     }
 
     const fn form(&self) -> Form<'_> {

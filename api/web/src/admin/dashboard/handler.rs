@@ -13,6 +13,7 @@ use tessera_api_ops::user_status;
 use tessera_core::decide::reports::login_stats;
 use tessera_core::decide::reports::token_types::CountTokenTypes;
 use tessera_core::decide::system::applications::CheckApplications;
+use tessera_core::decide::system::applications_only::UseApplicationsOnly;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::system::setup_checklist::{SetupProgress, admin_mfa_policy};
@@ -80,6 +81,7 @@ pub(crate) async fn checklist_action(call: Call) -> Result<Reply, Failure> {
             let request = SetConfig::Bulk([(HIDE_CHECKLIST_KEY.to_owned(), "True".to_owned())].into());
             call.run_as_action("system/setConfig", request).await?;
         }
+        "applications-only" => call.run_as_action("system/setConfig", UseApplicationsOnly).await?,
         "require-mfa" => {
             call.run_as_action("system/setPolicy", admin_mfa_policy(&call.shared.node.configuration()))
                 .await?;

@@ -93,6 +93,7 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
         serial: &serial,
         target: if method == EnrollMethod::Email { &contact.email } else { &contact.mobile },
         unassigned_serials: &unassigned,
+        offers_pin: ctx.uses_token_pins || method == EnrollMethod::PinOnly,
         problem,
         needs_public_url: call.params.text("action") == Some("invite")
             && call.shared.node.configuration().settings.selfservice_base_url().is_none(),

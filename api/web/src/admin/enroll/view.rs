@@ -130,6 +130,7 @@ pub(crate) struct EnrollForm<'a> {
     pub(crate) serial: &'a str,
     /// The owner's phone number or email address.
     pub(crate) target: &'a str,
+    pub(crate) offers_pin: bool,
     pub(crate) unassigned_serials: &'a [String],
     pub(crate) problem: Option<&'a str>,
     /// Whether a link was requested although the public URL is not set.
@@ -191,7 +192,7 @@ impl EnrollForm<'_> {
             | EnrollMethod::RecoveryCodes
             | EnrollMethod::Radius => ("create", language.say("Enroll", "Ausrollen")),
         };
-        let has_pin = !matches!(self.method, EnrollMethod::Hardware);
+        let is_new_token = !matches!(self.method, EnrollMethod::Hardware);
         html! {
             @if self.needs_public_url {
                 p.problem role="alert" {
@@ -202,11 +203,15 @@ impl EnrollForm<'_> {
             (hidden_input("type", self.method.code()))
             (self.owner(language))
             (self.type_specific_fields(language))
-            @if has_pin {
+            @if is_new_token {
                 details open[self.method == EnrollMethod::PinOnly] {
-                    summary { (language.say("PIN and description", "PIN und Beschreibung")) }
-                    (field("pin", "PIN", language.say("Optional. Entered before the code.", "Optional. Wird vor dem Code eingegeben."), None,
-                        &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password"; }))
+                    @if self.offers_pin {
+                        summary { (language.say("PIN and description", "PIN und Beschreibung")) }
+                        (field("pin", "PIN", language.say("Optional. Entered before the code.", "Optional. Wird vor dem Code eingegeben."), None,
+                            &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password"; }))
+                    } @else {
+                        summary { (language.say("Description and serial", "Beschreibung und Seriennummer")) }
+                    }
                     (field("description", language.say("Description", "Beschreibung"), language.say("For example: iPhone", "Zum Beispiel: iPhone"), None, &text("description", "text", "")))
                     (field("serial", language.say("Serial", "Seriennummer"), "", None, &text("serial", "text", self.serial)))
                 }

@@ -156,7 +156,7 @@ pub(crate) fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>
         unassign: has("unassign"),
         remove: has("remove"),
         edit: has("set"),
-        set_pin: has("setOTPPIN"),
+        set_pin: ctx.uses_token_pins && has("setOTPPIN"),
         try_code: has("getserial"),
         resync: has("resync"),
         report_lost: has("losttoken"),
