@@ -87,6 +87,7 @@ pub(crate) static SCRIPTS: LazyLock<Asset> = LazyLock::new(|| {
             include_str!("../js/upload.js"),
             include_str!("../js/wait.js"),
             include_str!("../js/recovery.js"),
+            include_str!("../js/copy.js"),
             include_str!("../js/zone.js"),
         ],
     )

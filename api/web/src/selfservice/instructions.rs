@@ -54,8 +54,8 @@ impl PortalContext {
         let label = (
             viewer.say("Get recovery codes", "Notfallcodes erzeugen"),
             viewer.say(
-                "They get you into this portal if you lose your phone",
-                "Damit erreichen Sie dieses Portal auch ohne Ihr Handy",
+                "Each replaces your phone for one sign-in",
+                "Jeder ersetzt Ihr Handy bei einer Anmeldung",
             ),
         );
         html! {

@@ -25,6 +25,7 @@ use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::parse_simulated_client;
 use crate::decide::protection::status::ProtectionStatus;
 use crate::decide::rights::{granted_realms, user_access_denied};
+use crate::decide::tokens::pending::open_invitation_with_expiry;
 use crate::decide::tokens::trust;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
@@ -87,6 +88,8 @@ pub struct Diagnosis {
     pub accounts: Accounts,
     /// False if a policy replaces or ignores the token PIN.
     pub uses_token_pin: bool,
+    /// The token type of an open invitation, and when its link expires.
+    pub invitation: Option<(TokenType, UnixMillis)>,
     pub protection: ProtectionStatus,
 }
 
@@ -228,6 +231,7 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
         logins: None,
         accounts: Accounts::default(),
         uses_token_pin: true,
+        invitation: None,
         protection: ProtectionStatus::default(),
     };
     found.person = match (&report.user, &found.realm) {
@@ -240,6 +244,8 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
     user.record_in(&mut cx.audit);
     found.protection = protection_status(cx, user, client);
     found.tokens = diagnose_tokens(cx, report, user, &found.protection);
+    let invitation = found.tokens.iter().find_map(|token| open_invitation_with_expiry(cx, &token.serial));
+    found.invitation = invitation.map(|(token, expiry)| (token.token_type, expiry));
     let password = password::inspect(cx, user, report)?;
     (found.password_problem, found.hash_problem) = (password.problem, password.hash_problem);
     found.uses_token_pin = find_pin_mode(cx, user)? == OtpPinMode::TokenPin;

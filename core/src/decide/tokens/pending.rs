@@ -18,6 +18,7 @@ use crate::decision::{Refusal, Stop};
 use crate::record::{IndexKey, InfoValue, Key, Record, SessionStage, TokenType, TokenV1, token_info};
 use crate::token::init::Init;
 use crate::token::seed_text;
+use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
 /// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.
@@ -63,15 +64,19 @@ pub(crate) fn is_pending(token: &TokenV1) -> bool {
 
 /// Returns the committed token if it belongs to an invitation that can still be accepted. Records no reads.
 pub(crate) fn open_invitation(cx: &Context<'_>, serial: &Serial) -> Option<Arc<TokenV1>> {
+    open_invitation_with_expiry(cx, serial).map(|(token, _)| token)
+}
+
+pub(crate) fn open_invitation_with_expiry(cx: &Context<'_>, serial: &Serial) -> Option<(Arc<TokenV1>, UnixMillis)> {
     let state = cx.view.untracked_state();
     let Record::Token(token) = state.record(&Key::Token(serial.clone()))?.record else { return None };
     let owner = token.owner.as_ref().filter(|_| EnrollmentOrigin::Administrator.is_origin_of(&token))?;
     let (_, keys) = state.index(&IndexKey::SessionsOfOwner(owner.clone()));
-    let is_open = keys.iter().filter_map(|key| state.record(key)).any(|slot| {
-        matches!(slot.record, Record::Session(link)
-            if link.enrolling_token.as_ref() == Some(serial) && cx.facts.now < link.expires_at)
-    });
-    is_open.then_some(token)
+    let expiry = keys.iter().find_map(|key| {
+        let Record::Session(link) = state.record(key)?.record else { return None };
+        (link.enrolling_token.as_ref() == Some(serial) && cx.facts.now < link.expires_at).then_some(link.expires_at)
+    })?;
+    Some((token, expiry))
 }
 
 /// Removes a user's unfinished enrollments with the given origins, along with their enrollment links.

@@ -7,7 +7,7 @@ use tessera_api_http::say;
 use crate::admin::settings::view::Tab;
 use crate::components::form::{checkbox, dropdown, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
+use crate::components::{copyable_secret, Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
 
 const PAGE: &str = "/manage/keys";
 
@@ -243,7 +243,7 @@ pub(crate) fn new_key_page(language: Language, name: &str, key: &str) -> Markup 
     html! {
         div.work.person.settings {
             (note.banner())
-            p.secret.code { (key) }
+            (copyable_secret(language, key))
             p.soft { (language.say("Send it with every request in this header:", "Senden Sie ihn bei jeder Anfrage in diesem Header:"))
                 " " span.code { "Authorization: Bearer …" } }
             p { (button("main", PAGE, None, language.say("Done", "Fertig"))) }

@@ -14,7 +14,7 @@ use super::labels::{kind_label, warning};
 use super::{WRITE, oidc, task_page, url};
 use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
-use crate::components::{Form, Icon, button};
+use crate::components::{copyable_secret, Form, Icon, button};
 use crate::layout::Section;
 
 const KEY_FILE: &str = "/etc/security/tessera.key";
@@ -40,7 +40,7 @@ impl Connection<'_> {
             div.note.good {
                 (Icon::Key)
                 h2 { (language.say("Copy it now. It will not be shown again.", "Jetzt kopieren. Der Wert wird nicht erneut angezeigt.")) }
-                p.secret.code { (secret.expose()) }
+                (copyable_secret(language, secret.expose()))
             }
             div.question { (self.device_settings(language, true)) }
             p { (button("main", &url(name), None, language.say("Done", "Fertig"))) }

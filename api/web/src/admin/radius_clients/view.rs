@@ -8,7 +8,7 @@ use tessera_api_http::say;
 use crate::admin::applications;
 use crate::components::form::{checkbox, dropdown, password_input, url_encode, verbatim_input};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
+use crate::components::{copyable_secret, Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
 use crate::layout::Section;
 
 const PAGE: &str = Section::Radius.url();
@@ -269,7 +269,7 @@ pub(crate) fn new_secret_page(language: Language, name: &str, secret: &str) -> M
     html! {
         div.work.person.settings {
             (Note { tone: Tone::Success, title, text, buttons: None }.banner())
-            p.secret.code { (secret) }
+            (copyable_secret(language, secret))
             p.soft { (language.say("On the client device, add every node as a RADIUS server with this secret, and select PAP.",
                 "Tragen Sie auf dem Gerät jeden Knoten als RADIUS-Server mit diesem Secret ein und wählen Sie PAP.")) }
             p { (button("main", PAGE, None, language.say("Done", "Fertig"))) }

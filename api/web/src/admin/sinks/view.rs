@@ -9,7 +9,7 @@ use tessera_core::record::SinkSecret;
 
 use crate::components::form::{self, checkbox, dropdown, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Tone, button, field, hidden_input};
+use crate::components::{copyable_secret, Form, Icon, Note, Tone, button, field, hidden_input};
 use crate::layout::Section;
 
 pub(super) const PAGE: &str = Section::Sinks.url();
@@ -328,7 +328,7 @@ pub(super) fn new_secret_page(language: Language, name: &str, secret: &str) -> M
     html! {
         div.work.person.settings {
             (Note { tone: Tone::Success, title, text, buttons: None }.banner())
-            p.secret.code { (secret) }
+            (copyable_secret(language, secret))
             p.soft { (language.say("The receiver verifies requests with this secret and a Standard Webhooks library.",
                 "Der Empfänger prüft Anfragen mit diesem Secret und einer Standard-Webhooks-Bibliothek.")) }
             p { (button("main", PAGE, None, language.say("Done", "Fertig"))) }

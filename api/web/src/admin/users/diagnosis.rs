@@ -4,11 +4,12 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::DiagnosisReason;
+use tessera_core::record::TokenType;
 
 use super::view::{LastLogin, UserPage};
 use crate::admin::tokens::view::TokenPermissions;
 use crate::components::token::State;
-use crate::components::{Note, Tone, button};
+use crate::components::{Form, Note, Tone, button, hidden_input};
 
 impl UserPage<'_> {
     pub(crate) fn diagnosis(&self, language: Language) -> Markup {
@@ -102,8 +103,15 @@ impl UserPage<'_> {
     fn reason_banner(&self, language: Language) -> Markup {
         let (tone, title) = self.headline(language);
         let headline = self.access.headline(language, self.short_name, tone != Tone::Error);
-        let text = match headline {
-            Some(_) if tone == Tone::Success => language
+        let is_pending = matches!(self.reason, DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired);
+        let invitation = self.invitation.as_ref().filter(|_| is_pending);
+        let text = match (&headline, invitation) {
+            (_, Some((_, end))) => say!(
+                language,
+                "The invitation has not been accepted yet. Its link expires on {end}.",
+                "Die Einladung wurde noch nicht angenommen. Ihr Link gilt bis {end}."
+            ),
+            (Some(_), _) if tone == Tone::Success => language
                 .say(
                     "The token works. See the applications below.",
                     "Das Token funktioniert. Einzelheiten stehen unten bei den Anwendungen.",
@@ -115,7 +123,19 @@ impl UserPage<'_> {
             Some((Tone::Info, title)) if tone == Tone::Warn => (tone, title),
             other => other.unwrap_or((tone, title)),
         };
-        Note { tone, title: &title, text: &text, buttons: Some(self.suggested_fix(language)) }.banner()
+        let buttons = html! {
+            @if let Some((kind, _)) = invitation.filter(|_| self.permissions.enroll) { (self.resend_button(language, *kind)) }
+            @else { (self.suggested_fix(language)) }
+        };
+        Note { tone, title: &title, text: &text, buttons: Some(buttons) }.banner()
+    }
+
+    fn resend_button(&self, language: Language, kind: TokenType) -> Markup {
+        let content = html! {
+            (hidden_input("user", self.login)) (hidden_input("realm", self.realm)) (hidden_input("type", kind.name()))
+            button.button.main name="action" value="invite" { (language.say("Send a new link", "Neuen Link senden")) }
+        };
+        Form { action: "/manage/tokens/new", csrf: self.csrf }.wrap("", &content)
     }
 
     fn banner_text(&self, language: Language) -> String {

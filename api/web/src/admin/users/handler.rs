@@ -31,6 +31,7 @@ use crate::admin::tokens::handler::token_permissions;
 use crate::admin::tokens::lost;
 use crate::admin::tokens::row::{self, full_name, user_url};
 use crate::components::audit_event::{EventKind, RecentEvents};
+use crate::components::timestamp::format_absolute;
 use crate::components::token::{State, TokenTypeLabel, token_url};
 use crate::layout::Section;
 
@@ -99,6 +100,7 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         reason: diagnosis.reason,
         password_problem: diagnosis.password_problem,
         has_former_factor: diagnosis.has_former_factor,
+        invitation: diagnosis.invitation.map(|(kind, end)| (kind, format_absolute(ctx.language, &ctx.zone, end))),
         linked_resolver: diagnosis.linked_resolver.as_ref().map(ToString::to_string),
         person: diagnosis.person.as_ref(),
         blocked_since: diagnosis

@@ -11,7 +11,7 @@ use tessera_core::decide::tokens::show::TokenRow;
 
 use crate::components::form::dropdown;
 use crate::components::token::{State, TokenTypeLabel};
-use crate::components::{Form, Note, Tone, button, field};
+use crate::components::{copyable_secret, Form, Note, Tone, button, field};
 
 pub(super) const fn title(language: Language) -> &'static str {
     language.say("Lost device", "Verlorenes Gerät")
@@ -152,7 +152,7 @@ pub(super) fn replacement_page(
         div.work.person {
             h1 { (title(language)) }
             (Note { tone: Tone::Success, title: summary, text: &text, buttons: None }.banner())
-            @if is_password { p.secret.code { (replacement.password.expose()) } }
+            @if is_password { (copyable_secret(language, replacement.password.expose())) }
             p { (button("main", back, None, language.say("Done", "Fertig"))) }
         }
     }

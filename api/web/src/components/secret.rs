@@ -1,0 +1,12 @@
+//! A secret that is shown once.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+
+/// A script reveals the button where the browser offers a clipboard.
+pub(crate) fn copyable_secret(language: Language, secret: &str) -> Markup {
+    html! {
+        p.secret.code { (secret) }
+        button.button.copy type="button" hidden data-done=(language.say("Copied", "Kopiert")) { (language.say("Copy", "Kopieren")) }
+    }
+}
