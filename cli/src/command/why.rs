@@ -63,6 +63,8 @@ impl Applications {
         let exemption = describe_tokenless_login(diagnosis).filter(|_| self.failure.is_none());
         let is_admitted = is_ready || exemption.is_some();
         let overall = exemption.unwrap_or_else(|| summary(diagnosis, notes));
+        let is_contradicted = self.applications.iter().any(|login| (login.result == "accepted") != is_admitted);
+        let mut remark = None;
         let first = match (&self.application, self.applications.first().map(|login| login.result.as_str())) {
             (Some(name), Some("unknown")) => format!("whether {user} can log in to {name} is unknown"),
             (Some(name), Some("accepted")) if !is_ready => format!("{user} can log in to {name}"),
@@ -75,17 +77,28 @@ impl Applications {
             (None, _) if failure.is_some() => {
                 format!("{user} cannot log in: {}", failure.map_or("", FailureReason::code).replace('_', " "))
             }
-            (None, Some(_))
-                if self.applications.iter().any(|login| (login.result == "accepted") != is_admitted) =>
-            {
-                format!("apart from the rules of applications, {overall}")
+            (None, Some(_)) if is_contradicted => {
+                remark = Some(format!("apart from the rules of applications, {overall}"));
+                self.access(user)
             }
             _ => overall,
         };
         let line = |login: &ExpectedLogin| {
             format!("application {}: {}", login.application.as_deref().unwrap_or_default(), login.message)
         };
-        std::iter::once(first).chain(self.applications.iter().map(line)).collect()
+        std::iter::once(first).chain(self.applications.iter().map(line)).chain(remark).collect()
+    }
+
+    fn access(&self, user: &str) -> String {
+        let with_result = |result: &'static str| self.applications.iter().filter(move |login| login.result == result);
+        let names: Vec<_> = with_result("accepted").filter_map(|login| login.application.as_deref()).collect();
+        if !names.is_empty() {
+            format!("{user} can log in to {}", names.join(", "))
+        } else if with_result("rejected").count() == self.applications.len() {
+            format!("{user} cannot log in to any application")
+        } else {
+            format!("whether {user} can log in to an application is unknown")
+        }
     }
 }
 
@@ -322,7 +335,7 @@ fn summary(diagnosis: &Diagnosis, notes: LoginNotes<'_>) -> String {
     let why = match reason {
         Reason::Ready => return describe_unblocked_user(&user_label, diagnosis.last_login.as_ref(), notes),
         Reason::Locked => {
-            "the token is locked after too many wrong PINs or OTPs; `tessera token reset` unlocks it"
+            "the token is locked after too many failed logins; `tessera token reset` unlocks it"
         }
         Reason::NoRecipient => "no recipient; the phone number or address is missing or unusable",
         Reason::UsedUp => "the token has reached its usage limit; change it with `tessera token limit`",
@@ -403,7 +416,7 @@ fn failure_hint(code: Option<&str>) -> &'static str {
             ": the account is restricted to certain workstations; add the domain controllers to that list"
         }
         Some(FailureReason::WrongOtp) => {
-            ": the PIN was correct, but the OTP was mistyped or already used, or the device is out of sync \
+            ": the OTP was mistyped or already used, or the device is out of sync \
              (fix that with `tessera token resync`)"
         }
         _ => "",

@@ -95,6 +95,13 @@ pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
     })
 }
 
+/// Matches the logins at an application, with their polls and accounting.
+#[must_use]
+pub fn application_filter(name: &str) -> Filter {
+    let classes = Class::filter(&[Class::Login, Class::Poll, Class::LoginSupport, Class::Accounting]);
+    Filter::All(vec![classes, SourceNote::application_filter(name)])
+}
+
 /// Parses the `method` parameter.
 pub fn read_method(params: &Params) -> Result<Option<Filter>, Refusal> {
     let invalid = || {
@@ -128,8 +135,7 @@ fn filter(search: &Search) -> Filter {
         all.push(free_text_filter(&search.text));
     }
     if !search.application.is_empty() {
-        all.push(Class::filter(&[Class::Login, Class::Poll, Class::LoginSupport, Class::Accounting]));
-        all.push(SourceNote::application_filter(&search.application));
+        all.push(application_filter(&search.application));
     }
     all.extend(LoginMethod::filter(&search.method));
     match search.events {

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use tessera_client::{AuditQuery, AuditRecord, Client, ClientError, Download};
 use tessera_core::audit::GenericAuditRow;
 use tessera_core::audit::login_method::LoginMethod;
+use tessera_core::audit::source::SourceNote;
 
 use crate::command::timestamp::{Timestamp, format_to_the_minute};
 use crate::output::{self, Format};
@@ -137,6 +138,9 @@ impl Filters {
 pub(crate) struct Search {
     #[command(flatten)]
     filters: Filters,
+    /// Show only the logins at this application
+    #[arg(long, value_name = "NAME")]
+    app: Option<String>,
     /// Maximum number of rows to show
     #[arg(long, short = 'n', value_name = "ROWS", default_value_t = 20)]
     limit: u64,
@@ -153,8 +157,10 @@ pub(crate) struct Search {
 
 impl Search {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let mut filters = self.filters.columns();
+        filters.extend(self.app.clone().map(|name| ("application".to_owned(), name)));
         let query = AuditQuery {
-            filters: self.filters.columns(),
+            filters,
             sort_by: None,
             ascending: self.oldest,
             page: self.page,
@@ -165,6 +171,9 @@ impl Search {
         let is_filtered =
             self.filters.method.is_none() || found.page_records.iter().all(|record| method(record).is_some());
         anyhow::ensure!(is_filtered, "the server does not support --method; upgrade it");
+        let is_filtered = self.app.is_none()
+            || found.page_records.iter().all(|record| SourceNote::parse(&record.info).application.is_some());
+        anyhow::ensure!(is_filtered, "the server does not support --app; upgrade it");
         if format == Format::Json {
             let records: Vec<Value> = found.page_records.iter().map(to_json_with_reason).collect();
             return output::json(&json!({ "totalRecords": found.total_records, "pageRecords": records }));

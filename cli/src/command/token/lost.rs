@@ -2,7 +2,8 @@
 
 use clap::{Args, value_parser};
 use serde_json::json;
-use tessera_client::{Client, LostDevice, LostDeviceOptions};
+use tessera_client::{Client, LostDevice, LostDeviceOptions, ShowRequest};
+use tessera_core::record::TokenType;
 
 use crate::command::timestamp::{format_for_output, format_to_the_minute};
 use crate::output::{self, Format};
@@ -10,7 +11,14 @@ use crate::output::{self, Format};
 #[derive(Args, Debug)]
 pub(crate) struct Lost {
     /// Serial number
-    serial: String,
+    #[arg(required_unless_present = "owner", conflicts_with_all = ["owner", "realm"])]
+    serial: Option<String>,
+    /// Select this user's only enabled token, not counting recovery codes
+    #[arg(long, value_name = "LOGIN")]
+    owner: Option<String>,
+    /// Owner's realm [default: the default realm]
+    #[arg(long, value_name = "REALM", requires = "owner")]
+    realm: Option<String>,
     /// Type of the replacement; falls back to a password if the owner has no email address or phone
     /// number.
     #[arg(long, value_name = "KIND", value_parser = ["password", "email", "sms"], default_value = "password")]
@@ -28,20 +36,36 @@ pub(crate) struct Lost {
 
 impl Lost {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let serial = match &self.serial {
+            Some(serial) => serial.clone(),
+            None => self.only_device(client).await?,
+        };
         let mut options = LostDeviceOptions::default();
         (options.also, options.valid_hours, options.max_logins) =
             (self.also, self.valid_hours, self.max_logins);
         let LostDevice { replacement: lost, options_applied, .. } =
-            client.replace_lost_device(&self.serial, &self.by, &options).await?;
+            client.replace_lost_device(&serial, &self.by, &options).await?;
         anyhow::ensure!(
             options_applied || options == LostDeviceOptions::default(),
             "the server does not support --also, --valid-hours or --max-logins: it disabled only {}, and created {} \
              without these limits",
-            self.serial,
+            serial,
             lost.serial
         );
         let until = format!("valid until {} UTC", format_for_output(&lost.end_date, format_to_the_minute));
         let value = json!({ "serial": lost.serial, "password": lost.password, "end_date": lost.end_date });
         output::print_results(format, [lost.serial.as_str(), &lost.password, &until], &value)
+    }
+
+    async fn only_device(&self, client: &Client) -> anyhow::Result<String> {
+        let request = ShowRequest { user: self.owner.clone(), realm: self.realm.clone(), ..ShowRequest::default() };
+        let rows = client.show_tokens(&request).await?.rows.into_iter();
+        let devices = rows.filter(|token| token.active && TokenType::find(&token.token_type) != Some(TokenType::Tan));
+        let serials: Vec<String> = devices.map(|token| token.serial).collect();
+        match serials.as_slice() {
+            [] => anyhow::bail!("the user has no enabled token to report"),
+            [only] => Ok(only.clone()),
+            several => anyhow::bail!("the user has several tokens; name the lost ones: {}", several.join(", ")),
+        }
     }
 }

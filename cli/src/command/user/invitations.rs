@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use tessera_client::{
-    Client, InvitationJob, InvitationOptions, InvitationPhase, UserFilter, UserStatusQuery,
+    Client, InvitationJob, InvitationJobDetails, InvitationOptions, InvitationPhase, UserFilter, UserStatusQuery,
 };
 
 use super::status::ensure_complete;
@@ -90,6 +90,8 @@ pub(crate) struct Start {
     #[arg(long)]
     dry_run: bool,
     /// Wait until all invitations are sent; the job continues if you interrupt the command
+    ///
+    /// The exit code is 1 if there are failures and no invitation was sent.
     #[arg(long)]
     wait: bool,
     #[command(flatten)]
@@ -198,15 +200,22 @@ async fn show(client: &Client, format: Format, id: u32, wait: bool) -> anyhow::R
         tokio::time::sleep(POLL_INTERVAL).await;
     };
     progress("");
+    print_details(format, &details)?;
+    let InvitationJob { sent, failed, .. } = details.job;
+    anyhow::ensure!(!wait || sent > 0 || failed == 0, "no invitation was sent");
+    Ok(())
+}
+
+fn print_details(format: Format, details: &InvitationJobDetails) -> anyhow::Result<()> {
     if format == Format::Json {
-        return output::json(&details);
+        return output::json(details);
     }
     output::line(&summary(&details.job));
     if let Some(at) = &details.job.next_reminder {
         output::line(&format!("next reminder: {}", format_seconds(at)));
     }
     if !details.failures.is_empty() {
-        let rows = details.failures.into_iter().map(|failure| vec![failure.username, failure.reason]);
+        let rows = details.failures.iter().map(|failure| vec![failure.username.clone(), failure.reason.clone()]);
         output::table_with_long_text(&["NOT INVITED", "REASON"], rows);
     }
     Ok(())

@@ -14,12 +14,14 @@ fn an_uncertain_login_is_not_reported_as_the_users() {
 fn the_summary_does_not_contradict_the_applications() {
     for (reason, application, result, expected) in [
         ("ready", None, "accepted", "nothing prevents alice"),
-        ("ready", None, "rejected", "apart from the rules of applications"),
+        ("ready", None, "rejected", "alice cannot log in to any application"),
+        ("ready", None, "unknown", "whether alice can log in to an application is unknown"),
+        ("no_token", None, "accepted", "alice can log in to vpn"),
         ("user_forbidden", Some("vpn"), "rejected", "alice cannot log in to vpn"),
         ("user_forbidden", Some("vpn"), "unknown", "whether alice can log in to vpn is unknown"),
         ("no_token", Some("vpn"), "accepted", "alice can log in to vpn"),
     ] {
-        let reply = json!({ "application": application, "applications": [{ "result": result }] });
+        let reply = json!({ "application": application, "applications": [{ "application": "vpn", "result": result }] });
         let diagnosis = Diagnosis { reason: reason.into(), user: "alice".into(), ..Diagnosis::default() };
         let text =
             Applications::deserialize(reply).unwrap().lines(&diagnosis, LoginNotes::default()).concat();

@@ -7,11 +7,11 @@ use tessera_api_http::endpoint_doc::{Doc, Flag, Number, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Reply, to_single_line_json};
-use tessera_api_ops::audit::filter::{METHOD, read_method};
+use tessera_api_ops::audit::filter::{METHOD, application_filter, read_method};
 use tessera_api_ops::audit::{find, patterns};
 use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::reason::FailureReason;
-use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
+use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, Filter, LOG_LEVEL, Pattern, Query, timestamp};
 use tessera_core::decision::Refusal;
 use tessera_node::audit::CheckedAuditRow;
 
@@ -87,6 +87,7 @@ pub(crate) const AUDITLOG: Doc = Doc::new("Lists audit log rows, newest first.",
         optional("logLevel", Text, FILTER_DOC),
         optional("clearanceLevel", Text, FILTER_DOC),
         METHOD,
+        optional("application", Text, "Tessera extension: only the logins at this application"),
     ]])
     .differs_from_linotp(
         "The differences of `/audit/search` apply. Row numbers have gaps, because signatures and reports \
@@ -123,9 +124,10 @@ fn parse_query(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> 
         conditions.push(Condition { column: *column, any_of });
     }
     let skip = page.checked_mul(size).ok_or_else(|| invalid_param("page", "page is out of range"))?;
+    let application = params.non_empty("application").map(application_filter);
     Ok(Query {
         conditions,
-        filter: read_method(params)?.unwrap_or_default(),
+        filter: Filter::All(read_method(params)?.into_iter().chain(application).collect()),
         sort: params.non_empty("sortBy").and_then(find_column).unwrap_or(Column::Number),
         descending: params.text("sortOrder") != Some("asc"),
         skip,
