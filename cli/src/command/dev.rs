@@ -7,20 +7,24 @@ mod data_dir;
 mod demo;
 mod demo_applications;
 mod demo_company;
+mod demo_directory;
+mod demo_intranet;
+mod kill_leader;
 mod process;
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use clap::Args;
-use tessera_client::{Client, ClientError};
+use clap::{Args, Subcommand};
+use tessera_client::{Client, ClientError, Method};
 use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
 
-use self::data_dir::{ADMIN, DevDir, Options};
+use self::data_dir::{ADMIN, DEFAULT_PATH, DevDir, Options};
 use self::process::Children;
+use super::connection;
 use crate::output;
 
 /// How long the cluster may take to become ready.
@@ -33,19 +37,22 @@ const FINAL_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Args, Debug)]
 #[command(
+    args_conflicts_with_subcommands = true,
     after_help = "Examples:\n  tessera dev\n  tessera dev --nodes 3 --data-dir /tmp/otp --admin-password my-password\n\nAdditional \
         nodes use consecutive ports. If a node exits, the command to restart it is printed. Ctrl-C stops \
         all nodes; their data is kept for the next `tessera dev`.\n\nThe data directory contains \
-        cluster.json, with process IDs, URLs and administrator credentials, and each node's log in \
-        node-<i>/node.log.\n\nOf the node configuration variables, only TESSERA_HTTP_COMPATIBILITY, \
+        cluster.json, with process IDs, URLs and administrator credentials, each node's log in \
+        node-<i>/node.log, and env, which you can `source` to use `tessera` as the administrator.\n\nOf the node configuration variables, only TESSERA_HTTP_COMPATIBILITY, \
         TESSERA_HTTP_DISABLED_CONTROLLERS and TESSERA_CLUSTER_COMMIT_TIMEOUT_MS are passed on to the nodes."
 )]
 pub(crate) struct Dev {
+    #[command(subcommand)]
+    command: Option<Command>,
     /// Number of nodes [default: 1, or the size of the existing cluster]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u16).range(1..=9))]
     nodes: Option<u16>,
     /// Directory for keys, configuration, data and logs
-    #[arg(long, value_name = "DIR", default_value = "tessera-dev")]
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_PATH)]
     data_dir: PathBuf,
     /// HTTP port of the first node [default: 7480]
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
@@ -59,15 +66,25 @@ pub(crate) struct Dev {
     /// Password for the administrator `admin`, saved in the data directory [default: random]
     #[arg(long, value_name = "PASSWORD")]
     admin_password: Option<String>,
-    /// Do not create the demo realms, users, tokens, applications and helpdesk account
+    /// Do not create the demo realms, users, groups, tokens, applications and helpdesk account
     ///
     /// Every demo user has the password `demo` and the PIN 1234. The demo portal asks for no second factor.
     #[arg(long)]
     no_demo: bool,
 }
 
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Kill the leader of a running development cluster, as a crash would
+    #[command(after_help = "Example:\n  tessera dev kill-leader")]
+    KillLeader(kill_leader::KillLeader),
+}
+
 impl Dev {
     pub(super) fn run(self) -> anyhow::Result<()> {
+        if let Some(Command::KillLeader(command)) = self.command {
+            return connection::block_on(command.run());
+        }
         let options = Options {
             nodes: self.nodes,
             http_port: self.http_port,
@@ -88,6 +105,7 @@ async fn run(mut directory: DevDir, with_demo: bool) -> anyhow::Result<()> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut children = Children::start(&directory)?;
     directory.write_cluster_file(&children.pids())?;
+    directory.write_shell_environment(&std::env::current_exe()?)?;
     let result = tokio::select! {
         result = bring_up(&mut directory, &mut children, with_demo) => result.map(|()| true),
         _ = interrupt.recv() => handle_early_signal("interrupted", &directory, with_demo).await,
@@ -126,6 +144,13 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
     } else {
         None
     };
+    let intranet = match directory.demo_seeds().filter(|seeds| with_demo && seeds.has_intranet) {
+        Some(seeds) => {
+            lead_from_last_node(&client, directory).await;
+            Some(demo_intranet::start(demo_company::public_url(directory), &seeds.totp_seed).await?)
+        }
+        None => None,
+    };
     output::line(&format!("Tessera {} is ready.", env!("CARGO_PKG_VERSION")));
     for (id, url) in (1..).zip(directory.urls()) {
         output::line(&format!("  node {id}: {url}"));
@@ -137,12 +162,17 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
     }
     output::line(&format!("  administrator: {ADMIN}, password: {}", directory.admin_password()));
     output::line("Open any of these addresses in a browser to administer the cluster.");
+    output::line(&format!(
+        "To use `tessera` in another terminal: source {}",
+        directory.quoted_environment_file()
+    ));
     let user = if demo.is_some() { " (alice, password: demo)" } else { "" };
     output::line(&format!("Users sign in at {}/selfservice/{user}", demo_company::public_url(directory)));
     if let Some(demo) = demo {
         for line in demo::company_lines(directory) {
             output::line(&line);
         }
+        intranet.iter().for_each(|url| output::line(&format!("  sign in to a web application at {url}")));
         output::line("Log in as alice (PIN 1234 plus an OTP), then replay the OTP:");
         for line in demo.curl_lines(directory) {
             output::line(&format!("  {line}"));
@@ -152,6 +182,14 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
     }
     output::line("Ctrl-C stops all nodes.");
     Ok(())
+}
+
+/// The demo's links go to the first node, and should survive when the leader is killed.
+async fn lead_from_last_node(client: &Client, directory: &DevDir) {
+    let last = directory.node_ids().end().to_string();
+    if let Err(error) = client.call(Method::Post, "/cluster/transfer", &[("node", last.as_str())]).await {
+        output::note(&format!("failed to make node {last} the leader: {error}"));
+    }
 }
 
 /// Creates the demo data, starting over if a request times out, which can happen on a busy machine. Every step is safe

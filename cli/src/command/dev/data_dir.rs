@@ -16,8 +16,10 @@ use tessera_node::keys::{ClusterKeys, entropy, secret_file};
 
 /// The administrator's login in a development cluster.
 pub(super) const ADMIN: &str = "admin";
+pub(super) const DEFAULT_PATH: &str = "tessera-dev";
 /// Version of `dev.json`.
 const VERSION: u32 = 1;
+const ENVIRONMENT_FILE: &str = "env";
 /// Size limit for `dev.json`.
 const BYTES_MAX: u64 = 64 * 1024;
 const HTTP_PORT: u16 = 7480;
@@ -64,6 +66,9 @@ pub(super) struct DemoSeeds {
     /// Absent in directories that were created before the demo had a helpdesk account.
     #[serde(default)]
     pub(super) helpdesk_password: Option<String>,
+    /// False in directories that were created before the demo had a web application.
+    #[serde(default)]
+    pub(super) has_intranet: bool,
 }
 
 pub(super) struct NodeLayout {
@@ -71,6 +76,8 @@ pub(super) struct NodeLayout {
     pub(super) config: PathBuf,
     pub(super) data_dir: PathBuf,
     pub(super) log: PathBuf,
+    /// Exists while the process that `tessera dev` started is running.
+    pub(super) pid_file: PathBuf,
     pub(super) url: String,
     pub(super) http_address: String,
     pub(super) cluster: String,
@@ -100,6 +107,16 @@ impl DevDir {
             Err(error) => return Err(error.into()),
         };
         Ok(Self { path, state })
+    }
+
+    /// Loads the settings of an existing cluster.
+    pub(super) fn open(path: &Path) -> anyhow::Result<Self> {
+        anyhow::ensure!(
+            path.join("dev.json").exists(),
+            "{} has no development cluster; pass --data-dir",
+            path.display()
+        );
+        Self::plan(path, Options::default())
     }
 
     /// Creates the directory and any missing files.
@@ -194,6 +211,7 @@ impl DevDir {
             config: directory.join("node.toml"),
             data_dir: directory.join("data"),
             log: directory.join("node.log"),
+            pid_file: directory.join("node.pid"),
             url: format!("http://{http}"),
             http_address: http,
             cluster: format!("127.0.0.1:{}", self.state.cluster_port.saturating_add(offset)),
@@ -253,6 +271,25 @@ impl DevDir {
         let content = serde_json::to_vec_pretty(&json!({ "nodes": nodes, "admin": admin }))?;
         Ok(secret_file::replace_secret(&self.path.join("cluster.json"), &content)?)
     }
+
+    /// Writes the shell script that puts `program` on the path and makes it use this cluster.
+    pub(super) fn write_shell_environment(&self, program: &Path) -> anyhow::Result<()> {
+        let script = format!(
+            "export PATH={}:\"$PATH\"\nexport TESSERA_URL={}\nexport TESSERA_USER={ADMIN} TESSERA_PASSWORD={}\n",
+            shell_quote(&program.parent().unwrap_or(program).to_string_lossy()),
+            self.urls().join(","),
+            shell_quote(&self.state.admin_password),
+        );
+        Ok(secret_file::replace_secret(&self.path.join(ENVIRONMENT_FILE), script.as_bytes())?)
+    }
+
+    pub(super) fn quoted_environment_file(&self) -> String {
+        shell_quote(&self.path.join(ENVIRONMENT_FILE).to_string_lossy())
+    }
+}
+
+fn shell_quote(text: &str) -> String {
+    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 /// Hint shown when the options conflict with the existing cluster in the directory.

@@ -81,6 +81,7 @@ async fn enroll(client: &Client, directory: &DevDir) -> anyhow::Result<DemoSeeds
         hotp_seed: random_seed()?,
         totp_seed: random_seed()?,
         helpdesk_password: Some(helpdesk_password.clone()),
+        has_intranet: true,
     };
     for (token_type, serial, login, seed) in
         [("hmac", HOTP_SERIAL, "alice", &demo.hotp_seed), ("totp", TOTP_SERIAL, "bob", &demo.totp_seed)]
@@ -120,7 +121,7 @@ pub(super) fn company_lines(directory: &DevDir) -> Vec<String> {
     };
     let realm = demo_company::REALM;
     vec![
-        format!("The realm {realm} has more demo users, halfway through a roll-out:"),
+        format!("The realm {realm} has more demo users and groups, halfway through a rollout:"),
         "  open Applications to see who can log in where".to_owned(),
         format!("  sign in as the helpdesk administrator {HELPDESK} (password {password})"),
         format!("  enroll in the portal as {NEW_USER}@{realm} (password demo)"),

@@ -5,6 +5,7 @@ use tessera_client::{ApplicationChange, ApplicationRemoval, Client, Secret};
 use tessera_core::record::{ApplicationKind, FirstFactor};
 
 use super::data_dir::DevDir;
+use super::demo_intranet::{CLIENT_ID as INTRANET, REDIRECT_URI};
 
 const VPN: &str = "demo-vpn";
 const SSH: &str = "demo-ssh";
@@ -24,7 +25,7 @@ pub(super) struct Callers {
 pub(super) async fn create(client: &Client, directory: &DevDir, realm: &str) -> anyhow::Result<Callers> {
     // An interrupted start may have left applications whose keys are lost.
     for status in client.applications(None).await?.applications {
-        if [VPN, SSH, WIKI].contains(&status.application.name.as_str()) {
+        if [VPN, SSH, WIKI, INTRANET].contains(&status.application.name.as_str()) {
             client.remove_application(&status.application.name, ApplicationRemoval::default()).await?;
         }
     }
@@ -39,8 +40,19 @@ pub(super) async fn create(client: &Client, directory: &DevDir, realm: &str) -> 
         };
     let caller = |key| Client::builder().urls(directory.urls()).application_key(key).build();
     add(VPN, ApplicationKind::Radius, FirstFactor::Password).await?;
+    client.set_application(INTRANET, &intranet(realm)).await?;
     Ok(Callers {
         ssh: caller(add(SSH, ApplicationKind::Pam, FirstFactor::Application).await?)?,
         wiki: caller(add(WIKI, ApplicationKind::Api, FirstFactor::Pin).await?)?,
     })
+}
+
+fn intranet(realm: &str) -> ApplicationChange {
+    let mut change = ApplicationChange::default();
+    change.kind = Some(ApplicationKind::Oidc.name().to_owned());
+    change.realm = Some(realm.to_owned());
+    change.groups = Some(vec!["staff".to_owned()]);
+    change.redirect_uris = Some(vec![REDIRECT_URI.to_owned()]);
+    change.public = Some(true);
+    change
 }

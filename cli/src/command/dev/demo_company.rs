@@ -3,14 +3,10 @@
 //! All data is created through the API, and the logins really happen. The company has its own realm, which leaves the
 //! realm `demo` small enough for examples and scripts.
 
-use std::fmt::Write as _;
-use std::fs;
 use std::time::SystemTime;
 
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
-use tessera_client::{
-    CheckRequest, Client, Method, Policy, PolicyFilter, Role, Secret, passwd_resolver_spec,
-};
+use tessera_client::{CheckRequest, Client, Method, Policy, PolicyFilter, Role, Secret};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_core::settings::branding::BANNER_KEY;
@@ -18,6 +14,7 @@ use tokio::task::JoinSet;
 
 use super::data_dir::DevDir;
 use super::demo_applications::{self, Callers};
+use super::demo_directory::{self, Employee};
 
 // The prefix keeps these names clear of those that scripts and the manual's examples create.
 pub(super) const REALM: &str = "demo-corp";
@@ -25,8 +22,8 @@ pub(super) const HELPDESK: &str = "demo-helpdesk";
 /// A user without a token, for trying self-enrollment.
 pub(super) const NEW_USER: &str = "zoe";
 pub(super) const PIN: &str = "1234";
-/// The hash of the password `demo`.
-const PASSWORD_HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
+/// The text "Tessera demo seed 01". It is fixed so that the README can print its codes.
+const README_SEED: &str = "546573736572612064656d6f2073656564203031";
 const BANNER: &str = "Demo data: these users, tokens and initial logins were created by tessera dev. To make it easy to \
     try, administrators and the portal need no second factor, which the health check reports.";
 /// Number of concurrent requests. They share commits, which speeds up the first startup.
@@ -48,6 +45,8 @@ enum Scenario {
     ExpiresSoon,
     Invited,
     NotEnrolled,
+    /// Has an unused HOTP token with [`README_SEED`].
+    InReadme,
 }
 
 /// The lowercase first name is the username.
@@ -79,13 +78,20 @@ const USERS: &[(Scenario, &[&str])] = &[
     (Scenario::ExpiresSoon, &["Quinn Baker"]),
     (Scenario::Invited, &["Chloe Martin", "Ivan Kovac", "Wanda Zielinska", "Yusuf Demir"]),
     (Scenario::NotEnrolled, &["Diego Silva", "Freya Hansen", "Omar Saleh", "Xenia Pappas", "Zoe Clarke"]),
+    (Scenario::InReadme, &["Alex Rivera"]),
 ];
 
-/// Returns each user's ID, username, full name and demo scenario (`Scenario`).
-fn users() -> impl Iterator<Item = (u32, String, &'static str, Scenario)> {
+fn users() -> impl Iterator<Item = (Employee, Scenario)> {
     let all = USERS.iter().flat_map(|(scenario, names)| names.iter().map(|name| (*name, *scenario)));
     (2001..).zip(all).map(|(id, (name, scenario))| {
-        (id, name.split(' ').next().unwrap_or(name).to_lowercase(), name, scenario)
+        let groups = if scenario == Scenario::UsesHardwareToken {
+            "staff,vpn,admins"
+        } else if matches!(scenario, Scenario::HasUnused(_)) {
+            "contractors"
+        } else {
+            "staff,vpn"
+        };
+        (Employee { id, name, groups }, scenario)
     })
 }
 
@@ -94,16 +100,10 @@ pub(super) fn public_url(directory: &DevDir) -> String {
     directory.node(*directory.node_ids().start()).url.replace("127.0.0.1", "localhost")
 }
 
-/// Creates the company. Its HOTP and TOTP tokens all use the hex-encoded `seed`.
+/// Creates the company. Apart from the README's, its HOTP and TOTP tokens all use the hex-encoded `seed`.
 pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> anyhow::Result<()> {
-    let mut passwd = String::new();
-    for (id, login, name, _) in users() {
-        writeln!(passwd, "{login}:{PASSWORD_HASH}:{id}:{id}:{name},,{},,{login}@example.com:/:", phone(id))?;
-    }
-    let file = directory.path().join(REALM);
-    fs::write(&file, passwd)?;
-    client.set_passwd_resolver(REALM, &file.display().to_string()).await?;
-    client.set_realm(REALM, &[&passwd_resolver_spec(REALM)]).await?;
+    let file = directory.path().join(format!("{REALM}.sqlite"));
+    demo_directory::create(client, &file, REALM, users().map(|(employee, _)| employee)).await?;
     post(client, "/system/setConfig", &[(BANNER_KEY, BANNER), ("token.last_access", "True")]).await?;
     client.set_self_enrollment(true, Some(&public_url(directory))).await?;
     // Remove `mfa_login`, which affects all realms. People trying the demo have no device for its tokens, but must
@@ -122,10 +122,9 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
         let (client, callers, seed) = (client.clone(), callers.clone(), seed.to_owned());
         let share: Vec<_> = users().skip(first).step_by(CONCURRENCY).collect();
         tasks.spawn(async move {
-            for (id, login, _, scenario) in share {
-                DemoUser { client: &client, callers: &callers, seed: &seed, id, login }
-                    .simulate(scenario)
-                    .await?;
+            for (employee, scenario) in share {
+                let seed = if scenario == Scenario::InReadme { README_SEED } else { &seed };
+                DemoUser { client: &client, callers: &callers, seed, employee }.simulate(scenario).await?;
             }
             anyhow::Ok(())
         });
@@ -144,11 +143,6 @@ pub(super) async fn add_helpdesk(client: &Client, password: &str, realms: &[&str
     Ok(())
 }
 
-/// Returns a phone number from a range that is reserved for fictional use.
-fn phone(id: u32) -> String {
-    format!("+1 202 555 01{:02}", id % 100)
-}
-
 async fn post(client: &Client, path: &str, parameters: &[(&str, &str)]) -> anyhow::Result<()> {
     client.call(Method::Post, path, parameters).await?;
     Ok(())
@@ -158,8 +152,7 @@ struct DemoUser<'a> {
     client: &'a Client,
     callers: &'a Callers,
     seed: &'a str,
-    id: u32,
-    login: String,
+    employee: Employee,
 }
 
 impl DemoUser<'_> {
@@ -170,6 +163,7 @@ impl DemoUser<'_> {
             Scenario::NotEnrolled => Ok(()),
             Scenario::Invited => self.post_for_user("/admin/invite", &[("description", "Demo token")]).await,
             Scenario::HasUnused(token_type) => self.enroll(token_type).await.map(drop),
+            Scenario::InReadme => self.enroll("hmac").await.map(drop),
             Scenario::UsesApp => self.enroll_and_log_in("totp", &[(PIN, step)]).await,
             Scenario::UsesHardwareToken => self.enroll_and_log_in("hmac", &[(PIN, 0), ("", 1)]).await,
             Scenario::MistypedPin => self.enroll_and_log_in("totp", &[(PIN, step), ("1243", step + 1)]).await,
@@ -203,13 +197,17 @@ impl DemoUser<'_> {
     }
 
     async fn post_for_user(&self, path: &str, parameters: &[(&str, &str)]) -> anyhow::Result<()> {
-        post(self.client, path, &[&[("user", self.login.as_str()), ("realm", REALM)], parameters].concat())
-            .await
+        post(
+            self.client,
+            path,
+            &[&[("user", self.employee.login().as_str()), ("realm", REALM)], parameters].concat(),
+        )
+        .await
     }
 
     /// Enrolls a token and returns its serial.
     async fn enroll(&self, token_type: &str) -> anyhow::Result<String> {
-        let (phone, email) = (phone(self.id), format!("{}@example.com", self.login));
+        let (phone, email) = (self.employee.phone(), self.employee.email());
         let (prefix, detail) = match token_type {
             "totp" => ("TOTP", ("otpkey", self.seed)),
             "hmac" => ("FOB", ("otpkey", self.seed)),
@@ -218,7 +216,7 @@ impl DemoUser<'_> {
             "email" => ("MAIL", ("email_address", email.as_str())),
             _ => ("TAN", ("genkey", "1")),
         };
-        let serial = format!("{prefix}-DEMO-{}", self.id);
+        let serial = format!("{prefix}-DEMO-{}", self.employee.id);
         let parameters =
             [("type", token_type), ("serial", &serial), ("pin", PIN), ("description", "Demo token"), detail];
         self.post_for_user("/admin/init", &parameters).await?;
@@ -229,7 +227,10 @@ impl DemoUser<'_> {
     /// rejection is not an error.
     async fn log_in(&self, pin: &str, counter: u64) -> anyhow::Result<()> {
         let otp = Hotp::new(&HEX.decode(self.seed.as_bytes())?, HashAlgorithm::Sha1, 6)?.code(counter);
-        let request = CheckRequest::user(format!("{}@{REALM}", self.login), format!("{pin}{}", otp.as_str()));
+        let request = CheckRequest::user(
+            format!("{}@{REALM}", self.employee.login()),
+            format!("{pin}{}", otp.as_str()),
+        );
         let caller = if pin.is_empty() { &self.callers.ssh } else { &self.callers.wiki };
         caller.check(&request).await?;
         Ok(())

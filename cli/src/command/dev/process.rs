@@ -3,7 +3,7 @@
 //! Each child's standard input is a pipe from this process, and the child stops when the pipe closes. The
 //! operating system closes the pipe even if this process is killed, so no server is orphaned.
 
-use std::fs::OpenOptions;
+use std::fs::{self, OpenOptions};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
@@ -34,12 +34,17 @@ impl Children {
         let mut children = Self { pids: Vec::new(), exits, stop, tasks: JoinSet::new() };
         for id in directory.node_ids() {
             let child = spawn(directory, id).with_context(|| format!("cannot start node {id}"))?;
-            children.pids.push(child.id().unwrap_or_default());
+            let pid = child.id().unwrap_or_default();
+            children.pids.push(pid);
             let (stopping, exit_tx) = (children.stop.subscribe(), exit_tx.clone());
             let layout = directory.node(id);
             let (log, config) = (layout.log.display().to_string(), layout.config.display().to_string());
+            fs::write(&layout.pid_file, pid.to_string())?;
             children.tasks.spawn(async move {
-                if let Some(status) = supervise(child, stopping).await {
+                let status = supervise(child, stopping).await;
+                // The user may have deleted the directory.
+                let _ = fs::remove_file(&layout.pid_file);
+                if let Some(status) = status {
                     let report = format!(
                         "node {id} exited ({status}), see {log}; restart it with `tessera server \
                          --config {config}`"
