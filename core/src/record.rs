@@ -370,7 +370,8 @@ impl Record {
     #[must_use]
     pub fn application(mut base: ApplicationV1) -> Self {
         let options = base.connection.oidc.as_mut().map(|client| std::mem::take(&mut client.options));
-        let (options, prompts_for_otp) = (options.unwrap_or_default(), std::mem::take(&mut base.prompts_for_otp));
+        let (options, prompts_for_otp) =
+            (options.unwrap_or_default(), std::mem::take(&mut base.prompts_for_otp));
         if prompts_for_otp || options != OidcOptionsV1::default() {
             Self::ApplicationV2(Arc::new(ApplicationV2 { base, options, prompts_for_otp }))
         } else {

@@ -63,7 +63,8 @@ impl Applications {
         let exemption = describe_tokenless_login(diagnosis).filter(|_| self.failure.is_none());
         let is_admitted = is_ready || exemption.is_some();
         let overall = exemption.unwrap_or_else(|| summary(diagnosis, notes));
-        let is_contradicted = self.applications.iter().any(|login| (login.result == "accepted") != is_admitted);
+        let is_contradicted =
+            self.applications.iter().any(|login| (login.result == "accepted") != is_admitted);
         let mut remark = None;
         let first = match (&self.application, self.applications.first().map(|login| login.result.as_str())) {
             (Some(name), Some("unknown")) => format!("whether {user} can log in to {name} is unknown"),
@@ -90,8 +91,10 @@ impl Applications {
     }
 
     fn access(&self, user: &str) -> String {
-        let with_result = |result: &'static str| self.applications.iter().filter(move |login| login.result == result);
-        let names: Vec<_> = with_result("accepted").filter_map(|login| login.application.as_deref()).collect();
+        let with_result =
+            |result: &'static str| self.applications.iter().filter(move |login| login.result == result);
+        let names: Vec<_> =
+            with_result("accepted").filter_map(|login| login.application.as_deref()).collect();
         if !names.is_empty() {
             format!("{user} can log in to {}", names.join(", "))
         } else if with_result("rejected").count() == self.applications.len() {

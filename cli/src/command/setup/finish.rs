@@ -131,8 +131,12 @@ impl NewNode {
         }
         lines.push("Then schedule daily data backups:\n  sudo tessera backup enable".to_owned());
         if let Some((login, _)) = self.login.as_ref().filter(|_| self.needs_admin_token) {
-            lines.push("\nProtect your account with an authenticator app, which you then need to sign in:".to_owned());
-            lines.push(format!("  sudo tessera token init --type totp --owner {login} --realm {ADMIN_REALM}"));
+            lines.push(
+                "\nProtect your account with an authenticator app, which you then need to sign in:"
+                    .to_owned(),
+            );
+            lines
+                .push(format!("  sudo tessera token init --type totp --owner {login} --realm {ADMIN_REALM}"));
         }
         if !self.invitations.is_empty() {
             lines.push("\nWithin an hour, run one of these commands on each additional machine:".to_owned());

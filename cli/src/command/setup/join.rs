@@ -131,7 +131,13 @@ impl Join {
         };
         let config = installation.configure(&machine, &cluster)?;
         StartRequest::Join { peers: keys.peers, token: token.secret }.write(&config.node.data_dir)?;
-        let node = NewNode { needs_admin_token: false, config_file: installation.commit()?, config, invitations: Vec::new(), login };
+        let node = NewNode {
+            needs_admin_token: false,
+            config_file: installation.commit()?,
+            config,
+            invitations: Vec::new(),
+            login,
+        };
         signals.run(node.finish(&self.machine, connection)).await
     }
 

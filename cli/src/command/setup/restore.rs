@@ -99,7 +99,13 @@ impl Restore {
         };
         let (config, invitations, report) =
             tokio::runtime::Runtime::new()?.block_on(install).context("failed to restore the backup")?;
-        let node = NewNode { needs_admin_token: false, config_file: installation.commit()?, config, invitations, login };
+        let node = NewNode {
+            needs_admin_token: false,
+            config_file: installation.commit()?,
+            config,
+            invitations,
+            login,
+        };
         self.explain(&report, &id);
         connection::block_on(async {
             InterruptSignals::install()?.run(node.finish(&self.machine, connection)).await

@@ -58,14 +58,18 @@ impl Lost {
     }
 
     async fn only_device(&self, client: &Client) -> anyhow::Result<String> {
-        let request = ShowRequest { user: self.owner.clone(), realm: self.realm.clone(), ..ShowRequest::default() };
+        let request =
+            ShowRequest { user: self.owner.clone(), realm: self.realm.clone(), ..ShowRequest::default() };
         let rows = client.show_tokens(&request).await?.rows.into_iter();
-        let devices = rows.filter(|token| token.active && TokenType::find(&token.token_type) != Some(TokenType::Tan));
+        let devices =
+            rows.filter(|token| token.active && TokenType::find(&token.token_type) != Some(TokenType::Tan));
         let serials: Vec<String> = devices.map(|token| token.serial).collect();
         match serials.as_slice() {
             [] => anyhow::bail!("the user has no enabled token to report"),
             [only] => Ok(only.clone()),
-            several => anyhow::bail!("the user has several tokens; name the lost ones: {}", several.join(", ")),
+            several => {
+                anyhow::bail!("the user has several tokens; name the lost ones: {}", several.join(", "))
+            }
         }
     }
 }

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use tessera_client::{
-    Client, InvitationJob, InvitationJobDetails, InvitationOptions, InvitationPhase, UserFilter, UserStatusQuery,
+    Client, InvitationJob, InvitationJobDetails, InvitationOptions, InvitationPhase, UserFilter,
+    UserStatusQuery,
 };
 
 use super::status::ensure_complete;
@@ -215,7 +216,8 @@ fn print_details(format: Format, details: &InvitationJobDetails) -> anyhow::Resu
         output::line(&format!("next reminder: {}", format_seconds(at)));
     }
     if !details.failures.is_empty() {
-        let rows = details.failures.iter().map(|failure| vec![failure.username.clone(), failure.reason.clone()]);
+        let rows =
+            details.failures.iter().map(|failure| vec![failure.username.clone(), failure.reason.clone()]);
         output::table_with_long_text(&["NOT INVITED", "REASON"], rows);
     }
     Ok(())

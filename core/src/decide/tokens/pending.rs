@@ -16,9 +16,9 @@ use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, app_labels, check_realm_limits};
 use crate::decision::{Refusal, Stop};
 use crate::record::{IndexKey, InfoValue, Key, Record, SessionStage, TokenType, TokenV1, token_info};
+use crate::time::UnixMillis;
 use crate::token::init::Init;
 use crate::token::seed_text;
-use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
 /// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.
@@ -67,14 +67,18 @@ pub(crate) fn open_invitation(cx: &Context<'_>, serial: &Serial) -> Option<Arc<T
     open_invitation_with_expiry(cx, serial).map(|(token, _)| token)
 }
 
-pub(crate) fn open_invitation_with_expiry(cx: &Context<'_>, serial: &Serial) -> Option<(Arc<TokenV1>, UnixMillis)> {
+pub(crate) fn open_invitation_with_expiry(
+    cx: &Context<'_>,
+    serial: &Serial,
+) -> Option<(Arc<TokenV1>, UnixMillis)> {
     let state = cx.view.untracked_state();
     let Record::Token(token) = state.record(&Key::Token(serial.clone()))?.record else { return None };
     let owner = token.owner.as_ref().filter(|_| EnrollmentOrigin::Administrator.is_origin_of(&token))?;
     let (_, keys) = state.index(&IndexKey::SessionsOfOwner(owner.clone()));
     let expiry = keys.iter().find_map(|key| {
         let Record::Session(link) = state.record(key)?.record else { return None };
-        (link.enrolling_token.as_ref() == Some(serial) && cx.facts.now < link.expires_at).then_some(link.expires_at)
+        (link.enrolling_token.as_ref() == Some(serial) && cx.facts.now < link.expires_at)
+            .then_some(link.expires_at)
     })?;
     Some((token, expiry))
 }

@@ -33,7 +33,11 @@ pub(super) fn with_options(application: Record) -> Record {
         claimed_groups: Some(vec![group]),
         omits_email: false,
     };
-    Record::ApplicationV2(Arc::new(ApplicationV2 { base: Arc::unwrap_or_clone(base), options, prompts_for_otp: true }))
+    Record::ApplicationV2(Arc::new(ApplicationV2 {
+        base: Arc::unwrap_or_clone(base),
+        options,
+        prompts_for_otp: true,
+    }))
 }
 
 pub(super) fn refresh_grant() -> RefreshGrantV1 {

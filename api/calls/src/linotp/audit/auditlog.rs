@@ -11,7 +11,9 @@ use tessera_api_ops::audit::filter::{METHOD, application_filter, read_method};
 use tessera_api_ops::audit::{find, patterns};
 use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::reason::FailureReason;
-use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, Filter, LOG_LEVEL, Pattern, Query, timestamp};
+use tessera_core::audit::search::{
+    CLEARANCE_LEVEL, Column, Condition, Filter, LOG_LEVEL, Pattern, Query, timestamp,
+};
 use tessera_core::decision::Refusal;
 use tessera_node::audit::CheckedAuditRow;
 

@@ -42,7 +42,11 @@ const FIELDS: &[Param] = &[
     optional("realm", Text, "realm of the users; defaults to the default realm"),
     optional("groups", List, "names, DNs or IDs of the groups that may log in; if empty, everyone"),
     optional("first_factor", OneOf(&["password", "pin", "application"]), "defaults to `password`"),
-    optional("otp_prompt", Flag, "answer the first factor alone with a challenge for the OTP; not for `oidc`"),
+    optional(
+        "otp_prompt",
+        Flag,
+        "answer the first factor alone with a challenge for the OTP; not for `oidc`",
+    ),
     optional("methods", List, "token types; if empty, every second factor that the connection can carry"),
     optional(
         "grace_until",

@@ -7,7 +7,7 @@ use tessera_api_http::say;
 use crate::admin::settings::view::Tab;
 use crate::components::form::{checkbox, dropdown, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{copyable_secret, Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
+use crate::components::{Form, Icon, Note, Timestamp, Tone, button, copyable_secret, field, hidden_input};
 
 const PAGE: &str = "/manage/keys";
 

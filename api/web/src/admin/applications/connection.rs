@@ -14,7 +14,7 @@ use super::labels::{kind_label, warning};
 use super::{WRITE, oidc, task_page, url};
 use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
-use crate::components::{copyable_secret, Form, Icon, button};
+use crate::components::{Form, Icon, button, copyable_secret};
 use crate::layout::Section;
 
 const KEY_FILE: &str = "/etc/security/tessera.key";

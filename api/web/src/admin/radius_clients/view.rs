@@ -8,7 +8,7 @@ use tessera_api_http::say;
 use crate::admin::applications;
 use crate::components::form::{checkbox, dropdown, password_input, url_encode, verbatim_input};
 use crate::components::status::StatusStyle;
-use crate::components::{copyable_secret, Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
+use crate::components::{Form, Icon, Note, Timestamp, Tone, button, copyable_secret, field, hidden_input};
 use crate::layout::Section;
 
 const PAGE: &str = Section::Radius.url();

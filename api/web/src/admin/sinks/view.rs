@@ -9,7 +9,7 @@ use tessera_core::record::SinkSecret;
 
 use crate::components::form::{self, checkbox, dropdown, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{copyable_secret, Form, Icon, Note, Tone, button, field, hidden_input};
+use crate::components::{Form, Icon, Note, Tone, button, copyable_secret, field, hidden_input};
 use crate::layout::Section;
 
 pub(super) const PAGE: &str = Section::Sinks.url();

@@ -100,7 +100,9 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         reason: diagnosis.reason,
         password_problem: diagnosis.password_problem,
         has_former_factor: diagnosis.has_former_factor,
-        invitation: diagnosis.invitation.map(|(kind, end)| (kind, format_absolute(ctx.language, &ctx.zone, end))),
+        invitation: diagnosis
+            .invitation
+            .map(|(kind, end)| (kind, format_absolute(ctx.language, &ctx.zone, end))),
         linked_resolver: diagnosis.linked_resolver.as_ref().map(ToString::to_string),
         person: diagnosis.person.as_ref(),
         blocked_since: diagnosis

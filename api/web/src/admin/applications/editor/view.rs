@@ -190,7 +190,13 @@ impl Editor<'_> {
             ("1", language.say("Also in a separate prompt", "Auch in einer eigenen Abfrage")),
         ];
         let chosen = if self.draft.prompts_for_otp { "1" } else { "0" };
-        field("otp_prompt", language.say("One-time password", "Einmalpasswort"), "", None, &dropdown("otp_prompt", &options, chosen))
+        field(
+            "otp_prompt",
+            language.say("One-time password", "Einmalpasswort"),
+            "",
+            None,
+            &dropdown("otp_prompt", &options, chosen),
+        )
     }
 
     fn further_rules(&self) -> Markup {

@@ -11,7 +11,7 @@ use tessera_core::decide::tokens::show::TokenRow;
 
 use crate::components::form::dropdown;
 use crate::components::token::{State, TokenTypeLabel};
-use crate::components::{copyable_secret, Form, Note, Tone, button, field};
+use crate::components::{Form, Note, Tone, button, copyable_secret, field};
 
 pub(super) const fn title(language: Language) -> &'static str {
     language.say("Lost device", "Verlorenes Gerät")
