@@ -69,7 +69,8 @@ pub(super) async fn create(
 
     let map = serde_json::Value::from_iter(COLUMNS.map(|column| (column, json!(column)))).to_string();
     let file = file.display().to_string();
-    let parameters = [("Driver", "sqlite"), ("Database", &file), ("Table", "users"), ("Map", &map)];
+    let parameters =
+        [("Driver", "sqlite"), ("Database", &file), ("Password", ""), ("Table", "users"), ("Map", &map)];
     // An interrupted start may have left the resolver.
     let previous = client.resolver(name).await?.map(|_| name);
     client.set_resolver(name, type_name(ResolverKind::Sql), previous, &parameters).await?;
