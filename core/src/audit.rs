@@ -5,6 +5,10 @@
 //!
 //! A new action needs a row in `audit/action/table.rs`. A new column goes into [`search`],
 //! `raft/src/audit_log/search.rs` and `api/calls/src/linotp/audit/`.
+//!
+//! Rows hold only text, which this module both writes and reads: `action/table.rs` says what an action means,
+//! `detail.rs` and `source.rs` decode a login's notes, and `login_outcome.rs` defines a login for the metric, the
+//! dashboard, searches and events.
 
 pub mod account;
 pub mod action;

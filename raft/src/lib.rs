@@ -6,6 +6,34 @@
 //! Start reading at [`cluster`], the public interface. A transaction passes through `consensus` to the leader, whose
 //! [`replica`] batches it. [`storage`] syncs the entry, `transport` and `server` replicate it, and every node applies
 //! it to its [`state`] and [`audit_log`]. `ARCHITECTURE.md` lists the modules.
+//!
+//! # What we add around openraft 0.10
+//!
+//! Check each item when upgrading openraft.
+//!
+//! * **Batching** (`replica/batcher.rs`). Each entry costs every node an fsync, so one fills while another is in
+//!   flight. Between sites the round trip dominates, so up to 32 are in flight and election timeouts grow
+//!   (`replica/round_trip.rs`). From format level 7, entries of 512 bytes to 128 KiB are compressed with LZ4
+//!   (`format/batch.rs`).
+//! * **Commit notifications get no reply**, or travel with the next entry (`transport/pipeline.rs`). Acknowledgements
+//!   confirm reads, so the transport never makes one up.
+//! * **Our timers replace openraft's fixed election timeout and lease** (`consensus/election.rs`, `config.rs`), because
+//!   they follow the round trip and the disk, count ticks and back off. They run the pre-vote, silence a leader without
+//!   a quorum or a working disk, and end a failed leadership transfer.
+//! * **Entries are applied only after the local fsync** (`storage/log_store.rs`), so a recovery never finds the audit
+//!   log ahead of the Raft log. At startup, entries that contradict a received snapshot are discarded.
+//! * **A node that meets its own vote from a later term steps down**, and a follower that lost acknowledged entries is
+//!   reported (`transport/raft_network.rs`). A rolled-back data directory causes both.
+//! * **Readiness is measured in the transport and log** (`replica/readiness.rs`). A follower learns its lag from
+//!   heartbeats, which overtake entries that wait for its disk, and from its peers' status, which overtakes entries on
+//!   a slow link.
+//!
+//! Two rules serve releases that use openraft 0.9:
+//!
+//! * **A node's own vote is never stored as committed** (`storage/log_store.rs`). After a downgrade, it would resume
+//!   its term and reuse log IDs.
+//! * **Non-voters receive a membership change only after its commit.** If it reached only the voter it removes, that
+//!   node could neither vote nor campaign. For the same reason, a leader transfers leadership before its removal.
 
 #[doc(hidden)]
 pub mod audit_log;

@@ -6,6 +6,9 @@
 //!
 //! The footer holds the record count and a checksum of the block checksums, to detect truncation and missing blocks. A
 //! file is renamed into place only once it is complete and durable. Only one block is in memory at a time.
+//!
+//! No snapshot is stored, built or received until the applied audit rows are fsynced, so the Raft log always has the
+//! others.
 
 use std::ffi::OsStr;
 use std::fs::{self, File};

@@ -2,6 +2,10 @@
 //!
 //! This crate never writes to the old database and never contacts Tessera; `tessera migrate` applies the plan.
 //! Start reading at [`read`], and then [`try_logins`].
+//!
+//! A loss names the logins that it affects (`report/effect.rs`). The report does not restate the login rules:
+//! `trial.rs` runs the login's dry run on an in-memory copy of the plan. `cli/tests/it/privacyidea/verdicts.py` and
+//! `cli/tests/system/linotp_sites/` compare generated sites with the real servers, and fail on any other difference.
 
 mod audit_export;
 mod csv;

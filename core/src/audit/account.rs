@@ -1,4 +1,7 @@
 //! Whom a row is about. A login name can change or pass to someone else, so rows also hold the resolver and user ID.
+//!
+//! A row without them keeps its released encoding and hash (`encoding.rs`), is matched by name or token, and is shown
+//! as uncertain.
 
 use std::ops::Deref;
 

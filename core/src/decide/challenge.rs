@@ -1,4 +1,6 @@
 //! Challenges: finding and answering them. [`issue`] creates them, and [`origin`] binds them to their login.
+//!
+//! Concurrent answers conflict, and a push confirmation is consumed by one login.
 
 pub(crate) mod forwarded;
 mod issue;

@@ -1,4 +1,7 @@
 //! The impact of a configuration change on recent logins.
+//!
+//! The change is decided without being stored. The last week's distinct logins are then replayed before and after it as
+//! dry runs, with lookups answered from rosters.
 
 mod callers;
 mod draft;

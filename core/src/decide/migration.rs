@@ -2,6 +2,8 @@
 //!
 //! Each adopted item leaves a record with fingerprints of what was written. A later run uses that record to distinguish
 //! changes on the old server, which are applied, from changes or deletions in Tessera, which are kept.
+//!
+//! Tokens are committed in batches. Policies are committed together, because a partial set could drop a restriction.
 
 mod access;
 pub mod admins;

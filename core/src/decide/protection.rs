@@ -2,6 +2,9 @@
 //!
 //! Every credential check starts with [`admit`], and every decision ends with [`record_outcome`]. A login from a
 //! familiar network reads none of the records that an attacker's requests write here.
+//!
+//! Failures from unfamiliar networks have their own records. Attempts during a lock are written as `Record::Increment`,
+//! which needs no precondition, so an attack does not conflict with the owner's logins.
 
 pub mod dropped_rows;
 pub mod familiar;

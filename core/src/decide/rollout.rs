@@ -1,4 +1,7 @@
 //! Rolls out tokens to many users: lists who is enrolled, and invites those who are not.
+//!
+//! The user list joins the replicated tokens and links with *rosters*: each node's cached copies of the resolvers' user
+//! lists. Logins never use rosters.
 
 pub mod application_users;
 pub mod group_list;

@@ -1,4 +1,8 @@
 //! Keeps "unknown" apart from "no" in the answers of external systems.
+//!
+//! `UserLookup` and `UserResolution` have their own variants for an outage. A login skips an unavailable resolver. If
+//! it then fails, it counts as a guess only if some secret was compared and did not match
+//! (`LoginObservations::is_outage`).
 
 use crate::decision::Refusal;
 pub use crate::resolver::failure::Outage;

@@ -1,6 +1,9 @@
 //! Every setting, with its key, type, range and default.
 //!
 //! The table drives reading, validation, a new cluster's values, the doctor, the form and the reference.
+//!
+//! Settings are stored as strings. An invalid value from an earlier version stays stored, and is read as its row's safe
+//! choice.
 
 use super::spec::{Spec, row};
 use super::value_type::OnWords::{Any, ExactlyTrue, True};

@@ -1,4 +1,7 @@
 //! On the leader, records the audit log rows that no member has, so that searches, sinks and retention can continue.
+//!
+//! Missing rows are first fetched from peers. Once every member confirms that it lacks them, the leader commits a
+//! signed gap that pins the rows on both sides. Readers pass over it, and verification reports it.
 
 use std::time::Duration;
 

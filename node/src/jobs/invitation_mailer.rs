@@ -1,5 +1,8 @@
 //! On the leader, sends the emails for invitation jobs. All progress is replicated, so a new leader can resume each
 //! job.
+//!
+//! It commits a batch of links, sends the emails and commits the results, so its successor resends the same links. Jobs
+//! bypass the outbox, which drops undeliverable messages.
 
 use std::collections::VecDeque;
 use std::time::Duration;

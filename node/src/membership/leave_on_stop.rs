@@ -2,6 +2,8 @@
 //!
 //! A deployment tool announces a scale-down before it knows whether the change will be accepted. A node leaves only
 //! when it is actually stopped, so a failed deployment does not remove any voters.
+//!
+//! It drains its clients, and keeps voting until its removal is committed.
 
 use std::time::Duration;
 

@@ -1,4 +1,6 @@
 //! Loads a running node's key file. A wrapped file is unwrapped only at startup and when it changes.
+//!
+//! A child process unwraps it. Only local configuration can name the PKCS#11 module or command.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};

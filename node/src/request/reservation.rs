@@ -1,4 +1,7 @@
 //! Acquires a [`Reservation`], or waits for the attempt that holds it.
+//!
+//! An attempt commits a reservation before it sends an OTP to another server, so that its retries do not send the OTP
+//! again.
 
 use std::sync::Arc;
 use std::time::Duration;

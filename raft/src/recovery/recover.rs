@@ -9,6 +9,9 @@
 //! 4. `recovery/` becomes `before-recovery-N/`.
 //!
 //! The audit log is not copied, because it can be many gigabytes and only gains rows.
+//!
+//! The node's whole log is applied. The cluster ID and audit log continue, and a new genesis ID shuts out the old
+//! nodes.
 
 #[cfg(test)]
 mod tests;

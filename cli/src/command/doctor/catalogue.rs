@@ -1,4 +1,6 @@
 //! The upgrade steps. Each file in `steps/` leads from one release to the next.
+//!
+//! The CLI evaluates them, so that they work against older nodes. The cluster records only the level that it rose from.
 
 use anyhow::Context as _;
 use clap::ValueEnum;

@@ -1,6 +1,9 @@
 //! The rules of an application: whose requests are its own, who may log in there, and with which tokens.
 //!
 //! [`identify`] runs before the user is looked up. [`super::grant`] enforces the rules.
+//!
+//! An application is one configuration record, which the decision reads directly. Challenges, cached logins and stored
+//! replies are bound to it. Its groups are stored by ID, and searched only when a decision needs them.
 
 use std::borrow::Cow;
 

@@ -2,6 +2,8 @@
 //!
 //! Each attempt has a context of its own, which is dropped with its writes, messages and grant. Only directory lookups
 //! leave it. The login code knows of a dry run only where it would compare a secret or ask another server.
+//!
+//! `tessera why`, previews, the user's page and the portal's instructions all use it.
 
 mod attempt;
 pub mod overview;

@@ -1,6 +1,11 @@
 //! Rejects writes by which an administrator could gain permissions.
 //!
 //! The check looks at the writes of a decision, not at its request, so that it also covers requests added later.
+//!
+//! A restricted administrator cannot change administrators' policies or resolvers, API keys, or the account and tokens
+//! of an administrator who has a permission that they lack. Token writes need the request's permission in every realm
+//! where they change who can log in (`token_effects.rs`), and never widen a token's reach as a side effect
+//! (`reach.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -3,6 +3,10 @@
 //! A person's first factor is *primary*, and the realms of the primary tokens are the person's *home*. A later token is
 //! primary only if its issuer could have taken over those tokens anyway. The level is stored when the token is issued,
 //! so removing other tokens never raises it.
+//!
+//! Trust is derived from a decision's writes, and stored beside each assigned token. An owner who loses their last
+//! token keeps needing one, unless the request states a `TokenIntent` that says otherwise. The records also hold each
+//! owner's login, which identifies namesakes and moved users when the directory cannot.
 
 pub mod backfill;
 pub(crate) mod changes;
