@@ -14,7 +14,7 @@ import pytest
 from artefacts import files
 from artefacts.hosts import BRIDGE, Host, prepare_hosts
 from artefacts.logins import radius_result, write_users
-from artefacts.production import PAGE, PASSWORD, PIN, create_cluster
+from artefacts.production import CREATE_WITH_OTHER_CLIENTS, PAGE, PASSWORD, PIN, create_cluster
 from harness.client import ApiError
 from harness.otp import hotp
 from harness.paths import TARGET
@@ -150,7 +150,7 @@ def test_upgrade_fails_no_login(hosts, release):
         host.run(f"{PAGE['install']}; rm tessera_*.deb")
         host.upload(files.find(files.DEB))
     # 0.2.0 has no --admin.
-    create_cluster(*hosts, create=PAGE["create"].replace(" --admin olga", ""))
+    create_cluster(*hosts, create=CREATE_WITH_OTHER_CLIENTS.replace(" --admin olga", ""))
     users = enroll_users(hosts)
     key = re.search(r"tsk[.][!-~]+", first.tessera("admin api-key create metrics --scope monitoring"))[0]
     assert ("BEFORE THE UPGRADE" if has_steps else NO_STEPS) in examine_with_new_client(first)

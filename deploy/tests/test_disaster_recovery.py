@@ -10,6 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from artefacts.production import ALICES_PASSWORD
 from harness.manual import blocks_in_order, named_blocks
 from harness.otp import hotp, seed_in, totp
 from harness.wait import wait_for
@@ -26,6 +27,7 @@ RECOVER_OWNER, RENUMBER, START, RECOVER_CLUSTER, READ_STOPPED_NODE, RESTORE = bl
 FIRST_PASSWORD, NEW_PASSWORD = "correct-horse-battery", "staple-in-a-haystack"
 LOGIN = "sudo tessera login --user olga --password -"
 SKIPPED_OTPS = 10
+PORTAL_KEY = "the-key-of-the-portal-application"
 
 
 def login_dialogue(password):
@@ -34,7 +36,10 @@ def login_dialogue(password):
 
 def is_accepted(machine, otp):
     """Logs alice in at the machine's name."""
-    command = PRODUCTION["login"].replace("otp1.example.com", machine.name).replace("CODE", otp)
+    command = (
+        f"sudo curl --cacert /etc/tessera/ca.pem https://{machine.name}:7480/validate/check "
+        f"-H 'X-Tessera-Application-Key: {PORTAL_KEY}' -d user=alice -d pass={ALICES_PASSWORD}{otp}"
+    )
     result = json.loads(machine.run(command))["result"]
     assert result["status"], result
     return result["value"]
@@ -44,9 +49,7 @@ class Token:
     """A counter-based token of alice, which allows many logins in a row."""
 
     def __init__(self, machine, serial):
-        self.seed = seed_in(
-            machine.run(f"tessera token init --type hmac --serial {serial} --owner alice --realm office --pin 1234")
-        )
+        self.seed = seed_in(machine.run(f"tessera token init --type hmac --serial {serial} --owner alice"))
         self.counter, self.used = 0, []
 
     def press(self):
@@ -63,7 +66,7 @@ class Token:
         for otp in self.used:
             assert not is_accepted(machine, otp), f"{otp} of {self.used} was accepted twice"
             # A locked token would reject anything.
-            machine.run("tessera token reset --yes --owner alice --realm office")
+            machine.run("tessera token reset --yes --owner alice")
 
 
 def grow(machine, output, others):
@@ -91,6 +94,7 @@ def set_up(first, *others):
     in_parallel(join, others, tokens)
     first.wait_for_three_voters()
     code = totp(seed_in(first.run(PRODUCTION["enroll"])))
+    first.run("tessera app add portal --type api --secret-file -", PORTAL_KEY)
     assert is_accepted(first, code)
     token = Token(first, "DAILY")
     token.used.append(code)
@@ -124,8 +128,7 @@ def test_second_machine_keeps_the_first_backup_key(site):
 
 def test_owner_recovers_from_a_lost_phone(site):
     first, _, third = site.machines
-    first.run("tessera token init --type totp --owner olga --realm linotp_admins --pin 4711")
-    first.run(findings(first)["admin_mfa_missing"]["command"])
+    first.run(PRODUCTION["protect"])
     assert "OTP" in third.attempt(LOGIN, FIRST_PASSWORD).stderr
     third.answer(RECOVER_OWNER, [("assword", NEW_PASSWORD), ("repeat", NEW_PASSWORD), *login_dialogue(NEW_PASSWORD)])
     site.password = NEW_PASSWORD

@@ -8,16 +8,18 @@ import threading
 import time
 
 import pytest
+import yaml
 
-from artefacts.production import PAGE
+from artefacts.production import ALICES_PASSWORD, CREATE_WITH_OTHER_CLIENTS, PAGE
 from harness.otp import hotps, seed_in, totp
+from harness.paths import REPOSITORY
 from harness.process import require, run
 from harness.wait import wait_for
 from machines import Machine, in_parallel, prepare_machines
 
 pytestmark = pytest.mark.deploy
 # test_artefact_cluster.py runs all blocks of the page.
-CREATE, JOIN, NEW_TOKEN, ENROLL, LOGIN = (PAGE[name] for name in ("create", "join", "new-token", "enroll", "login"))
+CREATE, JOIN, NEW_TOKEN, ENROLL = (PAGE[name] for name in ("create", "join", "new-token", "enroll"))
 PASSWORD = "correct-horse-battery"
 OWN_CERTIFICATE = (
     "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout own-key.pem -out own.pem "
@@ -38,14 +40,11 @@ class Gateway:
     """A RADIUS client with an HOTP token for alice, which allows many logins in a row."""
 
     def __init__(self, first):
-        output = first.run(
-            "tessera token init --type hmac --owner alice --realm office --pin 1234\n"
-            "tessera radius client add vpn --address 192.0.2.10 --realm office"
-        )
-        self.otps, self.secret = hotps(seed_in(output)), output.split()[-1]
+        self.otps = hotps(seed_in(first.run("tessera token init --type hmac --owner alice")))
+        self.secret = first.run("tessera app add vpn --type radius --address 192.0.2.10").strip()
 
     def log_in(self, machine):
-        request = f"User-Name=alice,User-Password=1234{next(self.otps)},Message-Authenticator=0x00"
+        request = f"User-Name=alice,User-Password={ALICES_PASSWORD}{next(self.otps)},Message-Authenticator=0x00"
         assert "Access-Accept" in run("radclient", "-r", 30, "-t", 2, machine.address, "auth", self.secret, input=request)
 
 
@@ -121,9 +120,42 @@ def test_nodes_are_enabled_and_expose_no_secrets(first, machines):
 
 
 def test_first_login_is_accepted_once(first, seed):
-    login = LOGIN.replace("CODE", totp(seed))
-    assert '"value": true' in first.run(login)
-    assert '"value": false' in first.run(login)
+    first.run(PAGE["application"])
+    login = PAGE["radius"].replace("CODE", totp(seed))
+    assert "Received Access-Accept" in first.run(login)
+    assert "Received Access-Reject" in first.attempt(login).stdout
+
+
+def test_other_clients_are_rejected(first, gateway):
+    curl = "curl --silent --cacert /etc/tessera/ca.pem https://otp1.example.com:7480/validate/check"
+    assert '"value": false' in first.run(f"{curl} -d user=alice -d pass={next(gateway.otps)}")
+
+
+def test_the_charts_example_sets_what_setup_does(first):
+    example = yaml.safe_load((REPOSITORY / "deploy/helm/tessera/ci/applications-only-values.yaml").read_text())
+    (first.home / "example.toml").write_text(example["apply"]["file"])
+    assert json.loads(first.run("tessera config apply example.toml --dry-run --json"))["items"] == []
+
+
+def test_interactive_setup_leads_to_a_protected_site_without_leftovers(spare):
+    dialogue = [("Serve RADIUS", ""), ("administrator", "olga"), ("assword", PASSWORD), ("repeat", PASSWORD), ("[Y/n]", "")]
+    output = spare.answer(f"sudo tessera setup --host {spare.name} --nodes 1", dialogue)
+    assert PAGE["protect"] in output and "admin_without_token" in output, output
+    code = totp(seed_in(spare.run(PAGE["protect"])))
+    assert "OTP" in spare.attempt("sudo tessera login --user olga --password -", PASSWORD).stderr
+    spare.answer("sudo tessera login --user olga", [("Password for", PASSWORD), ("OTP", code)])
+    spare.run("\n".join(PAGE[name] for name in ("enroll", "application", "clean-up")))
+    assert "trial" not in spare.run("tessera config export")
+    assert json.loads(spare.run("tessera app list --json"))["other_clients"]["rejected"]
+    # The exit code is 1 after a serious finding.
+    spare.run("tessera doctor")
+
+
+def test_unattended_setup_asks_nothing_and_accepts_other_clients(spare):
+    (spare.home / "admin-password").write_text(f"{PASSWORD}\n")
+    spare.answer(CREATE_WITH_OTHER_CLIENTS.replace("otp1.example.com", spare.name), [])
+    assert not json.loads(spare.run("tessera app list --json"))["other_clients"]["rejected"]
+    assert json.loads(spare.run("tessera policy list --json")) == []
 
 
 def test_every_node_answers_radius(machines, gateway):

@@ -1,4 +1,4 @@
-//! Tests the promises of `docs/operations/security.md` with seeded random walks, each on its own node.
+//! Tests the promises of `docs/reference/threat-model.md` with seeded random walks, each on its own node.
 //!
 //! Every step is a lasting change by an administrator of any role, a user or a password thief. The actors then try the
 //! secrets that they know, and the oracle must be able to justify every success. The model learns only from the replies

@@ -126,7 +126,7 @@ export class Company {
       { name: "ssh", type: "pam", groups: "admins", first_factor: "application" },
       { name: "wiki", type: "api" },
     ]) await cluster.call("/system/setApplication", { realm: "office", ...application });
-    await cluster.call("/system/setConfig", { DefaultMaxFailCount: 5 });
+    await cluster.call("/system/setConfig", { DefaultMaxFailCount: 5, "applications.reject_other_clients": "true" });
   }
 
   /** @param {boolean} simulatesDay */

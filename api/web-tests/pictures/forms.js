@@ -4,17 +4,17 @@
 /** @import { Page, Picture } from "./camera.js" */
 
 const SECRET = "correct horse battery";
-const TOKEN_FILE = `serial,key,type,digits,user,pin
-FT1000001,3132333435363738393031323334353637383930,hotp,6,alice,4711
-FT1000002,5f1c0e9a7b3d42e68810c4a95d27f3b06e91ac48,hotp,6,bob,8203
-FT1000003,c27a90d41e6b85f3307d9e12ab48c6f5d0937e21,hotp,6,carla,5946
+const TOKEN_FILE = `serial,key,type,digits,user
+FT1000001,3132333435363738393031323334353637383930,hotp,6,alice
+FT1000002,5f1c0e9a7b3d42e68810c4a95d27f3b06e91ac48,hotp,6,bob
+FT1000003,c27a90d41e6b85f3307d9e12ab48c6f5d0937e21,hotp,6,carla
 `;
 
 /** @type {(title: string) => (page: Page) => Promise<void>} */
 const expand = (title) => (page) => page.locator("summary", { hasText: title }).click();
 
 /** @type {(name: string, type: string, fields: Record<string, string>) => Picture} */
-const application = (name, type, fields) => ({ path: "applications?ask=create", shows: "New application", fields: { name, type, realm: "office", ...fields } });
+const application = (name, type, fields) => ({ path: "applications?ask=create", shows: "New application", fields: { name, type, ...fields } });
 
 /** @type {(kind: string, fields: Record<string, string>) => Picture} */
 const resolver = (kind, fields) => ({ path: `stores/new?kind=${kind}`, shows: "Service account", fields });
@@ -22,9 +22,9 @@ const resolver = (kind, fields) => ({ path: `stores/new?kind=${kind}`, shows: "S
 /** @type {Record<string, Picture>} */
 export const FORMS = {
   "app-radius": application("vpn", "radius", { address: "192.0.2.10", "groups[]": "vpn" }),
-  "app-firewall": application("firewall", "radius", { address: "192.0.2.1", "groups[]": "vpn-staff" }),
+  "app-firewall": application("firewall", "radius", { address: "192.0.2.1", "groups[]": "vpn-staff", otp_prompt: "1" }),
   "app-openvpn": application("openvpn", "radius", { address: "192.0.2.10", "groups[]": "vpn" }),
-  "app-ocserv": application("ocserv", "radius", { address: "192.0.2.10", "groups[]": "vpn" }),
+  "app-ocserv": application("ocserv", "radius", { address: "192.0.2.10", "groups[]": "vpn", otp_prompt: "1" }),
   "app-ikev2": application("ikev2", "radius", { address: "192.0.2.30" }),
   "app-desktop": application("desktop", "radius", { address: "192.0.2.40", first_factor: "application" }),
   "app-ssh": application("ssh", "pam", { "groups[]": "admins", first_factor: "application" }),

@@ -28,8 +28,8 @@ export function checkManual(taken) {
     if (!taken.has(file) && !NOT_SCREENSHOTS.includes(file)) problems.push(`The script does not make ${file}.`);
     if (!pages.some(({ pictures }) => pictures.includes(file))) problems.push(`No page shows ${file}.`);
   }
-  for (const { path, text, pictures } of pages.filter(({ path }) => path.startsWith("docs/guides/"))) {
-    if (!pictures.some((file) => taken.has(file))) problems.push(`${path} has no screenshot.`);
+  for (const { path, text, pictures } of pages.filter(({ path }) => /^docs\/(guides|linotp)\//.test(path))) {
+    if (path.startsWith("docs/guides/") && !pictures.some((file) => taken.has(file))) problems.push(`${path} has no screenshot.`);
     for (const file of pictures) {
       const missing = taken.get(file)?.filter((value) => !text.includes(value)) ?? [];
       if (missing.length > 0) problems.push(`${file} shows values that ${path} does not use: ${missing.join(", ")}`);

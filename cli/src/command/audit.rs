@@ -78,7 +78,7 @@ pub(crate) struct Verify {
     /// Public key, as printed by `tessera audit key`
     #[arg(long, value_name = "FILE", requires = "file")]
     key: Option<PathBuf>,
-    /// Accept rows after the last signature, which exports before version 0.3.0 can have. These rows prove nothing
+    /// Accept rows after the last signature. These rows prove nothing
     #[arg(long, requires = "file")]
     allow_unsigned_tail: bool,
     /// Name the recorded gap with exactly these rows, but do not fail because of it; may be repeated

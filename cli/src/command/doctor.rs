@@ -19,7 +19,7 @@ use crate::output::{self, Format};
     after_help = "Exits with 1 if any finding is serious, and with 0 otherwise. Without quorum, it exits with 3; \
     use `tessera cluster status` then.\n\n\
     Changes nothing, and requires read access in scope `system`. Only the certificates that the nodes report are \
-    checked, not those of proxies or of nodes that run an older version.\n\n\
+    checked, not those of proxies.\n\n\
     With --json, prints the report of `/system/doctor`: `ok`, and `findings` with the fields `code`, `severity`, \
     `object`, `names`, `message`, `fix` and `command` (which may be null).\n\n\
     With --upgrade, lists the steps for upgrading the cluster to this program's version instead, and exits with 0. \

@@ -67,7 +67,7 @@ pub(crate) enum Policy {
     Check(Check),
     /// Explain why each policy that contains the given action does or does not apply to a request.
     ///
-    /// This also reports impossible time windows, such as hour 25, that an earlier version stored. They never match.
+    /// This also reports stored time windows that are impossible, such as hour 25. They never match.
     #[command(after_help = "Example:\n  tessera policy explain otppin --scope authentication \\\n    \
         --owner alice --realm demo --client 10.0.0.1")]
     Explain(Check),

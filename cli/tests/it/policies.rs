@@ -11,7 +11,7 @@ use crate::dev_cluster::{DevCluster, PASSWORD};
 use crate::support::{ClosedPort, TIMEOUT_ARG, WAIT_TIMEOUT, stderr};
 use crate::upstream::check_remote_tokens;
 
-const GUIDE: &str = include_str!("../../../docs/guides/policies.md");
+const GUIDE: &str = include_str!("../../../docs/linotp/policies.md");
 
 /// The seed from RFC 4226 appendix D with its first OTPs, and a second seed with its first OTPs.
 pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";

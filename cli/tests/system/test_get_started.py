@@ -1,8 +1,9 @@
-"""Runs the commands of try-it.md and migrate.md in docs/get-started as printed."""
+"""Runs the commands of the README, and of try-it.md and migrate.md in docs/get-started, as printed."""
 
 import http.server
 import json
 import os
+import re
 import shutil
 import sqlite3
 import ssl
@@ -11,7 +12,7 @@ from contextlib import closing, contextmanager
 
 import pytest
 
-from harness.manual import blocks_in_order
+from harness.manual import block, blocks, blocks_in_order
 from harness.otp import hotp
 from harness.paths import PROGRAM, REPOSITORY
 from harness.process import Process, require, run
@@ -52,15 +53,33 @@ def terminal(tmp_path):
     return Terminal(tmp_path)
 
 
+def results(output):
+    return re.findall(r"^Access-(\w+)", output, re.MULTILINE)
+
+
+def test_the_readme_runs_as_printed(terminal):
+    """Starts without `tessera` on the path, and goes on after the rejection, as a user's shell does."""
+    (terminal.home / "bin/tessera").unlink()
+    terminal.environment["PATH"] = "/usr/bin:/bin"
+    start = blocks("../README.md")[0].splitlines()[0].replace("cargo run --", str(PROGRAM))
+    with terminal.cluster(start):
+        output = terminal.run(f"set +e\n{block('../README.md', 'readme')}")
+        assert results(output) == ["Accept", "Reject", "Accept"] and "killed node" in output, output
+        for url in re.findall(r"<(http://\S+)>", (REPOSITORY / "README.md").read_text()):
+            terminal.run(f"curl --fail --silent --location {url}")
+
+
 def test_try_it_rejects_a_replay_and_survives_the_leader(terminal):
-    start, enroll, replay, failover = blocks_in_order("get-started/try-it.md", "start", "enroll", "replay", "failover")
+    start, application, replay, failover = blocks_in_order(
+        "get-started/try-it.md", "start", "application", "replay", "failover"
+    )
     with terminal.cluster(start) as dev:
-        assert "otpauth://hotp/" in terminal.run(enroll)
-        assert terminal.run(replay).split() == ["true", "false"]
-        output = terminal.run(f"{failover}\nexport leader")
-        assert output.startswith("true\n") and "2 of 3 voters" in output, output
+        terminal.run(application)
+        assert results(terminal.run(f"set +e\n{replay}")) == ["Accept", "Reject"]
+        output = terminal.run(failover)
+        assert results(output) == ["Accept"] and "2 of 3 voters" in output, output
         # The command that restarts the old leader.
-        dev.expect(f"node-{terminal.environment['leader']}/node.toml")
+        dev.expect("node-{}/node.toml".format(re.search(r"killed node (\d)", output)[1]))
 
 
 class OldInstallation:

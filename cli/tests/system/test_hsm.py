@@ -1,4 +1,4 @@
-"""Wrapped cluster keys, with SoftHSM and the recipes of docs/operations/cluster-key.md.
+"""Wrapped cluster keys, with SoftHSM and the recipes of docs/reference/key-wrapping.md.
 
 strace records everything that Tessera writes, so the search for unwrapped keys also covers deleted files.
 """
@@ -55,7 +55,7 @@ def fails(arguments, message):
 
 
 def recipe(name):
-    return block("operations/cluster-key.md", name)
+    return block("reference/key-wrapping.md", name)
 
 
 class TracedNode(Node):

@@ -146,14 +146,22 @@ def reply_to(site, application, user, credential):
 def test_the_firewall_guide_works(site):
     """Checks only Tessera's side of the recipes. The last reply on the page is Cisco's."""
     run_commands("firewalls.md")
+    assert "Access-Challenge" in reply_to(site, "firewall", "carl", PASSWORDS["carl"])
     assert "OU=STAFF" in reply_to(site, "firewall", "carl", PASSWORDS["carl"] + site.otp("carl"))
     assert "Access-Reject" in reply_to(site, "firewall", "bob", PASSWORDS["bob"] + site.otp("bob"))
 
 
 def test_the_applications_guide_works(site):
-    site.tessera("radius", "client", "add", "wifi", "--address=192.0.2.41")
     run_commands("applications.md")
-    assert "wifi" not in site.tessera("radius", "client", "list")
+    assert "wiki" not in site.tessera("app", "list")
     assert "Access-Reject" in reply_to(site, "vpn", "carl", site.otp("carl"))
-    assert "Access-Reject" in reply_to(site, "wiki", "carl", PASSWORDS["carl"] + site.otp("carl"))
     assert "Access-Accept" in reply_to(site, "vpn", "carl", PASSWORDS["carl"] + site.otp("carl"))
+
+
+def test_the_page_on_pins_works(site):
+    site.tessera("radius", "client", "add", "wifi", "--address=192.0.2.41")
+    site.enroll("dora", "--serial", "SERIAL")
+    run_commands("../linotp/pins.md")
+    applications = json.loads(site.tessera("app", "list", "--json"))
+    assert applications["other_clients"]["rejected"] and not applications["other_clients"]["radius_clients"], applications
+    site.tessera("token", "remove", "SERIAL")

@@ -5,12 +5,15 @@ import re
 from harness.manual import blocks_in_order
 from harness.wait import wait_for
 
-NAMES = "verify install install-rpm create join new-token clients enroll login application radius clean-up".split()
+NAMES = "verify install install-rpm create join new-token protect clients enroll application radius clean-up".split()
 PAGE = dict(zip(NAMES, blocks_in_order("get-started/production.md", *NAMES), strict=True))
 PASSWORD, PIN = "correct-horse-battery", "1234"
+ALICES_PASSWORD = "secret"
+# For tests whose clients have no application, and for releases that lack the option.
+CREATE_WITH_OTHER_CLIENTS = PAGE["create"].replace(" --applications-only", "")
 
 
-def create_cluster(first, *others, create=PAGE["create"]):
+def create_cluster(first, *others, create=CREATE_WITH_OTHER_CLIENTS):
     (first.home / "admin-password").write_text(f"{PASSWORD}\n")
     tokens = re.findall(r"--token (\S+)", first.run(create))
     for host, token in zip(others, tokens, strict=False):

@@ -39,10 +39,7 @@ pub(crate) const ADD: Doc = Doc::new("Creates a local administrator.", &[value::
         optional("role", roles::ROLE_NAMES, "the role; omit to rely on policies"),
         roles::REALMS,
     ]])
-    .notes(
-        "During an upgrade, use the path `/admins/roles/add`, because version 0.2.0 ignores `role` in \
-         `/admins/add`.",
-    );
+    .notes("`/admins/add` and `/admins/roles/add` are the same call.");
 
 pub(crate) async fn add(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password");

@@ -1,4 +1,4 @@
-//! The rules of `docs/operations/security.md`, stated over the model. The server may be stricter, except that it must
+//! The rules of `docs/reference/threat-model.md`, stated over the model. The server may be stricter, except that it must
 //! accept an ordinary login.
 
 use super::entry_points::{Area, Claim};

@@ -113,10 +113,10 @@ class Gateway:
 
 
 class RestGateway:
-    """FreeRADIUS with the `rest` module, as in docs/guides/other-clients.md."""
+    """FreeRADIUS with the `rest` module, as in docs/linotp/clients.md."""
 
     def __init__(self, office):
-        steps = blocks("guides/other-clients.md", "sh")[0].splitlines()
+        steps = blocks("linotp/clients.md", "sh")[0].splitlines()
         script = "\n".join(step for step in steps if not step.startswith("apt ") and "systemctl" not in step)
         run("chroot", office.root, "sh", "-ec", script)
         self.process = start_freeradius(["chroot", office.root, "freeradius"], office.directory / "rest.log")

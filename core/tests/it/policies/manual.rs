@@ -10,7 +10,7 @@ const INTRODUCTION: &str = "\
 <!-- Generated from core/src/policy/catalogue. Do not edit; see CONTRIBUTING.md. -->
 # Policy actions
 
-These are the actions that a [policy](../guides/policies.md) can contain, by scope. Allowed values are in parentheses.
+These are the actions that a [policy](../linotp/policies.md) can contain, by scope. Allowed values are in parentheses.
 An action without values is either on or off. [Policy matching](policy-matching.md) describes the syntax.
 ";
 

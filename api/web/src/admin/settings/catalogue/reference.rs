@@ -24,7 +24,7 @@ Each node also has a [configuration file](configuration.md).
 * An invalid value is rejected, as is encrypting a setting that Tessera reads in plaintext.
 * An unknown key is stored, with a warning that names the nearest known key.
 
-An earlier version may have stored an invalid value. It counts as the default, unless noted below. However, a list keeps its valid
+An invalid value that is already stored counts as the default, unless noted below. However, a list keeps its valid
 items, and some limits use the nearest valid number. `tessera doctor` names the value in use. The invalid value can be saved again
 unchanged and restored by a rollback, but another cluster rejects it.
 ";

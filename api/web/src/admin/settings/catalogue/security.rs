@@ -14,24 +14,24 @@ pub(crate) const SECURITY: Group = Group {
                 "If off, a password alone is enough to replace a token.",
                 "Aus: Zum Ersetzen eines Tokens genügt das Passwort.",
             ])
-        .details("An upgraded cluster may not have this setting, in which case `tessera doctor` warns you."),
+        .details("New clusters turn it on, and `tessera doctor` warns you while it is off."),
         setting("security.passkey_origins", ["Restrict passkeys to configured origins", "Passkeys auf festgelegte Origins beschränken"], [
                 "If off, a passkey works on any subdomain of its domain.",
                 "Andernfalls gilt ein Passkey für jede Subdomain seiner Domain.",
             ])
-        .details("An upgraded cluster may not have this setting, in which case `tessera doctor` warns you."),
+        .details("New clusters turn it on, and `tessera doctor` warns you while it is off."),
         setting("security.admin_token_pin", ["Administrators use their token PIN", "Administratoren benutzen die PIN ihres Tokens"], [
                 "If off, an otppin policy for all realms applies to them too.",
                 "Andernfalls gilt eine Realm-übergreifende otppin-Richtlinie auch für sie.",
             ])
-        .details("An upgraded cluster may not have this setting, in which case `tessera doctor` warns you."),
+        .details("New clusters turn it on, and `tessera doctor` warns you while it is off."),
         setting("security.admin_token_required", ["Administrators need a token to sign in", "Administratoren brauchen zur Anmeldung ein Token"], [
                 "Enroll their tokens first. Turning this on signs out all other administrators.",
                 "Richten Sie zuerst die Token ein. Beim Einschalten werden alle anderen Administratoren abgemeldet.",
             ])
         .details(
             "It needs no `mfa_login` policy. A local Owner must have, and keep, a token that shows or receives \
-             codes. Self-enrolled tokens count only if they predate format level 6. API keys are not affected. To \
+             codes. Self-enrolled tokens do not count. API keys are not affected. To \
              exempt a plugin's local service account, set `mfa_login=false` in a policy that names both its \
              login and the realm `linotp_admins`.",
         ),
