@@ -19,15 +19,17 @@ test("the demo's page has all that its sign-in needs", async (context) => {
   context.after(async () => {
     dev.kill();
     await exited;
-    rmSync(dir, { recursive: true });
   });
   let log = "";
   for (const output of [dev.stdout, dev.stderr]) output.on("data", (text) => (log += text));
   await waitUntil("the demo is ready", () => log.includes("Ctrl-C") || dev.exitCode !== null);
   const [, url] = log.match(/web application at (\S+)/) ?? assert.fail(log);
 
-  const browser = await openBrowser({});
-  context.after(() => browser.close());
+  const browser = await openBrowser({ dir });
+  context.after(async () => {
+    await browser.close();
+    rmSync(dir, { recursive: true });
+  });
   const home = await browser.newPage();
   await home.goto(url);
   const code = await home.locator("#code").textContent();

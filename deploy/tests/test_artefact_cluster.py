@@ -7,7 +7,7 @@ import pytest
 from artefacts import files
 from artefacts.hosts import Host, prepare_hosts
 from artefacts.logins import radius_result
-from artefacts.production import ALICES_PASSWORD, PAGE, create_cluster
+from artefacts.production import TESTERS_PASSWORD, PAGE, create_cluster
 from harness.manual import block
 from harness.otp import hotp, seed_in
 from harness.wait import wait_for
@@ -45,21 +45,21 @@ def test_page_leads_to_a_radius_login_at_each_node(hosts):
     first.run(PAGE["application"])
 
     def log_in(host, password):
-        command = PAGE["radius"].replace(f"{ALICES_PASSWORD}CODE", password).replace(first.address, host.address)
+        command = PAGE["radius"].replace(f"{TESTERS_PASSWORD}CODE", password).replace(first.address, host.address)
         return radius_result(first.attempt(command))
 
     hosts[2].reboot()
     hosts[2].wait_until_ready()
     for host, other in zip(hosts, [*hosts[1:], first], strict=True):
         code = next(codes)
-        assert log_in(host, ALICES_PASSWORD) is False
+        assert log_in(host, TESTERS_PASSWORD) is False
         assert log_in(host, code) is False
-        assert log_in(host, ALICES_PASSWORD + code) is True
-        assert log_in(other, ALICES_PASSWORD + code) is False
-    assert "already used" in first.tessera("why alice --app test")
+        assert log_in(host, TESTERS_PASSWORD + code) is True
+        assert log_in(other, TESTERS_PASSWORD + code) is False
+    assert "already used" in first.tessera("why tester --app test")
 
     first.run(PAGE["clean-up"])
-    assert "alice" not in first.tessera("token list")
+    assert "tester" not in first.tessera("token list")
     first.tessera("doctor")
     # Setup has logged the administrator in.
     first.run(block("operations/backup.md", "schedule").replace("sudo tessera login\n", ""))

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from artefacts.production import ALICES_PASSWORD
+from artefacts.production import TESTERS_PASSWORD
 from harness.manual import blocks_in_order, named_blocks
 from harness.otp import hotp, seed_in, totp
 from harness.wait import wait_for
@@ -35,10 +35,10 @@ def login_dialogue(password):
 
 
 def is_accepted(machine, otp):
-    """Logs alice in at the machine's name."""
+    """Logs the tester in at the machine's name."""
     command = (
         f"sudo curl --cacert /etc/tessera/ca.pem https://{machine.name}:7480/validate/check "
-        f"-H 'X-Tessera-Application-Key: {PORTAL_KEY}' -d user=alice -d pass={ALICES_PASSWORD}{otp}"
+        f"-H 'X-Tessera-Application-Key: {PORTAL_KEY}' -d user=tester -d pass={TESTERS_PASSWORD}{otp}"
     )
     result = json.loads(machine.run(command))["result"]
     assert result["status"], result
@@ -46,10 +46,10 @@ def is_accepted(machine, otp):
 
 
 class Token:
-    """A counter-based token of alice, which allows many logins in a row."""
+    """A counter-based token of the tester, which allows many logins in a row."""
 
     def __init__(self, machine, serial):
-        self.seed = seed_in(machine.run(f"tessera token init --type hmac --serial {serial} --owner alice"))
+        self.seed = seed_in(machine.run(f"tessera token init --type hmac --serial {serial} --owner tester"))
         self.counter, self.used = 0, []
 
     def press(self):
@@ -66,7 +66,7 @@ class Token:
         for otp in self.used:
             assert not is_accepted(machine, otp), f"{otp} of {self.used} was accepted twice"
             # A locked token would reject anything.
-            machine.run("tessera token reset --yes --owner alice")
+            machine.run("tessera token reset --yes --owner tester")
 
 
 def grow(machine, output, others):
@@ -112,7 +112,7 @@ def schedule_backups(first, second, third):
 
 @pytest.fixture(scope="module")
 def site(package, directory):
-    """The machines, alice's token and the Owner's current password."""
+    """The machines, the tester's token and the Owner's current password."""
     layer = prepare_machines(package, directory)
     machines = [Machine(number, layer) for number in (1, 2, 3)]
     token = set_up(*machines)

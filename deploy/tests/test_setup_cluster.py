@@ -10,7 +10,7 @@ import time
 import pytest
 import yaml
 
-from artefacts.production import ALICES_PASSWORD, CREATE_WITH_OTHER_CLIENTS, PAGE
+from artefacts.production import TESTERS_PASSWORD, CREATE_WITH_OTHER_CLIENTS, PAGE
 from harness.otp import hotps, seed_in, totp
 from harness.paths import REPOSITORY
 from harness.process import require, run
@@ -37,14 +37,14 @@ def join(token, node="otp1.example.com"):
 
 
 class Gateway:
-    """A RADIUS client with an HOTP token for alice, which allows many logins in a row."""
+    """A RADIUS client with an HOTP token for the tester, which allows many logins in a row."""
 
     def __init__(self, first):
-        self.otps = hotps(seed_in(first.run("tessera token init --type hmac --owner alice")))
+        self.otps = hotps(seed_in(first.run("tessera token init --type hmac --owner tester")))
         self.secret = first.run("tessera app add vpn --type radius --address 192.0.2.10").strip()
 
     def log_in(self, machine):
-        request = f"User-Name=alice,User-Password={ALICES_PASSWORD}{next(self.otps)},Message-Authenticator=0x00"
+        request = f"User-Name=tester,User-Password={TESTERS_PASSWORD}{next(self.otps)},Message-Authenticator=0x00"
         assert "Access-Accept" in run("radclient", "-r", 30, "-t", 2, machine.address, "auth", self.secret, input=request)
 
 
@@ -71,7 +71,7 @@ def first(machines):
 
 @pytest.fixture(scope="module")
 def seed(first):
-    """Creates alice, and returns the seed of her TOTP token."""
+    """Creates the tester, and returns the seed of their TOTP token."""
     return seed_in(first.run(ENROLL))
 
 
@@ -128,7 +128,7 @@ def test_first_login_is_accepted_once(first, seed):
 
 def test_other_clients_are_rejected(first, gateway):
     curl = "curl --silent --cacert /etc/tessera/ca.pem https://otp1.example.com:7480/validate/check"
-    assert '"value": false' in first.run(f"{curl} -d user=alice -d pass={next(gateway.otps)}")
+    assert '"value": false' in first.run(f"{curl} -d user=tester -d pass={next(gateway.otps)}")
 
 
 def test_the_charts_example_sets_what_setup_does(first):
@@ -347,6 +347,7 @@ def interactive_cluster(layer):
         ("first administrator", "olga"),
         ("New password", PASSWORD),
         ("repeat", PASSWORD),
+        ("only at applications", "n"),
     ]
     first.output = first.answer(
         "tessera setup --nodes 2 --alias otp.example.com --certificate-lifetime 8640000 --ca own.pem", dialogue

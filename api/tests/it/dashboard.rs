@@ -105,13 +105,20 @@ async fn the_checklist_offers_applications_only_until_another_client_exists() {
     admin.post("/system/setApplication", "name=vpn&radius_clients=vpn").await.value();
     assert!(is_offered().await && offers_pin().await);
 
-    admin.post("/manage/checklist", &format!("action=applications-only&csrf_token={}", admin.csrf)).await;
+    let press = async || {
+        admin.post("/manage/checklist", &format!("action=applications-only&csrf_token={}", admin.csrf)).await
+    };
+    press().await;
     assert!(!is_offered().await && !offers_pin().await);
+    admin.enroll("OWN", "user=admin&realm=linotp_admins").await;
+    assert!(admin.get("/manage/users/linotp_admins/admin").await.text().contains("admin can log in"));
     assert_eq!(server.post("/validate/check", &format!("user=alice&pass={}", OTPS[0])).await.value(), false);
 
     admin.post("/system/setConfig", "applications.reject_other_clients=False").await.value();
     assert_eq!(server.post("/validate/check", &format!("user=alice&pass={}", OTPS[0])).await.value(), true);
     assert!(!is_offered().await && offers_pin().await);
+    assert!(press().await.text().contains("may be in use"));
+    assert_eq!(server.post("/validate/check", &format!("user=alice&pass={}", OTPS[1])).await.value(), true);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -160,4 +167,6 @@ async fn an_invitation_is_neither_an_enrolled_user_nor_a_disabled_token() {
             is_listed
         );
     }
+    let page = admin.get("/manage/users/myrealm/bob").await.text();
+    assert!(page.contains("Its link expires on") && page.contains("Send a new link"), "{page}");
 }

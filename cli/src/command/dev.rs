@@ -173,7 +173,10 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
             output::line(&line);
         }
         intranet.iter().for_each(|url| output::line(&format!("  sign in to a web application at {url}")));
-        output::line("Log in as alice (PIN 1234 plus an OTP), then replay the OTP:");
+        output::line("The README shows a login at an application, and a failover.");
+        output::line(
+            "Or log in as a LinOTP client does, with alice's PIN 1234 plus an OTP, then replay the OTP:",
+        );
         for line in demo.curl_lines(directory) {
             output::line(&format!("  {line}"));
         }

@@ -47,6 +47,9 @@ async fn applications_are_managed_from_the_command_line() {
     let old_key = site.run("app add ssh --type pam --realm office --first-factor application");
     assert!(site.accepts(&old_key, 0).await);
     assert!(site.run("app show ssh").contains("hans"));
+    for (name, logins) in [("ssh", 1), ("ss", 0)] {
+        assert_eq!(site.json(&format!("audit search --app {name}"))["totalRecords"], logins);
+    }
     assert!(site.run("app set ssh --methods totp,push --dry-run").contains("hans"));
     site.run("app remove ssh --dry-run");
     let new_key = site.run("app key add ssh");
@@ -58,6 +61,14 @@ async fn applications_are_managed_from_the_command_line() {
     assert!(!site.accepts(&new_key, 3).await);
     site.run("app set ssh --methods= --everyone");
     assert!(site.accepts(&new_key, 3).await, "the first factor is kept");
+    site.run("token init --type tan --owner hans");
+    site.run("token init --genkey --serial SPARE --owner hans");
+    assert_eq!(site.exit_code("token lost --owner hans"), Some(1), "the lost token is ambiguous");
+    site.run("token disable SPARE");
+    let replacement = site.json("token lost --owner hans")["serial"].as_str().unwrap().to_owned();
+    assert!(!site.accepts(&new_key, 4).await);
+    site.run(&format!("token enable {}", replacement.strip_prefix("lost").unwrap()));
+    site.run(&format!("token remove {replacement}"));
 
     for (line, code) in
         [("app add ssh --type pam", 1), ("app set shh --everyone", 1), ("app set ssh --group=", 2)]

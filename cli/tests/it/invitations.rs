@@ -40,7 +40,8 @@ fn users_are_listed_by_status_and_invited() {
     // The provider is never contacted, because the two recipients have no address.
     run("provider add mail --no-test --type email --server 127.0.0.1 --from otp@example.org");
     assert!(fail("user invitations start --realm office --valid-days 31").contains("between 1 and 30"));
-    let details = query("user invitations start --realm office --wait");
+    assert!(fail("user invitations start --realm office --wait").contains("no invitation was sent"));
+    let details = query("user invitations show 1 --wait");
     assert_eq!(
         details["failures"][1],
         json!({ "username": "bert", "reason": "the user has no email address" })

@@ -8,7 +8,7 @@ from harness.wait import wait_for
 NAMES = "verify install install-rpm create join new-token protect clients enroll application radius clean-up".split()
 PAGE = dict(zip(NAMES, blocks_in_order("get-started/production.md", *NAMES), strict=True))
 PASSWORD, PIN = "correct-horse-battery", "1234"
-ALICES_PASSWORD = "secret"
+TESTERS_PASSWORD = "secret"
 # For tests whose clients have no application, and for releases that lack the option.
 CREATE_WITH_OTHER_CLIENTS = PAGE["create"].replace(" --applications-only", "")
 

@@ -20,8 +20,7 @@ use crate::output::{self, Format};
 /// The API error code for an unknown serial.
 pub(super) const UNKNOWN_SERIAL: i64 = 1102;
 
-pub(super) const LAST_TOKEN_NOTICE: &str =
-    "a user with no token left can log in or enroll with only a password, where policies allow that";
+pub(super) const LAST_TOKEN_NOTICE: &str = "if this was a user's last token, their password suffices for self-enrollment and exemptions, if you use them";
 
 /// Returns the examples for a command's help.
 pub(super) fn examples(command: &str) -> String {

@@ -65,7 +65,7 @@ impl Lost {
             rows.filter(|token| token.active && TokenType::find(&token.token_type) != Some(TokenType::Tan));
         let serials: Vec<String> = devices.map(|token| token.serial).collect();
         match serials.as_slice() {
-            [] => anyhow::bail!("the user has no enabled token to report"),
+            [] => anyhow::bail!("found no enabled token of this user"),
             [only] => Ok(only.clone()),
             several => {
                 anyhow::bail!("the user has several tokens; name the lost ones: {}", several.join(", "))

@@ -104,7 +104,7 @@ impl Invitations {
         let job = match self {
             Self::Start(start) => return start.run(client, format).await,
             Self::List => return list(client, format).await,
-            Self::Show { id, wait } => return show(client, format, id, wait).await,
+            Self::Show { id, wait } => return show(client, format, id, wait).await.map(drop),
             Self::Remind { id } => client.send_reminders(id).await?,
             Self::Cancel { id, revoke } => client.cancel_invitations(id, revoke).await?,
         };
@@ -143,7 +143,9 @@ impl Start {
         output::note(&format!(
             "Job {id} is running in the background. Check it with `tessera user invitations show {id}`."
         ));
-        show(client, format, id, self.wait).await
+        let InvitationJob { sent, failed, .. } = show(client, format, id, self.wait).await?;
+        anyhow::ensure!(!self.wait || sent > 0 || failed == 0, "no invitation was sent");
+        Ok(())
     }
 }
 
@@ -174,7 +176,7 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn show(client: &Client, format: Format, id: u32, wait: bool) -> anyhow::Result<()> {
+async fn show(client: &Client, format: Format, id: u32, wait: bool) -> anyhow::Result<InvitationJob> {
     let progress = |text: &str| {
         if output::stderr_is_terminal() {
             output::print_progress(text);
@@ -202,9 +204,7 @@ async fn show(client: &Client, format: Format, id: u32, wait: bool) -> anyhow::R
     };
     progress("");
     print_details(format, &details)?;
-    let InvitationJob { sent, failed, .. } = details.job;
-    anyhow::ensure!(!wait || sent > 0 || failed == 0, "no invitation was sent");
-    Ok(())
+    Ok(details.job)
 }
 
 fn print_details(format: Format, details: &InvitationJobDetails) -> anyhow::Result<()> {

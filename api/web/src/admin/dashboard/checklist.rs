@@ -65,9 +65,13 @@ impl Checklist<'_> {
         }
     }
 
-    /// Offered only before the first login, when rejecting other clients cannot interrupt anything.
+    /// Returns true before the first login, when rejecting other clients cannot interrupt anything.
+    pub(super) fn offers_applications_only(&self) -> bool {
+        self.progress.can_use_applications_only && self.has_accepted_login == Some(false)
+    }
+
     fn applications_only(&self, language: Language) -> Markup {
-        if !self.progress.can_use_applications_only || self.has_accepted_login != Some(false) {
+        if !self.offers_applications_only() {
             return html! {};
         }
         let verb = language.say("Use applications only", "Nur Anwendungen verwenden");

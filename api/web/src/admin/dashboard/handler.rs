@@ -81,7 +81,7 @@ pub(crate) async fn checklist_action(call: Call) -> Result<Reply, Failure> {
             let request = SetConfig::Bulk([(HIDE_CHECKLIST_KEY.to_owned(), "True".to_owned())].into());
             call.run_as_action("system/setConfig", request).await?;
         }
-        "applications-only" => call.run_as_action("system/setConfig", UseApplicationsOnly).await?,
+        "applications-only" => Box::pin(use_applications_only(&call)).await?,
         "require-mfa" => {
             call.run_as_action("system/setPolicy", admin_mfa_policy(&call.shared.node.configuration()))
                 .await?;
@@ -89,6 +89,18 @@ pub(crate) async fn checklist_action(call: Call) -> Result<Reply, Failure> {
         _ => return Err(invalid_param("action", "unknown action").into()),
     }
     Ok(see_other(Section::Dashboard.url()))
+}
+
+/// Checks the offer again, because clients may have begun to log in since the page was opened.
+async fn use_applications_only(call: &Call) -> Result<(), Failure> {
+    let ctx = AdminContext::open(call, Section::Dashboard).await?;
+    let logins = logins(call, &ctx, FULL_TIMEOUT).await;
+    let is_offered = checklist(call, &ctx, Some(&logins)).is_some_and(|list| list.offers_applications_only());
+    if !is_offered && !call.shared.node.configuration().settings.rejects_other_clients() {
+        let problem = "other clients may be in use; reject them under Applications, which shows the impact";
+        return Err(Refusal::Conflict(problem.to_owned()).into());
+    }
+    call.run_as_action("system/setConfig", UseApplicationsOnly).await
 }
 
 fn only_if<F: Future>(is_allowed: bool, future: F) -> OptionFuture<F> {

@@ -155,7 +155,9 @@ impl EnrollForm<'_> {
                     @for method in EnrollMethod::COMMON { (self.method_link(language, method)) }
                     details open[EnrollMethod::OTHER_METHODS.contains(&self.method)] {
                         summary.chip { (language.say("More", "Mehr")) }
-                        @for method in EnrollMethod::OTHER_METHODS { (self.method_link(language, method)) }
+                        @for method in EnrollMethod::OTHER_METHODS {
+                            @if self.offers_pin || method != EnrollMethod::PinOnly { (self.method_link(language, method)) }
+                        }
                     }
                 }
                 (Form { action: "/manage/tokens/new", csrf: self.csrf }.wrap("card form-card enroll", &self.fields(language)))

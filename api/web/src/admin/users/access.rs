@@ -13,6 +13,7 @@ use tessera_core::decide::users::user_groups::ShowUserGroups;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::availability::Availability;
 use tessera_core::record::GroupV1;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 use crate::admin::context::AdminContext;
 use crate::components::Tone;
@@ -91,7 +92,9 @@ impl Access {
         Ok(Self {
             groups,
             applications,
-            rejects_other_clients: configuration.settings.rejects_other_clients(),
+            // Administrators sign in without an application.
+            rejects_other_clients: configuration.settings.rejects_other_clients()
+                && user.realm.as_deref() != Some(ADMIN_REALM),
             may_open_applications: ctx.has_right("system/read"),
         })
     }

@@ -116,6 +116,7 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         tokens: &to_user_tokens(&ctx, rows.as_deref().unwrap_or_default(), &diagnosis),
         are_tokens_unknown: rows.is_none(),
         rules: rules.as_deref(),
+        folds_rules: !ctx.uses_token_pins,
         access,
         events: &recent_events,
         permissions,

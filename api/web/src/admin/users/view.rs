@@ -78,6 +78,8 @@ pub(crate) struct UserPage<'a> {
     pub(crate) are_tokens_unknown: bool,
     /// The effective policies; `None` if the caller may not view policies.
     pub(crate) rules: Option<&'a [Rule]>,
+    /// True on a site with applications only, whose policies rarely matter.
+    pub(crate) folds_rules: bool,
     pub(super) access: Access,
     pub(crate) events: &'a RecentEvents,
     pub(crate) permissions: TokenPermissions,
@@ -248,7 +250,7 @@ impl UserPage<'_> {
 
     fn render_rules(&self, language: Language) -> Markup {
         let Some(rules) = self.rules else { return html! {} };
-        html! {
+        let section = html! {
             section {
                 div.head {
                     h2 { (say!(language, "Effective policies for {0}", "Wirksame Richtlinien für {0}", self.short_name)) }
@@ -264,6 +266,11 @@ impl UserPage<'_> {
                     }
                 }
             }
+        };
+        if self.folds_rules {
+            html! { details { summary.soft { (language.say("Advanced", "Erweitert")) } (section) } }
+        } else {
+            section
         }
     }
 }

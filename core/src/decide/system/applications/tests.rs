@@ -192,6 +192,23 @@ fn a_revoked_key_never_comes_back() {
 }
 
 #[test]
+fn an_otp_prompt_needs_its_format_level_and_survives_other_changes() {
+    let mut state = site();
+    let prompts =
+        |state: &TestState| Configuration::load(state).applications[&"ssh".into()].record.prompts_for_otp;
+    let document = |otp_prompt| json!({ "applications": { "ssh": { "type": "pam", "realm": "corp", "otp_prompt": otp_prompt } } });
+    assert_fails(state.run(&file(&document(true))), "once all nodes run this version");
+    state.set_format_level(Feature::OtpPrompts.level());
+    state.run(&file(&document(true))).unwrap();
+    state.run(&SetApplication { enabled: Some(false), ..ssh() }).unwrap();
+    assert!(prompts(&state));
+    state.run(&file(&document(false))).unwrap();
+    assert!(!prompts(&state));
+    roll_back(&mut state, 1).unwrap();
+    assert!(prompts(&state));
+}
+
+#[test]
 fn files_and_rollbacks_keep_every_field() {
     let mut state = site();
     let mut document = json!({
