@@ -57,6 +57,10 @@ test("the checklist leads to an SSH application, whose PAM rule works", async ()
   await admin.press("Save");
   ssh = sshHost(cluster.dir, { key: await shownSecret(), rule: await page.locator("pre").innerText(), users: ["alice", "bob"] });
   await checkPage("application-key");
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await admin.press("Copy");
+  await admin.expectText("Copied");
+  assert.equal(await page.evaluate(() => navigator.clipboard.readText()), await shownSecret());
   assert.equal(ssh("bob", code("bob")), true);
 });
 

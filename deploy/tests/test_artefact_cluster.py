@@ -7,7 +7,7 @@ import pytest
 from artefacts import files
 from artefacts.hosts import Host, prepare_hosts
 from artefacts.logins import radius_result
-from artefacts.production import TESTERS_PASSWORD, PAGE, create_cluster
+from artefacts.production import PAGE, TESTERS_PASSWORD, create_cluster
 from harness.manual import block
 from harness.otp import hotp, seed_in
 from harness.wait import wait_for

@@ -10,7 +10,7 @@ import time
 import pytest
 import yaml
 
-from artefacts.production import TESTERS_PASSWORD, CREATE_WITH_OTHER_CLIENTS, PAGE
+from artefacts.production import CREATE_WITH_OTHER_CLIENTS, PAGE, TESTERS_PASSWORD
 from harness.otp import hotps, seed_in, totp
 from harness.paths import REPOSITORY
 from harness.process import require, run

@@ -22,9 +22,9 @@ const resolver = (kind, fields) => ({ path: `stores/new?kind=${kind}`, shows: "S
 /** @type {Record<string, Picture>} */
 export const FORMS = {
   "app-radius": application("vpn", "radius", { address: "192.0.2.10", "groups[]": "vpn" }),
-  "app-firewall": application("firewall", "radius", { address: "192.0.2.1", "groups[]": "vpn-staff", otp_prompt: "1" }),
+  "app-firewall": application("firewall", "radius", { address: "192.0.2.1", "groups[]": "vpn-staff" }),
   "app-openvpn": application("openvpn", "radius", { address: "192.0.2.10", "groups[]": "vpn" }),
-  "app-ocserv": application("ocserv", "radius", { address: "192.0.2.10", "groups[]": "vpn", otp_prompt: "1" }),
+  "app-ocserv": application("ocserv", "radius", { address: "192.0.2.10", "groups[]": "vpn" }),
   "app-ikev2": application("ikev2", "radius", { address: "192.0.2.30" }),
   "app-desktop": application("desktop", "radius", { address: "192.0.2.40", first_factor: "application" }),
   "app-ssh": application("ssh", "pam", { "groups[]": "admins", first_factor: "application" }),

@@ -37,10 +37,12 @@ async function photographAll(pictures) {
 }
 
 await photographAll(PAGES);
-// The policy editor would report Alice's lock.
-await cluster.call("/admin/reset", { user: "alice", realm: "office" });
-await photographAll(FORMS);
 await photographPortal(cameras[0], company);
+await cameras[0].page.context().addCookies(cluster.cookies);
+// The policy editor would report Alice's lock, and reject its client.
+await cluster.call("/admin/reset", { user: "alice", realm: "office" });
+await cluster.call("/system/setConfig", { "applications.reject_other_clients": "false" });
+await photographAll(FORMS);
 await browser.close();
 await company.stop();
 

@@ -7,8 +7,8 @@ import { fileURLToPath } from "node:url";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 export const PICTURES_DIR = join(ROOT, "docs/pictures");
-/** A drawing, and the plot of benches/compare.py. */
-const NOT_SCREENSHOTS = ["concepts.svg", "rate-latency.png"];
+/** A drawing, and the plots of benches/compare.py and overload.py. */
+const NOT_SCREENSHOTS = ["concepts.svg", "rate-latency.png", "overload.png"];
 const EMBEDDED = /(?:!\[[^\]]+\]\(|<img src=")[\w./]*pictures\/([\w.-]+)/g;
 
 /**

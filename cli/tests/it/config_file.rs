@@ -59,7 +59,6 @@ fn a_file_is_applied_exported_and_rolled_back() {
     env.run_ok(&["token", "check", "--owner", "hans", OTPS[1]]);
     let draft = run("policy set mistake --scope authentication --action otppin=1 --dry-run");
     assert!(draft.contains("type something else\n    hans@office"), "{draft}");
-    assert!(run("realm delete office --dry-run").contains("would be rejected"));
     assert!(run(&format!("config diff --since {version}")).contains("no differences"));
 
     let history = env.run_for_json(&["config", "history"]);
@@ -70,4 +69,6 @@ fn a_file_is_applied_exported_and_rolled_back() {
         !as_pipeline(&["config", "history"], "").unwrap().contains("admin@"),
         "the key lacks the audit scope"
     );
+    run("app remove vpn");
+    assert!(run("realm delete office --dry-run").contains("would be rejected"));
 }

@@ -78,16 +78,7 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
     let field =
         |name: &str| entry.as_ref().and_then(|entry| entry.attributes.get(name)).map_or("", String::as_str);
     let name = full_name(field("givenname"), field("surname"), login);
-    let contact_lines: Vec<String> = ["description", "mobile", "phone", "email"]
-        .into_iter()
-        .map(|name| field(name).trim().to_owned())
-        .filter(|text| !text.is_empty())
-        .collect();
-    // In a passwd file, the description repeats the other fields.
-    let is_redundant =
-        |text: &String| contact_lines.iter().any(|other| other != text && text.contains(other.as_str()));
-    let contact_lines: Vec<String> =
-        contact_lines.iter().filter(|text| !is_redundant(text)).cloned().collect();
+    let contact_lines = contact_lines(["description", "mobile", "phone", "email"].map(field));
     let mut permissions = token_permissions(&ctx, Some(&[RealmName::normalized(&realm)]));
     permissions.set_pin &= diagnosis.uses_token_pin;
     let lock_ends = diagnosis.protection.tokens.iter().map(|token| token.locked_until);
@@ -123,6 +114,13 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         csrf: &ctx.csrf,
     };
     Ok(ctx.page_with_flash(&call, &name, &page_or_dialog(&call, ctx.language, &content)))
+}
+
+fn contact_lines(fields: [&str; 4]) -> Vec<String> {
+    let lines: Vec<&str> = fields.into_iter().map(str::trim).filter(|text| !text.is_empty()).collect();
+    // In a passwd file, the description repeats the other fields.
+    let is_redundant = |text: &str| lines.iter().any(|other| *other != text && text.contains(other));
+    lines.iter().filter(|text| !is_redundant(text)).map(|text| (*text).to_owned()).collect()
 }
 
 fn page_or_dialog(call: &Call, language: Language, page: &UserPage<'_>) -> Markup {

@@ -22,7 +22,7 @@ impl UserPage<'_> {
         };
         html! {
             p #state {
-                (style.badge(&state_label(language, person.state()))) " " (explanation(language, person))
+                (style.badge(&state_label(language, person.state()))) " · " (explanation(language, person))
                 @if let Some(since) = &self.blocked_since { " " span.soft { (since.render_long(language)) } }
             }
             @for (account, matched) in &person.accounts {

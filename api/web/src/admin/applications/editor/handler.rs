@@ -88,7 +88,7 @@ async fn submit(
     }
     // The form also sends the fields that it hides for the chosen type.
     if request.kind == Some(ApplicationKind::Oidc) {
-        (request.addresses, request.first_factor, request.prompts_for_otp) = (None, None, None);
+        (request.addresses, request.first_factor) = (None, None);
     } else {
         (request.oidc, request.claimed_groups) = (OidcChange::default(), None);
     }

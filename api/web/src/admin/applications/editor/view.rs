@@ -80,7 +80,7 @@ impl Editor<'_> {
             @if !draft.is_connected() || draft.kind == ApplicationKind::Oidc { (oidc::fields(language, &draft.oidc, &draft.claimed_groups)) }
             (warnings(language, &self.renames))
             (self.users())
-            div.question.first-factor { (self.first_factor()) (self.otp_prompt()) }
+            div.question.first-factor { (self.first_factor()) }
             @if draft.is_connected() { (self.further_rules()) }
             div.buttons {
                 @if !must_preview { (self.save_button()) }
@@ -218,6 +218,7 @@ impl Editor<'_> {
                 }
             }
             @if draft.kind != ApplicationKind::Oidc {
+                (self.otp_prompt())
                 (field("grace_until", language.say("Admit unenrolled users until", "Benutzer ohne Token zulassen bis"),
                     language.say("Until the end of this day (UTC), users who never had a second factor need only the first. Leave empty to reject them.",
                         "Bis zum Ende dieses Tages (UTC) genügt der erste Faktor, wenn jemand noch nie einen zweiten hatte. Leer lassen, um sie abzulehnen."),
