@@ -55,8 +55,9 @@ def recipe_output(site, dc):
 
 @pytest.fixture(autouse=True)
 def windows_password(site, recipe_output):
-    """For logins through clients that have no application."""
-    site.policy("windows_password", "authentication", "otppin=1")
+    """For the portal, and for logins through clients that have no application."""
+    site.policy("windows_password", "authentication", "otppin=1, challenge_response=*")
+    site.policy("portal", "selfservice", "mfa_login, mfa_passOnNoToken, enrollTOTP, verify")
 
 
 def add_resolver(site, name, *options, base=BASE):
@@ -70,6 +71,7 @@ def test_the_recipe_works_as_printed(site, dc, recipe_output):
     assert int(dc.read("tessera", "userAccountControl")) & 0x10000, "the password must not expire"
     assert "nothing prevents anna in realm office" in recipe_output, recipe_output
     otp = run("oathtool", "--totp", "--base32", re.search(r"secret=(\w+)", recipe_output)[1]).strip()
+    assert "Access-Challenge" in site.radius("CORP\\anna", PASSWORD)
     reply = site.radius("CORP\\anna", PASSWORD + otp)
     assert "Access-Accept" in reply and "Framed-IP-Address = 192.168.1.10" in reply, reply
     assert set(re.findall(r'Filter-Id = "(.*)"', reply)) == {"Domain Users", "Users", "VPN"}, reply
