@@ -18,7 +18,7 @@ pub(crate) struct ManagedResolver {
     users: Arc<[ManagedUser]>,
     entries: Vec<Arc<UserEntry>>,
     ignores_case: bool,
-    /// By the result of [`login_key`]. Several users share one only if case is ignored.
+    /// By each result of [`login_keys`]. Several users share one only if case is ignored.
     by_login: HashMap<String, Vec<usize>>,
     by_id: HashMap<String, usize>,
 }
