@@ -11,9 +11,7 @@ TYPES = {
     "client-api.txt": r"(?<=: exhaustive).*|: (?!impl |exhaustive ).*",
 }
 NOT_COVERED = {
-    **dict.fromkeys(
-        ("tessera completion", "tessera dev", "tessera dev kill-leader", "tessera manual", "tessera server"), "ignores --json"
-    ),
+    **dict.fromkeys(("tessera completion", "tessera dev kill-leader", "tessera manual", "tessera server"), "ignores --json"),
     **dict.fromkeys(("tessera audit key", "tessera policy export", "tessera token export"), "keeps its format with --json"),
     **dict.fromkeys(("tessera backup enable", "tessera backup run"), "needs the Debian package's account and files in /etc"),
     "tessera logout": "prints an empty object",
