@@ -1,4 +1,4 @@
-//! Text formats and matching: character sets, CSV, base64, percent-encoding, wildcards and free-text search.
+//! Text formats and matching: character sets, CSV, base64, percent-encoding, shell words, wildcards and free-text search.
 
 pub mod ascii_json;
 pub mod base64url;
@@ -7,6 +7,7 @@ pub(crate) mod csv;
 pub mod csv_injection;
 pub mod deserializers;
 pub mod percent;
+pub mod shell;
 pub mod text_search;
 pub(crate) mod url;
 pub mod wildcard;

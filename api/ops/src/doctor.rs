@@ -142,23 +142,3 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
 fn names(objects: &[impl ToString]) -> Vec<String> {
     objects.iter().map(ToString::to_string).collect()
 }
-
-/// Quotes a name for the shell. Users paste these commands, so names must not allow injection.
-fn shell_quote(name: &str) -> String {
-    let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "_-.@".contains(c));
-    if is_plain { name.to_owned() } else { format!("'{}'", name.replace('\'', r"'\''")) }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn names_cannot_inject_commands() {
-        for (name, word) in
-            [("eve@example.org", "eve@example.org"), ("a; b", "'a; b'"), ("$(a)'", r"'$(a)'\'''")]
-        {
-            assert_eq!(shell_quote(name), word);
-        }
-    }
-}

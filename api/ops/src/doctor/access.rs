@@ -4,9 +4,10 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::{Administrators, AffectedTokens, SafeDefault};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_core::text::shell::shell_quote;
 use tessera_core::user::{PolicyName, RadiusClientName, ResolverName};
 
-use super::{AffectedObject, Description, names, shell_quote};
+use super::{AffectedObject, Description, names};
 
 pub(crate) fn describe_pass_on_user_not_found(language: Language) -> Description {
     let effect = language.say(

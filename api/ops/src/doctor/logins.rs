@@ -6,11 +6,12 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::{CheckConditions, LoginProblem};
 use tessera_core::decide::system::issuer::IssuerProblem;
+use tessera_core::text::shell::shell_quote;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::{ApplicationName, PolicyName, RadiusClientName, RealmName};
 
 use super::resolver::describe_namesakes;
-use super::{AffectedObject, Description, names, shell_quote};
+use super::{AffectedObject, Description, names};
 use crate::applications::issuer_texts;
 
 /// Returns the warnings for the reply to a change of these policies.

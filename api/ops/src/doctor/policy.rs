@@ -3,9 +3,10 @@
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::{PolicyRisk, SharedResolver};
+use tessera_core::text::shell::shell_quote;
 use tessera_core::user::PolicyName;
 
-use super::{AffectedObject, Description, shell_quote};
+use super::{AffectedObject, Description};
 
 /// A policy and its risky actions.
 pub(super) struct RiskyPolicy<'a> {

@@ -5,9 +5,10 @@ use tessera_api_http::say;
 use tessera_core::configuration::fields::ignored_settings::IgnoredSetting;
 use tessera_core::configuration::fields::proxy::UnusedProxy;
 use tessera_core::record::Channel;
+use tessera_core::text::shell::shell_quote;
 use tessera_core::user::ProviderName;
 
-use super::{AffectedObject, Description, names, shell_quote};
+use super::{AffectedObject, Description, names};
 
 pub(crate) fn describe_ignored_settings(
     language: Language,

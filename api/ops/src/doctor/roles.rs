@@ -3,9 +3,10 @@
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::policy::role::Holder;
+use tessera_core::text::shell::shell_quote;
 use tessera_core::user::ResolverName;
 
-use super::{AffectedObject, Description, names, shell_quote};
+use super::{AffectedObject, Description, names};
 
 pub(super) fn describe_missing_holder(language: Language, holder: &Holder) -> Description {
     let (name, resolver) = (shell_quote(holder.name()), shell_quote(holder.resolver()));

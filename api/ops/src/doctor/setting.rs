@@ -3,8 +3,9 @@
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::settings::{PATH_WARNING, find};
+use tessera_core::text::shell::shell_quote;
 
-use super::{AffectedObject, Description, names, shell_quote};
+use super::{AffectedObject, Description, names};
 
 pub fn describe_unreadable(language: Language, key: &str, effective: Option<&str>) -> Description {
     let consequence = match effective {

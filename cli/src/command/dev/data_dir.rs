@@ -11,6 +11,7 @@ use std::thread::available_parallelism;
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use tessera_core::text::shell::shell_quote;
 use tessera_node::certificates;
 use tessera_node::keys::{ClusterKeys, entropy, secret_file};
 
@@ -286,10 +287,6 @@ impl DevDir {
     pub(super) fn quoted_environment_file(&self) -> String {
         shell_quote(&self.path.join(ENVIRONMENT_FILE).to_string_lossy())
     }
-}
-
-fn shell_quote(text: &str) -> String {
-    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 /// Hint shown when the options conflict with the existing cluster in the directory.

@@ -10,6 +10,7 @@ use clap::Args;
 use tessera_client::migration::{BATCH_LEN_MAX, MigrationMode, MigrationOutcome, MigrationResult};
 use tessera_client::{Client, Policy, PolicyFilter, ShowRequest};
 use tessera_core::record::CREDENTIAL_ID;
+use tessera_core::text::shell::shell_quote;
 use tessera_migrate::report::{Acceptance, Direction, Entry, Kind, Logins};
 use tessera_migrate::{Plan, export_audit_log};
 
@@ -136,7 +137,7 @@ impl Transfer {
         let losses = plan.report.unaccepted_losses(&self.accept);
         let items = match losses.len() {
             0 => return None,
-            1..=LISTED_LOSSES_MAX => format!("'{}'", losses.join(",").replace('\'', "'\\''")),
+            1..=LISTED_LOSSES_MAX => shell_quote(&losses.join(",")),
             count => format!("with each of the {count} items (KIND:NAME) or their kinds (KIND)"),
         };
         Some(format!("some items cannot be migrated; read the report, then pass --accept {items}"))

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::policy::catalogue::{access, admin};
 use crate::policy::{Policy, PolicySet, Scope};
+use crate::text::shell::shell_quote;
 use crate::user::PolicyName;
 
 /// Returns messages that describe the access lost by upgrading from a version without the `cluster` scope.
@@ -155,11 +156,6 @@ fn command(policies: &PolicySet, preferred_name: &str, columns: &[&str]) -> Stri
         name.push('_');
     }
     format!("tessera policy set {name} {}", columns.join(" "))
-}
-
-fn shell_quote(text: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '.' | '@');
-    if text.chars().all(is_plain) { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
 #[cfg(test)]
