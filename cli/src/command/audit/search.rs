@@ -11,6 +11,7 @@ use tessera_client::{AuditQuery, AuditRecord, Client, ClientError, Download};
 use tessera_core::audit::GenericAuditRow;
 use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::source::SourceNote;
+use tessera_core::text::wildcard::matches_ignore_case;
 
 use crate::command::timestamp::{Timestamp, format_to_the_minute};
 use crate::output::{self, Format};
@@ -171,8 +172,10 @@ impl Search {
         let is_filtered =
             self.filters.method.is_none() || found.page_records.iter().all(|record| method(record).is_some());
         anyhow::ensure!(is_filtered, "the server does not support --method; upgrade it");
-        let is_filtered = self.app.is_none()
-            || found.page_records.iter().all(|record| SourceNote::parse(&record.info).application.is_some());
+        let is_filtered = self
+            .app
+            .as_ref()
+            .is_none_or(|name| found.page_records.iter().all(|record| is_at_application(&record.info, name)));
         anyhow::ensure!(is_filtered, "the server does not support --app; upgrade it");
         if format == Format::Json {
             let records: Vec<Value> = found.page_records.iter().map(to_json_with_reason).collect();
@@ -194,6 +197,10 @@ impl Search {
         output::note(&format!("{} of {} rows", found.page_records.len(), found.total_records));
         Ok(())
     }
+}
+
+fn is_at_application(info: &str, pattern: &str) -> bool {
+    SourceNote::parse(info).application.is_some_and(|name| matches_ignore_case(pattern, name))
 }
 
 /// A 503 reply has no body, and the usual hint names only a lost quorum or overload.
@@ -347,6 +354,15 @@ mod tests {
             assert_eq!(time_pattern(text).as_deref(), Ok(pattern));
         }
         assert!(time_pattern("last week").is_err());
+    }
+
+    #[test]
+    fn rows_of_other_applications_reveal_a_server_that_ignored_the_filter() {
+        for (pattern, is_match) in [("vpn", true), ("VPN", true), ("v*", true), ("vp", false), ("ssh", false)]
+        {
+            assert_eq!(is_at_application("application vpn", pattern), is_match, "{pattern}");
+        }
+        assert!(!is_at_application("", "*"));
     }
 
     #[test]
