@@ -239,6 +239,25 @@ fn an_otp_prompt_needs_the_password_and_belongs_to_its_application() {
 }
 
 #[test]
+fn an_otp_prompt_stays_in_its_realm_and_needs_the_directory() {
+    let mut site = site();
+    site.enroll("M1", "", "max", "r2");
+    application(&mut site, "vpn", |vpn| (vpn.realm, vpn.prompts_for_otp) = ("r2".into(), true));
+    transaction(&site.verdict("max", "pw-max"));
+
+    application(&mut site, "vpn", |vpn| vpn.prompts_for_otp = true);
+    for user in ["max", "max@r2"] {
+        site.assert_no_challenge(&request(user, "pw-max"));
+    }
+    let id = transaction(&site.verdict("hans", PASSWORD));
+    site.state.unavailable_resolvers.insert(TestState::spec("res1"));
+    site.assert_no_challenge(&request("hans", PASSWORD));
+    assert!(!site.state.run(&answer("hans", HOTP_CODES[0], &id)).unwrap().accepted());
+    site.state.unavailable_resolvers.clear();
+    assert!(site.state.run(&answer("hans", HOTP_CODES[0], &id)).unwrap().accepted());
+}
+
+#[test]
 fn push_is_collected_only_at_its_application() {
     let mut site = site();
     site.add_phone("r1");
