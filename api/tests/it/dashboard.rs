@@ -122,6 +122,18 @@ async fn the_checklist_offers_applications_only_until_another_client_exists() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn applications_only_is_not_offered_to_those_who_see_only_some_logins() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    assert!(card(&admin, "checklist").await.contains("Use applications only"));
+    admin.post("/system/setPolicy", "name=own&scope=admin&action=*&realm=myrealm&user=admin").await.value();
+    let checklist = card(&admin, "checklist").await;
+    assert!(checklist.contains("Try a first login") && !checklist.contains("Use applications only"));
+    let press = format!("action=applications-only&csrf_token={}", admin.csrf);
+    assert!(admin.post("/manage/checklist", &press).await.text().contains("may be in use"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn provider_health_reflects_the_last_delivery() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;

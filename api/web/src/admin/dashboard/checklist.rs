@@ -15,6 +15,8 @@ pub(super) struct Checklist<'a> {
     pub(super) progress: SetupProgress,
     /// `None` if the login statistics are unavailable, in which case the step is left out.
     pub(super) has_accepted_login: Option<bool>,
+    /// False if the viewer may count the logins of some realms only.
+    pub(super) sees_all_logins: bool,
     /// The page for a test login.
     pub(super) test_url: String,
     pub(super) administrator: &'a str,
@@ -67,7 +69,9 @@ impl Checklist<'_> {
 
     /// Returns true before the first login, when rejecting other clients cannot interrupt anything.
     pub(super) fn offers_applications_only(&self) -> bool {
-        self.progress.can_use_applications_only && self.has_accepted_login == Some(false)
+        self.progress.can_use_applications_only
+            && self.sees_all_logins
+            && self.has_accepted_login == Some(false)
     }
 
     fn applications_only(&self, language: Language) -> Markup {

@@ -153,11 +153,11 @@ fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) ->
     let node = &call.shared.node;
     let configuration = node.configuration();
     let is_hidden = configuration.settings.hides_checklist();
+    let stats = logins.and_then(|logins| logins.stats.ready());
     (ctx.has_right("system/write") && !is_hidden).then(|| Checklist {
         progress: SetupProgress::load(&*node.store().view(), &configuration),
-        has_accepted_login: logins
-            .and_then(|logins| logins.stats.ready())
-            .map(LoginStats::has_accepted_login),
+        has_accepted_login: stats.map(LoginStats::has_accepted_login),
+        sees_all_logins: stats.is_some_and(|stats| stats.realms.is_none()),
         test_url: configuration.applications.keys().next().map_or_else(
             || "/auth/index".to_owned(),
             |name| format!("{}?ask=try", applications::url(name.as_str())),
