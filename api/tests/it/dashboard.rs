@@ -181,4 +181,8 @@ async fn an_invitation_is_neither_an_enrolled_user_nor_a_disabled_token() {
     }
     let page = admin.get("/manage/users/myrealm/bob").await.text();
     assert!(page.contains("Its link expires on") && page.contains("Send a new link"), "{page}");
+    admin.post("/admin/invite", "user=bob&pin=1234").await.value();
+    let page = admin.get("/manage/users/myrealm/bob").await.text();
+    assert!(page.contains("Its link expires on"), "{page}");
+    assert!(!page.contains("Send a new link"), "the new token would have no PIN");
 }

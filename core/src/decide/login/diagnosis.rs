@@ -8,6 +8,7 @@ mod reason;
 use std::net::IpAddr;
 
 pub use self::reason::DiagnosisReason;
+use super::application::has_pin;
 use super::dry_run::overview::visible_applications;
 use super::dry_run::{Client, DryRun, Outcome, Rejection, Report};
 use crate::audit::account::Accounts;
@@ -25,7 +26,7 @@ use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::parse_simulated_client;
 use crate::decide::protection::status::ProtectionStatus;
 use crate::decide::rights::{granted_realms, user_access_denied};
-use crate::decide::tokens::pending::open_invitation_with_expiry;
+use crate::decide::tokens::link_issuer::usable_invitation;
 use crate::decide::tokens::trust;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
@@ -61,6 +62,15 @@ pub struct DiagnosedToken {
     pub limited_trust: Option<TrustLevel>,
 }
 
+/// An invitation whose link still works.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OpenInvitation {
+    pub token_type: TokenType,
+    pub expires_at: UnixMillis,
+    /// Whether the administrator set a PIN, which a new invitation would not inherit.
+    pub has_pin: bool,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnosis {
     /// The canonical login name, or the submitted one if the user was not found.
@@ -88,8 +98,7 @@ pub struct Diagnosis {
     pub accounts: Accounts,
     /// False if a policy replaces or ignores the token PIN.
     pub uses_token_pin: bool,
-    /// The token type of an open invitation, and when its link expires.
-    pub invitation: Option<(TokenType, UnixMillis)>,
+    pub invitation: Option<OpenInvitation>,
     pub protection: ProtectionStatus,
 }
 
@@ -244,8 +253,10 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
     user.record_in(&mut cx.audit);
     found.protection = protection_status(cx, user, client);
     found.tokens = diagnose_tokens(cx, report, user, &found.protection);
-    let invitation = found.tokens.iter().find_map(|token| open_invitation_with_expiry(cx, &token.serial));
-    found.invitation = invitation.map(|(token, expiry)| (token.token_type, expiry));
+    if let Some((serial, token, expires_at)) = usable_invitation(cx, user)? {
+        let has_pin = has_pin(cx, &serial, &token)?;
+        found.invitation = Some(OpenInvitation { token_type: token.token_type, expires_at, has_pin });
+    }
     let password = password::inspect(cx, user, report)?;
     (found.password_problem, found.hash_problem) = (password.problem, password.hash_problem);
     found.uses_token_pin = find_pin_mode(cx, user)? == OtpPinMode::TokenPin;

@@ -11,15 +11,15 @@ use crate::audit::account::{Accounts, Reader};
 use crate::audit::search::{Column, Filter, Pattern};
 use crate::context::Context;
 use crate::decide::admins::audit_access::rows_of_user;
-use crate::decide::directory::user::{KnownUser, tokens_of};
+use crate::decide::directory::user::KnownUser;
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::policy_lookup::{named_value, value};
 use crate::decide::selfservice::login_page::LoginPageInfo;
 use crate::decide::selfservice::pin_rule::{PinRule, can_choose_pin, passkeys_need_pin};
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream};
 use crate::decide::stored::sessions::SessionKind;
-use crate::decide::tokens::link_issuer::has_lost_its_issuer;
-use crate::decide::tokens::pending::{is_pending, open_invitation, replaced_tokens};
+use crate::decide::tokens::link_issuer::usable_invitation;
+use crate::decide::tokens::pending::{is_pending, replaced_tokens};
 use crate::decide::tokens::show::{TokenRow, row_without_owner};
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
@@ -186,7 +186,7 @@ impl SelfServiceAction for ShowAccount {
                 && (session.kind != SessionKind::Oidc
                     || offer::forwarding_obstacle(cx, &session.user)?.is_none()),
             tracks_last_login: cx.view.configuration().settings.last_access() != LastAccess::Off,
-            has_invitation: has_invitation(cx, &session.user)?,
+            has_invitation: usable_invitation(cx, &session.user)?.is_some(),
         });
         // A faulty self-service policy must not keep out the administrators who could fix it.
         if session.kind != SessionKind::Admin {
@@ -194,19 +194,6 @@ impl SelfServiceAction for ShowAccount {
         }
         Ok(account)
     }
-}
-
-fn has_invitation(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    for serial in tokens_of(cx, user) {
-        let Some(token) = open_invitation(cx, &serial) else { continue };
-        // An outage of the administrators' directory must not stop a sign-in.
-        match cx.isolating_outages(|cx| has_lost_its_issuer(cx, user, (&serial, &token))) {
-            Ok((true, _)) => {}
-            Ok((false, _)) | Err(Stop::Refuse(_)) => return Ok(true),
-            Err(stop) => return Err(stop),
-        }
-    }
-    Ok(false)
 }
 
 impl Account {

@@ -2,11 +2,15 @@
 //!
 //! Links of bulk invitations are only ever mailed to their users, so they have no issuer.
 
-use super::pending::INVITED_BY_PREFIX;
+use std::sync::Arc;
+
+use super::pending::{INVITED_BY_PREFIX, open_invitation_with_expiry};
 use crate::context::Context;
 use crate::context::view::View;
 use crate::decide::admins::session::administrator_from_entry;
-use crate::decide::directory::user::{KnownUser, UserLookup, UserParams, UserResolution, user_by_id};
+use crate::decide::directory::user::{
+    KnownUser, UserLookup, UserParams, UserResolution, tokens_of, user_by_id,
+};
 use crate::decide::person::account_status::BlockReason;
 use crate::decide::rights::{require_enroll_permission, require_unprotected_users};
 use crate::decide::stored::tokens::change_token;
@@ -14,6 +18,7 @@ use crate::decision::facts::{Administrator, Caller, Facts};
 use crate::decision::{Refusal, Stop};
 use crate::record::{InfoValue, Key, TokenV1, token_info};
 use crate::resolver::resolver_name::is_local_admin_resolver;
+use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
 fn keys() -> [String; 2] {
@@ -28,6 +33,23 @@ pub(super) fn record(cx: &mut Context<'_>, serial: &Serial) {
     };
     let values = [resolver.as_str(), user_id.as_str()].map(|text| InfoValue::Text(text.into()));
     change_token(cx, serial, |token| token.info.extend(keys().into_iter().map(Into::into).zip(values)));
+}
+
+/// Returns the pending token of an invitation whose link still works for `user`, and when that link expires.
+pub(crate) fn usable_invitation(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+) -> Result<Option<(Serial, Arc<TokenV1>, UnixMillis)>, Stop> {
+    for serial in tokens_of(cx, user) {
+        let Some((token, expiry)) = open_invitation_with_expiry(cx, &serial) else { continue };
+        // An outage of the administrators' directory must not stop a sign-in or a diagnosis.
+        match cx.isolating_outages(|cx| has_lost_its_issuer(cx, user, (&serial, &token))) {
+            Ok((true, _)) => {}
+            Ok((false, _)) | Err(Stop::Refuse(_)) => return Ok(Some((serial, token, expiry))),
+            Err(stop) => return Err(stop),
+        }
+    }
+    Ok(None)
 }
 
 /// Returns true if the issuer of `user`'s pending token could no longer issue it. Fails if an outage leaves that unknown.

@@ -67,7 +67,7 @@ pub(crate) fn open_invitation(cx: &Context<'_>, serial: &Serial) -> Option<Arc<T
     open_invitation_with_expiry(cx, serial).map(|(token, _)| token)
 }
 
-pub(crate) fn open_invitation_with_expiry(
+pub(super) fn open_invitation_with_expiry(
     cx: &Context<'_>,
     serial: &Serial,
 ) -> Option<(Arc<TokenV1>, UnixMillis)> {

@@ -1,5 +1,6 @@
 //! An enrollment link works only while its administrator could still create it.
 
+use tessera_core::decide::login::diagnosis::Diagnose;
 use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
 use tessera_core::decide::stored::sessions::SessionKind;
@@ -28,6 +29,10 @@ fn follow(state: &mut TestState, link: &SessionCredential) -> Result<(), Refusal
     result
 }
 
+fn is_shown_as_open(state: &mut TestState, invited: &str) -> bool {
+    state.run(&Diagnose { user: UserParams::login(invited), client: None }).unwrap().invitation.is_some()
+}
+
 #[test]
 fn a_link_ends_when_a_local_administrator_could_no_longer_create_it() {
     fn holder() -> Holder {
@@ -53,7 +58,9 @@ fn a_link_ends_when_a_local_administrator_could_no_longer_create_it() {
         let link = invite(&mut state, "helen", invited);
         as_local(&mut state, "admin");
         assert_eq!(follow(&mut state, &link), Ok(()), "{number}");
+        assert!(is_shown_as_open(&mut state, invited), "{number}");
         change(&mut state);
+        assert!(!is_shown_as_open(&mut state, invited), "{number}");
         assert_eq!(follow(&mut state, &link), Err(Refusal::NoSession), "{number}");
     }
 }
@@ -67,6 +74,8 @@ fn a_link_follows_its_administrators_directory_account() {
     assert_eq!(follow(&mut state, &link), Ok(()));
     state.unavailable_resolvers.insert(TestState::spec("staff"));
     assert!(matches!(follow(&mut state, &link), Err(Refusal::Unavailable(_))));
+    as_local(&mut state, "admin");
+    assert!(is_shown_as_open(&mut state, "carol@lab"), "the link works again after the outage");
     state.unavailable_resolvers.clear();
     replace_user(&mut state, "bob", "bob", "u9");
     assert_eq!(follow(&mut state, &link), Err(Refusal::NoSession));

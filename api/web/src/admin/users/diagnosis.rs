@@ -123,8 +123,9 @@ impl UserPage<'_> {
             Some((Tone::Info, title)) if tone == Tone::Warn => (tone, title),
             other => other.unwrap_or((tone, title)),
         };
+        let repeatable = invitation.filter(|(open, _)| self.permissions.enroll && !open.has_pin);
         let buttons = html! {
-            @if let Some((kind, _)) = invitation.filter(|_| self.permissions.enroll) { (self.resend_button(language, *kind)) }
+            @if let Some((open, _)) = repeatable { (self.resend_button(language, open.token_type)) }
             @else { (self.suggested_fix(language)) }
         };
         Note { tone, title: &title, text: &text, buttons: Some(buttons) }.banner()

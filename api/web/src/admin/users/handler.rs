@@ -93,7 +93,7 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         has_former_factor: diagnosis.has_former_factor,
         invitation: diagnosis
             .invitation
-            .map(|(kind, end)| (kind, format_absolute(ctx.language, &ctx.zone, end))),
+            .map(|open| (open, format_absolute(ctx.language, &ctx.zone, open.expires_at))),
         linked_resolver: diagnosis.linked_resolver.as_ref().map(ToString::to_string),
         person: diagnosis.person.as_ref(),
         blocked_since: diagnosis

@@ -3,11 +3,11 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::login::diagnosis::DiagnosisReason;
+use tessera_core::decide::login::diagnosis::{DiagnosisReason, OpenInvitation};
 use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::status::ProtectionStatus;
 use tessera_core::import::DEFAULT_DESCRIPTION;
-use tessera_core::record::{TokenType, TrustLevel};
+use tessera_core::record::TrustLevel;
 
 use super::access::Access;
 use super::networks;
@@ -65,8 +65,8 @@ pub(crate) struct UserPage<'a> {
     /// Settings and policies that allow logging in without a token.
     pub(crate) bypass_rules: &'a [&'static str],
     pub(crate) has_former_factor: bool,
-    /// The token type of an open invitation, and when its link expires.
-    pub(crate) invitation: Option<(TokenType, String)>,
+    /// An open invitation, and its expiry as the viewer reads it.
+    pub(crate) invitation: Option<(OpenInvitation, String)>,
     pub(crate) linked_resolver: Option<String>,
     pub(crate) person: Option<&'a PersonStatus>,
     pub(crate) blocked_since: Option<Timestamp>,
