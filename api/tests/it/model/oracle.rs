@@ -44,9 +44,8 @@ impl Authority {
     fn realms(self) -> Realms {
         match self {
             Self::Staff(Staff { role: "auditor", .. }) => Realms::new(),
-            Self::Staff(Staff { realm: None, .. }) | Self::User(_, Proof::Factor { is_trusted: true }) => {
-                all_realms()
-            }
+            Self::Staff(Staff { realm: None, .. })
+            | Self::User(_, Proof::Factor { is_trusted: true, .. }) => all_realms(),
             Self::Staff(Staff { realm: Some(realm), .. }) | Self::User(realm, _) => [realm].into(),
         }
     }
@@ -227,10 +226,11 @@ impl Model {
     pub(super) fn proof(&self, claim: &Claim, justification: Justification) -> Proof {
         let person = Some(claim.account.person);
         match (justification, claim.code) {
-            (Justification::OldServer, _) => Proof::Factor { is_trusted: true },
+            (Justification::OldServer, _) => Proof::Factor { is_trusted: true, key: None },
             (_, None) => Proof::Password,
             (_, Some((key, _))) => Proof::Factor {
                 is_trusted: self.active_tokens(key, person).any(|token| token.trust >= Trust::Reserve),
+                key: Some(key),
             },
         }
     }
@@ -275,6 +275,7 @@ impl Model {
                 });
             let mut person = self.persons[id].clone();
             if is_released {
+                let realms = before.releasable_realms(authority, id);
                 person.has_used_old_server = false;
                 person.protected_realms.retain(|realm| !realms.contains(realm));
                 person.trusted_realms.retain(|realm| !realms.contains(realm));
@@ -293,6 +294,15 @@ impl Model {
         }
     }
 
+    /// A user may also give up their tokens wherever the one that they signed in with is valid, trusted or not.
+    fn releasable_realms(&self, authority: Authority, person: PersonId) -> Realms {
+        let mut realms = authority.realms();
+        if let Authority::User(_, Proof::Factor { key: Some(key), .. }) = authority {
+            realms.extend(self.active_tokens(key, Some(person)).flat_map(|token| self.reach(token)));
+        }
+        realms
+    }
+
     /// Follows the table under "Trusted tokens".
     fn trust_of_new_token(&self, issuer: Authority, owner: PersonId, realms: &Realms) -> Trust {
         let (person, forwarded) = (&self.persons[owner], self.forwarded_realms());
@@ -302,7 +312,9 @@ impl Model {
             _ if !self.has_factor(owner) || (!person.needs_factor && is_at_home) => Trust::Trusted,
             Authority::Staff(_) if !home.is_subset(&issuer.realms()) => Trust::Untrusted,
             Authority::Staff(_) if is_at_home => Trust::Trusted,
-            Authority::Staff(_) | Authority::User(_, Proof::Factor { is_trusted: true }) => Trust::Reserve,
+            Authority::Staff(_) | Authority::User(_, Proof::Factor { is_trusted: true, .. }) => {
+                Trust::Reserve
+            }
             Authority::User(_, Proof::Password) if is_at_home => Trust::Reserve,
             Authority::User(..) => Trust::Untrusted,
         }

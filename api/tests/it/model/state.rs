@@ -178,7 +178,11 @@ pub(super) struct SavedConfig {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Proof {
     Password,
-    Factor { is_trusted: bool },
+    /// `key` is `None` for a token on the old server.
+    Factor {
+        is_trusted: bool,
+        key: Option<KeyId>,
+    },
 }
 
 #[derive(Clone)]
