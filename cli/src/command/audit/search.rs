@@ -6,12 +6,12 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 use serde_json::{Value, json};
 use tessera_client::{AuditQuery, AuditRecord, Client, ClientError, Download};
 use tessera_core::audit::GenericAuditRow;
 use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::source::SourceNote;
-use tessera_core::text::wildcard::matches_ignore_case;
 
 use crate::command::timestamp::{Timestamp, format_to_the_minute};
 use crate::output::{self, Format};
@@ -140,7 +140,7 @@ pub(crate) struct Search {
     #[command(flatten)]
     filters: Filters,
     /// Show only the logins at this application
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     app: Option<String>,
     /// Maximum number of rows to show
     #[arg(long, short = 'n', value_name = "ROWS", default_value_t = 20)]
@@ -199,8 +199,9 @@ impl Search {
     }
 }
 
-fn is_at_application(info: &str, pattern: &str) -> bool {
-    SourceNote::parse(info).application.is_some_and(|name| matches_ignore_case(pattern, name))
+/// Repeats the server's filter, so that only a server that ignored it returns other rows.
+fn is_at_application(info: &str, name: &str) -> bool {
+    SourceNote::application_patterns(name).iter().any(|pattern| pattern.matches(info))
 }
 
 /// A 503 reply has no body, and the usual hint names only a lost quorum or overload.
@@ -363,6 +364,7 @@ mod tests {
             assert_eq!(is_at_application("application vpn", pattern), is_match, "{pattern}");
         }
         assert!(!is_at_application("", "*"));
+        assert!(is_at_application("application vpn, gateway vpn", "v*y*"), "the server returns this row");
     }
 
     #[test]
