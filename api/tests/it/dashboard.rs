@@ -110,6 +110,8 @@ async fn the_checklist_offers_applications_only_until_another_client_exists() {
     };
     press().await;
     assert!(!is_offered().await && !offers_pin().await);
+    let page = admin.get("/manage/users/linotp_admins/admin").await.text();
+    assert!(page.contains("admin has no second factor") && !page.contains("cannot log in"), "{page}");
     admin.enroll("OWN", "user=admin&realm=linotp_admins").await;
     assert!(admin.get("/manage/users/linotp_admins/admin").await.text().contains("admin can log in"));
     assert_eq!(server.post("/validate/check", &format!("user=alice&pass={}", OTPS[0])).await.value(), false);

@@ -5,6 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::DiagnosisReason;
 use tessera_core::record::TokenType;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 use super::view::{LastLogin, UserPage};
 use crate::admin::tokens::view::TokenPermissions;
@@ -49,16 +50,9 @@ impl UserPage<'_> {
                 (tone, say!(language, "{user_name} can log in", "{user_name} kann sich anmelden"))
             }
             DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired
-                if !self.bypass_rules.is_empty() =>
+                if !self.bypass_rules.is_empty() || self.realm == ADMIN_REALM =>
             {
-                (
-                    Tone::Warn,
-                    say!(
-                        language,
-                        "{user_name} logs in without a token",
-                        "{user_name} meldet sich ohne Token an"
-                    ),
-                )
+                (Tone::Warn, self.tokenless_title(language))
             }
             DiagnosisReason::Forwarded => {
                 let title = say!(
@@ -97,6 +91,20 @@ impl UserPage<'_> {
                 Tone::Error,
                 say!(language, "{user_name} cannot log in", "{user_name} kann sich nicht anmelden"),
             ),
+        }
+    }
+
+    fn tokenless_title(&self, language: Language) -> String {
+        let user_name = self.short_name;
+        // The diagnosis simulates `/validate`, so it cannot tell whether an administrator may sign in without a token.
+        if self.realm == ADMIN_REALM {
+            say!(
+                language,
+                "{user_name} has no second factor in this realm",
+                "{user_name} hat in diesem Realm keinen zweiten Faktor"
+            )
+        } else {
+            say!(language, "{user_name} logs in without a token", "{user_name} meldet sich ohne Token an")
         }
     }
 
