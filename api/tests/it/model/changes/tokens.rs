@@ -246,7 +246,8 @@ fn move_to_resolver(draw: &mut Draw<'_>) -> Option<Change> {
             .realms
             .iter()
             .any(|(realm, resolver)| *resolver == to && !before.switched_realms.contains(realm));
-        for token in model.tokens.iter_mut().filter(|token| token.resolver == from) {
+        let copies = model.undo.iter_mut().filter(|token| !gains_realms || token.realms != all_realms());
+        for token in model.tokens.iter_mut().chain(copies).filter(|token| token.resolver == from) {
             if before.directory.iter().any(|account| token.owner == Some(account.person)) {
                 if gains_realms && token.realms == all_realms() {
                     token.realms = &before.reach(token) | &before.switched_realms;
