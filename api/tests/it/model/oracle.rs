@@ -308,9 +308,13 @@ impl Model {
         let (person, forwarded) = (&self.persons[owner], self.forwarded_realms());
         let home = if person.needs_factor { &person.trusted_realms } else { &forwarded };
         let is_at_home = !home.is_disjoint(realms);
+        // The realms of lost tokens matter to an issuer only while no trusted token is left.
+        let trusted = self.tokens_of(owner).filter(|token| token.trust == Trust::Trusted);
+        let current: Realms = trusted.flat_map(|token| self.reach(token)).collect();
+        let needed = if current.is_empty() { home } else { &current };
         match issuer {
             _ if !self.has_factor(owner) || (!person.needs_factor && is_at_home) => Trust::Trusted,
-            Authority::Staff(_) if !home.is_subset(&issuer.realms()) => Trust::Untrusted,
+            Authority::Staff(_) if !needed.is_subset(&issuer.realms()) => Trust::Untrusted,
             Authority::Staff(_) if is_at_home => Trust::Trusted,
             Authority::Staff(_) | Authority::User(_, Proof::Factor { is_trusted: true, .. }) => {
                 Trust::Reserve
