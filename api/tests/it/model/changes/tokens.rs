@@ -249,8 +249,9 @@ fn move_to_resolver(draw: &mut Draw<'_>) -> Option<Change> {
         let copies = model.undo.iter_mut().filter(|token| !gains_realms || token.realms != all_realms());
         for token in model.tokens.iter_mut().chain(copies).filter(|token| token.resolver == from) {
             if before.directory.iter().any(|account| token.owner == Some(account.person)) {
-                if gains_realms && token.realms == all_realms() {
-                    token.realms = &before.reach(token) | &before.switched_realms;
+                let former = &before.reach(token) | &before.switched_realms;
+                if gains_realms && token.realms == all_realms() && !former.is_empty() {
+                    token.realms = former;
                 }
                 token.resolver = to;
             }
