@@ -196,6 +196,14 @@ pub(super) struct Session {
     pub(super) has_enrolled: bool,
 }
 
+/// What undoing an operation restores.
+#[derive(Clone, Copy)]
+pub(super) enum Undo {
+    Everything,
+    Status,
+    Realms,
+}
+
 /// Lets whoever knows the key log in to the realm as the person.
 pub(super) type Grant = (KeyId, PersonId, Realm);
 
@@ -214,7 +222,7 @@ pub(super) struct Model {
     /// Temporary passwords for forward tokens without a target. They replace no method, so no application allows them.
     pub(super) keys_without_method: BTreeSet<KeyId>,
     /// The token as it was before each undoable operation, indexed by `undo_id`.
-    pub(super) undo: Vec<Token>,
+    pub(super) undo: Vec<(Token, Undo)>,
     /// Grants that an actor created in a realm outside their authority.
     pub(super) unauthorized: BTreeSet<Grant>,
 }

@@ -6,7 +6,7 @@ use super::{Change, Draw, Table};
 use crate::model::keys::{KeyId, Secret};
 use crate::model::oracle::Removal;
 use crate::model::site::user_id;
-use crate::model::state::{PIN, Realms, Source, Status, Token, all_realms};
+use crate::model::state::{PIN, Realms, Source, Status, Token, Undo, all_realms};
 
 pub(super) const ROUTES: Table = &[
     ("/admin/init", 4, init),
@@ -65,8 +65,8 @@ impl Draw<'_> {
     }
 
     /// Records the token for undo, and returns the parameters that select it.
-    fn undoable(&mut self, token: &Token) -> String {
-        self.model.undo.push(token.clone());
+    fn undoable(&mut self, token: &Token, undo: Undo) -> String {
+        self.model.undo.push((token.clone(), undo));
         format!("serial={}&undo_id=change-{}", token.serial, self.model.undo.len() - 1)
     }
 }
@@ -125,19 +125,19 @@ fn migrate(draw: &mut Draw<'_>) -> Option<Change> {
 
 fn assign(draw: &mut Draw<'_>) -> Option<Change> {
     let token = draw.token()?;
-    let form = draw.undoable(&token);
+    let form = draw.undoable(&token, Undo::Everything);
     let (owner, token) = draw.with_owner(token)?;
     Some(Change::put(format!("{form}&{owner}"), token).deliberate())
 }
 
 fn unassign(draw: &mut Draw<'_>) -> Option<Change> {
     let token = draw.assigned_token()?;
-    Some(Change::put(draw.undoable(&token), Token { owner: None, ..token }).deliberate())
+    Some(Change::put(draw.undoable(&token, Undo::Everything), Token { owner: None, ..token }).deliberate())
 }
 
 fn remove(draw: &mut Draw<'_>) -> Option<Change> {
     let token = draw.token()?;
-    Some(Change::remove(draw.undoable(&token), token).deliberate())
+    Some(Change::remove(draw.undoable(&token, Undo::Everything), token).deliberate())
 }
 
 fn purge(draw: &mut Draw<'_>) -> Option<Change> {
@@ -152,7 +152,7 @@ fn enable(draw: &mut Draw<'_>) -> Option<Change> {
 
 fn disable(draw: &mut Draw<'_>) -> Option<Change> {
     let token = draw.token_where(|token| token.status == Status::Active)?;
-    Some(Change::put(draw.undoable(&token), Token { status: Status::Disabled, ..token }))
+    Some(Change::put(draw.undoable(&token, Undo::Status), Token { status: Status::Disabled, ..token }))
 }
 
 fn replace_lost(draw: &mut Draw<'_>) -> Option<Change> {
@@ -179,7 +179,11 @@ fn set_realms(draw: &mut Draw<'_>) -> Option<Change> {
     if realms == all_realms() || draw.random.one_in(10) {
         realms.clear();
     }
-    let form = format!("{}&realms={}", draw.undoable(&token), Vec::from_iter(realms.clone()).join(","));
+    let form = format!(
+        "{}&realms={}",
+        draw.undoable(&token, Undo::Realms),
+        Vec::from_iter(realms.clone()).join(",")
+    );
     let realms = if realms.is_empty() { all_realms() } else { realms };
     Some(Change::put(form, Token { realms, ..token }).deliberate())
 }
@@ -225,11 +229,17 @@ fn resync(draw: &mut Draw<'_>) -> Option<Change> {
 }
 
 fn undo(draw: &mut Draw<'_>) -> Option<Change> {
-    let changed = (0..draw.model.undo.len()).filter(|id| !draw.model.tokens.contains(&draw.model.undo[*id]));
+    let changed =
+        (0..draw.model.undo.len()).filter(|id| !draw.model.tokens.contains(&draw.model.undo[*id].0));
     let id = draw.random.choose(changed.rev().take(2))?;
-    let token =
-        Some(draw.model.undo[id].clone()).filter(|token| !draw.model.expired.contains(&token.serial))?;
+    let (kept, undo) =
+        Some(draw.model.undo[id].clone()).filter(|(token, _)| !draw.model.expired.contains(&token.serial))?;
     let change = Change::new(format!("operation=change-{id}"), move |model, _| {
+        let token = match (undo, model.token(&kept.serial).cloned()) {
+            (Undo::Status, Some(current)) => Token { status: kept.status, ..current },
+            (Undo::Realms, Some(current)) => Token { realms: kept.realms, ..current },
+            (Undo::Everything, _) | (_, None) => kept,
+        };
         model.put(token);
         model.forget_deleted_realms();
     });
@@ -246,7 +256,11 @@ fn move_to_resolver(draw: &mut Draw<'_>) -> Option<Change> {
             .realms
             .iter()
             .any(|(realm, resolver)| *resolver == to && !before.switched_realms.contains(realm));
-        let copies = model.undo.iter_mut().filter(|token| !gains_realms || token.realms != all_realms());
+        let copies = model
+            .undo
+            .iter_mut()
+            .map(|(token, _)| token)
+            .filter(|token| !gains_realms || token.realms != all_realms());
         for token in model.tokens.iter_mut().chain(copies).filter(|token| token.resolver == from) {
             if before.directory.iter().any(|account| token.owner == Some(account.person)) {
                 let former = &before.reach(token) | &before.switched_realms;
