@@ -29,7 +29,7 @@ mod soak {
         let number = |name, default: u64| std::env::var(name).map_or(default, |text| text.parse().unwrap());
         let (first, count) = (number("TESSERA_SITE_SEED", 0), number("TESSERA_SITES", 50));
         // These sites have rare combinations that have revealed differences.
-        let known = [12, 21, 26, 31, 32, 37, 4_107_363_289];
+        let known = [12, 21, 26, 31, 32, 37, 3_732_680_335, 4_107_363_289];
         super::compare_verdicts((first..first + count).filter(|seed| !known.contains(seed)).chain(known));
     }
 }

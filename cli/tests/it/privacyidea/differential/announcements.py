@@ -20,7 +20,13 @@ def is_in_networks(address, networks):
     return any(ipaddress.ip_address(address) in ipaddress.ip_network(network, strict=False) for network in networks)
 
 
-def covers(effect, site, comparison):
+def explains_cache_hit(finding, comparison):
+    """Returns true if the old server answered from its cache, and the finding says that this cache has changed."""
+    was_cached = any("AuthCache" in str(reply.get("detail")) for _, _, reply in comparison.old.steps)
+    return was_cached and any(note.startswith("auth_cache") for note in finding["notes"])
+
+
+def covers(finding, effect, site, comparison):
     login = comparison.login
     names_token = "serial" in login.subject or isinstance(login.token, Passkey)
     realm = login.token.realm if names_token else login.realm
@@ -51,9 +57,9 @@ def covers(effect, site, comparison):
     }
     limits = {name: value for name, value in effect.items() if value and name != "direction"}
     # An announcement for all users tells an operator nothing, and running side by side is the rule in half of the sites.
-    names_someone = bool(limits.keys() - {"only_side_by_side"})
+    is_specific = bool(limits.keys() - {"only_side_by_side"}) or explains_cache_hit(finding, comparison)
     # An unknown restriction raises an error instead of being ignored.
-    return names_someone and all(tests[name](value) for name, value in limits.items())
+    return is_specific and all(tests[name](value) for name, value in limits.items())
 
 
 def announcing(findings, site, comparison):
@@ -64,5 +70,5 @@ def announcing(findings, site, comparison):
         for finding in findings
         # The tests follow this finding's advice.
         if finding["name"] != "side-by-side"
-        and any(e["direction"] in directions and covers(e, site, comparison) for e in finding.get("affects", []))
+        and any(e["direction"] in directions and covers(finding, e, site, comparison) for e in finding.get("affects", []))
     ]
