@@ -144,10 +144,17 @@ impl Load {
         self.workers.spawn(async move {
             for counter in 0.. {
                 for token in &tokens {
-                    if stop.load(Ordering::Relaxed) {
-                        return;
+                    // Skipping unsent OTPs would push the token out of its window while all nodes are down.
+                    loop {
+                        if stop.load(Ordering::Relaxed) {
+                            return;
+                        }
+                        let outcomes = login_on_all_nodes(&node_clients, token, counter).await;
+                        if outcomes.iter().any(|outcome| *outcome != Outcome::NotSent) {
+                            break;
+                        }
+                        wait::pause(PAUSE_AFTER_FAILURE).await;
                     }
-                    login_on_all_nodes(&node_clients, token, counter).await;
                     done.fetch_add(1, Ordering::Relaxed);
                 }
             }
