@@ -1,6 +1,6 @@
 # A single-machine demo: three nodes behind HAProxy, monitored by Prometheus and Grafana.
 #
-#   docker build --file deploy/image/Dockerfile --tag tessera:0.4.0 .
+#   docker build --file deploy/image/Dockerfile --tag tessera:0.5.0 .
 #   cd deploy/compose && sudo ./prepare && docker compose up
 #
 # Clients: https://localhost:8443 (CA: secrets/ca.pem). Prometheus: http://localhost:9090. Grafana: http://localhost:3000.
@@ -9,7 +9,7 @@
 name: tessera
 
 x-node: &node
-  image: tessera:0.4.0
+  image: tessera:0.5.0
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

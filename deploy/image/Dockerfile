@@ -1,4 +1,4 @@
-# docker build --file deploy/image/Dockerfile --tag tessera:0.4.0 .
+# docker build --file deploy/image/Dockerfile --tag tessera:0.5.0 .
 #
 # The final image contains a single binary and no shell, and runs as user 65532 with a read-only root filesystem. The build
 # steps are scripts so that deploy/tests/test_pods.py can test them without a container engine.

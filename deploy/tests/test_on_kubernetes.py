@@ -32,7 +32,7 @@ def import_images(cluster, selected):
     program, repository = cluster / "bin/tessera", scenarios.REPOSITORY
     run("install", "-D", "--strip", PROGRAM, program)
     images = [
-        ["tessera", program, f"{repository}:0.4.0", f"{repository}:next"],
+        ["tessera", program, f"{repository}:0.5.0", f"{repository}:next"],
         ["tool", shutil.which("ls"), "docker.io/library/busybox:1.37"],
     ]
     for scenario, (name, variable) in RELEASES.items():

@@ -114,7 +114,7 @@ def upgrade(release):
         assert image_tags(release) == {"next"} and release.wait_for_voters(3) == voters
     with release.logins("rollback"), release.quiet_logs():
         release.follow("rollback")
-        assert image_tags(release) == {"0.4.0"} and release.wait_for_voters(3) == voters
+        assert image_tags(release) == {"0.5.0"} and release.wait_for_voters(3) == voters
     with release.logins("invalid configuration and rollback"):
         release.upgrade("--set config.http.no_such_key=1 --wait --timeout 20s", fails=True)
         wait_for("the pod's error", lambda: "no_such_key" in release.kubectl("logs otp-2 -c provision", fails=None))
