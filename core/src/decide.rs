@@ -110,7 +110,7 @@ pub fn decide_dyn(
         }
         Err(Stop::Defect(defect)) => return Step::Defect(defect),
         Err(Stop::Refuse(refusal)) => {
-            let refusal = directory::outage::explain_denial(&cx, refusal);
+            let refusal = directory::outage::explain_denial(&cx, refusal).shortened();
             cx.discard_changes();
             cx.audit.success = false;
             cx.note(&mask(&refusal.to_string(), Syntax::Text));

@@ -254,6 +254,19 @@ impl Refusal {
         Self::Detailed { kind: self.kind(), parameter: None, message }
     }
 
+    /// Cuts out the middle of a text that repeats oversized input.
+    pub(crate) fn shortened(self) -> Self {
+        const TEXT_BYTES_MAX: usize = 16 * 1024;
+        const KEPT_BYTES: usize = 200;
+        let text = self.to_string();
+        if text.len() <= TEXT_BYTES_MAX {
+            return self;
+        }
+        let (start, _) = text.split_at(text.floor_char_boundary(KEPT_BYTES));
+        let (_, end) = text.split_at(text.floor_char_boundary(text.len() - KEPT_BYTES));
+        self.reworded(format!("{start}…{end}"))
+    }
+
     #[must_use]
     pub const fn kind(&self) -> ErrorKind {
         match self {

@@ -18,13 +18,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::context::Context;
-use crate::decision::Stop;
 use crate::decision::availability::{Availability, Outage};
 use crate::decision::facts::{Answer, LongList, Question, SearchTerm, SerialPage};
+use crate::decision::{Refusal, Stop};
 use crate::record::{IndexKey, Key};
 use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver};
 use crate::user::user_input::{has_single_unicode_form, to_nfc, to_nfd, unicode_forms};
 use crate::user::{AdminLogin, Owner, ResolverSpec, UserEntry, UserId};
+
+/// A longer name is nobody's, and never reaches a resolver. A directory can need seconds to normalize a long one.
+pub(crate) const NAME_BYTES_MAX: usize = 512;
+/// The limit for all terms of a search together.
+const SEARCH_BYTES_MAX: usize = 4096;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
@@ -60,6 +65,9 @@ pub(crate) fn match_login(
     spec: &ResolverSpec,
     login: &str,
 ) -> Result<LoginMatch, Stop> {
+    if login.len() > NAME_BYTES_MAX {
+        return Ok(LoginMatch::One(UserLookup::Absent));
+    }
     if has_single_unicode_form(login) {
         return match_exact_form(cx, spec, login);
     }
@@ -103,6 +111,9 @@ pub(crate) fn prefetch_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], logi
 
 /// Returns the queries needed to look up a login name in these resolvers.
 pub(crate) fn login_questions(cx: &mut Context<'_>, specs: &[&ResolverSpec], login: &str) -> Vec<Question> {
+    if login.len() > NAME_BYTES_MAX {
+        return Vec::new();
+    }
     let forms = unicode_forms(login);
     let mut questions = Vec::new();
     for spec in specs.iter().filter(|spec| !is_local_admin_resolver(spec)) {
@@ -180,6 +191,11 @@ pub(crate) fn search_resolver(
     resolver: &ResolverRef,
     terms: &[SearchTerm],
 ) -> Result<Availability<Vec<Arc<UserEntry>>>, Stop> {
+    if terms.iter().map(|term| term.field.len() + term.pattern.len()).sum::<usize>() > SEARCH_BYTES_MAX {
+        return Err(
+            Refusal::Invalid(format!("a user search may have at most {SEARCH_BYTES_MAX} bytes")).into()
+        );
+    }
     if !is_narrow_search(terms) {
         cx.acquire_permit(LongList::Users, None)?;
     }

@@ -446,6 +446,7 @@ mod tests {
         assert_eq!((found.reason, found.rules), (DiagnosisReason::UnknownUser, vec![]));
         state.set("PassOnUserNotFound", "True");
         assert_eq!(run_diagnosis(&mut state, "eve", "").rules, ["PassOnUserNotFound"]);
+        assert!(run_diagnosis(&mut state, &"e".repeat(513), "").rules.is_empty());
         state.unavailable_resolvers.insert(TestState::spec("staff"));
         assert_eq!(run_diagnosis(&mut state, "eve", "").reason, DiagnosisReason::ResolverUnavailable);
     }

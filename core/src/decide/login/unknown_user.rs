@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::context::Context;
 use crate::decide::directory::user::{RequestUser, UserLookup, UserParams, split_login};
-use crate::decide::directory::{LoginMatch, match_login, prefetch_login};
+use crate::decide::directory::{LoginMatch, NAME_BYTES_MAX, match_login, prefetch_login};
 use crate::decision::Stop;
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::user::ResolverSpec;
@@ -29,6 +29,8 @@ pub(super) fn is_accepted(
         || cx.resolver_unavailable
         || user.realm.as_ref().is_some_and(|realm| realm.as_str() == ADMIN_REALM)
         || separators > SEPARATORS_MAX
+        // No resolver was asked, and one may ignore the padding of a name.
+        || params.user.len() > NAME_BYTES_MAX
     {
         return Ok(false);
     }

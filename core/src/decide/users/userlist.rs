@@ -164,6 +164,15 @@ mod tests {
     }
 
     #[test]
+    fn an_oversized_search_reaches_no_resolver() {
+        let mut state = TestState::with_users();
+        let terms = vec![SearchTerm { field: "username".into(), pattern: "a".repeat(4096) }];
+        let refusal = state.run(&UserList { terms, ..UserList::default() }).unwrap_err();
+        assert_eq!(refusal.to_string(), "a user search may have at most 4096 bytes");
+        assert!(state.questions.is_empty());
+    }
+
+    #[test]
     fn truncated_list_has_a_warning() {
         let mut state = TestState::with_users();
         let first = state.run(&UserList::default()).unwrap().users.remove(0);

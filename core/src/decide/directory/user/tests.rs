@@ -260,3 +260,34 @@ fn local_administrators_need_no_resolver_query() {
     check(&mut state, params("nobody", "linotp_admins", ""), "?nobody@linotp_admins");
     assert!(state.questions.is_empty());
 }
+
+/// The name of the second row costs OpenLDAP seconds of CPU time.
+#[test]
+fn an_oversized_name_is_unknown_and_reaches_no_resolver() {
+    for (name, questions) in
+        [("a".repeat(512), 2), ("a".repeat(513), 0), (format!("e{}", "\u{301}\u{323}".repeat(7000)), 0)]
+    {
+        let mut state = TestState::with_users();
+        state.add_realm("both", &["staff", "guests"]);
+        let (resolution, ..) = state.run(&Probe(params(&name, "both", ""))).unwrap();
+        assert!(matches!(resolution, UserResolution::Unknown(_)));
+        assert_eq!(state.questions.len(), questions);
+    }
+}
+
+#[test]
+fn a_refusal_does_not_repeat_an_oversized_name() {
+    struct Assign(UserParams);
+    impl Request for Assign {
+        type Reply = ();
+
+        fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+            Ok(identify_user(cx, &self.0)?.into_new_owner().map(drop)?)
+        }
+    }
+    let mut state = TestState::with_users();
+    let short = state.run(&Assign(params("nobody", "corp", ""))).unwrap_err();
+    let long = state.run(&Assign(params(&"ü".repeat(450_000), "corp", ""))).unwrap_err();
+    assert!(short.to_string().contains("nobody") && long.to_string().len() < 500);
+    assert_eq!(long.kind(), short.kind());
+}
