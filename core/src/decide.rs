@@ -122,6 +122,9 @@ pub fn decide_dyn(
             Err(refusal)
         }
     };
+    if cx.commits && !cx.is_preview {
+        directory::absences::learn(&mut cx);
+    }
     let disabled = stored::session_check::end_sessions(&mut cx);
     admins::end_all_sessions::sign_out(&mut cx, &disabled);
     // For administrators, a non-UTF-8 request is rejected with an error instead.

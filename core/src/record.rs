@@ -94,7 +94,7 @@ pub use oidc::{
     AuthorizationV1, OidcClientV1, OidcOptionsV1, OidcSessionV1, OidcSubjectV1, ProofV1, ProvenFactor,
     RefreshGrantV1, RotationV1, ScopesV1, SigningAlgorithm, SigningKeyV1, SubjectHolder,
 };
-pub use person::{BlockV1, BlocksV1, DepartureV1, Recognition};
+pub use person::{AbsenceV1, BlockV1, BlocksV1, DepartureV1, Recognition};
 pub use policy::PolicyV1;
 pub use proof::{ProvenSessionV1, SessionProofV1, ShownFactorV1, UserSession};
 pub use protection::{
@@ -240,6 +240,8 @@ pub enum Key {
     /// Counts the changes to blocks and departures. It is part of the configuration, on which every login depends anyway, so
     /// logins read those records without a precondition. Requires format level 7.
     Suspensions,
+    /// Keyed by a login name, as it was spelled in the lookup. Requires format level 8.
+    Absence(Arc<str>),
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -322,6 +324,7 @@ pub enum Record {
     Blocks(Arc<BlocksV1>),
     Departure(Arc<DepartureV1>),
     ApplicationV2(Arc<ApplicationV2>),
+    Absence(Arc<AbsenceV1>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -473,6 +476,7 @@ impl Record {
                 | Self::MovedAccounts(_)
                 | Self::ResolverLinks(_)
                 | Self::Departure(_)
+                | Self::Absence(_)
                 | Self::SigningKeys(_)
                 | Self::ConfigHistory(_)
                 | Self::ConfigChange(_)
@@ -531,6 +535,7 @@ impl Record {
             Self::InvitationJob(job) => job.expires_at,
             Self::InvitationRecipients(chunk) => chunk.expires_at,
             Self::TokenTrust(trust) => trust.expires_at,
+            Self::Absence(absence) => Some(absence.expires_at),
             Self::Token(_)
             | Self::RequiredFactor(_)
             | Self::Usage(_)

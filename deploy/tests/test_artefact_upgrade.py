@@ -23,7 +23,7 @@ from harness.wait import wait_for
 
 pytestmark = pytest.mark.artefacts
 # The format level of each release, by its directory in `TARGET`. Keep one below `NEW_LEVEL`, so that a rise is tested.
-OLD_LEVELS, NEW_LEVEL = {"released": 6, "level-5": 5}, 7
+OLD_LEVELS, NEW_LEVEL = {"released": 6, "level-5": 5}, 8
 NO_STEPS = "no upgrade awaits review"
 # In seconds. The pause keeps the replays within a user's rate limit, and the timeout is the manual's.
 PAUSE, CLIENT_TIMEOUT = 1, 15

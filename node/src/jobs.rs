@@ -12,6 +12,7 @@
 //! A job for every node, such as [`store_monitor`], is a plain `async fn(Node)` in the same list. Both kinds are
 //! restarted after a panic and cancelled when the node stops.
 
+pub(crate) mod absences;
 pub(crate) mod announcer;
 pub(crate) mod background_mail;
 pub mod certificate_renewal;

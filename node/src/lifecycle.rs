@@ -6,8 +6,8 @@ use tessera_raft::replica::supervisor::supervise;
 use crate::audit::{self, gaps, retention, signing, sinks};
 use crate::config::NodeConfig;
 use crate::jobs::{
-    announcer, certificate_renewal, invitation_mailer, key_check, key_file, key_rotation, leader_loop,
-    leavers, notice_mailer, outbox_poller, record_expiry, signing_key_rotation, store_monitor,
+    absences, announcer, certificate_renewal, invitation_mailer, key_check, key_file, key_rotation,
+    leader_loop, leavers, notice_mailer, outbox_poller, record_expiry, signing_key_rotation, store_monitor,
 };
 use crate::membership::{autopilot, join_or_create, peer_ip_file, peer_monitor};
 use crate::node::{Node, StartError};
@@ -44,6 +44,7 @@ impl Node {
         self.start_job("notices", leader_loop::run::<notice_mailer::NoticeMailer>);
         self.start_job("role binding", leader_loop::run::<role_binding::RoleBinding>);
         self.start_job("administrator recovery", crate::recovery::admin_recovery::serve);
+        self.start_job("absences", leader_loop::run::<absences::Absences>);
         self.start_job("leavers", leader_loop::run::<leavers::Leavers>);
         self.start_job("record expiry", leader_loop::run::<record_expiry::RecordExpiry>);
         self.start_job("disk and clock", store_monitor::watch_store);

@@ -8,7 +8,7 @@ use crate::support::{ClosedPort, stderr, stdout, tessera};
 fn version_names_the_commit_and_the_format_level() {
     let text = stdout(&tessera(&["--version"]).output().unwrap());
     let rest = text.strip_prefix(concat!("tessera ", env!("CARGO_PKG_VERSION"), " (commit ")).unwrap();
-    let commit = rest.trim_end().strip_suffix(", format level 7)").unwrap();
+    let commit = rest.trim_end().strip_suffix(", format level 8)").unwrap();
     assert!(commit == "unknown" || commit.bytes().filter(u8::is_ascii_hexdigit).count() >= 8, "{text}");
 }
 

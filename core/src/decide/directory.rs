@@ -1,5 +1,6 @@
 //! User lookups. Local administrators come from the replicated state, all other users from external resolvers.
 
+pub mod absences;
 pub(crate) mod departed;
 pub(crate) mod group_names;
 pub mod groups;

@@ -144,6 +144,7 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::ResolverLinks(_)
         | Record::Blocks(_)
         | Record::Departure(_)
+        | Record::Absence(_)
         | Record::SigningKeys(_)
         | Record::ConfigHistory(_)
         | Record::ConfigChange(_)

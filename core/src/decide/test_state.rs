@@ -228,7 +228,8 @@ impl TestState {
     /// Panics if the transaction uses a key that members at the current format level cannot decode.
     fn assert_readable_by_members(&self, txn: &Txn) {
         let last_key = match level_of(self) {
-            7.. => return,
+            8.. => return,
+            7 => Key::Suspensions,
             6 => Key::MovedAccounts(char::MAX.to_string().into()),
             5 => Key::Undo(char::MAX.to_string().into()),
             _ => Key::CachedLogin(char::MAX.to_string().into()),
@@ -238,7 +239,7 @@ impl TestState {
             Dependency::Index(index) => {
                 let is_released = *index <= IndexKey::Undo
                     || matches!(index, IndexKey::UndoOfOwner(_))
-                    || (level_of(self) == 6 && matches!(index, IndexKey::FactorsOfLogin(_)));
+                    || (level_of(self) >= 6 && matches!(index, IndexKey::FactorsOfLogin(_)));
                 assert!(is_released, "{index:?} needs a higher format level");
                 None
             }

@@ -1,7 +1,7 @@
 //! Keeps "unknown" apart from "no" in the answers of external systems.
 //!
-//! `UserLookup` and `UserResolution` have their own variants for an outage. A login skips an unavailable resolver. If
-//! it then fails, it counts as a guess only if some secret was compared and did not match
+//! `UserLookup` and `UserResolution` have their own variants for an outage. A login skips an unavailable resolver
+//! that did not have the name. If it then fails, it counts as a guess only if some secret was compared and did not match
 //! (`LoginObservations::is_outage`).
 
 use crate::decision::Refusal;

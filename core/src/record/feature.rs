@@ -3,7 +3,7 @@
 /// The highest format level that this version supports.
 ///
 /// A released level is frozen, so a new kind of record, key, command or message needs the next one.
-pub const FORMAT_LEVEL: u32 = 7;
+pub const FORMAT_LEVEL: u32 = 8;
 
 /// Something that members of an earlier version cannot decode, or would misread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +60,8 @@ pub enum Feature {
     OidcOptions,
     /// An application's separate prompt for the OTP.
     OtpPrompts,
+    /// Which resolvers do not have a name.
+    Absences,
 }
 
 impl Feature {
@@ -91,6 +93,7 @@ impl Feature {
             | Self::PolicyPriority
             | Self::ProxyCredentials => 6,
             Self::Proofs | Self::Blocks | Self::ResolverLinks | Self::OidcOptions | Self::OtpPrompts => 7,
+            Self::Absences => 8,
         }
     }
 }

@@ -80,6 +80,7 @@ impl Key {
             Self::Blocks(owner) => (60, &**owner),
             Self::Departure(serial) => (61, serial.as_str()),
             Self::Suspensions => (62, ""),
+            Self::Absence(login) => (63, &**login),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -159,6 +160,7 @@ impl Key {
             60 => Self::Blocks(text.into()),
             61 => Self::Departure(text.into()),
             62 => Self::Suspensions,
+            63 => Self::Absence(text.into()),
             _ => return None,
         })
     }
@@ -289,6 +291,7 @@ mod tests {
             Key::Blocks("a".into()),
             Key::Departure("a".into()),
             Key::Suspensions,
+            Key::Absence("a".into()),
             Key::ConfigHistory,
             Key::ConfigChange("1".into()),
             Key::Upgrades,

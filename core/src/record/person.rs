@@ -1,11 +1,11 @@
-//! Records of users who may not log in. Enum variants are stored by position, so only append new ones.
+//! Records that decide whether a user may log in. Enum variants are stored by position, so only append new ones.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use crate::time::UnixMillis;
-use crate::user::{Owner, RealmName};
+use crate::user::{Owner, RealmName, ResolverSpec};
 
 /// The realms in which an account is blocked. The record is deleted with the last one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,4 +42,11 @@ pub enum Recognition {
     LoginAndName([u8; 8]),
     /// The ID is a name, so the next holder of the login would look the same.
     Administrator,
+}
+
+/// The resolvers that did not have a login name when they were last asked.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AbsenceV1 {
+    pub resolvers: BTreeSet<ResolverSpec>,
+    pub expires_at: UnixMillis,
 }

@@ -185,6 +185,7 @@ const fn record_label(key: &Key) -> &'static str {
         Key::Blocks(_) => "blocked users",
         Key::Departure(_) => "suspended tokens",
         Key::Suspensions => "counters of blocks",
+        Key::Absence(_) => "names known for outages",
         Key::Message(_) => "messages",
         Key::ReportFloors => "lists of deleted reports",
         Key::ApiKey(_) => "API keys",

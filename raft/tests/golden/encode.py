@@ -339,6 +339,7 @@ FILES = {
         "sink_cursor": variant(41, text("x")),
         "sink_framing": variant(54, text("x")),
         "migrated_policy": variant(29, text("x")),
+        "absence": variant(67, many([text("a")]), u(300)),
         "learned_logins": variant(30, text("x")),
         "familiar_networks": variant(35, text("x")),
         "unfamiliar_failures": variant(36, text("x")),
@@ -363,6 +364,7 @@ FILES = {
         "blocks": variant(60, text("x")),
         "departure": variant(61, text("x")),
         "suspensions": variant(62),
+        "absence": variant(63, text("x")),
     },
     "record": {
         "token": variant(0, TOKEN),

@@ -94,11 +94,11 @@ where
     assert_eq!(numbers, expected, "{file}: a variant has no example, see tests/golden/encode.py");
 }
 
-/// `level-6.txt` has every example of the last release. Anything else needs a higher level, or a node of that release
+/// `level-7.txt` has every example of the last release. Anything else needs a higher level, or a node of that release
 /// would receive data that it cannot read.
 #[test]
-fn level_6_is_frozen() {
-    let released = include_str!("../golden/level-6.txt");
+fn level_7_is_frozen() {
+    let released = include_str!("../golden/level-7.txt");
     for line in released.lines() {
         let [file, example, hex] = line.split(' ').collect::<Vec<_>>()[..] else { panic!("{line}") };
         let current: Vec<String> =
@@ -113,7 +113,7 @@ fn level_6_is_frozen() {
     let has_additions = examples > released.lines().count();
     assert_eq!(
         tessera_core::record::FORMAT_LEVEL,
-        6 + u32::from(has_additions),
+        7 + u32::from(has_additions),
         "new examples need the next format level, and a new level needs examples"
     );
 }
@@ -351,6 +351,7 @@ fn keys_match_golden_bytes() {
             ("blocks", Key::Blocks("x".into())),
             ("departure", Key::Departure("x".into())),
             ("suspensions", Key::Suspensions),
+            ("absence", Key::Absence("x".into())),
             ("migrated_policy", Key::MigratedPolicy("x".into())),
             ("learned_logins", Key::LearnedLogins("x".into())),
             ("familiar_networks", Key::FamiliarNetworks("x".into())),
@@ -476,6 +477,7 @@ fn records_match_golden_bytes() {
             ("resolver_links", trust::resolver_links()),
             ("blocks", trust::blocks()),
             ("departure", trust::departure()),
+            ("absence", trust::absence()),
             ("application_v2", oidc::with_options(applications::record())),
             ("learned_logins", level_5::learned_logins()),
             ("familiar_networks", protection::familiar_networks()),

@@ -19,6 +19,8 @@ pub(super) enum Release {
     Level5,
     #[value(name = "0.3.0")]
     Level6,
+    #[value(name = "0.4.0")]
+    Level7,
 }
 
 impl Release {
@@ -29,6 +31,7 @@ impl Release {
             4 => Some(Self::Level4),
             5 => Some(Self::Level5),
             6 => Some(Self::Level6),
+            7 => Some(Self::Level7),
             _ => None,
         }
     }
@@ -48,6 +51,7 @@ impl Release {
             Self::Level4 => include_str!("steps/0.2.0-level4.toml"),
             Self::Level5 => include_str!("steps/0.2.0-level5.toml"),
             Self::Level6 => include_str!("steps/0.3.0.toml"),
+            Self::Level7 => include_str!("steps/0.4.0.toml"),
         };
         Ok(toml::from_str::<File>(text).context("failed to parse the built-in upgrade steps")?.step)
     }

@@ -175,6 +175,9 @@ class Records:
         self.admin.post("/admin/init", type="hmac", serial="MIA", otpkey=SEED, pin="p", user="mia", realm="depot")
         self.admin.post("/tools/migrate_resolver", **{"from": "former", "to": "latter"})
         tessera("realm", "set", "depot", "--resolver=latter")
+        # An enrollment records that the realm's other resolver does not have the name.
+        tessera("realm", "set", "shared", "--resolver=latter", "--resolver=workers")
+        self.admin.post("/admin/init", type="hmac", serial="SHARED", otpkey=SEED[::-1], pin="p", user="mia", realm="shared")
         self.expect("a moved token", True, "mia@depot", 0)
         self.logins.append(Login("the password of a moved token's owner", False, {"user": "mia@yard"}, "geheim"))
 

@@ -125,6 +125,7 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::Blocks(_)
         | Key::Departure(_)
         | Key::Suspensions
+        | Key::Absence(_)
         | Key::MigratedPolicy(_)
         | Key::LearnedLogins(_)
         | Key::Upgrades => true,

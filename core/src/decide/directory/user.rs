@@ -9,7 +9,7 @@ mod realm_search;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use self::realm_search::find_spelling;
+use self::realm_search::{Outages, find_spelling};
 use super::known_logins::accounts_named;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
@@ -67,7 +67,7 @@ pub enum UserResolution {
     Unknown(RequestUser),
     /// Several users in the realm share the login name, in one resolver or across resolvers.
     Ambiguous(RequestUser),
-    /// No resolver that answered has the user, but one did not answer.
+    /// A resolver did not answer, and may have the user or a namesake.
     Unavailable(RequestUser, Outage),
     Known(KnownUser),
 }
@@ -199,14 +199,22 @@ pub fn identify_user(cx: &mut Context<'_>, params: &UserParams) -> Result<UserRe
         }
         return Ok(UserResolution::NoUser);
     };
-    let mut resolution = find(cx, &configuration, &parsed)?;
+    let mut outages = Outages::default();
+    let mut resolution = find(cx, &configuration, &parsed, &mut outages)?;
     if resolution.is_unmatched()
         && let Some(second) = alternative_login_split(&configuration, params, &parsed)
     {
-        resolution = match (resolution, find(cx, &configuration, &second)?) {
+        resolution = match (resolution, find(cx, &configuration, &second, &mut outages)?) {
             (first @ UserResolution::Unavailable(..), UserResolution::Unknown(_)) => first,
             (_, second) => second,
         };
+    }
+    // An administrator's request lets nobody in, and the help desk must be able to work during an outage.
+    if let (UserResolution::Known(user), Some(outage)) = (&resolution, outages.doubt)
+        && !cx.may_use_cache()
+    {
+        let user = RequestUser { login: user.login.clone(), realm: Some(user.realm.clone()) };
+        resolution = UserResolution::Unavailable(user, outage);
     }
     if let (UserResolution::Known(user), Some(submitted)) = (&mut resolution, params.realm())
         && submitted.eq_ignore_ascii_case(user.realm.as_str())
@@ -271,6 +279,7 @@ fn find(
     cx: &mut Context<'_>,
     configuration: &Configuration,
     parsed: &ParsedUser<'_>,
+    outages: &mut Outages,
 ) -> Result<UserResolution, Stop> {
     let realm = parsed.realm.clone().or_else(|| configuration.settings.default_realm());
     let realm = realm.or_else(|| realm_of_resolver(configuration, parsed.resolver?));
@@ -281,16 +290,15 @@ fn find(
     };
     let is_selected =
         |spec: &&ResolverSpec| parsed.resolver.is_none_or(|name| name.eq_ignore_ascii_case(name_of(spec)));
-    let mut resolvers: Vec<&ResolverSpec> = record.resolvers.iter().filter(is_selected).collect();
+    let resolvers: Vec<&ResolverSpec> = record.resolvers.iter().filter(is_selected).collect();
     let is_windows_domain = |spec: &ResolverSpec| {
         configuration.sources.get(spec).is_some_and(|source| is_active_directory(&source.definition))
     };
     let (first, fallback) = parsed.lookup_order();
-    let mut outage = None;
-    let mut resolution = find_spelling(cx, name, &mut resolvers, &mut outage, first)?;
+    let mut resolution = find_spelling(cx, name, &resolvers, outages, first)?;
     match (&resolution, fallback) {
         (None, Some(fallback)) => {
-            resolution = find_spelling(cx, name, &mut resolvers, &mut outage, fallback)?;
+            resolution = find_spelling(cx, name, &resolvers, outages, fallback)?;
         }
         // If the realm is named after a DNS domain, `login@realm` can also be another user's principal name.
         (Some(UserResolution::Known(user)), Some(full_name))
@@ -305,15 +313,16 @@ fn find(
             resolvers.retain(|spec| is_windows_domain(spec) || is_http(spec));
             let is_same_user =
                 |other| matches!(other, UserResolution::Known(other) if user.matches_owner(&other.owner));
-            if !find_spelling(cx, name, &mut resolvers, &mut outage, full_name)?.is_none_or(is_same_user) {
+            if !find_spelling(cx, name, &resolvers, outages, full_name)?.is_none_or(is_same_user) {
                 return Ok(UserResolution::Ambiguous(request_user()));
             }
         }
         _ => {}
     }
+    let silent: Vec<_> = resolvers.iter().filter_map(|spec| outages.silent.get_key_value(spec)).collect();
     if let Some(UserResolution::Known(user)) = &mut resolution {
-        // A name stays ambiguous while the resolver of a namesake with a token is unavailable.
-        for spec in record.resolvers.iter().filter(is_selected).filter(|spec| !resolvers.contains(spec)) {
+        // A namesake with a token is known without asking, so the name stays ambiguous for administrators too.
+        for &(spec, _) in &silent {
             let names = [first, &user.submitted_login];
             let mut namesakes = names.into_iter().flat_map(|login| accounts_named(cx, &to_nfc(login)));
             if namesakes
@@ -325,8 +334,8 @@ fn find(
         user.has_redundant_domain = split_login(&user.submitted_login).1.is_some()
             && matches!(record.resolvers.as_slice(), [only] if is_windows_domain(only));
     }
-    Ok(resolution.unwrap_or_else(|| match outage {
-        Some(outage) => UserResolution::Unavailable(request_user(), outage),
+    Ok(resolution.unwrap_or_else(|| match silent.last() {
+        Some(&(_, outage)) => UserResolution::Unavailable(request_user(), outage.clone()),
         None => UserResolution::Unknown(request_user()),
     }))
 }

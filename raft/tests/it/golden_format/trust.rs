@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use tessera_core::record::{
-    AccountMoveV1, BlockV1, BlocksV1, DepartureV1, MovedAccountV1, Recognition, Record, RequiredFactorV1,
-    ResolverHistoryV1, SuccessionV1, TokenIssuer, TokenTrustV1, TrustLevel,
+    AbsenceV1, AccountMoveV1, BlockV1, BlocksV1, DepartureV1, MovedAccountV1, Recognition, Record,
+    RequiredFactorV1, ResolverHistoryV1, SuccessionV1, TokenIssuer, TokenTrustV1, TrustLevel,
 };
 use tessera_core::time::UnixMillis;
 
@@ -59,6 +59,10 @@ pub(super) fn departure() -> Record {
         login: "eve".into(),
         recognized_by: Recognition::Login,
     }))
+}
+
+pub(super) fn absence() -> Record {
+    Record::Absence(Arc::new(AbsenceV1 { resolvers: ["a".into()].into(), expires_at: UnixMillis(300) }))
 }
 
 #[test]

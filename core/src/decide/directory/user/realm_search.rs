@@ -1,32 +1,64 @@
 //! Combines the answers of a realm's resolvers for one login name.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{KnownUser, RequestUser, UserResolution};
 use crate::context::Context;
-use crate::decide::directory::{LoginMatch, UserLookup, match_login, prefetch_login};
+use crate::decide::directory::absences::was_absent;
+use crate::decide::directory::{LoginMatch, UserLookup, is_deleted, match_login, prefetch_login};
 use crate::decision::Stop;
 use crate::decision::availability::Outage;
 use crate::user::user_input::{has_single_unicode_form, to_nfc};
 use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
+/// The outages that the search for one user has met.
+#[derive(Default)]
+pub(super) struct Outages {
+    /// These resolvers are not asked again, so that the next variant of the name does not wait for them.
+    pub(super) silent: BTreeMap<ResolverSpec, Outage>,
+    /// An outage that may hide another holder of the name.
+    pub(super) doubt: Option<Outage>,
+}
+
+impl Outages {
+    fn match_login(
+        &mut self,
+        cx: &mut Context<'_>,
+        spec: &ResolverSpec,
+        login: &str,
+    ) -> Result<LoginMatch, Stop> {
+        let found = match self.silent.get(spec) {
+            Some(outage) => LoginMatch::One(UserLookup::Unavailable(outage.clone())),
+            None => match_login(cx, spec, login)?,
+        };
+        if let LoginMatch::One(UserLookup::Unavailable(outage)) = &found {
+            self.silent.insert(spec.clone(), outage.clone());
+            if !is_deleted(cx, spec) && !was_absent(cx, spec, login) {
+                self.doubt = Some(outage.clone());
+            }
+        }
+        Ok(found)
+    }
+}
+
 /// Looks up one variant of the login name, which must resolve to exactly one user ID. Returns `None` if no resolver
 /// recognizes it.
-///
-/// Removes unavailable resolvers from the list, so that the lookup of the next variant does not wait for them again.
 pub(super) fn find_spelling(
     cx: &mut Context<'_>,
     realm: &RealmName,
-    resolvers: &mut Vec<&ResolverSpec>,
-    outage: &mut Option<Outage>,
+    resolvers: &[&ResolverSpec],
+    outages: &mut Outages,
     login: &str,
 ) -> Result<Option<UserResolution>, Stop> {
     if cx.view.configuration().settings.prefers_first_resolver(realm.as_str()) {
-        return find_in_first(cx, realm, resolvers, login);
+        return find_in_first(cx, realm, resolvers, outages, login);
     }
     // Prefetching only helps if there is more than one query.
     if resolvers.len() > 1 || !has_single_unicode_form(login) {
-        prefetch_login(cx, resolvers, login)?;
+        let answering: Vec<_> =
+            resolvers.iter().copied().filter(|spec| !outages.silent.contains_key(spec)).collect();
+        prefetch_login(cx, &answering, login)?;
     }
     let ambiguous = || {
         UserResolution::Ambiguous(RequestUser {
@@ -35,16 +67,11 @@ pub(super) fn find_spelling(
         })
     };
     let mut found: Option<(Owner, Arc<UserEntry>)> = None;
-    let (mut aliases, mut unavailable) = (Vec::new(), Vec::new());
-    for &spec in &*resolvers {
-        let entry = match match_login(cx, spec, login)? {
+    let mut aliases = Vec::new();
+    for &spec in resolvers {
+        let entry = match outages.match_login(cx, spec, login)? {
             LoginMatch::One(UserLookup::Entry(entry)) => entry,
-            LoginMatch::One(UserLookup::Absent) => continue,
-            LoginMatch::One(UserLookup::Unavailable(cause)) => {
-                *outage = Some(cause);
-                unavailable.push(spec);
-                continue;
-            }
+            LoginMatch::One(UserLookup::Absent | UserLookup::Unavailable(_)) => continue,
             // The login name is ambiguous, so there is no way to tell which of the matching users is meant.
             LoginMatch::Ambiguous => return Ok(Some(ambiguous())),
         };
@@ -56,7 +83,6 @@ pub(super) fn find_spelling(
             aliases.push(earlier);
         }
     }
-    resolvers.retain(|spec| !unavailable.contains(spec));
     Ok(found.map(|(owner, entry)| {
         UserResolution::Known(KnownUser { aliases, ..KnownUser::new(entry, owner, realm.clone(), login) })
     }))
@@ -68,11 +94,12 @@ fn find_in_first(
     cx: &mut Context<'_>,
     realm: &RealmName,
     resolvers: &[&ResolverSpec],
+    outages: &mut Outages,
     login: &str,
 ) -> Result<Option<UserResolution>, Stop> {
     let requested = || RequestUser { login: to_nfc(login).into_owned(), realm: Some(realm.clone()) };
     for &spec in resolvers {
-        let resolution = match match_login(cx, spec, login)? {
+        let resolution = match outages.match_login(cx, spec, login)? {
             LoginMatch::One(UserLookup::Absent) => continue,
             LoginMatch::One(UserLookup::Entry(entry)) => {
                 let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
