@@ -69,7 +69,10 @@ impl State {
             let Some(waiter) = self.next_waiter(now) else { return };
             // A node that is short of CPU runs the waiter's own timer late.
             if now <= waiter.until
-                && waiter.grant.send(Grant { at: now, concurrency: self.running + 1 }).is_ok()
+                && waiter
+                    .grant
+                    .send(Grant { at: now, concurrency: self.running + 1, found_idle: false })
+                    .is_ok()
             {
                 self.running += 1;
             }
@@ -116,7 +119,11 @@ impl Gate {
             if state.running < state.limit.get() {
                 state.running += 1;
                 ticket.record_admission();
-                return Ok(self.permit(Grant { at: now, concurrency: state.running }));
+                return Ok(self.permit(Grant {
+                    at: now,
+                    concurrency: state.running,
+                    found_idle: state.running == 1,
+                }));
             }
             if now >= ticket.expiry() {
                 return Err(TurnedAway);
@@ -213,7 +220,7 @@ impl Drop for Permit {
         }
         let (now, mut state) = (Instant::now(), self.gate.state());
         let concurrency = self.grant.concurrency.max(state.running);
-        state.limit.observe(concurrency, now.saturating_duration_since(self.grant.at));
+        state.limit.observe(concurrency, self.grant.found_idle, now.saturating_duration_since(self.grant.at));
         state.release(now);
     }
 }

@@ -17,6 +17,8 @@ pub(super) struct Grant {
     pub(super) at: Instant,
     /// How many permits were held, including this one.
     pub(super) concurrency: usize,
+    /// Whether the work found nothing running or waiting.
+    pub(super) found_idle: bool,
 }
 
 /// Dropping a waiter turns it away.

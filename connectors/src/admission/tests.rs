@@ -104,6 +104,31 @@ async fn a_backlog_stays_at_the_gate_and_the_limit_follows_a_server_that_moves_a
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_slow_but_idle_server_is_not_throttled() {
+    // The server's delay before and during the load. Without an earlier one, the node has just started.
+    for (before, millis) in [(None, 700), (None, 1200), (None, 2000), (None, 3000), (Some(20), 1200)] {
+        let (gates, server) = ([Gate::new(2..=256)], Server::new(1000, millis));
+        if let Some(millis) = before {
+            Server::new(1000, millis).offer(&gates, 8, client).await;
+        }
+        let served = server.offer(&gates, 8, client).await;
+        // The limit takes some rounds to grow.
+        assert!(millis > 1200 || before.is_some() || served.len() >= 155, "{millis} ms: {}", served.len());
+        let served = server.offer(&gates, 8, client).await;
+        assert_eq!(served.len(), 8 * LOAD_SECONDS as usize, "{before:?}, {millis} ms");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_first_call_does_not_move_the_backlog_to_the_server() {
+    let (gates, server) = ([Gate::new(2..=256)], Server::new(1, 25));
+    Server::new(1, 3000).call(&gates[0], client(0)).await;
+    let (_, others) =
+        tokio::join!(server.offer(&gates, 400, |_| client(0)), server.offer(&gates, 5, |_| client(1)));
+    assert!(others[20..].iter().all(|latency| *latency < Duration::from_millis(1500)), "{others:?}");
+}
+
+#[tokio::test(start_paused = true)]
 async fn one_slow_call_delays_no_other() {
     let (gates, server) = (gates(1), Server::new(8, 10));
     let slow = async {
