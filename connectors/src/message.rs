@@ -150,7 +150,10 @@ impl Messenger {
             ProviderClass::HttpSms | ProviderClass::RestSms => http::probe(settings).await,
             ProviderClass::CustomVoice => http::probe_voice(settings).await,
             ProviderClass::DefaultPush => http::probe_push(settings).await,
-            ProviderClass::SmtpSms => self.smtp.probe(settings).await,
+            ProviderClass::SmtpSms => {
+                mail::gateway_address(settings, "0")?;
+                self.smtp.probe(settings).await
+            }
             ProviderClass::SmtpEmail => mail::probe(&self.smtp, settings, self.template_dir.as_deref()).await,
             ProviderClass::SmppSms => smpp::probe(&self.smpp_sessions, settings).await,
             ProviderClass::DeviceSms | ProviderClass::FileSms => Err(refused_error(

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
+use lettre::Message;
 use lettre::address::Envelope;
 use lettre::message::Mailbox;
-use lettre::{Address, Message};
 use tessera_core::message::template::{Headers, MailText, MessageValues};
 use tessera_core::secret::SecretText;
 
-use super::mime::{encode_mail, mailbox, new_message_id, plain_mail, with_ascii_domain};
+use super::mime::{encode_mail, mailbox, new_message_id, plain_mail, sender, with_ascii_domain};
 use super::settings::Settings;
 use super::{Concern, ProviderError, mail_template, recipient_error, refused_error, rejection, smtp};
 
@@ -24,7 +24,7 @@ pub(super) async fn send(
     let Some(template) = mail_template::find(settings, template_dir).await? else {
         return send_plain(client, settings, to, text, values).await;
     };
-    let from = mailbox(settings.text_or_default("EMAIL_FROM"))?;
+    let from = sender(settings)?;
     let to = mailbox(to).map_err(recipient_error)?;
     let subject = settings.text("EMAIL_SUBJECT");
 
@@ -68,7 +68,7 @@ pub(super) async fn send_plain(
     text: &MailText,
     values: MessageValues<'_>,
 ) -> Result<String, ProviderError> {
-    let from = mailbox(settings.text_or_default("EMAIL_FROM"))?;
+    let from = sender(settings)?;
     let mail = text.fill(values, settings.text("EMAIL_SUBJECT"));
     let message =
         plain_mail(&from, mailbox(to).map_err(recipient_error)?, mail.subject.expose(), mail.body.expose())?;
@@ -83,15 +83,15 @@ pub(super) async fn send_sms(
     text: &SecretText,
 ) -> Result<String, ProviderError> {
     let fill = |template: &str| template.replace("<phone>", to).replace("<otp>", text.expose());
-    let from = mailbox(settings.required("mailsender")?)?;
-    let address: Address = settings
-        .required("mailto")?
-        .replace("<phone>", to)
-        .parse()
-        .map_err(|_| rejection(Concern::Unclear, "mailto is not a valid e-mail address"))?;
-    let address = with_ascii_domain(Mailbox::new(None, address));
+    let from = sender(settings)?;
     let subject = fill(settings.text_or_default("subject")).replace(['\r', '\n'], " ");
     let body = fill(settings.text_or_default("body"));
-    let message = plain_mail(&from, address, &subject, &body)?;
+    let message = plain_mail(&from, gateway_address(settings, to)?, &subject, &body)?;
     client.submit(settings, message.envelope(), &message.formatted()).await
+}
+
+pub(super) fn gateway_address(settings: &Settings, phone: &str) -> Result<Mailbox, ProviderError> {
+    let address = settings.required("mailto")?.replace("<phone>", phone).parse();
+    let address = address.map_err(|_| rejection(Concern::Unclear, "mailto is not a valid e-mail address"))?;
+    Ok(with_ascii_domain(Mailbox::new(None, address)))
 }

@@ -1,12 +1,14 @@
 //! E-mail encoding: RFC 5322, RFC 2045 and, for non-ASCII headers, RFC 2047.
 
 use data_encoding::HEXLOWER;
-use lettre::message::header::{self, ContentType, HeaderName, HeaderValue, Headers, MIME_VERSION_1_0};
+use lettre::message::header::{self, ContentType, HeaderName, HeaderValue, Headers};
 use lettre::message::{Body, Mailbox, Mailboxes};
 use lettre::{Address, Message};
 use reqwest::Url;
+use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::message::template::RenderedMail;
 
+use super::settings::Settings;
 use super::{Concern, ProviderError, refused_error, rejection};
 
 /// Parses an address with an optional display name.
@@ -14,6 +16,17 @@ pub(super) fn mailbox(text: &str) -> Result<Mailbox, ProviderError> {
     let mailbox: Mailbox =
         text.parse().map_err(|_| refused_error(format!("'{text}' is not a valid e-mail address")))?;
     Ok(with_ascii_domain(mailbox))
+}
+
+/// Returns the provider's sender. Unlike in a header, its display name needs no quotes.
+pub(super) fn sender(settings: &Settings) -> Result<Mailbox, ProviderError> {
+    let is_sms = settings.class == ProviderClass::SmtpSms;
+    let text = if is_sms { settings.required("mailsender")? } else { settings.text_or_default("EMAIL_FROM") };
+    mailbox(text).or_else(|error| {
+        let (name, address) =
+            text.trim_end().strip_suffix('>').and_then(|text| text.rsplit_once('<')).ok_or(error)?;
+        Ok(Mailbox { name: Some(name.trim().to_owned()), ..mailbox(address)? })
+    })
 }
 
 /// Converts the domain to Punycode (`xn--mller-kva.example`), because many servers accept only ASCII addresses.
@@ -45,7 +58,6 @@ pub(super) fn plain_mail(
         .to(to)
         .subject(subject)
         .message_id(Some(new_message_id(&from.email)?))
-        .header(MIME_VERSION_1_0)
         .header(ContentType::TEXT_PLAIN)
         .body(body.to_owned())
         .map_err(|error| rejection(Concern::Unclear, error))

@@ -1,5 +1,6 @@
 //! Checks our e-mails against a minimal SMTP server (RFC 5321) and Python's `email` parser.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -12,8 +13,8 @@ use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
 use super::clock::Clock;
-use super::message::{OTP, deliver, provider};
-use super::support::require_program;
+use super::message::{OTP, deliver, provider, run_provider_test};
+use super::support::{assert_fails, mock_server, require_program};
 
 pub(crate) struct ReceivedMail {
     helo_name: String,
@@ -162,7 +163,7 @@ async fn ehlo_uses_a_domain_name() {
         "mailserver": "127.0.0.1", "mailserver_port": port, "mailsender": "otp@example.com",
         "mailto": "gateway@example.org",
     });
-    assert_eq!(super::message::run_provider_test(Channel::Sms, "SmtpSMSProvider", &config).await, Ok(()));
+    assert_eq!(run_provider_test(Channel::Sms, "SmtpSMSProvider", &config).await, Ok(()));
     let hello = task.await.unwrap().helo_name;
     let name = hello.trim_end().strip_prefix("EHLO ").unwrap();
     assert!(name.contains('.') && !name.contains(['[', ' ']), "{name}");
@@ -199,5 +200,95 @@ async fn delivery_does_not_wait_for_quit_reply() {
     }
     let (port, _server) = start_mock_smtp_server(("RCPT", "250 yes"), false).await;
     let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "EMAIL_FROM": "otp@example.com"});
-    assert_eq!(super::message::run_provider_test(Channel::Email, "SMTPEmailProvider", &config).await, Ok(()));
+    assert_eq!(run_provider_test(Channel::Email, "SMTPEmailProvider", &config).await, Ok(()));
+}
+
+fn config(port: u16, sender: &str) -> Value {
+    json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "EMAIL_FROM": sender})
+}
+
+async fn send(config: &Value, to: &str) -> Result<(), String> {
+    let post = provider(Channel::Email, "M", "SMTPEmailProvider", config);
+    deliver(Channel::Email, vec![post], to, MessageBody::Mail(MailText::default())).await
+}
+
+#[tokio::test]
+#[ignore = "servers: needs python3"]
+async fn a_senders_name_needs_no_quotes() {
+    let _clock = Clock::stop();
+    for name in ["Example, Inc.", "IT (MFA)", "[MFA] Example", "Müller, IT"] {
+        for (quote, template) in [("", json!(null)), ("\"", json!(null)), ("", json!("${otp}"))] {
+            let (port, task) = server().await;
+            let mut config = config(port, &format!("{quote}{name}{quote} <otp@example.com>"));
+            config["TEMPLATE"] = template;
+            assert_eq!(send(&config, "alice@example.org").await, Ok(()));
+            assert_eq!(read(&task.await.unwrap().source)["from"], json!([[name, "otp@example.com"]]));
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_test_fails_if_no_mail_could_be_addressed() {
+    let (_clock, (port, _server)) = (Clock::stop(), server().await);
+    let sms = |from, to| json!({"mailserver": "127.0.0.1", "mailserver_port": port, "mailsender": from, "mailto": to});
+    for (channel, class, config) in [
+        (Channel::Email, "SMTPEmailProvider", config(port, "Example, Inc. <otp>")),
+        (Channel::Sms, "SmtpSMSProvider", sms("otp", "<phone>@example.org")),
+        (Channel::Sms, "SmtpSMSProvider", sms("otp@example.com", "<phone>")),
+    ] {
+        assert_fails(run_provider_test(channel, class, &config).await, "not a valid e-mail address");
+    }
+}
+
+/// A server with implicit TLS is silent until the client starts the handshake.
+#[tokio::test]
+async fn a_missing_greeting_points_to_implicit_tls() {
+    let (clock, server) = (Clock::stop(), std::net::TcpListener::bind("127.0.0.1:0").unwrap());
+    server.set_nonblocking(true).unwrap();
+    for start_tls in [false, true] {
+        let mut config = config(server.local_addr().unwrap().port(), "otp@example.com");
+        config["START_TLS"] = json!(start_tls);
+        let test = run_provider_test(Channel::Email, "SMTPEmailProvider", &config);
+        let accepted = OnceCell::new();
+        let is_connected = || {
+            accepted.get().is_some()
+                || server.accept().is_ok_and(|connection| accepted.set(connection).is_ok())
+        };
+        assert_fails(clock.skip_time_while(is_connected, test).await, "set USE_SSL");
+    }
+}
+
+/// RFC 5321, section 4.2 allows a reply without text. Microsoft 365 exceeds its 512 bytes.
+#[tokio::test]
+async fn unusual_replies_are_understood() {
+    let _clock = Clock::stop();
+    let long = format!("554 5.2.252 STOREDRV.Submission.Exception:SendAsDenied {}", "0".repeat(3000)).leak();
+    for (command, reply, problem) in [
+        ("DATA", &*long, Some("SendAsDenied")),
+        ("DATA", "250", None),
+        ("EHLO", "250-mail.example\r\n250- \r\n250 HELP", None),
+    ] {
+        let (port, _server) = start_mock_smtp_server((command, reply), true).await;
+        let sent = send(&config(port, "otp@example.com"), "alice@example.org").await;
+        match problem {
+            Some(problem) => assert_fails(sent, problem),
+            None => assert_eq!(sent, Ok(()), "{reply}"),
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_reply_without_an_end_is_not_read_to_the_end() {
+    let _clock = Clock::stop();
+    let port = mock_server(|mut stream| {
+        let _ = (0..4096).try_for_each(|_| stream.write_all(&[b'2'; 4096]));
+    });
+    assert_fails(send(&config(port, "otp@example.com"), "alice@example.org").await, "too large");
+}
+
+#[tokio::test]
+async fn a_quoted_recipient_is_not_another_recipient() {
+    let (_clock, (port, task)) = (Clock::stop(), server().await);
+    assert_eq!(send(&config(port, "otp@example.com"), "\"alice \"@example.com").await, Ok(()));
+    assert_eq!(task.await.unwrap().recipient, "RCPT TO:<\"alice \"@example.com>\r\n");
 }

@@ -20,7 +20,7 @@ pub struct MessageValues<'a> {
 const PLACEHOLDER_MAX: usize = 100;
 
 /// Expands placeholders in a single pass, so substituted values are not expanded. Unknown placeholders are kept.
-fn fill<'v>(text: &str, value_of: impl Fn(&str) -> Option<&'v str>) -> String {
+fn fill<V: AsRef<str>>(text: &str, value_of: impl Fn(&str) -> Option<V>) -> String {
     let mut filled = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(at) = rest.find(['<', '$']) {
@@ -31,7 +31,7 @@ fn fill<'v>(text: &str, value_of: impl Fn(&str) -> Option<&'v str>) -> String {
         let candidate = end.and_then(|end| from.split_at_checked(end + 1));
         match candidate.and_then(|(name, after)| Some((value_of(name)?, after))) {
             Some((value, after)) => {
-                filled.push_str(value);
+                filled.push_str(value.as_ref());
                 rest = after;
             }
             None => {
@@ -147,9 +147,10 @@ impl MailText {
         // Line breaks would allow header injection.
         let subject = fill(subject, value_of).replace(['\r', '\n'], " ");
         let body = self.body.as_deref().unwrap_or(OTP_PLACEHOLDER);
-        let suffix = if body.contains(OTP_PLACEHOLDER) { "" } else { OTP_PLACEHOLDER };
+        let suffix =
+            if body.contains(OTP_PLACEHOLDER) || body.contains("${otp}") { "" } else { OTP_PLACEHOLDER };
         let body = fill(&format!("{body}{suffix}"), |name| match name {
-            "${Subject}" => Some(&subject),
+            "${Subject}" => Some(subject.as_str()),
             _ => value_of(name),
         });
         Mail { subject: SecretText::new(subject), body: SecretText::new(body) }
@@ -214,12 +215,34 @@ impl MailText {
                 filled.push((name.to_owned(), value.to_owned()));
             }
         }
+        let kind = filled.iter().find(|(name, _)| name.eq_ignore_ascii_case("Content-Type"));
+        let body = SecretText::new(fill_body(body, kind.map_or("text/plain", |(_, kind)| kind), values));
         let single_line = |value: String| SecretText::new(value.replace(['\r', '\n'], " "));
         RenderedMail {
             headers: filled.into_iter().map(|(name, value)| (name, single_line(value))).collect(),
-            body: SecretText::new(fill(body, values)),
+            body,
         }
     }
+}
+
+/// Users may choose their own names, so a value can add neither markup nor, with a line break, another MIME part.
+fn fill_body<'v>(body: &str, content_type: &str, value_of: impl Fn(&str) -> Option<&'v str>) -> String {
+    let mut kind = content_type.to_ascii_lowercase();
+    let is_multipart = kind.contains("multipart/");
+    let fill_line = |line: &str| {
+        if is_multipart && line.to_ascii_lowercase().starts_with("content-type:") {
+            kind = line.to_ascii_lowercase();
+        }
+        let is_plain = kind.contains("text/plain") || kind.contains("multipart/");
+        let escape = |letter: char| match letter {
+            '\r' | '\n' => " ".to_owned(),
+            // In quoted-printable text, `=3C` is a bracket too.
+            '&' | '<' | '>' | '"' | '\'' | '=' if !is_plain => format!("&#{};", u32::from(letter)),
+            _ => letter.to_string(),
+        };
+        fill(line, |name| Some(value_of(name)?.chars().map(escape).collect::<String>()))
+    };
+    body.split_inclusive('\n').map(fill_line).collect()
 }
 
 /// Parses headers and unfolds continuation lines. Returns `None` if any line is not a header.
@@ -293,6 +316,39 @@ mod tests {
         // Anything that is not a header belongs to the body.
         for text in ["Your code: ${otp}", "Dear Sir,\n\nit is ${otp}", " ${otp}\n\nBye"] {
             assert_eq!(render(text), format!("{default_headers}{}", text.replace("${otp}", "287082")));
+        }
+    }
+
+    /// The character references are those of Python's `ord`.
+    #[test]
+    fn values_are_escaped_in_html_and_only_there() {
+        let attributes = BTreeMap::from([("name".to_owned(), "<a href=\"x\">O'B&\n--b".to_owned())]);
+        let (text, otp) = (MailText { attributes, ..MailText::default() }, SecretText::from("1"));
+        let (plain, html) = ("<a href=\"x\">O'B& --b", "&#60;a href&#61;&#34;x&#34;&#62;O&#39;B&#38; --b");
+        let headers = Headers { from: "", to: "", date: "", id: "", subject: None };
+        for (head, body) in [
+            ("", "Content-Type: text/html PLAIN"),
+            ("Content-Type: text/plain\n\n", "PLAIN"),
+            ("content-type: TEXT/HTML\n\n", "<p>HTML</p>\nContent-Type: text/plain\nHTML"),
+            (
+                "Content-Type: multipart/alternative; boundary=b\n\n",
+                "--b\n\nPLAIN\n--b\nContent-Type:\n text/html\n\nHTML\n--b\nContent-Type: text/plain\n\nPLAIN\n--b--",
+            ),
+        ] {
+            let template = head.to_owned() + &body.replace("PLAIN", "${name}").replace("HTML", "${name}");
+            let mail =
+                text.render(MessageValues { otp: &otp, serial: "", transaction: "" }, &template, &headers);
+            assert_eq!(mail.body.expose(), body.replace("PLAIN", plain).replace("HTML", html));
+        }
+    }
+
+    #[test]
+    fn the_code_is_sent_once() {
+        let otp = SecretText::from("287082");
+        for body in ["Code <otp>", "Code ${otp}", "Code "] {
+            let text = MailText { body: Some(body.into()), ..MailText::default() };
+            let mail = text.fill(MessageValues { otp: &otp, serial: "", transaction: "" }, None);
+            assert_eq!(mail.body.expose(), "Code 287082");
         }
     }
 

@@ -3,28 +3,29 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use lettre::Address;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::extension::ClientId;
 use rustls::ClientConfig;
 use tessera_core::configuration::fields::provider::OAUTH_URL;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::secret::SecretText;
+use tokio::time::Instant;
 
 use crate::error::error_chain;
 use crate::http::is_loopback;
-use crate::message::mime::mailbox;
+use crate::message::mime::sender;
 use crate::message::settings::{Settings, as_text};
 use crate::message::{ProviderError, refused_error};
 use crate::tls::{client_config, client_config_with_identity};
 
-/// Default sender, whose domain is used in EHLO.
-const DEFAULT_SENDER: &str = "linotp@example.com";
 const HOSTNAME_FILE: &str = "/proc/sys/kernel/hostname";
 
 pub(super) struct Server {
     pub(super) host: String,
     pub(super) port: u16,
     pub(super) connect_timeout: Duration,
+    pub(super) deadline: Instant,
     pub(super) helo_name: ClientId,
     pub(super) encryption: Encryption,
     /// Empty for [`Login::Anonymous`].
@@ -52,7 +53,6 @@ struct SettingNames {
     password: &'static str,
     start_tls: &'static str,
     use_ssl: &'static str,
-    sender: &'static str,
 }
 
 const EMAIL: SettingNames = SettingNames {
@@ -62,7 +62,6 @@ const EMAIL: SettingNames = SettingNames {
     password: "SMTP_PASSWORD",
     start_tls: "START_TLS",
     use_ssl: "USE_SSL",
-    sender: "EMAIL_FROM",
 };
 
 const SMS_SETTING_NAMES: SettingNames = SettingNames {
@@ -72,23 +71,18 @@ const SMS_SETTING_NAMES: SettingNames = SettingNames {
     password: "mailpassword",
     start_tls: "start_tls",
     use_ssl: "use_ssl",
-    sender: "mailsender",
 };
 
 /// Returns the EHLO name: the configured one, else the host name if it is fully qualified, else the sender's domain.
 ///
 /// The library's default is `[127.0.0.1]`, which some servers reject, including Google's relay.
-async fn ehlo_name(settings: &Settings, names: &SettingNames) -> ClientId {
+async fn ehlo_name(settings: &Settings, sender: &Address) -> ClientId {
     if let Some(name) = settings.text("HELLO_NAME") {
         return ClientId::Domain(name.to_owned());
     }
     let own = tokio::fs::read_to_string(HOSTNAME_FILE).await.unwrap_or_default();
     let is_qualified = |name: &&str| name.contains('.') && !name.starts_with("localhost");
-    if let Some(name) = Some(own.trim()).filter(is_qualified) {
-        return ClientId::Domain(name.to_owned());
-    }
-    let sender = mailbox(settings.text(names.sender).unwrap_or(DEFAULT_SENDER));
-    sender.map_or_else(|_| ClientId::default(), |sender| ClientId::Domain(sender.email.domain().to_owned()))
+    ClientId::Domain(Some(own.trim()).filter(is_qualified).unwrap_or_else(|| sender.domain()).to_owned())
 }
 
 impl Server {
@@ -109,7 +103,8 @@ impl Server {
             // A stored typo must not send passwords and OTPs in plaintext. STARTTLS works on the same port.
             (Encryption::StartTls(tls_config(settings).await?), 25)
         };
-        let (user, login) = login(settings, names)?;
+        let sender = sender(settings)?.email;
+        let (user, login) = login(settings, names, &sender);
         if matches!((&login, &encryption), (Login::Oauth, Encryption::None)) && !is_loopback(host) {
             return Err(refused_error(format!("OAuth requires {} or {}", names.start_tls, names.use_ssl)));
         }
@@ -117,7 +112,8 @@ impl Server {
             host: host.to_owned(),
             port: settings.port(names.port).or(port).unwrap_or(default_port),
             connect_timeout: settings.total_timeout,
-            helo_name: ehlo_name(settings, names).await,
+            deadline: settings.deadline,
+            helo_name: ehlo_name(settings, &sender).await,
             encryption,
             user,
             login,
@@ -126,16 +122,15 @@ impl Server {
 }
 
 /// Returns the user name and the login method. With OAuth, the user defaults to the sender.
-fn login(settings: &Settings, names: &SettingNames) -> Result<(String, Login), ProviderError> {
-    Ok(match (settings.text(names.user), settings.text(OAUTH_URL.key)) {
-        (Some(user), Some(_)) => (user.to_owned(), Login::Oauth),
-        (None, Some(_)) => (mailbox(settings.required(names.sender)?)?.email.to_string(), Login::Oauth),
+fn login(settings: &Settings, names: &SettingNames, sender: &Address) -> (String, Login) {
+    match (settings.text(names.user), settings.text(OAUTH_URL.key)) {
+        (user, Some(_)) => (user.unwrap_or_else(|| sender.as_ref()).to_owned(), Login::Oauth),
         (Some(user), None) => {
             let password = settings.value(names.password).map(as_text).unwrap_or_default();
             (user.to_owned(), Login::Password(Credentials::new(user.to_owned(), password)))
         }
         (None, None) => (String::new(), Login::Anonymous),
-    })
+    }
 }
 
 /// Builds the TLS configuration. An unusable client certificate is an error when testing the provider, but not when

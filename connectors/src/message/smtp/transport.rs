@@ -11,7 +11,7 @@ use lettre::transport::smtp::commands::Starttls;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpStream, lookup_host};
-use tokio::time::timeout;
+use tokio::time::{timeout, timeout_at};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
@@ -27,7 +27,7 @@ const SYNTHETIC_GREETING: &[u8] = b"220 ready\r\n";
 pub(super) async fn connect(server: &Server) -> Result<AsyncSmtpConnection, ProviderError> {
     let socket = open_socket(server).await.map_err(|error| connect_error(&error))?;
     let (socket, config, greeting) = match &server.encryption {
-        Encryption::None => return greet(server, Box::new(socket)).await,
+        Encryption::None => return greet_in_plain_text(server, socket).await,
         Encryption::Implicit(config) => (socket, config, &[][..]),
         Encryption::StartTls(config) => (request_tls(server, socket).await?, config, SYNTHETIC_GREETING),
     };
@@ -65,13 +65,24 @@ async fn greet(
     AsyncSmtpConnection::connect_with_transport(stream, &server.helo_name).await.map_err(classify_error)
 }
 
+/// A server with implicit TLS waits for the handshake, while this side waits for a greeting.
+async fn greet_in_plain_text(
+    server: &Server,
+    socket: TcpStream,
+) -> Result<AsyncSmtpConnection, ProviderError> {
+    let hint =
+        "timed out waiting for a greeting; if the server uses implicit TLS, as on port 465, set USE_SSL";
+    let greeting = timeout_at(server.deadline, greet(server, Box::new(socket))).await;
+    greeting.unwrap_or_else(|_| Err(ProviderError::Unavailable(hint.to_owned())))
+}
+
 /// Runs the SMTP exchange up to STARTTLS, and discards everything received in plain text (RFC 3207, section 4.2).
 async fn request_tls(server: &Server, socket: TcpStream) -> Result<TcpStream, ProviderError> {
     // `lettre` takes ownership of the stream and never returns it, so pass it a duplicate of the socket.
     let socket = socket.into_std().map_err(|error| connect_error(&error))?;
     let duplicate =
         socket.try_clone().and_then(TcpStream::from_std).map_err(|error| connect_error(&error))?;
-    let mut connection = greet(server, Box::new(duplicate)).await?;
+    let mut connection = greet_in_plain_text(server, duplicate).await?;
     if !connection.can_starttls() {
         return Err(refused_error("the server does not offer STARTTLS"));
     }

@@ -358,8 +358,8 @@ const SMTP_EMAIL: &[Field] = &[
         .help("A complete e-mail that contains ${otp}, or file://otp.eml.")
         .details(
             "Files are read from `node.mail_template_dir` on every node. Other placeholders include \
-             `${serial}` and `${givenname}`. Missing headers are added, and non-ASCII text is allowed \
-             anywhere.",
+             `${serial}` and `${givenname}`. Values are escaped in HTML. Missing headers are added, and \
+             non-ASCII text is allowed anywhere.",
         ),
     HELLO_NAME,
     MAX_CONNECTIONS,
