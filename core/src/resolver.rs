@@ -2,5 +2,6 @@
 
 pub mod failure;
 pub mod hash_problem;
+pub mod ldap_filter;
 pub mod resolver_name;
 pub mod roster;

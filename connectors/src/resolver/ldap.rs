@@ -22,6 +22,7 @@ mod groups;
 mod happy_eyeballs;
 mod lookup;
 mod password_policy;
+mod password_version;
 mod roster;
 mod search;
 mod service_connection;
@@ -29,12 +30,12 @@ mod unresponsive_servers;
 mod windows_names;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use futures::TryFutureExt as _;
-use ldap3::Scope;
+use ldap3::{Ldap, Scope};
 use tessera_core::decision::facts::{ResolverTest, SearchTerm};
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
@@ -64,12 +65,6 @@ const CONDITIONS_MAX: usize = 100;
 const CONCURRENT_READS: usize = 16;
 const ANY_ENTRY: &str = "(objectClass=*)";
 
-/// Attributes that record the last password change: `OpenLDAP` (ppolicy), Active Directory and `FreeIPA`.
-const PASSWORD_CHANGED_ATTRS: [&str; 3] = ["pwdChangedTime", "pwdLastSet", "krbLastPwdChange"];
-/// Attributes that hold an entry's modification time. The resolution is microseconds in `OpenLDAP` and seconds
-/// elsewhere (RFC 4512, 3.4.4).
-const ENTRY_MODIFIED_ATTRS: [&str; 2] = ["entryCSN", "modifyTimestamp"];
-
 /// Looks up users on demand, without keeping a copy of the directory.
 #[derive(Debug)]
 pub(crate) struct LdapResolver {
@@ -80,6 +75,7 @@ pub(crate) struct LdapResolver {
     dn_cache: DnCache,
     group_cache: GroupCache,
     domain_cache: DomainCache,
+    naming_context: OnceLock<String>,
     policy_cache: password_policy::PolicyCache,
     repeats: lookup::Repeats,
     /// Set once the warning about a multi-valued `UIDTYPE` attribute has been logged.
@@ -107,6 +103,7 @@ impl LdapResolver {
                     dn_cache: DnCache::default(),
                     group_cache: GroupCache::default(),
                     domain_cache: DomainCache::default(),
+                    naming_context: OnceLock::new(),
                     policy_cache: password_policy::PolicyCache::default(),
                     repeats: lookup::Repeats::default(),
                     has_warned_about_multiple_ids: AtomicBool::new(false),
@@ -120,6 +117,11 @@ impl LdapResolver {
 
     fn config(&self) -> &LdapConfig {
         &self.servers.config
+    }
+
+    /// Returns the Active Directory domain that contains the base DN.
+    fn domain(&self) -> &str {
+        domain_of(&self.config().base_dn).unwrap_or(&self.config().base_dn).trim_start()
     }
 
     fn query<'a>(&'a self, base: &'a str, scope: Scope, filter: String) -> Query<'a> {
@@ -158,8 +160,7 @@ impl LdapResolver {
             return Ok(Vec::new());
         }
         let filter = self.config().filters.for_login(login);
-        let FoundEntries { entries, .. } =
-            self.find(&self.query(&self.config().base_dn, Scope::Subtree, filter), deadline).await?;
+        let entries = self.find_under_base(filter, deadline).await?;
         if entries.len() > 1 {
             tracing::warn!(
                 resolver.name = %self.config().name,
@@ -172,28 +173,20 @@ impl LdapResolver {
 
     fn to_user(&self, entry: &Entry) -> Result<UserEntry, DirectoryError> {
         let config = self.config();
-        let uid = match &config.uid {
-            UidType::Dn => Some(entry.dn.clone()),
-            UidType::ObjectGuid => entry.first_value("objectGUID"),
-            UidType::Attribute(name) => {
-                // If the ID attribute has several values, keep using the first one, or existing users would lose their
-                // tokens.
-                if entry.has_several_values(name)
-                    && !self.has_warned_about_multiple_ids.swap(true, Ordering::Relaxed)
-                {
-                    tracing::warn!(
-                        resolver.name = %config.name,
-                        attribute = name,
-                        "the UIDTYPE attribute has several values; only the first is used, so the user's tokens \
-                         will not be found if the directory changes the order"
-                    );
-                }
-                entry.first_value(name)
-            }
-        };
-        let uid = uid.filter(|uid| !uid.is_empty()).ok_or(DirectoryError::InvalidResponse(
-            "an entry whose ID attribute (UIDTYPE) is missing or not readable by the service account",
-        ))?;
+        // Of several values, keep using the first one, or existing users would lose their tokens.
+        if config.uid.attribute().is_some_and(|name| entry.has_several_values(name))
+            && !self.has_warned_about_multiple_ids.swap(true, Ordering::Relaxed)
+        {
+            tracing::warn!(
+                resolver.name = %config.name,
+                "the UIDTYPE attribute has several values; only the first is used, so the user's tokens \
+                 will not be found if the directory changes the order"
+            );
+        }
+        let uid =
+            config.uid.read(entry).filter(|uid| !uid.is_empty()).ok_or(DirectoryError::InvalidResponse(
+                "an entry whose ID attribute (UIDTYPE) is missing or not readable by the service account",
+            ))?;
         let login = entry.sorted_values(&config.login_attribute).into_iter().next().unwrap_or_default();
         let (mut attributes, mut value_lists) = (BTreeMap::new(), BTreeMap::new());
         for (field, attribute) in &config.attributes {
@@ -233,7 +226,6 @@ impl LdapResolver {
         if user.account.restriction.is_none() {
             user.account.restriction = self.password_restriction(entry, now(), deadline).await;
         }
-        self.dn_cache.insert(&user.user_id, &entry.dn);
         user.groups = self.group_cache.get(entry.texts(MEMBER_OF), Instant::now());
         let resolves_groups = self.resolves_nested_groups(entry);
         for name in &config.policy_attributes {
@@ -275,28 +267,6 @@ impl LdapResolver {
         Ok(dn.filter(|dn| !dn.is_empty()))
     }
 
-    /// Returns when the password last changed. Falls back to the entry's modification time, because not every
-    /// directory records password changes or exposes them to the service account.
-    async fn password_changed_at(&self, uid: &UserId) -> Result<String, DirectoryError> {
-        let deadline = Instant::now() + LOOKUP_TIMEOUT;
-        let Some(dn) = self.dn_of(uid, deadline).await? else { return Ok(String::new()) };
-        let attributes = PASSWORD_CHANGED_ATTRS
-            .iter()
-            .chain(&ENTRY_MODIFIED_ATTRS)
-            .map(|name| (*name).to_owned())
-            .collect();
-        let query = Query { attributes, ..self.query(&dn, Scope::Base, ANY_ENTRY.to_owned()) };
-        let Some(entry) = self.find(&query, deadline).await?.entries.into_iter().next() else {
-            return Ok(String::new());
-        };
-        let times = |names: &[&str]| {
-            names.iter().filter_map(|name| entry.first_value(name)).collect::<Vec<_>>().join(" ")
-        };
-        Ok(Some(times(&PASSWORD_CHANGED_ATTRS))
-            .filter(|times| !times.is_empty())
-            .unwrap_or_else(|| times(&ENTRY_MODIFIED_ATTRS)))
-    }
-
     async fn verify_password(
         &self,
         uid: &UserId,
@@ -323,7 +293,12 @@ impl LdapResolver {
         }
     }
 
-    /// Searches on a separate connection, so that listings do not block lookups.
+    async fn list(&self, query: &Query<'_>) -> Result<(Ldap, FoundEntries), DirectoryError> {
+        self.servers
+            .list(|mut ldap| async move { search::find_all(&mut ldap, query, self.page_size()).await })
+            .await
+    }
+
     async fn search_users(
         &self,
         terms: &[SearchTerm],
@@ -335,8 +310,7 @@ impl LdapResolver {
         let attributes =
             config.base_attributes().into_iter().chain(compared.iter().copied().cloned()).collect();
         let query = self.listing_query(&filter::conditions(terms, &config.attributes), attributes);
-        let mut connection = self.servers.connect().await?;
-        let found = search::find_all(&mut connection.ldap, &query, self.page_size()).await?;
+        let (_, found) = self.list(&query).await?;
         if found.truncated {
             tracing::warn!(
                 resolver.name = %config.name,
@@ -385,9 +359,17 @@ impl UserIdResolver for LdapResolver {
                 // Boxed to keep the future small for all other lookups.
                 entries = Box::pin(self.find_by_windows_name(login, deadline)).await?;
             }
+            if let [entry] = entries.as_slice() {
+                let others = Box::pin(self.others_with_same_id(entry, deadline)).await?;
+                entries.extend(others);
+            }
             let mut users = Vec::new();
-            for entry in entries {
-                users.push(Arc::new(self.to_full_user(&entry, deadline).await?));
+            for entry in &entries {
+                users.push(Arc::new(self.to_full_user(entry, deadline).await?));
+            }
+            // The password check of a shared ID must fail too.
+            if let ([user], [entry]) = (users.as_slice(), entries.as_slice()) {
+                self.dn_cache.insert(&user.user_id, &entry.dn);
             }
             Ok(users)
         })
@@ -397,6 +379,7 @@ impl UserIdResolver for LdapResolver {
         self.run(async move {
             let deadline = Instant::now() + LOOKUP_TIMEOUT;
             let Some(entry) = self.find_entry_by_uid(uid.as_str(), deadline).await? else { return Ok(None) };
+            self.dn_cache.insert(uid, &entry.dn);
             Ok(Some(Arc::new(self.to_full_user(&entry, deadline).await?)))
         })
     }
@@ -427,7 +410,7 @@ impl UserIdResolver for LdapResolver {
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
-        self.run(async move { self.password_changed_at(uid).await.map(SecretText::new) })
+        self.run(self.read_password_version(uid).map_ok(SecretText::new))
     }
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {

@@ -40,6 +40,50 @@ async fn password_change_is_detected_without_reading_the_password() {
 
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
+async fn a_recorded_login_is_no_password_change() {
+    let _clock = Clock::stop();
+    let slapd = Slapd::with_changes(&[
+        ("pidfile", "moduleload lastbind\npidfile"),
+        ("overlay memberof", "overlay lastbind"),
+    ]);
+    let resolver = ldap_resolver(&uri(slapd.port), &[]);
+    let mut versions = Vec::new();
+    for phone in ["1", "2"] {
+        assert_eq!(resolver.accepts("alice", "alice-password").await, Ok(true));
+        slapd.set("uid=alice,dc=example", "mobile", phone).await;
+        versions.push(resolver.password_version("alice").await);
+    }
+    assert_eq!(versions[0], versions[1]);
+    assert!(format!("{:?}", resolver.test().await).contains("a new password ends no session"));
+}
+
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
+async fn the_change_time_of_389_directory_server_is_read() {
+    let _clock = Clock::stop();
+    let slapd = Slapd::with_password_policy(&["pwdUpdateTime", "lastLoginTime"].into());
+    let resolver = ldap_resolver(&uri(slapd.port), &[]);
+    slapd.set("uid=alice,dc=example", "pwdUpdateTime", "20200101000000Z").await;
+    let first = resolver.password_version("alice").await;
+    for (attribute, is_change) in [("lastLoginTime", false), ("pwdUpdateTime", true)] {
+        slapd.set("uid=alice,dc=example", attribute, "20210101000000Z").await;
+        assert_eq!(resolver.password_version("alice").await != first, is_change, "{attribute}");
+    }
+    assert!(!format!("{:?}", resolver.test().await).contains("a new password ends no session"));
+}
+
+#[tokio::test]
+async fn a_stored_filter_cannot_overflow_the_stack() {
+    let (filter, server) =
+        (format!("{}(uid=%s){}", "(!".repeat(20_000), ")".repeat(20_000)), UnresponsiveServer::new());
+    for name in ["LDAPFILTER", "LDAPSEARCHFILTER"] {
+        let problem = ldap_resolver(&uri(server.port()), &[(name, &filter)]).by_login("a").await.unwrap_err();
+        assert!(problem.contains("32 levels"), "{problem}");
+    }
+}
+
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn users_are_found_and_their_passwords_checked() {
     let _clock = Clock::stop();
     let referral_target = UnresponsiveServer::new();

@@ -149,3 +149,17 @@ async fn reset_and_expired_passwords_are_rejected_and_explained() {
     tokio::time::sleep(std::time::Duration::from_secs(3)).await;
     assert_restriction("bob", Some(AccountRestriction::PasswordExpired)).await;
 }
+
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
+async fn a_lock_ends_when_the_policy_says_so() {
+    let _clock = Clock::stop();
+    let slapd = Slapd::with_password_policy(&BTreeSet::new());
+    slapd.set("uid=bob,dc=example", "pwdAccountLockedTime", "20200101000000Z").await;
+    for (seconds, expected) in [("0", LOCKED), ("2000000000", LOCKED), ("60", ENABLED)] {
+        slapd.set("cn=policy,dc=example", "pwdLockoutDuration", seconds).await;
+        let directory = ldap_resolver(&uri(slapd.port), &[]);
+        assert_eq!(directory.by_login("bob").await.unwrap().unwrap().account, expected, "{seconds}");
+        assert_eq!(directory.accepts("bob", "bob-password").await, Ok(expected == ENABLED), "{seconds}");
+    }
+}

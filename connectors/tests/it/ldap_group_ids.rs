@@ -10,7 +10,7 @@ use tessera_core::user::group::{Group, VisibleGroups};
 use super::clock::Clock;
 use super::ldap::{ldap_resolver, uri};
 use super::ldap_groups::add;
-use super::slapd::{ROOT, Slapd};
+use super::slapd::{CONFIGURATION, ROOT, Slapd};
 use super::support::TestResolver;
 
 const ALICE: &str = "uid=alice,dc=example";
@@ -152,4 +152,62 @@ async fn member_of_rules_out_only_groups_without_subgroups() {
     groups(&users, "alice").await;
     let expected = Arc::new([groups(&users, "alice").await["vpn"].id.clone()].into());
     assert_eq!(users.by_login("alice").await.unwrap().unwrap().groups.flat, Some(expected));
+}
+
+/// RFC 2307, section 2.3.
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
+async fn member_uid_holds_the_uid_whatever_the_login_is() {
+    let _clock = Clock::stop();
+    let slapd = Slapd::with_changes(&[("modulepath", "include /etc/ldap/schema/nis.schema\nmodulepath")]);
+    for (name, member) in [("ops", "bob"), ("namesakes", "Brown")] {
+        let attributes =
+            [("objectClass", &["posixGroup"][..]), ("gidNumber", &["7"]), ("memberUid", &[member])];
+        add(&slapd, &format!("cn={name},dc=example"), &attributes).await;
+    }
+    let users = ldap_resolver(&uri(slapd.port), &[("LOGINNAMEATTRIBUTE", "sn"), ("LDAPFILTER", "(sn=%s)")]);
+    assert_eq!(Vec::from_iter(groups(&users, "Brown").await.keys()), ["ops"]);
+}
+
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
+async fn groups_are_found_in_the_whole_naming_context() {
+    let _clock = Clock::stop();
+    for suffix in ["o=acme,dc=example,dc=com", "o=acme"] {
+        let ldif = format!(
+            "dn: {suffix}\nobjectClass: organization\n\ndn: ou=people,{suffix}\nobjectClass: organizationalUnit\n\n\
+             dn: uid=pia,ou=people,{suffix}\nobjectClass: inetOrgPerson\ncn: Pia\nsn: P\n\n\
+             dn: cn=staff,{suffix}\nobjectClass: groupOfNames\nmember: uid=pia,ou=people,{suffix}\n"
+        );
+        let slapd = Slapd::start_with(&CONFIGURATION.replace("dc=example", suffix), &ldif, false);
+        let (base, root) = (format!("ou=people,{suffix}"), format!("cn=root,{suffix}"));
+        let users =
+            ldap_resolver(&uri(slapd.port), &[("LDAPBASE", &base), ("BINDDN", &root), ("BINDPW", ROOT.1)]);
+        assert_eq!(readability(&users, &groups(&users, "pia").await["staff"]).await, Answer::Verdict(true));
+    }
+}
+
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
+async fn dynamic_group_has_its_name() {
+    let _clock = Clock::stop();
+    for attributes in ["member+memberOf", "member"] {
+        let slapd = Slapd::with_changes(&[
+            ("moduleload memberof", "include /etc/ldap/schema/dyngroup.schema\nmoduleload dynlist"),
+            (
+                "overlay memberof",
+                &format!("overlay dynlist\ndynlist-attrset groupOfURLs memberURL {attributes}"),
+            ),
+        ]);
+        let group =
+            [("objectClass", &["groupOfURLs"][..]), ("memberURL", &["ldap:///dc=example??sub?(uid=alice)"])];
+        add(&slapd, VPN, &group).await;
+        let users = ldap_resolver(&uri(slapd.port), &[]);
+        let found = groups(&users, "alice").await;
+        assert_eq!(found.contains_key("vpn"), attributes.contains("memberOf"));
+        for group in found.values() {
+            assert_eq!(readability(&users, group).await, Answer::Verdict(true));
+        }
+        assert!(groups(&users, "bob").await.is_empty());
+    }
 }

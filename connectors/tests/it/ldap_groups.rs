@@ -8,7 +8,7 @@ use super::clock::Clock;
 use super::ldap::{ldap_resolver, uri};
 use super::log::Log;
 use super::slapd::{ROOT, Slapd};
-use super::support::TestResolver;
+use super::support::{TestResolver, assert_fails};
 
 /// Adds an entry over LDAP, so that the server's overlays process it.
 pub(super) async fn add(slapd: &Slapd, dn: &str, attributes: &[(&str, &[&str])]) {
@@ -85,6 +85,24 @@ async fn multi_valued_id_is_logged_once() {
         }
         assert_eq!(log.lines_containing("UIDTYPE attribute has several values").len(), times, "{uid_type}");
     }
+}
+
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
+async fn users_who_share_an_id_are_not_taken_for_each_other() {
+    let _clock = Clock::stop();
+    let slapd = Slapd::start(0, 1, false);
+    add(&slapd, "cn=Alice,dc=example", &[("objectClass", &["organizationalRole"])]).await;
+    let users = ldap_resolver(&uri(slapd.port), &[("UIDTYPE", "cn")]);
+    assert_eq!(users.find_by_id("Alice").await.unwrap().unwrap().login, "alice", "a role is no user");
+    assert_eq!(users.accepts("alice", "alice-password").await, Ok(true));
+    slapd.set("uid=bob,dc=example", "cn", "Alice").await;
+    for (login, password) in [("alice", "alice-password"), ("bob", "bob-password")] {
+        assert_eq!(users.by_login(login).await.unwrap_err(), "2 users");
+        assert_fails(users.accepts_id("Alice", password).await, "several users with one ID");
+    }
+    assert_fails(users.find_by_id("Alice").await, "several users with one ID");
+    assert_fails(users.existing_ids(&["Alice".into(), "x".into()]).await, "several users with one ID");
 }
 
 /// A misspelt attribute would silently leave its field empty for all users.

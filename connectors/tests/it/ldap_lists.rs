@@ -52,9 +52,13 @@ async fn paging_that_breaks_off_or_never_ends_is_reported() {
     let (resolver, server) = domain(1100).start(&[("SIZELIMIT", "0")]);
     assert_eq!(list(&resolver).await, (1100, true));
     assert!(server.lock().unwrap().searches.iter().all(|search| search.time_limit > 0));
-    for fault in [Fault::Code(0), Fault::Code(4), Fault::Code(10), Fault::EmptyPage] {
+    for fault in [Fault::Code(0), Fault::Code(4), Fault::EmptyPage] {
         server.lock().unwrap().fault = Some((fault, |search| search.offset > 0));
         assert_eq!(list(&resolver).await, (1000, false), "{fault:?}");
+    }
+    for code in [3, 10, 11, 51] {
+        server.lock().unwrap().fault = Some((Fault::Code(code), |search| search.offset > 0));
+        assert!(resolver.search(&[]).await.is_err(), "{code}");
     }
 }
 

@@ -18,6 +18,7 @@ mod ldap;
 mod ldap_accounts;
 mod ldap_ad_groups;
 mod ldap_binds;
+mod ldap_failover;
 mod ldap_firewall;
 mod ldap_group_ids;
 mod ldap_groups;

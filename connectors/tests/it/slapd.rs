@@ -27,7 +27,7 @@ pub(crate) struct Slapd {
 }
 
 /// As in a typical setup, the service account's searches are capped at 500 entries unless they are paged.
-const CONFIGURATION: &str = r#"
+pub(crate) const CONFIGURATION: &str = r#"
 include /etc/ldap/schema/core.schema
 include /etc/ldap/schema/cosine.schema
 include /etc/ldap/schema/inetorgperson.schema
@@ -167,7 +167,7 @@ impl Slapd {
         Self::start_with(&configuration, &build_ldif(10, 1), false)
     }
 
-    fn start_with(configuration: &str, ldif: &str, with_tls: bool) -> Self {
+    pub(crate) fn start_with(configuration: &str, ldif: &str, with_tls: bool) -> Self {
         require_program("slapd", "-VV");
         let dir = tempfile::tempdir().unwrap();
         let path = |name: &str| dir.path().join(name);

@@ -33,13 +33,15 @@ enum Rule {
     SambaExpiry,
     /// Letters in brackets, of which `D` means disabled and `L` locked.
     SambaFlags,
-    /// The start of a lock. The year 0 means that an administrator has disabled the account.
+    /// The year 0 means that an administrator has disabled the account. Whether any other lock still holds depends on
+    /// the password policy.
     LockedSince,
     /// The end of a lock. The start of 1970 means that it lasts until it is reset.
     LockedUntil,
     LockedIfTrue,
 }
 
+pub(super) const LOCKED_SINCE_ATTR: &str = "pwdAccountLockedTime";
 const RETRY_COUNT_ATTR: &str = "passwordRetryCount";
 const DISABLED_IF_TRUE: Rule = Rule::EnabledIf(&["false", "no", "0"]);
 /// The value that Samba's tools write for "never".
@@ -52,7 +54,7 @@ const RULES: [(&str, Rule); 20] = [
     ("nsAccountLock", DISABLED_IF_TRUE),
     ("accountUnlockTime", Rule::LockedUntil),
     // The password policy of OpenLDAP and ApacheDS
-    ("pwdAccountLockedTime", Rule::LockedSince),
+    (LOCKED_SINCE_ATTR, Rule::LockedSince),
     ("pwdStartTime", Rule::ValidFrom),
     ("pwdEndTime", Rule::ValidUntil),
     ("shadowExpire", Rule::ShadowExpiry),
@@ -123,9 +125,7 @@ impl Rule {
             Self::SambaExpiry => numeric_expiry(value, 1000).filter(|_| value != SAMBA_NEVER),
             Self::SambaFlags if value.contains('D') => Some(State::Disabled),
             Self::SambaFlags => value.contains('L').then_some(State::Locked),
-            Self::LockedSince => {
-                Some(if value.starts_with("0000") { State::Disabled } else { State::Locked })
-            }
+            Self::LockedSince => value.starts_with("0000").then_some(State::Disabled),
             Self::LockedUntil => time().is_none_or(|end| end.0 == 0 || end > now).then_some(State::Locked),
             Self::LockedIfTrue => value.eq_ignore_ascii_case("true").then_some(State::Locked),
             Self::KerberosExpiry => Self::ValidUntil.apply(value, now).filter(|_| value != KERBEROS_NEVER),

@@ -42,8 +42,8 @@ impl LdapResolver {
         user: &Entry,
         deadline: Instant,
     ) -> Result<AdGroups, DirectoryError> {
-        let account = self.read_token("", &[TOKEN_GROUPS], deadline).await?;
-        let token = self.read_token(&user.dn, &[TOKEN_GROUPS, SECURITY_DESCRIPTOR], deadline).await?;
+        let account = self.read_optional("", &[TOKEN_GROUPS], deadline).await?;
+        let token = self.read_optional(&user.dn, &[TOKEN_GROUPS, SECURITY_DESCRIPTOR], deadline).await?;
         let token = token.as_ref().unwrap_or(user);
         let mut walk = Walk {
             resolver: self,
@@ -88,19 +88,6 @@ impl LdapResolver {
         };
         let hides_token = is_domain && !has_token;
         Ok(AdGroups { found: walk.found.into_values().collect(), unlisted: walk.unlisted, gap, hides_token })
-    }
-
-    async fn read_token(
-        &self,
-        dn: &str,
-        attributes: &[&str],
-        deadline: Instant,
-    ) -> Result<Option<Entry>, DirectoryError> {
-        match self.read_entry(dn, ANY_ENTRY, attributes, deadline).await {
-            // Computing `tokenGroups` can fail, for example without a global catalog. The walk works without it.
-            Err(DirectoryError::ErrorResult { .. }) => Ok(None),
-            answer => answer,
-        }
     }
 }
 

@@ -39,7 +39,7 @@ impl LdapResolver {
         if gap == GroupGap::PrimaryGroup {
             return Ok(true);
         }
-        let (base, deadline) = (self.group_base(), Instant::now() + LOOKUP_TIMEOUT);
+        let (base, deadline) = (self.domain(), Instant::now() + LOOKUP_TIMEOUT);
         let filter = format!("(&{condition}(objectClass=group))");
         let found = self.find_groups(base, filter, &GROUP_ATTRS, deadline).await?;
         let [group] = found.as_slice() else { return Ok(true) };
@@ -47,7 +47,7 @@ impl LdapResolver {
     }
 
     fn is_local(&self, dn: &str) -> bool {
-        let base = self.group_base();
+        let base = self.domain();
         // A child domain is under the base too.
         is_under(dn, base) && domain_of(dn).is_none_or(|domain| is_under(base, domain))
     }
@@ -62,7 +62,7 @@ impl LdapResolver {
             let filter = format!(
                 "(&(|{conditions})(|(objectClass=person)(objectClass=foreignSecurityPrincipal){SEARCHABLE_FILTER}))"
             );
-            let found = self.find_groups(self.group_base(), filter, &[MEMBER], deadline).await?;
+            let found = self.find_groups(self.domain(), filter, &[MEMBER], deadline).await?;
             let members = found.iter().flat_map(|entry| entry.texts(MEMBER)).filter(|dn| self.is_local(dn));
             unread.extend(members.map(str::to_owned).filter(|dn| seen.insert(dn.clone())));
             let is_read =

@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use ldap3::parse_filter;
+use tessera_core::resolver::ldap_filter::check_depth;
 use tessera_core::secret::SecretText;
 use tessera_core::secret::url_password::with_masked_password;
 
 use super::super::definition::{Definition, DefinitionError};
+use super::entry::Entry;
 use super::filter::{Filters, LOGIN_PLACEHOLDER, strip_whitespace};
 use super::{account, ad_account, password_policy};
 
@@ -20,6 +22,7 @@ pub(super) const MEMBER_OF: &str = "memberOf";
 pub(super) const PRIMARY_GROUP_ATTR: &str = "primaryGroupID";
 /// The primary group of a `posixAccount`, and the number of a `posixGroup` (RFC 2307).
 pub(super) const GID_ATTR: &str = "gidNumber";
+pub(super) const UID_ATTR: &str = "uid";
 pub(super) const SID_ATTR: &str = "objectSid";
 /// Attributes that contain passwords or password hashes.
 const SECRET_ATTRS: [&str; 6] =
@@ -33,6 +36,20 @@ pub(super) enum UidType {
     ObjectGuid,
     /// Any other attribute.
     Attribute(String),
+}
+
+impl UidType {
+    pub(super) fn attribute(&self) -> Option<&str> {
+        match self {
+            Self::Dn => None,
+            Self::ObjectGuid => Some("objectGUID"),
+            Self::Attribute(name) => Some(name),
+        }
+    }
+
+    pub(super) fn read(&self, entry: &Entry) -> Option<String> {
+        self.attribute().map_or_else(|| Some(entry.dn.clone()), |name| entry.first_value(name))
+    }
 }
 
 /// A parsed and validated LDAP resolver definition. `Debug` omits the password.
@@ -123,20 +140,19 @@ impl LdapConfig {
     pub(super) fn lookup_attributes(&self, with_groups: bool) -> Vec<String> {
         let mut requested = self.base_attributes();
         requested.extend(self.policy_attributes.iter().cloned());
-        if with_groups && !requested.iter().any(|name| name == MEMBER_OF) {
-            requested.push(MEMBER_OF.to_owned());
-        }
         if self.has_ad_attributes {
             requested.extend(ad_account::LOOKUP_ATTRS.map(str::to_owned));
             if with_groups || !self.groups.is_empty() {
                 requested.extend([PRIMARY_GROUP_ATTR, SID_ATTR].map(str::to_owned));
             }
-            requested.sort_unstable();
-            requested.dedup();
         } else {
             requested.extend(password_policy::USER_ATTRS.map(str::to_owned));
-            requested.extend(with_groups.then(|| GID_ATTR.to_owned()));
         }
+        if with_groups {
+            requested.extend([MEMBER_OF, GID_ATTR, UID_ATTR].map(str::to_owned));
+        }
+        requested.sort_unstable();
+        requested.dedup();
         requested
     }
 
@@ -148,11 +164,7 @@ impl LdapConfig {
         if self.has_ad_attributes {
             requested.extend(ad_account::LISTING_ATTRS.map(str::to_owned));
         }
-        match &self.uid {
-            UidType::Dn => {}
-            UidType::ObjectGuid => requested.push("objectGUID".to_owned()),
-            UidType::Attribute(name) => requested.push(name.clone()),
-        }
+        requested.extend(self.uid.attribute().map(str::to_owned));
         requested.sort_unstable();
         requested.dedup();
         requested
@@ -188,6 +200,9 @@ fn filters(definition: &Definition<'_>, login_attribute: &str) -> Result<Filters
     for (parameter, filled) in
         [("LDAPFILTER", filters.for_login("login")), ("LDAPSEARCHFILTER", filters.list_filter(""))]
     {
+        // A stored definition may never have been checked.
+        check_depth(definition.text(parameter))
+            .map_err(|problem| DefinitionError::invalid(parameter, problem))?;
         parse_filter(&filled).map_err(|()| {
             DefinitionError::invalid(parameter, format!("{filled} is not a valid LDAP filter"))
         })?;

@@ -18,7 +18,7 @@ use tokio::time::timeout;
 
 use super::bind_pool::BindPool;
 use super::config::LdapConfig;
-use super::error::{reason, to_failure};
+use super::error::{is_server_result, reason, to_failure};
 use super::happy_eyeballs::Addresses;
 use super::password_policy;
 use super::unresponsive_servers::{PendingAttempts, UnresponsiveServers};
@@ -57,7 +57,7 @@ pub(super) struct Endpoint {
 
 #[derive(Debug)]
 pub(super) enum UserBindError {
-    /// The connection failed, so the password was never sent.
+    /// The password was not checked, because the connection failed or the server is not serving.
     Unreachable(ResolverFailure),
     /// The password was sent, but the server gave no usable response.
     Unanswered { problem: ResolverFailure, has_other_addresses: bool },
@@ -171,6 +171,10 @@ impl Connector {
                 return Ok(result);
             }
             Ok(Ok(result)) if is_account_result(&result) => return Ok(result),
+            Ok(Ok(result)) if is_server_result(result.rc) => {
+                self.record_timeout(&endpoint, sent_at);
+                return Err(UserBindError::Unreachable(ResolverFailure::other(reason(&result))));
+            }
             Ok(Ok(result)) => ResolverFailure::other(reason(&result)),
             Ok(Err(error)) => to_failure(&error),
             Err(_) => ResolverFailure::no_response(format!("bind timed out after {} ms", left.as_millis())),

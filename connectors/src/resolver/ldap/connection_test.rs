@@ -1,18 +1,16 @@
 //! Tests a definition against the directory.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use ldap3::Scope;
 use tessera_core::decision::facts::ResolverTest;
 
-use super::config::{LdapConfig, UidType};
+use super::config::LdapConfig;
 use super::entry::Entry;
 use super::error::DirectoryError;
-use super::{LdapResolver, ad_account, search};
+use super::search::NO_ATTRIBUTE;
+use super::{LdapResolver, ad_account, password_version, search};
 
-/// Requests no attributes (RFC 4511, 4.5.1.8).
-const NO_ATTRIBUTE: &str = "1.1";
 /// Enough to reach the usual limits, without making the test wait for a large directory.
 const LIMIT_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -20,23 +18,24 @@ impl LdapResolver {
     pub(super) async fn run_test(&self) -> Result<ResolverTest, DirectoryError> {
         let config = self.config();
         let query = self.query(&config.base_dn, Scope::Subtree, config.filters.list_filter(""));
-        let attributes = Arc::clone(&self.attributes_with_groups);
-        let query = search::Query { attributes, time_limit: search::LISTING_TIME_LIMIT, ..query };
-        let mut connection = self.servers.connect().await?;
-        let found = search::search_with_limit(&mut connection.ldap, &query, config.size_limit).await?;
+        let versions = password_version::ATTRS.concat().into_iter().map(str::to_owned);
+        let attributes = self.attributes_with_groups.iter().cloned().chain(versions).collect();
+        let query = &search::Query { attributes, time_limit: search::LISTING_TIME_LIMIT, ..query };
+        let search =
+            |mut ldap| async move { search::search_with_limit(&mut ldap, query, config.size_limit).await };
+        let (mut ldap, found) = self.servers.list(search).await?;
         let missing = if found.entries.is_empty() {
             String::new()
         } else {
-            self.test_login_filter(&mut connection.ldap, &found.entries).await?;
+            self.test_login_filter(&mut ldap, &found.entries).await?;
             describe_missing_attributes(config, &found.entries)
         };
-        let limit = if found.truncated {
-            self.describe_listing_limit(&mut connection.ldap, query).await
-        } else {
-            None
-        };
+        let limit =
+            if found.truncated { self.describe_listing_limit(&mut ldap, query.clone()).await } else { None };
         let hidden = self.describe_hidden_groups(&found.entries).await;
-        let problems = [limit, hidden, Some(missing)].into_iter().flatten().filter(|text| !text.is_empty());
+        let unseen = password_version::describe_unseen_changes(&found.entries);
+        let problems =
+            [limit, hidden, unseen, Some(missing)].into_iter().flatten().filter(|text| !text.is_empty());
         let problem = problems.collect::<Vec<_>>().join("; ");
         let people = found.entries.into_iter().filter(|entry| !self.status_of(entry).is_system);
         let uids = people.map(|entry| entry.dn).collect();
@@ -90,13 +89,8 @@ impl LdapResolver {
 /// Describes the configured attributes that are missing from every entry. Returns an empty string if there are none.
 fn describe_missing_attributes(config: &LdapConfig, entries: &[Entry]) -> String {
     let fields = config.attributes.iter().map(|(field, attribute)| (attribute.as_str(), field.as_str()));
-    let id = match &config.uid {
-        UidType::Dn => None,
-        UidType::ObjectGuid => Some("objectGUID"),
-        UidType::Attribute(name) => Some(name.as_str()),
-    };
     let own = [(config.login_attribute.as_str(), "LOGINNAMEATTRIBUTE")];
-    let named = own.into_iter().chain(id.map(|id| (id, "UIDTYPE"))).chain(fields);
+    let named = own.into_iter().chain(config.uid.attribute().map(|id| (id, "UIDTYPE"))).chain(fields);
     // Also check for the account status attribute: if it cannot be read, disabled accounts could log in.
     let named =
         named.chain(config.filters.active_directory.then_some((ad_account::FLAGS_ATTR, "disabled accounts")));

@@ -8,6 +8,10 @@ use crate::resolver::failure_cause::{io_failure, tls_cause};
 
 /// `strongerAuthRequired` and `confidentialityRequired`, which the server returns whatever the password is.
 pub(super) const ENCRYPTION_REQUIRED: [u32; 2] = [8, 13];
+/// `busy`, `unavailable` and `other`, which describe the server and not the request.
+const SERVER_STATES: [u32; 3] = [51, 52, 80];
+/// Referrals are never followed, because that would send the account's password to an arbitrary server.
+pub(super) const REFERRAL: u32 = 10;
 /// `noSuchObject`: the search base does not exist.
 pub(super) const NO_SUCH_OBJECT: u32 = 32;
 /// `invalidDNSyntax`.
@@ -31,6 +35,9 @@ pub(super) enum DirectoryError {
         code: u32,
         text: String,
     },
+    /// The server returned an error that the next server may not have.
+    #[error("the LDAP server returned {0}")]
+    NotServing(String),
     /// The connection failed or timed out.
     #[error("{failure}")]
     ConnectionLost { timed_out: bool, failure: ResolverFailure },
@@ -43,6 +50,11 @@ pub(super) enum DirectoryError {
     Truncated(usize),
     #[error("the login filter (LDAPFILTER) matches no user")]
     NoLoginMatches,
+}
+
+/// Returns true if a bind or a search of the base DN should go to the next server after this result.
+pub(super) fn is_server_result(code: u32) -> bool {
+    code == REFERRAL || SERVER_STATES.contains(&code)
 }
 
 impl DirectoryError {
@@ -70,6 +82,7 @@ impl DirectoryError {
                 FailureCause::EncryptionRequired
             }
             Self::ErrorResult { .. }
+            | Self::NotServing(_)
             | Self::InvalidResponse(_)
             | Self::Truncated(_)
             | Self::NoLoginMatches => FailureCause::Other,

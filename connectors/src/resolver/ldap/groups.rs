@@ -10,17 +10,19 @@ use ldap3::Scope;
 use tessera_core::user::UserId;
 use tessera_core::user::group::{Group, VisibleGroups, normalize_dn};
 
-use super::config::{GID_ATTR, MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
+use super::config::{GID_ATTR, MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR, UID_ATTR};
 use super::entry::Entry;
-use super::error::{DirectoryError, INVALID_DN, NO_SUCH_OBJECT};
+use super::error::DirectoryError;
 use super::filter::{binary_equality_filter, equality_filter};
-use super::{CONCURRENT_READS, LOOKUP_TIMEOUT, LdapResolver, domain_of};
+use super::{ANY_ENTRY, CONCURRENT_READS, LOOKUP_TIMEOUT, LdapResolver, domain_of};
 
 /// Maximum number of groups per user, including nested groups.
 const GROUPS_MAX: usize = 5000;
-pub(super) const GROUP_FILTER: &str = "(|(objectClass=group)(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))";
+pub(super) const GROUP_FILTER: &str = "(|(objectClass=group)(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)\
+    (objectClass=posixGroup)(objectClass=groupOfURLs))";
 /// Without permission to search an attribute, neither a test nor its negation is true (RFC 4511, 4.5.1.7).
-pub(super) const SEARCHABLE_FILTER: &str = "(|(&(|(objectClass=group)(objectClass=groupOfNames))(|(member=*)(!(member=*))))\
+pub(super) const SEARCHABLE_FILTER: &str = "(|(&(|(objectClass=group)(objectClass=groupOfNames)(objectClass=groupOfURLs))\
+    (|(member=*)(!(member=*))))\
     (&(objectClass=groupOfUniqueNames)(|(uniqueMember=*)(!(uniqueMember=*))))\
     (&(objectClass=posixGroup)(|(memberUid=*)(!(memberUid=*)))))";
 /// A group's name, followed by its stable ID in Active Directory, 389 Directory Server and RFC 4530.
@@ -39,8 +41,29 @@ pub(super) fn hidden(dn: &str) -> Group {
 }
 
 impl LdapResolver {
-    pub(super) fn group_base(&self) -> &str {
-        domain_of(&self.config().base_dn).unwrap_or(&self.config().base_dn)
+    /// Returns the widest naming context that contains the base DN (RFC 4512, 5.1), or else its domain. A global
+    /// catalog does not list all of its domains, so it is not asked.
+    pub(super) async fn group_base(&self, deadline: Instant) -> Result<&str, DirectoryError> {
+        const CONTEXTS: &str = "namingContexts";
+        let base = &self.config().base_dn;
+        let is_domain = self.config().is_active_directory() && domain_of(base).is_some();
+        if !is_domain
+            && self.naming_context.get().is_none()
+            && let Some(root) = Box::pin(self.read_optional("", &[CONTEXTS], deadline)).await?
+        {
+            let contexts =
+                root.texts(CONTEXTS).filter(|context| !context.is_empty() && is_under(base, context));
+            if let Some(context) = contexts.min_by_key(|context| context.len()) {
+                self.naming_context.get_or_init(|| context.to_owned());
+            }
+        }
+        Ok(self.naming_context.get().map_or_else(|| self.domain(), String::as_str))
+    }
+
+    /// Returns the names by which `memberUid` lists a user (RFC 2307, 2.3).
+    pub(super) fn posix_names(&self, user: &Entry) -> Vec<String> {
+        let has_uid = !user.values(UID_ATTR).is_empty();
+        user.sorted_values(if has_uid { UID_ATTR } else { &self.config().login_attribute })
     }
 
     pub(super) fn resolves_nested_groups(&self, user: &Entry) -> bool {
@@ -85,15 +108,15 @@ impl LdapResolver {
         }
         let conditions: String =
             unclassified.iter().map(|group| equality_filter(MEMBER_OF, &group.full_name)).collect();
-        let query = self
-            .query(self.group_base(), Scope::Subtree, format!("(&{GROUP_FILTER}(|{conditions}))"))
-            .select(&[MEMBER_OF]);
+        let (filter, deadline) = (format!("(&{GROUP_FILTER}(|{conditions}))"), started_at + LOOKUP_TIMEOUT);
         // Without an answer, later logins keep searching.
-        let Ok(nested) = self.lookup(&query, started_at + LOOKUP_TIMEOUT, true).await else { return };
+        let Ok(base) = self.group_base(deadline).await else { return };
+        let query = self.query(base, Scope::Subtree, filter).select(&[MEMBER_OF]);
+        let Ok(nested) = self.lookup(&query, deadline, true).await else { return };
         let parents: BTreeSet<String> =
             nested.entries.iter().flat_map(|group| group.texts(MEMBER_OF)).map(normalize_dn).collect();
         for group in &unclassified {
-            let is_flat = nested.is_complete() && !parents.contains(&normalize_dn(&group.full_name));
+            let is_flat = !nested.truncated && !parents.contains(&normalize_dn(&group.full_name));
             self.group_cache.classify(group, is_flat, started_at);
         }
     }
@@ -108,14 +131,14 @@ impl LdapResolver {
             |dn: &str| [equality_filter("member", dn), equality_filter("uniqueMember", dn)].concat();
         let mut conditions = containing(&user.dn);
         conditions.extend(user.texts(MEMBER_OF).map(containing));
-        let logins = user.sorted_values(&self.config().login_attribute);
-        conditions.extend(logins.first().map(|login| equality_filter("memberUid", login)));
+        conditions.extend(self.posix_names(user).iter().map(|name| equality_filter("memberUid", name)));
         let primary = user.first_value(GID_ATTR).map(|number| equality_filter(GID_ATTR, &number));
         conditions.extend(primary.map(|number| format!("(&(objectClass=posixGroup){number})")));
         let (attributes, mut found) = ([&GROUP_ATTRS[..], &[GID_ATTR]].concat(), BTreeMap::new());
+        let base = self.group_base(deadline).await?;
         while !conditions.is_empty() {
             let filter = format!("(&{GROUP_FILTER}(|{}))", std::mem::take(&mut conditions));
-            for group in self.find_groups(self.group_base(), filter, &attributes, deadline).await? {
+            for group in self.find_groups(base, filter, &attributes, deadline).await? {
                 // It may be someone's primary group, which `memberOf` omits.
                 if group.first_raw_value(GID_ATTR).is_some() {
                     self.group_cache.classify(&Arc::new(describe(&group)), false, Instant::now());
@@ -137,13 +160,14 @@ impl LdapResolver {
             return Ok(!group.is_hidden && *group.id == *id);
         }
         let filter = format!("(&{}{SEARCHABLE_FILTER})", id_filter(id));
-        let found = self.find_groups(self.group_base(), filter, &GROUP_ATTRS, deadline).await?;
+        let found =
+            self.find_groups(self.group_base(deadline).await?, filter, &GROUP_ATTRS, deadline).await?;
         Ok(found.iter().any(|group| *describe(group).id == *id))
     }
 
     async fn read_group(&self, dn: &str, filter: &str, deadline: Instant) -> Result<Group, DirectoryError> {
         // A roster cannot know the ID of a group outside the base, so a login must not use it either.
-        if !is_under(dn, self.group_base()) {
+        if !is_under(dn, self.group_base(deadline).await?) {
             return Ok(hidden(dn));
         }
         let entry = self.read_entry(dn, filter, &GROUP_ATTRS, deadline).await?;
@@ -157,11 +181,19 @@ impl LdapResolver {
         attributes: &[&str],
         deadline: Instant,
     ) -> Result<Option<Entry>, DirectoryError> {
-        let query = self.query(dn, Scope::Base, filter.to_owned()).select(attributes);
-        match self.find(&query, deadline).await {
-            Ok(found) => Ok(found.entries.into_iter().next()),
-            Err(DirectoryError::ErrorResult { code: NO_SUCH_OBJECT | INVALID_DN, .. }) => Ok(None),
-            Err(error) => Err(error),
+        self.find_entry(&self.query(dn, Scope::Base, filter.to_owned()).select(attributes), deadline).await
+    }
+
+    /// Reads attributes that a server may refuse to provide, such as `tokenGroups` without a global catalog.
+    pub(super) async fn read_optional(
+        &self,
+        dn: &str,
+        attributes: &[&str],
+        deadline: Instant,
+    ) -> Result<Option<Entry>, DirectoryError> {
+        match self.read_entry(dn, ANY_ENTRY, attributes, deadline).await {
+            Err(DirectoryError::ErrorResult { .. }) => Ok(None),
+            answer => answer,
         }
     }
 
@@ -174,11 +206,7 @@ impl LdapResolver {
         deadline: Instant,
     ) -> Result<Vec<Entry>, DirectoryError> {
         let query = self.query(base, Scope::Subtree, filter).select(attributes);
-        let found = self.lookup(&query, deadline, true).await?;
-        if found.is_referral {
-            return Err(DirectoryError::InvalidResponse("a referral instead of the user's groups"));
-        }
-        found.into_all()
+        self.lookup(&query, deadline, true).await?.into_all()
     }
 }
 

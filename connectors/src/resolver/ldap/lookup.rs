@@ -40,11 +40,19 @@ impl Repeats {
 
 impl LdapResolver {
     /// Returns the first matching entry, or every match if `all` is set.
-    ///
+    pub(super) async fn lookup(
+        &self,
+        query: &Query<'_>,
+        deadline: Instant,
+        all: bool,
+    ) -> Result<FoundEntries, DirectoryError> {
+        self.servers.fail_over(|| self.ask_server(query, deadline, all)).await
+    }
+
     /// If the connection is broken, the search is retried once on a new connection. If it falls silent, a new
     /// connection is tried in parallel. A search with `all` follows another search and gets only the remaining time, so
     /// its timeout does not count against the server.
-    pub(super) async fn lookup(
+    async fn ask_server(
         &self,
         query: &Query<'_>,
         deadline: Instant,
@@ -91,11 +99,10 @@ impl LdapResolver {
                     // Retrying a search for all entries would time out again.
                     return if is_timeout && all { Ok(Err(lost)) } else { Err(lost) };
                 }
-                self.servers.record_response(&connection);
                 if reconnect {
                     *self.repeats.last_in_vain() = None;
                 }
-                Ok(answer)
+                Ok(self.servers.record_answer(&connection, query.base, answer).await)
             };
         match hedged(vec![(max_wait, attempt(false)), (Duration::MAX, attempt(true))]).await {
             Ok(answer) => answer,

@@ -5,13 +5,14 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use ldap3::LdapResult;
 use ldap3::asn1::{PL, TagClass, parse_tag};
 use ldap3::controls::RawControl;
-use ldap3::{LdapResult, Scope};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::account::AccountRestriction;
 use tessera_core::user::group::normalize_dn;
 
+use super::account::LOCKED_SINCE_ATTR;
 use super::entry::Entry;
 use super::{LdapResolver, generalized_time};
 
@@ -21,7 +22,7 @@ const RESET_ATTR: &str = "pwdReset";
 const GRACE_USES_ATTR: &str = "pwdGraceUseTime";
 const POLICY_ATTR: &str = "pwdPolicySubentry";
 pub(super) const USER_ATTRS: [&str; 4] = [CHANGED_ATTR, RESET_ATTR, GRACE_USES_ATTR, POLICY_ATTR];
-const POLICY_ATTRS: [&str; 3] = ["pwdMaxAge", "pwdMustChange", "pwdGraceAuthNLimit"];
+const POLICY_ATTRS: [&str; 4] = ["pwdMaxAge", "pwdMustChange", "pwdGraceAuthNLimit", "pwdLockoutDuration"];
 const CACHE_MAX_AGE: Duration = Duration::from_secs(30);
 
 /// Not critical, so that other servers ignore it.
@@ -58,7 +59,7 @@ impl LdapResolver {
         now: UnixMillis,
         deadline: Instant,
     ) -> Option<AccountRestriction> {
-        if user.first_raw_value(CHANGED_ATTR).is_none() && user.first_raw_value(RESET_ATTR).is_none() {
+        if [CHANGED_ATTR, RESET_ATTR, LOCKED_SINCE_ATTR].iter().all(|name| user.values(name).is_empty()) {
             return None;
         }
         let (policies, own) = (self.policies(deadline).await, user.first_value(POLICY_ATTR));
@@ -67,8 +68,8 @@ impl LdapResolver {
             .iter()
             .filter(|policy| own.as_ref().is_none_or(|own| normalize_dn(own) == normalize_dn(&policy.dn)));
         let mut found = applicable.map(|policy| restriction(user, policy, now));
-        let first = found.next()?;
-        first.filter(|_| found.all(|other| other == first))
+        let agreed = found.next().filter(|first| found.all(|other| other == *first));
+        agreed.unwrap_or_else(|| locked_at(user).map(|_| AccountRestriction::Locked))
     }
 
     /// A failed search counts as no policies, and is not repeated at once either.
@@ -83,22 +84,31 @@ impl LdapResolver {
             // Concurrent lookups keep the old list, so that only one of them waits.
             *cached = Some((Instant::now(), policies.unwrap_or_default()));
         }
-        let query = self
-            .query(self.group_base(), Scope::Subtree, "(objectClass=pwdPolicy)".to_owned())
-            .select(&POLICY_ATTRS);
-        let found = Box::pin(self.lookup(&query, deadline, true)).await;
-        let policies: Arc<[Entry]> = found.map(|found| found.entries).unwrap_or_default().into();
+        let search = async {
+            let filter = "(objectClass=pwdPolicy)".to_owned();
+            self.find_groups(self.group_base(deadline).await?, filter, &POLICY_ATTRS, deadline).await
+        };
+        let policies: Arc<[Entry]> = Box::pin(search).await.unwrap_or_default().into();
         *lock() = Some((Instant::now(), Arc::clone(&policies)));
         policies
     }
 }
 
+/// The year 0 marks a disabled account instead.
+fn locked_at(user: &Entry) -> Option<UnixMillis> {
+    generalized_time::parse(&user.first_value(LOCKED_SINCE_ATTR)?).filter(|since| since.0 > 0)
+}
+
 fn restriction(user: &Entry, policy: &Entry, now: UnixMillis) -> Option<AccountRestriction> {
-    let [max_age, must_change, grace_limit] = POLICY_ATTRS;
+    let [max_age, must_change, grace_limit, lockout] = POLICY_ATTRS;
     let number =
         |name| policy.first_value(name).and_then(|text| text.parse::<u64>().ok()).unwrap_or_default();
     let is_true =
         |entry: &Entry, name| entry.first_value(name).is_some_and(|text| text.eq_ignore_ascii_case("true"));
+    if locked_at(user).is_some_and(|since| number(lockout) == 0 || now < since.plus_seconds(number(lockout)))
+    {
+        return Some(AccountRestriction::Locked);
+    }
     if is_true(user, RESET_ATTR) && is_true(policy, must_change) {
         return Some(AccountRestriction::PasswordMustChange);
     }

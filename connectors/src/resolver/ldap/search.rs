@@ -25,7 +25,9 @@ const PAGED_RESULTS_OID: &str = "1.2.840.113556.1.4.319";
 
 const SUCCESS: u32 = 0;
 const SIZE_LIMIT_EXCEEDED: u32 = 4;
-const REFERRAL: u32 = 10;
+
+/// Requests no attributes (RFC 4511, 4.5.1.8).
+pub(super) const NO_ATTRIBUTE: &str = "1.1";
 
 #[derive(Clone, Debug)]
 pub(super) struct Query<'a> {
@@ -51,22 +53,15 @@ pub(super) struct FoundEntries {
     pub(super) entries: Vec<Entry>,
     /// Whether the size limit was exceeded, or the server stopped paging before the last page.
     pub(super) truncated: bool,
-    /// Whether the server referred the whole search to another server.
-    pub(super) is_referral: bool,
 }
 
 impl FoundEntries {
-    pub(super) const fn is_complete(&self) -> bool {
-        !self.truncated && !self.is_referral
-    }
-
     pub(super) fn into_all(self) -> Result<Vec<Entry>, DirectoryError> {
         if self.truncated { Err(DirectoryError::Truncated(self.entries.len())) } else { Ok(self.entries) }
     }
 }
 
-/// Returns the first matching entry, and whether there are more. Referrals are ignored: following them would send the
-/// account's password to an arbitrary server.
+/// Returns the first matching entry, and whether there are more.
 pub(super) async fn find_first(ldap: &mut Ldap, query: &Query<'_>) -> Result<FoundEntries, DirectoryError> {
     let (found, _) = run(ldap, query, 2, LOOKUP_ENTRIES_MAX).await?;
     // A lower limit on the server would hide the user, or that a login is ambiguous.
@@ -106,7 +101,6 @@ pub(super) async fn find_all(
         let value = control.and_then(|control| control.1.val.as_deref());
         // Only an empty cookie ends a paged search (RFC 2696, 3).
         all.truncated = found.truncated || empty_pages > EMPTY_PAGES_MAX || (is_continued && value.is_none());
-        all.is_referral = found.is_referral;
         let Some(value) = value else { return Ok(all) };
         cookie = page_cookie(value).ok_or(DirectoryError::InvalidResponse("a malformed paging control"))?;
         if cookie.is_empty() || all.truncated {
@@ -152,9 +146,8 @@ async fn run(
     }
     let result = stream.finish().await;
     match result.rc {
-        code @ (SUCCESS | REFERRAL | SIZE_LIMIT_EXCEEDED) => {
-            let (truncated, is_referral) = (code == SIZE_LIMIT_EXCEEDED, code == REFERRAL);
-            Ok((FoundEntries { entries, truncated, is_referral }, result))
+        code @ (SUCCESS | SIZE_LIMIT_EXCEEDED) => {
+            Ok((FoundEntries { entries, truncated: code != SUCCESS }, result))
         }
         _ => Err(DirectoryError::from_ldap(result.into())),
     }

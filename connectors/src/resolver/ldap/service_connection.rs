@@ -4,13 +4,14 @@
 //! a single connection attempt. The attempt runs in its own task, so it completes and records its failure even if all
 //! callers have given up.
 //!
-//! A failed server is tried last, until it responds to a call or to a probe in the background.
+//! A failed server is tried last, until it answers a call or a probe in the background. The service account's bind is
+//! no such answer, because a proxy or an empty replica accepts it too.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
-use ldap3::{Ldap, LdapResult};
+use ldap3::{Ldap, LdapResult, Scope};
 use tessera_core::resolver::failure::ResolverFailure;
 use tessera_core::secret::SecretText;
 use tokio::sync::{Mutex, OwnedMutexGuard};
@@ -19,9 +20,11 @@ use tokio::time::timeout;
 use super::config::LdapConfig;
 use super::connect::{BindCredentials, BoundConnection, Connector, Endpoint, UserBindError};
 use super::error::{
-    DirectoryError, ENCRYPTION_REQUIRED, bind_failure_reason, parse_restriction, service_bind_failure,
+    DirectoryError, ENCRYPTION_REQUIRED, REFERRAL, bind_failure_reason, is_server_result, parse_restriction,
+    service_bind_failure,
 };
 use super::password_policy::bind_restriction;
+use super::search::{self, FoundEntries, NO_ATTRIBUTE, Query};
 use crate::password::PasswordVerdict;
 use crate::resolver::failed_servers::FailedServers;
 use crate::tls::TrustError;
@@ -49,7 +52,7 @@ pub(super) struct Servers {
 }
 
 /// The state of the shared connection.
-#[derive(Default)]
+#[derive(Debug, Default)]
 enum ServiceConnection {
     #[default]
     None,
@@ -62,13 +65,15 @@ enum ServiceConnection {
 }
 
 /// A connection bound as the service account.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub(super) struct Connection {
     pub(super) ldap: Ldap,
     uri: String,
     endpoint: Arc<Endpoint>,
     /// Distinguishes this connection from earlier ones.
     id: u64,
+    /// Only the first answer clears a failure, because users' binds may fail while searches work.
+    has_answered: Arc<AtomicBool>,
     last_response: Arc<std::sync::Mutex<tokio::time::Instant>>,
 }
 
@@ -79,16 +84,6 @@ impl Connection {
 
     pub(super) fn may_be_stale(&self) -> bool {
         self.idle_time() >= STALE_AFTER
-    }
-}
-
-impl std::fmt::Debug for ServiceConnection {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            Self::None => "None",
-            Self::Open(_) => "Open",
-            Self::Refused { .. } => "Refused",
-        })
     }
 }
 
@@ -157,13 +152,58 @@ impl Servers {
         self.failed.sort(&mut uris);
         for uri in uris.iter().skip(1).filter(|uri| self.failed.claim_probe(uri)) {
             let (servers, uri) = (Arc::clone(self), (*uri).to_owned());
-            tokio::spawn(async move { drop(servers.connect_one_of(&[&uri]).await) });
+            tokio::spawn(async move { drop(servers.probe(&uri).await) });
         }
         uris
     }
 
+    async fn probe(&self, uri: &str) -> Result<FoundEntries, DirectoryError> {
+        let mut connection = self.connect_one_of(&[uri]).await?;
+        let query = Query {
+            base: &self.config.base_dn,
+            scope: Scope::Subtree,
+            filter: self.config.filters.for_login("probe"),
+            attributes: [NO_ATTRIBUTE.to_owned()].into(),
+            timeout: CONNECT_TIMEOUT,
+            time_limit: CONNECT_TIMEOUT,
+        };
+        let answer = search::find_first(&mut connection.ldap, &query).await;
+        self.record_answer(&connection, query.base, answer).await
+    }
+
+    /// Repeats a search while servers say that they are not serving. The extra attempt is for a host's second address.
+    pub(super) async fn fail_over<T, F>(&self, attempt: impl Fn() -> F) -> Result<T, DirectoryError>
+    where
+        F: Future<Output = Result<T, DirectoryError>>,
+    {
+        for _ in &self.config.uris {
+            match attempt().await {
+                Err(DirectoryError::NotServing(_)) => {}
+                answer => return answer,
+            }
+        }
+        attempt().await
+    }
+
+    /// Searches the base DN on a new connection, so that a listing does not block lookups. Returns that connection too.
+    pub(super) async fn list<F>(
+        self: &Arc<Self>,
+        search: impl Fn(Ldap) -> F,
+    ) -> Result<(Ldap, FoundEntries), DirectoryError>
+    where
+        F: Future<Output = Result<FoundEntries, DirectoryError>>,
+    {
+        self.fail_over(|| async {
+            let connection = self.connect().await?;
+            let answer = search(connection.ldap.clone()).await;
+            let found = self.record_answer(&connection, &self.config.base_dn, answer).await?;
+            Ok((connection.ldap, found))
+        })
+        .await
+    }
+
     /// Connects to the first working server and binds as the service account.
-    pub(super) async fn connect(self: &Arc<Self>) -> Result<Connection, DirectoryError> {
+    async fn connect(self: &Arc<Self>) -> Result<Connection, DirectoryError> {
         self.connect_one_of(&self.ordered_uris()).await
     }
 
@@ -176,11 +216,17 @@ impl Servers {
         for uri in uris {
             match self.connector.bind(uri, login, limit).await {
                 Ok(BoundConnection { ldap, result, endpoint }) if result.rc == 0 => {
-                    self.failed.record_success(uri);
                     let number = self.next_connection_id.fetch_add(1, Ordering::Relaxed);
                     let last_response = Arc::new(std::sync::Mutex::new(tokio::time::Instant::now()));
                     let (uri, endpoint) = ((*uri).to_owned(), Arc::new(endpoint));
-                    return Ok(Connection { ldap, uri, endpoint, id: number, last_response });
+                    return Ok(Connection {
+                        ldap,
+                        uri,
+                        endpoint,
+                        id: number,
+                        has_answered: Arc::default(),
+                        last_response,
+                    });
                 }
                 Ok(BoundConnection { result, .. }) => {
                     self.failed.record_success(uri);
@@ -210,7 +256,7 @@ impl Servers {
         self.failed.record_failure(&self.config.name, uri, problem);
     }
 
-    /// Checks a password by binding to the first reachable server.
+    /// Checks a password by binding to the first working server.
     ///
     /// Does not fail over after a timeout, because a wrong password would then count as two failed logins.
     pub(super) async fn bind_as(
@@ -268,25 +314,48 @@ impl Servers {
         restriction.map_or(PasswordVerdict::Mismatch, PasswordVerdict::Refused)
     }
 
-    /// Records that a search on the shared connection was answered.
-    pub(super) fn record_response(&self, connection: &Connection) {
+    /// Records what the answer to a search of `base` says about its server.
+    pub(super) async fn record_answer(
+        &self,
+        connection: &Connection,
+        base: &str,
+        answer: Result<FoundEntries, DirectoryError>,
+    ) -> Result<FoundEntries, DirectoryError> {
+        match answer {
+            // A healthy server may refer any other entry, such as a group in a child domain.
+            Err(DirectoryError::ErrorResult { code, text })
+                if is_server_result(code) && (code != REFERRAL || base == self.config.base_dn) =>
+            {
+                self.blame(connection, Instant::now(), &text);
+                self.discard(connection, None).await;
+                return Err(DirectoryError::NotServing(text));
+            }
+            // Every server has a root DSE.
+            Ok(_) if !base.is_empty() && !connection.has_answered.swap(true, Ordering::Relaxed) => {
+                self.failed.record_success(&connection.uri);
+            }
+            _ => {}
+        }
         *connection.last_response.lock().unwrap_or_else(PoisonError::into_inner) =
             tokio::time::Instant::now();
+        answer
+    }
+
+    /// Makes the next connection prefer another address or server.
+    fn blame(&self, connection: &Connection, sent_at: Instant, problem: &str) {
+        if !self.connector.record_timeout(&connection.endpoint, sent_at) {
+            self.record_failure(&connection.uri, problem);
+        }
     }
 
     /// Discards the shared connection after it broke, or after a search that was sent at `unanswered_since` timed out.
-    /// The next connection then prefers another address or server.
     pub(super) async fn discard(&self, connection: &Connection, unanswered_since: Option<Instant>) {
         let mut slot = self.service.lock().await;
-        if !matches!(&*slot, ServiceConnection::Open(current) if current.id == connection.id) {
-            return;
-        }
-        *slot = ServiceConnection::None;
-        drop(slot);
-        if unanswered_since
-            .is_some_and(|sent_at| !self.connector.record_timeout(&connection.endpoint, sent_at))
-        {
-            self.record_failure(&connection.uri, "a search timed out");
+        if matches!(&*slot, ServiceConnection::Open(current) if current.id == connection.id) {
+            *slot = ServiceConnection::None;
+            if let Some(sent_at) = unanswered_since {
+                self.blame(connection, sent_at, "a search timed out");
+            }
         }
     }
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use ldap3::Scope;
 
 use super::entry::Entry;
-use super::error::{DirectoryError, INSUFFICIENT_ACCESS, NO_SUCH_OBJECT};
+use super::error::{DirectoryError, INSUFFICIENT_ACCESS, NO_SUCH_OBJECT, REFERRAL};
 use super::search::Query;
 use super::{ANY_ENTRY, LdapResolver, domain_of, filter};
 
@@ -84,9 +84,8 @@ impl LdapResolver {
     /// Finds accounts by UPN. Searches the whole domain, so that the explicit UPN of an account outside the base DN is
     /// not mistaken for another account's implicit UPN.
     async fn find_by_upn(&self, upn: &str, deadline: Instant) -> Result<Vec<Entry>, DirectoryError> {
-        let base = &self.config().base_dn;
-        let domain = domain_of(base).unwrap_or(base).trim_start();
-        let query = self.query(domain, Scope::Subtree, filter::equality_filter("userPrincipalName", upn));
+        let query =
+            self.query(self.domain(), Scope::Subtree, filter::equality_filter("userPrincipalName", upn));
         self.visible_entries(&query, deadline).await
     }
 
@@ -144,7 +143,7 @@ impl LdapResolver {
         Ok(domains)
     }
 
-    /// Returns all matches, or none if the search base is hidden from the service account.
+    /// Returns all matches, or none if the search base is hidden from the service account or on another server.
     async fn visible_entries(
         &self,
         query: &Query<'_>,
@@ -152,9 +151,10 @@ impl LdapResolver {
     ) -> Result<Vec<Entry>, DirectoryError> {
         match self.lookup(query, deadline, true).await {
             Ok(found) => found.into_all(),
-            Err(DirectoryError::ErrorResult { code: NO_SUCH_OBJECT | INSUFFICIENT_ACCESS, .. }) => {
-                Ok(Vec::new())
-            }
+            Err(DirectoryError::ErrorResult {
+                code: NO_SUCH_OBJECT | INSUFFICIENT_ACCESS | REFERRAL,
+                ..
+            }) => Ok(Vec::new()),
             Err(error) => Err(error),
         }
     }

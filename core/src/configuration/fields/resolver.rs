@@ -92,7 +92,7 @@ const LDAP: &[Field] = &[
         .required()
         .advanced()
         .help("Finds one user; %s is replaced with the username.")
-        .details("In filters, `%(now)s` is the current time in the directory's format."),
+        .details("In filters, `%(now)s` is the current time in the directory's format. They can have 32 levels."),
     Field::new("LDAPSEARCHFILTER", Text, "Search filter")
         .required()
         .advanced()
@@ -119,8 +119,9 @@ const LDAP: &[Field] = &[
         .details(
             "`--type ldap` selects `entryUUID`, and `--type ad` selects `objectGUID`. Tokens belong to \
              this ID, so the attribute must have a single value. With several, the first one returned is \
-             used, and a user's tokens are not found if the order changes. If you change this parameter, \
-             tokens move to the new IDs of the same logins.",
+             used, and a user's tokens are not found if the order changes. Users who share an ID cannot log \
+             in. Unless the server assigns the ID, each login searches for it, so index the attribute. If \
+             you change this parameter, tokens move to the new IDs of the same logins.",
         ),
     Field::new("EnforceTLS", Switch, "Use STARTTLS").with_default("True").role(Role::StartTls).details(
         "Encrypts `ldap://` connections before anything is sent. Turn it off only for tests, because \

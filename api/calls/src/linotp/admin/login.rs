@@ -28,9 +28,9 @@ pub(crate) const LOGIN: Doc = Doc::new(
      The session ends on all nodes when the administrator is removed, gets a new password or is \
      disabled or expired in the directory, or when their resolver leaves the admin realm. Each \
      node asks the resolver at most every ten seconds, and sessions continue while it is down.\n\n\
-     A new password is detected by the stored hash or, in LDAP, by `pwdLastSet`, `krbLastPwdChange` \
-     or `pwdChangedTime`. The fallback is `modifyTimestamp`, with which any change to the entry ends \
-     the session. If the service account can read none of these, a new password goes unnoticed.",
+     A new password is detected by the stored hash or, in LDAP, by `pwdLastSet`, `krbLastPwdChange`, \
+     `pwdChangedTime` or `pwdUpdateTime`. Without these, any change to the entry ends the session, unless \
+     the entry records logins. A new password then goes unnoticed, and the resolver's test says so.",
 )
 .with_params(&[&[
     required("username", Text, "username"),

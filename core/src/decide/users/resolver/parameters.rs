@@ -10,6 +10,7 @@ use crate::configuration::fields::resolver::{PROXY_CREDENTIALS, fields, implied_
 use crate::configuration::fields::{Field, Role, by_key, by_role};
 use crate::decision::{Refusal, Stop};
 use crate::record::{Parameter, ResolverKind, ResolverV1};
+use crate::resolver::ldap_filter;
 use crate::resolver::resolver_name::mapped_column;
 pub(super) use crate::resolver::resolver_name::plain_text;
 use crate::secret::random::Random;
@@ -220,6 +221,9 @@ pub(super) fn parse_plain(name: &str, value_type: FieldType, text: &str) -> Resu
     if text.len() > TEXT_MAX {
         return Err(invalid("must not exceed 64 KiB"));
     }
+    if matches!(name, "LDAPFILTER" | "LDAPSEARCHFILTER") {
+        ldap_filter::check_depth(text).map_err(invalid)?;
+    }
     let text = match value_type {
         Text | Multiline | Secret | Mapping | Json | Choice(_) => text,
         Number if text.parse::<i32>().is_ok() => text,
@@ -273,6 +277,17 @@ pub(super) fn changes_user_ids(kind: ResolverKind, old: &ResolverV1, new: &Resol
 mod tests {
     use super::*;
     use crate::decide::test_state::TestState;
+
+    #[test]
+    fn deeply_nested_filters_are_not_saved() {
+        let nested = |depth| format!("{}(uid=%s){}", "(!".repeat(depth), ")".repeat(depth));
+        let wide = format!("(|{})", "(uid=%s)".repeat(1000));
+        for (filter, is_saved) in [(nested(31), true), (wide, true), (nested(32), false)] {
+            for name in ["LDAPFILTER", "LDAPSEARCHFILTER"] {
+                assert_eq!(parse_plain(name, Text, &filter).is_ok(), is_saved, "{filter}");
+            }
+        }
+    }
 
     #[test]
     fn proxy_credentials_are_kept_only_for_the_same_proxy() {
