@@ -179,7 +179,13 @@ pub struct UserEntry {
     /// Whether the directory allows the user to log in.
     pub account: AccountStatus,
     pub groups: KnownGroups,
+    /// The lossy text of an SQL user's ID, if that differs. Records from before format level 8 are stored under it, and
+    /// other users may have the same one.
+    pub former_id: Option<UserId>,
 }
+
+/// The search field that selects all users with a [`UserEntry::former_id`].
+pub const HAS_FORMER_ID: &str = "hasFormerId";
 
 impl UserEntry {
     /// Returns the comma-separated names in the field `groups`, for resolvers that have no group objects.
@@ -213,6 +219,7 @@ impl UserEntry {
             ignores_case: false,
             account: AccountStatus::ENABLED,
             groups: KnownGroups { list: Vec::new(), is_complete: false, flat: None, gaps: BTreeMap::new() },
+            former_id: None,
         }
     }
 }
@@ -232,6 +239,10 @@ impl Owner {
 }
 
 impl UserEntry {
+    pub(crate) fn former_account_in(&self, resolver: &ResolverSpec) -> Option<Owner> {
+        Some(Owner { resolver: resolver.clone(), user_id: self.former_id.clone()? })
+    }
+
     pub(crate) fn account_in(&self, resolver: &ResolverSpec) -> Owner {
         Owner { resolver: resolver.clone(), user_id: self.user_id.clone() }
     }

@@ -7,30 +7,26 @@ mod dialect;
 mod error;
 mod pool;
 mod queries;
+mod rows;
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
 use futures::TryFutureExt as _;
-use futures::future::try_join_all;
 use tessera_core::decision::facts::{ResolverTest, SearchTerm};
-use tessera_core::resolver::failure::ResolverFailure;
 use tessera_core::resolver::hash_problem::HashProblem;
 use tessera_core::secret::SecretText;
-use tessera_core::user::{UserEntry, UserId};
+use tessera_core::user::{HAS_FORMER_ID, UserEntry, UserId};
 
 use self::config::SqlConfig;
 use self::error::DatabaseError;
-use self::pool::Database;
-use self::queries::{BATCH_ROWS_MAX, BATCH_SIZE, LIST_ROWS_MAX, Row, Table};
+use self::pool::{Database, Lookup};
+use self::queries::{BATCH_SIZE, LIST_ROWS_MAX, Table};
 use super::definition::Definition;
 use super::failed_servers::FailedServers;
 use super::{PasswordCheck, ResolverError, ResolverFuture, UserIdResolver};
-use crate::password::{HashSource, HashSurvey, find_problem};
-
-/// Leaves half of the connections to logins.
-const CONCURRENT_LOOKUPS: usize = 5;
+use crate::password::{HashSource, HashSurvey, find_problem, is_placeholder};
 
 /// Looks up users on demand, without keeping a copy of the table.
 #[derive(Debug)]
@@ -66,86 +62,136 @@ impl SqlResolver {
         })
     }
 
-    /// Returns the distinct users with this login.
-    async fn lookup_login(&self, login: &str) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
-        if login.is_empty() {
-            return Ok(Vec::new());
-        }
-        let (table, rows) = self.database.look_up(|table| Some(table.select_by_login(login))).await?;
-        let mut users: Vec<Arc<UserEntry>> = Vec::new();
-        for user in rows.into_iter().filter_map(|row| table.user(row)) {
-            if table.matches_login(&user, login) && users.iter().all(|known| known.user_id != user.user_id) {
-                users.push(Arc::new(user));
-            }
+    /// Returns the users with this login or, if there is only one, all users with that user's ID.
+    async fn lookup_login(&self, login: &str) -> Result<Vec<UserEntry>, DatabaseError> {
+        let lookup = &self.database.start_lookup().await?;
+        let select = |table: &Table| (!login.is_empty()).then(|| table.select_by_login(login));
+        let (table, rows) = self.database.look_up(lookup, select).await?;
+        let mut users = rows::users(&table, rows)?;
+        users.retain(|user| table.matches_login(user, login));
+        if let Some(user) =
+            users.first().filter(|first| users.iter().all(|user| user.user_id == first.user_id))
+        {
+            let holders = self.holders(lookup, std::slice::from_ref(&user.user_id)).await?;
+            let holders: Vec<_> = holders.into_values().flatten().collect();
+            let Some(own) = holders.iter().find(|holder| holder.login == user.login) else {
+                return Err(DatabaseError::invalid(format!(
+                    "the ID of {} does not find that user",
+                    user.login
+                )));
+            };
+            let is_one = self.are_one_user(lookup, &holders).await?;
+            users = if is_one { vec![rows::unite(own.clone(), &holders)] } else { holders };
         }
         if users.len() > 1 {
             tracing::warn!(
                 resolver.name = %self.database.config.name,
                 login,
-                "several users in the table have this login, so none of them can log in"
+                "several users in the table share this login or its ID, so none of them can log in"
             );
         }
         Ok(users)
     }
 
-    async fn find_by_uid(&self, uid: &UserId) -> Result<Option<UserEntry>, DatabaseError> {
-        let (table, rows) = self.database.look_up(|table| Some(table.select_by_id(uid))).await?;
+    /// Returns an entry for each login that has one of the IDs.
+    async fn holders(
+        &self,
+        lookup: &Lookup,
+        ids: &[UserId],
+    ) -> Result<BTreeMap<UserId, Vec<UserEntry>>, DatabaseError> {
+        let (table, rows) = self.database.look_up(lookup, |table| Some(table.select_by_ids(ids))).await?;
+        let mut holders = BTreeMap::<_, Vec<_>>::new();
         // The database may ignore differences such as case, so check that the ID matches exactly.
-        Ok(rows.into_iter().filter_map(|row| table.user(row)).find(|user| user.user_id == *uid))
+        for user in rows::users(&table, rows)?.into_iter().filter(|user| ids.contains(&user.user_id)) {
+            holders.entry(user.user_id.clone()).or_default().push(user);
+        }
+        Ok(holders)
+    }
+
+    /// Returns true if an ID has one login, or several whose common password shows that they are aliases.
+    async fn are_one_user(&self, lookup: &Lookup, holders: &[UserEntry]) -> Result<bool, DatabaseError> {
+        let [first, _, ..] = holders else { return Ok(true) };
+        Ok(is_common_password(&self.hashes(lookup, &first.user_id).await?))
     }
 
     async fn find_users(&self, uids: &[UserId]) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
         let mut users = Vec::with_capacity(uids.len());
         for batch in uids.chunks(BATCH_SIZE) {
-            let (table, rows) = self.database.look_up(|table| Some(table.select_by_ids(batch))).await?;
-            // One ID that does not fit the column's type empties the result, and one user's duplicates can fill it.
-            if rows.is_empty() || rows.len() == BATCH_ROWS_MAX {
-                for part in batch.chunks(CONCURRENT_LOOKUPS) {
-                    let lookups: Vec<_> = part.iter().map(|uid| self.find_by_uid(uid)).collect();
-                    users.extend(try_join_all(lookups).await?.into_iter().flatten());
+            let lookup = &self.database.start_lookup().await?;
+            for (id, holders) in self.holders(lookup, batch).await? {
+                if !self.are_one_user(lookup, &holders).await? {
+                    let logins: Vec<_> = holders.iter().take(2).map(|holder| holder.login.as_str()).collect();
+                    return Err(DatabaseError::invalid(format!(
+                        "{} share the ID {id}",
+                        logins.join(" and ")
+                    )));
                 }
-            } else {
-                let mut requested: HashSet<&UserId> = batch.iter().collect();
-                let found = rows.into_iter().filter_map(|row| table.user(row));
-                users.extend(found.filter(|user| requested.remove(&user.user_id)));
+                let first = holders.iter().min_by_key(|holder| &holder.login);
+                users.extend(first.map(|first| Arc::new(rows::unite(first.clone(), &holders))));
             }
+        }
+        Ok(users)
+    }
+
+    /// Returns the distinct password hashes in the rows of an ID.
+    async fn hashes(&self, lookup: &Lookup, uid: &UserId) -> Result<BTreeSet<String>, DatabaseError> {
+        let (_, rows) = self.database.look_up(lookup, |table| table.select_password(uid)).await?;
+        Ok(rows::hashes(&rows).remove(uid).unwrap_or_default())
+    }
+
+    /// Keeps only the first login of a user who has aliases.
+    async fn without_aliases(
+        &self,
+        table: &Table,
+        mut users: Vec<UserEntry>,
+    ) -> Result<Vec<UserEntry>, DatabaseError> {
+        let mut first = BTreeMap::new();
+        for user in &users {
+            let login = first.entry(user.user_id.clone()).or_insert_with(|| user.login.clone());
+            *login = user.login.clone().min(login.clone());
+        }
+        if let Some(statement) = table.select_all_passwords().filter(|_| first.len() < users.len()) {
+            let (_, rows) = self.database.list(|_| statement.clone()).await?;
+            let hashes = if rows.len() < LIST_ROWS_MAX { rows::hashes(&rows) } else { BTreeMap::new() };
+            users.retain(|user| {
+                first.get(&user.user_id) == Some(&user.login)
+                    || !hashes.get(&user.user_id).is_some_and(is_common_password)
+            });
+        }
+        Ok(users)
+    }
+
+    /// Searches for users. The `Limit` parameter is ignored for listings, which must be complete.
+    async fn search_users(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
+        let is_listing = terms.iter().all(|term| term.field == HAS_FORMER_ID);
+        let limit = match usize::try_from(self.database.config.limit) {
+            Ok(limit) if limit > 0 && !is_listing => limit.min(LIST_ROWS_MAX),
+            Ok(_) | Err(_) => LIST_ROWS_MAX,
+        };
+        let (table, rows) = self.database.list(|table| table.select_matching(terms, limit)).await?;
+        let is_cut = rows.len() > LIST_ROWS_MAX;
+        if is_cut && is_listing {
+            return Err(DatabaseError::invalid(format!(
+                "the table has more than {limit} rows, too many to list"
+            )));
+        }
+        let mut users = rows::users(&table, rows)?;
+        if is_cut || users.len() > limit {
+            // The last user may have more rows.
+            users.truncate(limit.min(users.len().saturating_sub(1)));
+            tracing::info!(resolver.name = %self.database.config.name, limit, "search results truncated");
+        }
+        // A token may have been used under any alias.
+        if terms.iter().all(|term| term.field != HAS_FORMER_ID) {
+            users = self.without_aliases(&table, users).await?;
         }
         Ok(users.into_iter().map(Arc::new).collect())
     }
 
-    async fn password_hash(&self, uid: &UserId) -> Result<Option<String>, DatabaseError> {
-        let (_, rows) = self.database.look_up(|table| table.select_password(uid)).await?;
-        let hash = |row: Row| {
-            let [Some(id), Some(hash)] = <[Option<String>; 2]>::try_from(row).ok()? else { return None };
-            (id == uid.as_str() && !hash.is_empty()).then_some(hash)
-        };
-        Ok(rows.into_iter().find_map(hash))
-    }
-
-    /// Searches for users. The `Limit` parameter is ignored for unfiltered listings, which must be complete.
-    async fn search_users(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
-        let limit = match usize::try_from(self.database.config.limit) {
-            Ok(limit) if limit > 0 && !terms.is_empty() => limit.min(LIST_ROWS_MAX),
-            Ok(_) | Err(_) => LIST_ROWS_MAX,
-        };
-        let (table, rows) = self.database.list(|table| table.select_matching(terms, limit)).await?;
-        if rows.len() > limit {
-            if terms.is_empty() {
-                let text = format!("the table has more than {limit} users, too many to list");
-                return Err(DatabaseError::Unusable(ResolverFailure::other(text)));
-            }
-            tracing::info!(resolver.name = %self.database.config.name, limit, "search results truncated");
-        }
-        let mut known = HashSet::new();
-        let users = rows.into_iter().take(limit).filter_map(|row| table.user(row));
-        Ok(users.filter(|user| known.insert(user.user_id.clone())).map(Arc::new).collect())
-    }
-
     async fn run_test(&self) -> Result<ResolverTest, DatabaseError> {
         let (table, rows) = self.database.query_now(Table::count).await?;
-        let count = rows.into_iter().flatten().flatten().next().and_then(|text| text.parse().ok());
-        let rows = count
-            .ok_or_else(|| DatabaseError::Unusable(ResolverFailure::other("failed to count the users")))?;
+        let count = rows.iter().flatten().next().and_then(|text| str::from_utf8(text).ok()?.parse().ok());
+        let rows = count.ok_or_else(|| DatabaseError::invalid("failed to count the users".to_owned()))?;
         let mut warnings = Vec::new();
         if !table.missing_columns.is_empty() {
             warnings.push(table.missing_columns.clone());
@@ -168,8 +214,10 @@ impl SqlResolver {
             warnings.push(format!("only {LIST_ROWS_MAX} password hashes were inspected"));
         }
         let task = tokio::task::spawn_blocking(move || {
-            let users = rows.iter().filter_map(|row| row.first()?.as_deref().zip(row.get(1)?.as_deref()));
-            HashSurvey::new(HashSource::Database, users)
+            let users = rows
+                .iter()
+                .filter_map(|row| str::from_utf8(row.get(2)?).ok().zip(str::from_utf8(row.get(1)?).ok()));
+            HashSurvey::new(HashSource::Database, users.collect::<BTreeSet<_>>().into_iter())
         });
         task.await.map_err(|error| error.to_string())
     }
@@ -187,13 +235,18 @@ impl SqlResolver {
     }
 }
 
+/// Returns true if all rows of an ID have the same password, and that is a real one.
+fn is_common_password(hashes: &BTreeSet<String>) -> bool {
+    hashes.len() == 1 && !hashes.iter().any(|hash| is_placeholder(hash))
+}
+
 impl UserIdResolver for SqlResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        self.run(self.lookup_login(login))
+        self.run(self.lookup_login(login).map_ok(|users| users.into_iter().map(Arc::new).collect()))
     }
 
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
-        self.run(async move { Ok(self.find_by_uid(uid).await?.map(Arc::new)) })
+        self.run(self.find_users(std::slice::from_ref(uid)).map_ok(|mut users| users.pop()))
     }
 
     fn find_by_uids<'a>(&'a self, uids: &'a [UserId]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
@@ -213,7 +266,12 @@ impl UserIdResolver for SqlResolver {
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
-        self.run(async move { Ok(SecretText::new(self.password_hash(uid).await?.unwrap_or_default())) })
+        self.run(async move {
+            let mut hashes = self.hashes(&self.database.start_lookup().await?, uid).await?;
+            hashes.remove("");
+            // Of several hashes, any might be an old one or another user's.
+            Ok(SecretText::new(hashes.pop_first().filter(|_| hashes.is_empty()).unwrap_or_default()))
+        })
     }
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {

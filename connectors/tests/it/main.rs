@@ -50,6 +50,7 @@ mod sms_presets;
 mod sms_service;
 mod smtp;
 mod sql;
+mod sql_rows;
 mod sql_server;
 mod support;
 mod tls_server;

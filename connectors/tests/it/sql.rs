@@ -326,7 +326,7 @@ async fn resolves_postgresql_users() {
 async fn check_certificates(driver: &str, server: &SqlServer) {
     let other = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap().cert.pem();
     let (own, refused) = (server.certificate.as_str(), Some("certificate was rejected"));
-    let cases: [(Pairs<'_>, Option<&str>); 7] = [
+    let cases: [(Pairs<'_>, Option<&str>); 10] = [
         (&[("CACERTIFICATE", own)], None),
         (&[("conParams", "sslmode=require")], None),
         (&[("conParams", "sslmode=verify-full")], refused),
@@ -338,8 +338,11 @@ async fn check_certificates(driver: &str, server: &SqlServer) {
                 ("Server", "127.0.0.1"),
                 ("conParams", "charset=utf8&sslmode=verify-ca"),
             ],
-            None,
+            refused,
         ),
+        (&[("CACERTIFICATE", own), ("conParams", "sslmode=require")], None),
+        (&[("CACERTIFICATE", &other), ("conParams", "sslmode=require")], refused),
+        (&[("CACERTIFICATE", own), ("conParams", "sslmode=prefer")], Some("would ignore the CA")),
         (&[("CACERTIFICATE", "x")], Some("certificate")),
     ];
     for (changes, problem) in cases {
@@ -473,8 +476,8 @@ async fn queued_lookup_timeouts_do_not_block_the_server() {
         "{USERS} CREATE TABLE pause (seconds FLOAT); INSERT INTO pause VALUES (0);
          CREATE SEQUENCE asked; GRANT USAGE ON asked TO otp;"
     ));
-    // Lookups after the tenth get no answer while the test runs.
-    let sleep = "pg_sleep(seconds * CASE WHEN nextval('asked') > 10 THEN 1000 ELSE 1 END)";
+    // A lookup has two queries. Those after the tenth lookup get no answer while the test runs.
+    let sleep = "pg_sleep(seconds * CASE WHEN nextval('asked') > 20 THEN 1000 ELSE 1 END)";
     let slow = format!("(SELECT {sleep} FROM pause) IS NOT NULL");
     let resolver = sql_resolver("postgresql", server.port, &[("Where", &slow)]);
     let answered = async |lookups: usize| {
@@ -488,7 +491,7 @@ async fn queued_lookup_timeouts_do_not_block_the_server() {
     };
     // Open the connections while the server is still fast.
     assert_eq!(answered(10).await, 10);
-    server.run("UPDATE pause SET seconds = 2.5; ALTER SEQUENCE asked RESTART;");
+    server.run("UPDATE pause SET seconds = 1.1; ALTER SEQUENCE asked RESTART;");
     assert_eq!(answered(15).await, 10);
     assert_eq!(resolver.connectors.status().blocked_servers, 0);
 }

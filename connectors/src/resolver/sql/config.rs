@@ -15,6 +15,7 @@ pub(super) const USER_ID: &str = "userid";
 pub(super) const USERNAME: &str = "username";
 /// The field that holds the password hash.
 pub(super) const PASSWORD: &str = "password";
+pub(super) const GROUPS: &str = "groups";
 /// Fields that are never returned or searched.
 pub(super) const SECRET_FIELDS: [&str; 3] = [PASSWORD, "salt", "cryptpass"];
 
@@ -26,8 +27,6 @@ pub(super) enum Encryption {
     Preferred,
     /// Require TLS, without verifying the certificate.
     Required,
-    /// Require a certificate from a trusted CA.
-    VerifyCa,
     /// Require a certificate from a trusted CA that matches the host name.
     VerifyFull,
 }
@@ -157,10 +156,14 @@ impl Server {
                 }
             }
         }
-        self.encryption = encryption.unwrap_or(match self.ca_certificates {
-            CaCertificates::None => Encryption::Preferred,
-            CaCertificates::Text(_) | CaCertificates::File(_) => Encryption::VerifyFull,
-        });
+        self.encryption = match (encryption, &self.ca_certificates) {
+            (mode, CaCertificates::None) => mode.unwrap_or(Encryption::Preferred),
+            (None | Some(Encryption::Required | Encryption::VerifyFull), _) => Encryption::VerifyFull,
+            (Some(Encryption::Off | Encryption::Preferred), _) => {
+                let problem = "this sslmode would ignore the CA certificate; remove one of them";
+                return Err(DefinitionError::invalid("conParams", problem));
+            }
+        };
         Ok(self)
     }
 
@@ -243,8 +246,8 @@ fn parse_ssl_mode(text: &str) -> Result<Encryption, DefinitionError> {
         "disable" | "disabled" => Encryption::Off,
         "allow" | "prefer" | "preferred" => Encryption::Preferred,
         "require" | "required" => Encryption::Required,
-        "verify-ca" => Encryption::VerifyCa,
-        "verify-full" | "verify-identity" => Encryption::VerifyFull,
+        // The drivers always trust the system's CAs too, so without the name any public certificate would pass.
+        "verify-ca" | "verify-full" | "verify-identity" => Encryption::VerifyFull,
         _ => {
             let problem =
                 format!("sslmode={text}: expected disable, prefer, require, verify-ca or verify-full");

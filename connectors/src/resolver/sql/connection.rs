@@ -13,9 +13,10 @@ use sqlx::{
 };
 
 use super::config::{CaCertificates, Encryption, Server};
-use super::dialect::Dialect;
+use super::dialect::{Dialect, is_binary_type};
 use super::error::to_failure;
-use super::queries::{Row, Statement};
+use super::queries::Statement;
+use super::rows::Row;
 
 /// How long to wait for a locked database file.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(2);
@@ -104,7 +105,12 @@ impl Driver {
     async fn connect(&self) -> Result<Connection, sqlx::Error> {
         Ok(match self {
             Self::Postgres(options) => Connection::Postgres(options.connect().await?),
-            Self::MySql(options) => Connection::MySql(options.connect().await?),
+            Self::MySql(options) => {
+                let mut connection = options.connect().await?;
+                // By default, MySQL silently cuts a view's list of groups at 1,024 bytes.
+                connection.execute("SET SESSION group_concat_max_len = 16777216").await?;
+                Connection::MySql(connection)
+            }
             Self::Sqlite(options) => Connection::Sqlite(options.connect().await?),
         })
     }
@@ -125,7 +131,6 @@ fn postgres_options(server: &Server, encryption: Encryption) -> PgConnectOptions
             Encryption::Off => PgSslMode::Disable,
             Encryption::Preferred => PgSslMode::Prefer,
             Encryption::Required => PgSslMode::Require,
-            Encryption::VerifyCa => PgSslMode::VerifyCa,
             Encryption::VerifyFull => PgSslMode::VerifyFull,
         });
     if !server.database.is_empty() {
@@ -151,7 +156,6 @@ fn mysql_connect_options(server: &Server, encryption: Encryption) -> MySqlConnec
             Encryption::Off => MySqlSslMode::Disabled,
             Encryption::Preferred => MySqlSslMode::Preferred,
             Encryption::Required => MySqlSslMode::Required,
-            Encryption::VerifyCa => MySqlSslMode::VerifyCa,
             Encryption::VerifyFull => MySqlSslMode::VerifyIdentity,
         });
     options =
@@ -180,7 +184,7 @@ impl Connection {
         }
     }
 
-    /// Runs a statement and returns its rows. All columns must be text.
+    /// Runs a statement and returns its rows. All columns must be text or bytes.
     pub(super) async fn rows(&mut self, statement: &Statement) -> Result<Vec<Row>, sqlx::Error> {
         match self {
             Self::Postgres(connection) => pgbouncer_safe_rows(connection, statement).await,
@@ -221,9 +225,15 @@ async fn columns<C, D>(connection: &mut C, sql: &str) -> Result<Vec<(String, Str
 where
     D: Database,
     for<'c> &'c mut C: Executor<'c, Database = D>,
+    str: Type<D>,
 {
     let statement = connection.prepare(AssertSqlSafe(sql.to_owned()).into_sql_str()).await?;
-    let column = |column: &D::Column| (column.name().to_owned(), column.type_info().name().to_owned());
+    let column = |column: &D::Column| {
+        let kind = column.type_info();
+        // MySQL's driver also calls text binary if its collation is.
+        let is_text = is_binary_type(kind.name()) && <str as Type<D>>::compatible(kind);
+        (column.name().to_owned(), if is_text { "TEXT" } else { kind.name() }.to_owned())
+    };
     Ok(statement.columns().iter().map(column).collect())
 }
 
@@ -232,17 +242,15 @@ where
     D: Database,
     for<'c> &'c mut C: Executor<'c, Database = D>,
     D::Arguments: IntoArguments<D>,
-    for<'v> &'v str: Encode<'v, D> + Type<D>,
-    for<'v> String: Decode<'v, D>,
+    for<'v> Option<&'v str>: Encode<'v, D> + Type<D>,
+    for<'v> Vec<u8>: Decode<'v, D>,
     usize: ColumnIndex<D::Row>,
 {
-    let mut query = sqlx::query::<D>(AssertSqlSafe(statement.sql.clone()));
+    let mut query = sqlx::query::<D>(AssertSqlSafe(format!("{} LIMIT {}", statement.sql, statement.limit)));
     for value in &statement.values {
-        query = query.bind(value.as_str());
+        query = query.bind(value.as_deref());
     }
-    let rows = connection.fetch_all(query).await?;
-    // SQLite allows non-text values in any column. Treat them as missing.
-    let value =
-        |row: &D::Row, index| row.try_get_unchecked::<Option<String>, usize>(index).unwrap_or_default();
-    Ok(rows.iter().map(|row| (0..row.len()).map(|index| value(row, index)).collect()).collect())
+    let value = |row: &D::Row, index| row.try_get_unchecked::<Option<_>, usize>(index);
+    let values = |row: &D::Row| (0..row.len()).map(|at| Ok(value(row, at)?.unwrap_or_default())).collect();
+    connection.fetch_all(query).await?.iter().map(values).collect()
 }

@@ -1,5 +1,10 @@
 //! Differences between SQL dialects.
 
+use data_encoding::HEXLOWER_PERMISSIVE;
+
+/// The values of a statement's placeholders. `None` is NULL.
+pub(super) type Values = Vec<Option<String>>;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Dialect {
     Postgres,
@@ -37,15 +42,16 @@ impl Dialect {
         Column { name: self.quote_identifier(name), kind: kind.trim_end_matches(" UNSIGNED").to_owned() }
     }
 
-    /// Returns the SQL placeholder for the bind parameter at this 1-based position.
-    pub(super) fn placeholder(self, number: usize) -> String {
+    /// Adds a bind parameter, and returns its placeholder.
+    pub(super) fn bind(self, value: &str, values: &mut Values) -> String {
+        values.push(Some(value.to_owned()));
         match self {
-            Self::Postgres => format!("${number}"),
-            Self::MySql | Self::Sqlite => "?".to_owned(),
+            Self::Postgres | Self::Sqlite => format!("${}", values.len()),
+            Self::MySql => "?".to_owned(),
         }
     }
 
-    /// Casts an expression to text. All values are read as text.
+    /// Casts an expression to text.
     pub(super) fn cast_to_text(self, expression: &str) -> String {
         match self {
             Self::Postgres | Self::Sqlite => format!("CAST({expression} AS TEXT)"),
@@ -53,23 +59,72 @@ impl Dialect {
         }
     }
 
-    /// Builds an equality condition. Casts the value rather than the column, so that an index can be used.
+    /// Reads an ID without loss. A plain cast would replace bytes with `?` and round floats.
+    pub(super) fn exact_id(self, column: &Column) -> String {
+        let (name, text) = (&column.name, self.cast_to_text(&column.name));
+        match (self, column.kind.as_str()) {
+            (Self::MySql, kind) if is_binary_type(kind) => format!("CAST({name} AS BINARY)"),
+            (Self::MySql, "FLOAT") => format!("IF({name} = {text}, {text}, CAST({name} + 0e0 AS CHAR))"),
+            (Self::Sqlite, _) => format!(
+                "IIF(TYPEOF({name}) = 'real' AND {name} <> CAST({text} AS REAL), PRINTF('%!.17g', {name}), {text})"
+            ),
+            (Self::MySql | Self::Postgres, _) => text,
+        }
+    }
+
+    /// Reads a column of groups as text, and an array as JSON.
+    pub(super) fn group_list(self, column: &Column) -> String {
+        match self {
+            Self::Postgres => self.cast_to_text(&format!("TO_JSON({})", column.name)),
+            Self::MySql | Self::Sqlite => self.cast_to_text(&column.name),
+        }
+    }
+
+    /// Builds an equality condition. Casts the value rather than the column, so that an index can be used, but only if
+    /// that cannot fail.
     ///
     /// Databases convert strings differently, so the caller must check that the returned row really matches.
-    pub(super) fn equals(self, column: &Column, value: &str) -> String {
-        let name = &column.name;
+    pub(super) fn equals(self, column: &Column, value: &str, values: &mut Values) -> String {
+        let (name, digits) = (&column.name, value.replace('-', ""));
+        let mut cast = |value, kind| format!("{name} = CAST({} AS {kind})", self.bind(value, values));
         match (self, column.kind.as_str()) {
             (Self::Postgres, "TEXT" | "VARCHAR" | "NAME")
             | (Self::Sqlite, "TEXT" | "INTEGER")
-            | (Self::MySql, _) => {
-                format!("{name} = {value}")
+            | (Self::MySql, _) => format!("{name} = {}", self.bind(value, values)),
+            (Self::Postgres, "INT2" | "INT4" | "INT8" | "NUMERIC") if value.parse::<i64>().is_ok() => {
+                cast(value, "INT8")
             }
-            (Self::Postgres, "INT2" | "INT4" | "INT8") => format!("{name} = CAST({value} AS INT8)"),
-            (Self::Postgres, "UUID") => format!("{name} = CAST({value} AS UUID)"),
-            (Self::Postgres, "CHAR") => format!("{name} = CAST({value} AS BPCHAR)"),
+            (Self::Postgres, "UUID") if digits.len() == 32 && is_hex(&digits) => cast(&digits, "UUID"),
+            (Self::Postgres, "INT2" | "INT4" | "INT8" | "UUID") => "1 = 0".to_owned(),
+            (Self::Postgres, "BYTEA") if value.strip_prefix("\\x").is_some_and(is_hex) => {
+                cast(value, "BYTEA")
+            }
+            (Self::Postgres, "CHAR") => cast(value, "BPCHAR"),
             // `citext` is PostgreSQL's case-insensitive text type.
-            (Self::Postgres, "citext") => format!("{name} = CAST({value} AS citext)"),
-            (Self::Postgres | Self::Sqlite, _) => format!("{} = {value}", self.cast_to_text(&column.name)),
+            (Self::Postgres, "citext") => cast(value, "citext"),
+            (Self::Postgres | Self::Sqlite, _) => {
+                format!("{} = {}", self.cast_to_text(name), self.bind(value, values))
+            }
+        }
+    }
+
+    /// Like [`Self::equals`], for an ID, which may be the hexadecimal form of bytes.
+    pub(super) fn has_id(self, column: &Column, id: &str, values: &mut Values) -> String {
+        let (name, bytes) = (&column.name, if is_hex(id) { format!("X'{id}'") } else { "NULL".to_owned() });
+        match self {
+            // Any column may hold any type.
+            Self::Sqlite => {
+                let id = self.bind(id, values);
+                format!(
+                    "{name} IN ({id}, CAST({id} AS NUMERIC), CAST({id} AS BLOB), {bytes}, CAST({bytes} AS TEXT))"
+                )
+            }
+            Self::MySql if is_binary_type(&column.kind) => {
+                // Bits would be compared as a number.
+                let name = if column.kind == "BIT" { &self.exact_id(column) } else { name };
+                format!("{name} IN ({}, {bytes})", self.bind(id, values))
+            }
+            Self::MySql | Self::Postgres => self.equals(column, id, values),
         }
     }
 
@@ -81,7 +136,7 @@ impl Dialect {
         let is_text = match self {
             Self::Postgres => matches!(column.kind.as_str(), "TEXT" | "VARCHAR" | "CHAR" | "NAME" | "citext"),
             // Letter case does not apply to binary columns.
-            Self::MySql => !["BINARY", "BLOB", "BIT"].iter().any(|kind| column.kind.contains(kind)),
+            Self::MySql => !is_binary_type(&column.kind),
             Self::Sqlite => true,
         };
         if !is_text || column.is_number() {
@@ -144,6 +199,14 @@ impl Column {
                 | "NULL"
         )
     }
+}
+
+pub(super) fn is_binary_type(kind: &str) -> bool {
+    ["BINARY", "BLOB", "BIT"].iter().any(|part| kind.contains(part))
+}
+
+fn is_hex(text: &str) -> bool {
+    HEXLOWER_PERMISSIVE.decode(text.as_bytes()).is_ok()
 }
 
 /// Converts a LinOTP pattern for `LIKE … ESCAPE '!'`: `*` matches anything, `.` one character, and the rest is literal.

@@ -17,6 +17,10 @@ pub(super) enum DatabaseError {
 }
 
 impl DatabaseError {
+    pub(super) fn invalid(problem: String) -> Self {
+        Self::Unusable(ResolverFailure::other(problem))
+    }
+
     pub(super) fn failure_cause(&self) -> FailureCause {
         let (Self::Unreachable(failure) | Self::Unusable(failure)) = self;
         failure.cause.clone()

@@ -7,7 +7,6 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-use sqlx::error::DatabaseError as DatabaseRefusal;
 use sqlx::mysql::MySqlDatabaseError;
 use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -16,7 +15,8 @@ use tokio::time::{sleep, timeout};
 use super::config::SqlConfig;
 use super::connection::{Connection, Options};
 use super::error::{DatabaseError, schema_failure, to_failure};
-use super::queries::{Row, Statement, Table, schema_queries};
+use super::queries::{Statement, Table, schema_queries};
+use super::rows::Row;
 use crate::resolver::failed_servers::FailedServers;
 use crate::resolver::hedge::hedged;
 
@@ -57,6 +57,12 @@ pub(super) struct Database {
     last_auth_failure: Mutex<Option<(Instant, DatabaseError)>>,
 }
 
+/// The permit and the deadline that the queries of one lookup share, so that it waits in the queue only once.
+pub(super) struct Lookup {
+    deadline: Instant,
+    permit: Arc<OwnedSemaphorePermit>,
+}
+
 /// A connection, and the table schema that was read when it was opened.
 struct Session {
     connection: Connection,
@@ -92,22 +98,26 @@ impl Database {
         }
     }
 
-    /// Runs a small query. If the pooled connection is broken, retries once on a new connection. If the pooled
-    /// connection is slow, tries a new connection in parallel.
-    pub(super) async fn look_up(
-        self: &Arc<Self>,
-        build: impl Fn(&Table) -> Option<Statement>,
-    ) -> Result<Rows, DatabaseError> {
+    pub(super) async fn start_lookup(&self) -> Result<Lookup, DatabaseError> {
         let deadline = Instant::now() + LOOKUP_TIMEOUT;
         let waiting = Arc::clone(&self.lookups).acquire_owned();
         let permit =
             self.with_timeout(deadline, async { waiting.await.map_err(|_| self.aborted_error()) }).await?;
-        let permit = Arc::new(permit);
+        Ok(Lookup { deadline, permit: Arc::new(permit) })
+    }
+
+    /// Runs a small query. If the pooled connection is broken, retries once on a new connection. If the pooled
+    /// connection is slow, tries a new connection in parallel.
+    pub(super) async fn look_up(
+        self: &Arc<Self>,
+        &Lookup { deadline, ref permit }: &Lookup,
+        build: impl Fn(&Table) -> Option<Statement>,
+    ) -> Result<Rows, DatabaseError> {
         let attempt = async |pooled: Option<Session>| -> Result<Rows, DatabaseError> {
             let is_new = pooled.is_none();
             let session = match pooled {
                 Some(session) => session,
-                None => self.with_timeout(deadline, self.session(&permit)).await?,
+                None => self.with_timeout(deadline, self.session(permit)).await?,
             };
             self.read(session, &build, deadline, is_new).await
         };
@@ -134,6 +144,10 @@ impl Database {
         };
         let left = deadline.saturating_duration_since(Instant::now());
         match timeout(left, read(&mut session.connection, &statement)).await {
+            Ok(Ok(rows)) if rows.len() >= statement.limit => Err(DatabaseError::invalid(format!(
+                "a lookup returned {} rows or more; is the ID column unique?",
+                statement.limit
+            ))),
             Ok(Ok(rows)) => {
                 self.failed.record_success(&self.address);
                 self.release(session);
@@ -314,23 +328,33 @@ async fn describe_columns(
     }
 }
 
-/// Runs a statement. Returns no rows if the column's type cannot represent the search value.
+/// Runs a statement. A value that the database cannot even represent matches nothing.
+///
+/// Rows can cause the same errors as such a value, so each value is tried alone in a statement that reads no rows.
 async fn read(connection: &mut Connection, statement: &Statement) -> Result<Vec<Row>, sqlx::Error> {
     match connection.rows(statement).await {
-        Err(sqlx::Error::Database(error)) if !statement.values.is_empty() && is_data_exception(&*error) => {
-            Ok(Vec::new())
-        }
-        answered => answered,
+        Err(error) if is_encoding_error(&error) => {}
+        answered => return answered,
     }
+    let mut representable = statement.clone();
+    for (position, value) in representable.values.iter_mut().enumerate() {
+        let alone = (0..statement.values.len()).map(|other| value.clone().filter(|_| other == position));
+        let probe = Statement { values: alone.collect(), limit: 0, ..statement.clone() };
+        match connection.rows(&probe).await {
+            Err(error) if is_encoding_error(&error) => *value = None,
+            answered => drop(answered?),
+        }
+    }
+    connection.rows(&representable).await
 }
 
-/// Returns true if a value is invalid for its column (SQLSTATE class 22), such as text for a numeric column.
-///
-/// MySQL has a separate code for characters outside the column's character set (`ER_CANT_AGGREGATE_2COLLATIONS`).
-fn is_data_exception(error: &dyn DatabaseRefusal) -> bool {
-    let is_charset_error =
-        error.try_downcast_ref::<MySqlDatabaseError>().is_some_and(|error| error.number() == 1267);
-    is_charset_error || error.code().is_some_and(|code| code.starts_with("22"))
+/// Returns true if some text has a character that the database or a column cannot hold.
+fn is_encoding_error(error: &sqlx::Error) -> bool {
+    error.as_database_error().is_some_and(|error| match error.try_downcast_ref::<MySqlDatabaseError>() {
+        // `ER_CANT_AGGREGATE_2COLLATIONS` and `ER_IMPOSSIBLE_STRING_CONVERSION`.
+        Some(error) => matches!(error.number(), 1267 | 3988),
+        None => matches!(error.code().as_deref(), Some("22021" | "22P05")),
+    })
 }
 
 /// Closes unused connections until none are left.

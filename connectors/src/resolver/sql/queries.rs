@@ -1,44 +1,39 @@
 //! Builds the queries on the user table. Identifiers come from the database schema and are quoted; all user input is
 //! passed as bound parameters.
 
-use std::collections::BTreeMap;
-
 use tessera_core::decision::facts::SearchTerm;
-use tessera_core::user::{UserEntry, UserId};
+use tessera_core::user::{HAS_FORMER_ID, UserEntry, UserId};
 
 use super::super::ANY_FIELD;
 use super::account;
-use super::config::{PASSWORD, SECRET_FIELDS, SqlConfig, USER_ID, USERNAME};
-use super::dialect::{Column, Dialect, to_like_pattern};
+use super::config::{GROUPS, PASSWORD, SECRET_FIELDS, SqlConfig, USER_ID, USERNAME};
+use super::dialect::{Column, Dialect, Values, to_like_pattern};
 
-/// Limit on rows in a single-user lookup. A view may return the same user several times.
-const LOOKUP_ROWS_MAX: usize = 16;
+/// Limit on rows in a single-user lookup. A view may have a row for each of the user's groups.
+const LOOKUP_ROWS_MAX: usize = 5000;
 /// Maximum number of IDs in one query.
 pub(super) const BATCH_SIZE: usize = 100;
-pub(super) const BATCH_ROWS_MAX: usize = BATCH_SIZE * LOOKUP_ROWS_MAX;
 /// Maximum number of rows in a listing, which keeps memory use to tens of megabytes.
 pub(super) const LIST_ROWS_MAX: usize = 200_000;
 /// Comparison operators in searches, longest first so that `<=` is not parsed as `<`.
 const OPERATORS: [&str; 4] = [">=", "<=", ">", "<"];
 
-/// A row; all values are read as text.
-pub(super) type Row = Vec<Option<String>>;
-
 /// A statement and the values of its placeholders.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Statement {
     pub(super) sql: String,
-    pub(super) values: Vec<String>,
+    pub(super) values: Values,
+    pub(super) limit: usize,
 }
 
 /// The table schema as reported by the database.
 #[derive(Debug)]
 pub(super) struct Table {
-    dialect: Dialect,
+    pub(super) dialect: Dialect,
     /// The quoted table name and the resolver's `WHERE` clause.
     source: String,
     /// The non-secret fields and their columns.
-    fields: Vec<(String, Column)>,
+    pub(super) fields: Vec<(String, Column)>,
     user_id: Column,
     username: Column,
     password: Option<Column>,
@@ -126,128 +121,111 @@ impl Table {
     }
 
     pub(super) fn select_by_login(&self, login: &str) -> Statement {
-        self.select_by(&self.select_list(), &self.username, login)
-    }
-
-    pub(super) fn select_by_id(&self, id: &UserId) -> Statement {
-        self.select_by(&self.select_list(), &self.user_id, id.as_str())
+        let mut values = Values::new();
+        let condition = self.dialect.equals(&self.username, login, &mut values);
+        self.select(&self.select_list(), &condition, values, LOOKUP_ROWS_MAX)
     }
 
     pub(super) fn select_by_ids(&self, ids: &[UserId]) -> Statement {
-        let equals = |number| self.dialect.equals(&self.user_id, &self.dialect.placeholder(number));
-        let any = (1..=ids.len()).map(equals).collect::<Vec<_>>().join(" OR ");
-        let sql =
-            format!("SELECT {} FROM {} AND ({any}) LIMIT {BATCH_ROWS_MAX}", self.select_list(), self.source);
-        Statement { sql, values: ids.iter().map(|id| id.as_str().to_owned()).collect() }
+        self.select_by(&self.select_list(), ids)
     }
 
     /// Selects a user's ID and password hash. Returns `None` if the table has no password column.
     pub(super) fn select_password(&self, id: &UserId) -> Option<Statement> {
-        let password = self.password.as_ref()?;
-        let columns = [&self.user_id, password].map(|column| self.dialect.cast_to_text(&column.name));
-        Some(self.select_by(&columns.join(", "), &self.user_id, id.as_str()))
+        let password = self.dialect.cast_to_text(&self.password.as_ref()?.name);
+        let columns = format!("{}, {password}", self.dialect.exact_id(&self.user_id));
+        Some(self.select_by(&columns, std::slice::from_ref(id)))
     }
 
-    /// Selects the logins and password hashes. Returns `None` if the table has no password column.
+    /// Selects the IDs, password hashes and logins. Returns `None` if the table has no password column.
     pub(super) fn select_all_passwords(&self) -> Option<Statement> {
-        let columns =
-            [&self.username, self.password.as_ref()?].map(|column| self.dialect.cast_to_text(&column.name));
-        let sql = format!("SELECT {} FROM {} LIMIT {LIST_ROWS_MAX}", columns.join(", "), self.source);
-        Some(Statement { sql, values: Vec::new() })
+        let [password, login] =
+            [self.password.as_ref()?, &self.username].map(|column| self.dialect.cast_to_text(&column.name));
+        let columns = format!("{}, {password}, {login}", self.dialect.exact_id(&self.user_id));
+        Some(self.select(&columns, "1 = 1", Values::new(), LIST_ROWS_MAX))
     }
 
     pub(super) fn count(&self) -> Statement {
-        let sql = format!("SELECT {} FROM {}", self.dialect.cast_to_text("COUNT(*)"), self.source);
-        Statement { sql, values: Vec::new() }
+        let count = format!("COUNT(DISTINCT {})", self.dialect.exact_id(&self.user_id));
+        self.select(&self.dialect.cast_to_text(&count), "1 = 1", Values::new(), 1)
     }
 
-    /// Selects up to `limit + 1` users that match all terms.
+    /// Selects the rows of at least `limit + 1` users that match all terms, or else more than [`LIST_ROWS_MAX`] rows.
     pub(super) fn select_matching(&self, terms: &[SearchTerm], limit: usize) -> Statement {
-        let mut values = Vec::new();
-        let mut conditions = String::new();
-        for term in terms {
-            let requested = term.pattern.trim();
-            if requested.is_empty() {
-                continue;
-            }
+        let (mut values, mut conditions) = (Values::new(), vec!["1 = 1".to_owned()]);
+        let (id, has_groups) = (&self.user_id.name, self.groups().is_some());
+        for term in terms.iter().filter(|term| !term.pattern.trim().is_empty()) {
             let columns = self
                 .fields
                 .iter()
                 .filter(|(field, _)| term.field == ANY_FIELD || field.eq_ignore_ascii_case(&term.field));
             let any: Vec<String> =
-                columns.map(|(_, column)| self.condition(column, requested, &mut values)).collect();
-            if any.is_empty() {
+                columns.map(|(_, column)| self.condition(column, term.pattern.trim(), &mut values)).collect();
+            if term.field == HAS_FORMER_ID {
+                let (exact, cast) = (self.dialect.exact_id(&self.user_id), self.dialect.cast_to_text(id));
+                conditions.push(format!("{exact} <> {cast}"));
+            } else if any.is_empty() {
                 tracing::debug!(field = %term.field, "SQL resolver is ignoring an unknown search field");
-                continue;
+            } else if has_groups
+                && [ANY_FIELD, GROUPS].iter().any(|all| all.eq_ignore_ascii_case(&term.field))
+            {
+                // The term may match only one of a user's memberships.
+                conditions.push(format!(
+                    "{id} IN (SELECT {id} FROM {} AND ({}))",
+                    self.source,
+                    any.join(" OR ")
+                ));
+            } else {
+                conditions.push(format!("({})", any.join(" OR ")));
             }
-            conditions.push_str(&format!(" AND ({})", any.join(" OR ")));
         }
-        let sql = format!(
-            "SELECT {} FROM {}{conditions} ORDER BY {} LIMIT {}",
-            self.select_list(),
-            self.source,
-            self.username.name,
-            limit.saturating_add(1)
-        );
-        Statement { sql, values }
+        let condition = format!("{} ORDER BY {}", conditions.join(" AND "), self.username.name);
+        self.select(
+            &self.select_list(),
+            &condition,
+            values,
+            1 + if has_groups { LIST_ROWS_MAX } else { limit },
+        )
     }
 
-    fn condition(&self, column: &Column, requested: &str, values: &mut Vec<String>) -> String {
-        let placeholder = self.dialect.placeholder(values.len() + 1);
+    fn condition(&self, column: &Column, requested: &str, values: &mut Values) -> String {
         let comparison =
             OPERATORS.iter().find_map(|operator| Some((operator, requested.strip_prefix(operator)?.trim())));
         match comparison {
             Some((_, value)) if column.is_number() && !is_number(value) => "1 = 0".to_owned(),
             Some((operator, value)) => {
-                values.push(value.to_owned());
-                self.dialect.comparison(column, operator, &placeholder)
+                self.dialect.comparison(column, operator, &self.dialect.bind(value, values))
             }
-            None => {
-                values.push(to_like_pattern(requested));
-                self.dialect.like(column, &placeholder)
-            }
+            None => self.dialect.like(column, &self.dialect.bind(&to_like_pattern(requested), values)),
         }
     }
 
-    /// Builds the `SELECT` list: the mapped fields, plus a flag that is set if the login is case-insensitive.
+    fn groups(&self) -> Option<&Column> {
+        self.fields.iter().find_map(|(field, column)| (field == GROUPS).then_some(column))
+    }
+
+    /// Builds the `SELECT` list: the ID, a flag that is set if the login is case-insensitive, the groups, and the fields.
     fn select_list(&self) -> String {
-        let fields = self.fields.iter().map(|(_, column)| column.name.clone());
-        let columns: Vec<String> = fields
-            .chain(self.dialect.ignores_case_sql(&self.username))
-            .map(|name| self.dialect.cast_to_text(&name))
-            .collect();
+        let (dialect, empty) = (self.dialect, || "''".to_owned());
+        let mut columns = vec![
+            dialect.exact_id(&self.user_id),
+            dialect.ignores_case_sql(&self.username).unwrap_or_else(empty),
+            self.groups().map_or_else(empty, |groups| dialect.group_list(groups)),
+        ];
+        columns.extend(self.fields.iter().map(|(_, column)| dialect.cast_to_text(&column.name)));
         columns.join(", ")
     }
 
-    fn select_by(&self, columns: &str, column: &Column, value: &str) -> Statement {
-        let condition = self.dialect.equals(column, &self.dialect.placeholder(1));
-        let sql = format!("SELECT {columns} FROM {} AND {condition} LIMIT {LOOKUP_ROWS_MAX}", self.source);
-        Statement { sql, values: vec![value.to_owned()] }
+    fn select_by(&self, columns: &str, ids: &[UserId]) -> Statement {
+        let mut values = Values::new();
+        let any: Vec<_> =
+            ids.iter().map(|id| self.dialect.has_id(&self.user_id, id.as_str(), &mut values)).collect();
+        let limit = LIST_ROWS_MAX.min(ids.len() * LOOKUP_ROWS_MAX);
+        self.select(columns, &format!("({})", any.join(" OR ")), values, limit)
     }
 
-    /// Converts a row to a user. Returns `None` if the ID or login is missing.
-    pub(super) fn user(&self, row: Row) -> Option<UserEntry> {
-        let is_case_insensitive =
-            row.get(self.fields.len()).is_some_and(|value| value.as_deref() == Some("1"));
-        let attributes: BTreeMap<String, String> = self
-            .fields
-            .iter()
-            .zip(row)
-            .map(|((field, _), value)| (field.clone(), value.unwrap_or_default()))
-            .collect();
-        let filled = |field: &str| attributes.get(field).filter(|text| !text.is_empty()).cloned();
-        let (user_id, login) = (UserId::from(filled(USER_ID)?), filled(USERNAME)?);
-        // Case sensitivity can be tested only if the login has letters. SQLite converts only ASCII letters.
-        let has_letters = match self.dialect {
-            Dialect::Sqlite => login.bytes().any(|byte| byte.is_ascii_alphabetic()),
-            Dialect::Postgres | Dialect::MySql => login.to_lowercase() != login.to_uppercase(),
-        };
-        let ignores_case = is_case_insensitive && has_letters;
-        Some(UserEntry {
-            ignores_case,
-            account: account::read(&attributes),
-            ..UserEntry::new(user_id, login, attributes)
-        })
+    fn select(&self, columns: &str, condition: &str, values: Values, limit: usize) -> Statement {
+        Statement { sql: format!("SELECT {columns} FROM {} AND {condition}", self.source), values, limit }
     }
 
     /// Double-checks the login, because MySQL converts non-numeric text to 0 when comparing it with a numeric column.
