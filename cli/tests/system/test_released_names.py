@@ -48,8 +48,6 @@ def test_every_command_and_route_has_a_call_or_a_reason(names, fields):
         ("fields.txt", "/a: .b integer", "/a: .b number", "/a: .b number"),
         ("fields.txt", "/a: .b string", "/a: .c string", "gone"),
         ("names.txt", "metric a gauge", "metric a counter", "metric a counter"),
-        ("client-api.txt", "A.b: u8", "A.b: u16", "A.b: u16"),
-        ("client-api.txt", "A: impl Clone for A", "A: impl Debug for A", "gone"),
     ],
 )
 def test_a_break_names_the_release_and_the_current_line(tmp_path, part, old, new, now):

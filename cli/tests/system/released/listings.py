@@ -8,7 +8,6 @@ from released.archive import FROZEN
 TYPES = {
     "fields.txt": r"(\[\])* \S+$",
     "names.txt": r" (counter|gauge|histogram|GET|POST)$",
-    "client-api.txt": r"(?<=: exhaustive).*|: (?!impl |exhaustive ).*",
 }
 NOT_COVERED = {
     **dict.fromkeys(("tessera completion", "tessera dev kill-leader", "tessera manual", "tessera server"), "ignores --json"),

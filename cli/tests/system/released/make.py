@@ -12,7 +12,6 @@ from harness.paths import PROGRAM
 from harness.process import run
 from released.archive import CHECKSUMS, FROZEN, checksum_line
 from released.calls import reply_fields
-from released.client_api import client_api
 from released.data_set import make_data_set
 from released.names import public_names
 from released.namespaces import enter_namespaces
@@ -24,7 +23,6 @@ def listing(lines: set[str]) -> bytes:
 
 # Each takes a scratch directory and returns the file's content.
 PARTS = {
-    "client-api.txt": lambda _: listing(client_api()),
     "names.txt": lambda scratch: listing(public_names(scratch)),
     "fields.txt": lambda scratch: listing(reply_fields(scratch)),
     "data.tar.gz": make_data_set,
@@ -40,8 +38,7 @@ def main() -> None:
     files = [output.resolve() / part for part in PARTS if options.only in (None, part)]
     if existing := [str(file) for file in files if file.exists()]:
         sys.exit(f"already frozen: {', '.join(existing)}")
-    if options.only != "client-api.txt":
-        enter_namespaces()
+    enter_namespaces()
     contents = {}
     for file in files:
         with tempfile.TemporaryDirectory(prefix="tessera-released-") as scratch:
