@@ -18,6 +18,10 @@ use crate::error::ClientError;
 /// # Errors
 /// [`ClientError::InvalidCaCertificate`] and TLS library errors.
 pub fn tls_config(ca_pem: Option<&[u8]>, insecure: bool) -> Result<ClientConfig, ClientError> {
+    #[expect(
+        deprecated,
+        reason = "rustls prefers a provider with post-quantum algorithms, which needs a second C library"
+    )]
     let provider = Arc::new(ring::default_provider());
     let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_safe_default_protocol_versions()

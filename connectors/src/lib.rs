@@ -50,3 +50,4 @@ pub use error::error_chain;
 pub use message::attempts::DeliveryAttempts;
 pub use message::error::{Concern, DeliveryError, FailureKind, ProviderFailure};
 pub use message::last_delivery::{LastDeliveries, LastDelivery};
+pub use tls::crypto_provider;

@@ -1,6 +1,5 @@
 //! Signatures of subscription files: RSA PKCS #1 v1.5 with SHA-256.
 
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{SubjectPublicKeyInfoDer, alg_id};
 use x509_parser::prelude::FromDer as _;
@@ -19,7 +18,7 @@ pub(crate) fn verify(public_keys: &str, message: &[u8], signature: &[u8]) -> Res
     if keys.is_empty() {
         return Err(NoPublicKey);
     }
-    let algorithms = default_provider().signature_verification_algorithms;
+    let algorithms = crate::tls::crypto_provider().signature_verification_algorithms;
     let rsa = algorithms.all.iter().find(|alg| alg.signature_alg_id() == alg_id::RSA_PKCS1_SHA256);
     for key in &keys {
         let (_, parsed) = SubjectPublicKeyInfo::from_der(key).map_err(|_| NoPublicKey)?;

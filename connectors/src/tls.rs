@@ -46,7 +46,7 @@ pub(crate) fn client_config_with_identity(
     trust: Trust<'_>,
     identity: Option<&str>,
 ) -> Result<ClientConfig, TrustError> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = crypto_provider();
     let builder =
         ClientConfig::builder_with_provider(Arc::clone(&provider)).with_safe_default_protocol_versions()?;
     let roots = match trust {
@@ -176,6 +176,16 @@ impl ServerCertVerifier for CustomVerifier {
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.0.signature_verification_algorithms.supported_schemes()
     }
+}
+
+/// Returns the algorithms for TLS and certificates.
+#[must_use]
+#[expect(
+    deprecated,
+    reason = "rustls prefers a provider with post-quantum algorithms, which needs a second C library"
+)]
+pub fn crypto_provider() -> Arc<CryptoProvider> {
+    Arc::new(ring::default_provider())
 }
 
 #[cfg(test)]

@@ -14,11 +14,11 @@ use rcgen::{
     KeyUsagePurpose, SanType,
 };
 use rustls::RootCertStore;
-use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::sign::CertifiedKey;
+use tessera_connectors::crypto_provider;
 use tessera_core::decide::system::doctor::{self, CertificateExpiry};
 use tessera_core::time::UnixMillis;
 use time::{Duration, OffsetDateTime};
@@ -353,7 +353,7 @@ fn check_key(
 ) -> Result<(), TlsError> {
     let key = PrivateKeyDer::from_pem_slice(pem)
         .map_err(|_| TlsError::NotPem { path: private_key.to_owned(), expected: "private key" })?;
-    let pair = CertifiedKey::from_der(chain.to_vec(), key, &ring::default_provider());
+    let pair = CertifiedKey::from_der(chain.to_vec(), key, &crypto_provider());
     pair.map(drop).map_err(|source| TlsError::KeyMismatch {
         key: private_key.to_owned(),
         certificate: certificate.to_owned(),
@@ -374,7 +374,7 @@ fn check_chain(
     roots: RootCertStore,
     chain: &[CertificateDer<'static>],
 ) -> Result<(), TlsError> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = crypto_provider();
     let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider)
         .build()
         .map_err(|_| TlsError::BadCa { path: files.ca.clone() })?;
@@ -470,7 +470,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
     }
 
     fn server(tls: &NodeTls) -> ServerConfig {
-        let provider = Arc::new(ring::default_provider());
+        let provider = crypto_provider();
         let path = Path::new("ca.pem");
         let roots = Arc::new(parse_root_store(path, &tls.ca_pem).unwrap());
         let verifier = WebPkiClientVerifier::builder_with_provider(roots, provider.clone()).build().unwrap();
@@ -487,7 +487,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
 
     fn client(tls: &NodeTls) -> ClientConfig {
         let path = Path::new("ca.pem");
-        ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        ClientConfig::builder_with_provider(crypto_provider())
             .with_safe_default_protocol_versions()
             .unwrap()
             .with_root_certificates(parse_root_store(path, &tls.ca_pem).unwrap())

@@ -47,6 +47,6 @@ pub use request::list_permits::ListPermits;
 pub use request::user_queue::{QueueGuard, UserQueues};
 pub use request::{Cause, RunDefect, RunError};
 pub use telemetry::metrics::NodeMetrics;
-pub use tessera_connectors::admission;
+pub use tessera_connectors::{admission, crypto_provider};
 pub use tessera_raft::concurrency::blocking::run_blocking;
 pub use tessera_raft::replica::supervisor::supervise;

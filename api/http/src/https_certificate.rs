@@ -62,7 +62,7 @@ impl Pem<'_> {
             .collect::<Result<Vec<_>, _>>()
             .map_err(TlsError::Certificate)?;
         let key = PrivateKeyDer::from_pem_slice(self.private_key).map_err(TlsError::Key)?;
-        Ok(Arc::new(CertifiedKey::from_der(chain, key, &rustls::crypto::ring::default_provider())?))
+        Ok(Arc::new(CertifiedKey::from_der(chain, key, &tessera_node::crypto_provider())?))
     }
 }
 
@@ -96,7 +96,7 @@ impl Tls {
             public_certificate: RwLock::new(public.key()?),
             internal_certificate: RwLock::new(internal),
         });
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = tessera_node::crypto_provider();
         let mut config = ServerConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()

@@ -131,6 +131,10 @@ fn row_sink(audit_log: Arc<AuditLog>) -> RowSink {
 pub(super) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
     let cluster = config.validate()?;
     // Keep the existing provider if one is already installed.
+    #[expect(
+        deprecated,
+        reason = "rustls prefers a provider with post-quantum algorithms, which needs a second C library"
+    )]
     let _ = rustls::crypto::ring::default_provider().install_default();
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(config.threads)

@@ -6,8 +6,8 @@ use std::net::{TcpStream, ToSocketAddrs as _};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-use rustls::crypto::ring;
 use rustls::{ClientConfig, ClientConnection, RootCertStore};
+use tessera_connectors::crypto_provider;
 use tessera_raft::cluster::Member;
 
 use super::StoppedNodeError;
@@ -44,7 +44,7 @@ fn handshake(address: &str, name: String, roots: RootCertStore) -> Result<(), Bo
     let connect = |address| TcpStream::connect_timeout(&address, CONNECT_TIMEOUT).ok();
     let mut stream = address.to_socket_addrs()?.find_map(connect).ok_or("failed to connect")?;
     stream.set_read_timeout(Some(TOTAL_TIMEOUT))?;
-    let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ClientConfig::builder_with_provider(crypto_provider())
         .with_protocol_versions(&[&rustls::version::TLS13])?
         .with_root_certificates(roots)
         .with_no_client_auth();
