@@ -29,7 +29,7 @@ use crate::password_health::PasswordHealth;
 use crate::resolver::failed_servers::FailedServers;
 use crate::resolver::{
     Definition, Entra, HttpResolver, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver,
-    ResolverError, ResolverFuture, Scim, SqlResolver, UserIdResolver,
+    ResolverError, ResolverFuture, Scim, SqlResolver, UserIdResolver, prove,
 };
 use crate::resolver_cache::{PendingLoad, ResolverCache};
 use crate::roster_cache::RosterCache;
@@ -234,7 +234,7 @@ impl Connectors {
             }
             Question::SearchUsers { resolver, terms } => {
                 let opened = self.resolver(resolver, keyring).await?;
-                search_answer(self.directories.list(resolver, opened.search_partial(terms)).await?)
+                search_answer(self.directories.list(resolver, opened.search(terms)).await?)
             }
             Question::Roster { resolver, freshness } => {
                 self.rosters.get(resolver, self.resolver(resolver, keyring).await?, *freshness).await
@@ -256,7 +256,8 @@ impl Connectors {
                 Answer::Loaded
             }
             Question::TestResolver { resolver } => {
-                Answer::ResolverTested(self.resolver(resolver, keyring).await?.test().await?)
+                let opened = self.resolver(resolver, keyring).await?;
+                Answer::ResolverTested(prove(resolver.spec.resolver().as_str(), &*opened).await?)
             }
             Question::TestProvider { channel, provider, content } => Answer::ProviderTested(
                 self.messenger.test(*channel, provider, content.as_deref(), keyring).await,

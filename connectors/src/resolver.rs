@@ -1,8 +1,21 @@
 //! Resolvers, which look up users in LDAP directories, SQL databases, web APIs and passwd files.
 //!
 //! Every resolver implements [`UserIdResolver`] and knows only its own users. Realms, resolver order and caching are
-//! handled elsewhere. "Not found" and "wrong password" are ordinary results; an error always means that the resolver
-//! itself failed.
+//! handled elsewhere.
+//!
+//! # The contract
+//!
+//! * **Only a successful, complete answer says that a user does not exist**, because policies may admit unknown users,
+//!   and their sessions and tokens are ended. An error, a referral, a truncated result or an unreadable record that may
+//!   be the user's is a [`ResolverError`]. A server that is busy or unavailable is replaced by the next.
+//! * **An ID is read without loss and belongs to one login**, because tokens are stored under it. If logins share an ID,
+//!   at most one of them can log in, and listings show each of them or fail. Only SQL has aliases, which a common password
+//!   hash proves. A login with several IDs is ambiguous.
+//! * **A user has one list of groups.** An entry's complete list, [`UserIdResolver::user_groups`] and the roster agree.
+//!   A resolver without group objects returns the complete list with every entry.
+//! * A resolver with a field mapping applies `account_enabled` and `account_disabled`.
+//!
+//! `proof.rs` checks this on a site's data, and `connectors/tests/it/resolver_contract.rs` for every kind of resolver.
 //!
 //! # Adding a resolver
 //!
@@ -12,9 +25,9 @@
 //! 3. Add its fields to `core/src/configuration/fields/resolver.rs`, from which the CLI's prompts and the web forms are
 //!    built. Each new field needs a German label in `api/web/src/admin/field_translations.rs`.
 //! 4. Open it in `connectors.rs`.
-//! 5. Test it in `connectors/tests/it/<kind>.rs`. Start a private instance of the real server with `ServerProcess` and
-//!    `free_ports`.
+//! 5. Add it to the contract's tests, with a private instance of the real server (`ServerProcess`, `free_ports`).
 
+mod account;
 mod definition;
 pub(crate) mod failed_servers;
 mod failure_cause;
@@ -23,8 +36,10 @@ pub(crate) mod http;
 pub(crate) mod ldap;
 mod managed;
 pub(crate) mod passwd;
+mod proof;
 mod sql;
 
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt;
 use std::future::Future;
@@ -36,16 +51,17 @@ pub(crate) use http::{Entra, HttpResolver, Scim};
 pub(crate) use ldap::LdapResolver;
 pub(crate) use managed::ManagedResolver;
 pub use passwd::{FILE_BYTES_MAX, FILE_CHECK_INTERVAL, LoadError, PasswdConfig, PasswdResolver};
+pub use proof::Inspection;
+pub(crate) use proof::prove;
 pub(crate) use sql::SqlResolver;
 
-use tessera_core::decision::facts::{ResolverTest, SearchTerm};
-use tessera_core::resolver::failure::FailureCause;
-use tessera_core::resolver::hash_problem::HashProblem;
-use tessera_core::resolver::roster::Roster;
+use tessera_core::decision::facts::SearchTerm;
+use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
+use tessera_core::resolver::roster::{Roster, RosterUser};
 use tessera_core::secret::SecretText;
 use tessera_core::text::wildcard::matches_ignore_case;
 use tessera_core::user::account::AccountRestriction;
-use tessera_core::user::group::{GroupGap, GroupKey, VisibleGroups};
+use tessera_core::user::group::{GroupGap, GroupKey, KnownGroups, VisibleGroups};
 use tessera_core::user::{AccountStatus, UserEntry, UserId};
 
 use crate::password::{HashSource, PasswordVerdict};
@@ -90,6 +106,23 @@ impl ResolverError {
         let (Self::Unavailable { cause, .. } | Self::Misconfigured { cause, .. }) = self;
         cause
     }
+
+    /// The resolver has answered, but with data that breaks the contract.
+    fn invalid_data(resolver: &str, problem: String) -> Self {
+        let source = Arc::new(ResolverFailure::other(problem));
+        Self::Misconfigured { resolver: resolver.to_owned(), cause: FailureCause::Other, source }
+    }
+}
+
+/// Returns the user among the entries with one ID. Fails if they have different logins.
+fn only_user(
+    resolver: &str,
+    mut users: Vec<Arc<UserEntry>>,
+) -> Result<Option<Arc<UserEntry>>, ResolverError> {
+    let Some(user) = users.pop() else { return Ok(None) };
+    let Some(other) = users.iter().find(|other| other.login != user.login) else { return Ok(Some(user)) };
+    let problem = format!("{} and {} share the ID {}", other.login, user.login, user.user_id);
+    Err(ResolverError::invalid_data(resolver, problem))
 }
 
 /// What a resolver knows about a submitted password.
@@ -100,16 +133,6 @@ pub enum PasswordCheck {
     Hash(HashSource, SecretText),
 }
 
-impl PasswordCheck {
-    fn against(source: HashSource, hash: SecretText) -> Self {
-        if hash.expose().is_empty() {
-            Self::Decided(PasswordVerdict::Mismatch)
-        } else {
-            Self::Hash(source, hash)
-        }
-    }
-}
-
 /// The future every method of [`UserIdResolver`] returns; boxed so that resolvers can be trait objects.
 pub type ResolverFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, ResolverError>> + Send + 'a>>;
 
@@ -118,7 +141,7 @@ pub type RosterBuilder = Box<dyn FnOnce() -> Roster + Send>;
 
 /// A source of users. Must be called within a tokio runtime.
 pub trait UserIdResolver: fmt::Debug + Send + Sync {
-    /// Returns the users with this login. More than one means that the login is ambiguous.
+    /// Returns the users with this login. More than one means that the login is ambiguous or shares its ID.
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>>;
 
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>>;
@@ -142,7 +165,7 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
     fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<VisibleGroups>> {
         Box::pin(async move {
             let user = self.find_by_uid(uid).await?;
-            Ok(user.map(|user| VisibleGroups { list: user.groups_from_field(), gap: None }))
+            Ok(user.map(|user| VisibleGroups { list: user.groups.list.clone(), gap: None }))
         })
     }
 
@@ -156,38 +179,37 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
         Box::pin(async { Ok(false) })
     }
 
-    /// Verifies the password of user `uid`. An unknown user counts as a mismatch.
-    fn check_password<'a>(
-        &'a self,
-        uid: &'a UserId,
-        submitted: &'a SecretText,
-    ) -> ResolverFuture<'a, PasswordCheck>;
+    /// Returns where the hashes are from, if [`Self::password_version`] returns them. Otherwise, a server checks the
+    /// passwords, and the resolver overrides [`Self::check_password`].
+    fn hash_source(&self) -> Option<HashSource> {
+        None
+    }
 
-    /// Explains why the user's password hash cannot be verified, for resolvers that verify hashes themselves.
-    fn hash_problem<'a>(&'a self, _uid: &'a UserId) -> ResolverFuture<'a, Option<HashProblem>> {
-        Box::pin(async { Ok(None) })
+    /// Verifies the password of user `uid`. An unknown user counts as a mismatch.
+    fn check_password<'a>(&'a self, uid: &'a UserId, _: &'a SecretText) -> ResolverFuture<'a, PasswordCheck> {
+        Box::pin(async move {
+            Ok(match (self.hash_source(), self.password_version(uid).await?) {
+                (Some(source), hash) if !hash.expose().is_empty() => PasswordCheck::Hash(source, hash),
+                _ => PasswordCheck::Decided(PasswordVerdict::Mismatch),
+            })
+        })
     }
 
     /// Returns a value that changes with the user's password: its hash or the time of the last change. Empty if
     /// neither is available.
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText>;
 
-    /// Returns the users that match all terms, in the resolver's order. An empty list of terms matches all users.
-    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>>;
-
-    /// Like [`Self::search`], but also returns whether the server withheld some of the matches.
-    fn search_partial<'a>(
-        &'a self,
-        terms: &'a [SearchTerm],
-    ) -> ResolverFuture<'a, (Vec<Arc<UserEntry>>, bool)> {
-        Box::pin(async move { Ok((self.search(terms).await?, false)) })
-    }
+    /// Returns the users that match all terms, in the resolver's order, and whether some may be missing. An empty list of
+    /// terms matches all users.
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, (Vec<Arc<UserEntry>>, bool)>;
 
     /// Lists all users with their groups.
     fn list_all(&self) -> ResolverFuture<'_, RosterBuilder> {
         Box::pin(async move {
-            let entries = self.search(&[]).await?;
-            let builder: RosterBuilder = Box::new(move || Roster::from_entries(&entries));
+            let (entries, is_partial) = self.search(&[]).await?;
+            let builder: RosterBuilder = Box::new(move || {
+                Roster::new(entries.iter().map(|entry| RosterUser::new(entry)).collect(), is_partial)
+            });
             Ok(builder)
         })
     }
@@ -198,12 +220,19 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
         None
     }
 
-    /// Tests the resolver, bypassing every cache.
-    fn test(&self) -> ResolverFuture<'_, ResolverTest>;
+    /// Lists users for `resolver test`, bypassing every cache, and makes the checks that apply only to this kind.
+    fn inspect(&self) -> ResolverFuture<'_, Inspection>;
 }
 
-/// Returns the status that a stored hash implies. A leading `!` locks the password, not the account; see shadow(5).
-fn status_from_hash(hash: &str) -> AccountStatus {
+/// Builds the entry of a user who has a hash and no groups. A leading `!` locks only the password; see shadow(5).
+fn local_user(id: &str, login: &str, hash: &str, attributes: BTreeMap<String, String>) -> UserEntry {
     let is_locked = hash.starts_with('!') && !hash.trim_start_matches(['!', '*']).is_empty();
-    AccountStatus { restriction: is_locked.then_some(AccountRestriction::Locked), ..AccountStatus::ENABLED }
+    UserEntry {
+        account: AccountStatus {
+            restriction: is_locked.then_some(AccountRestriction::Locked),
+            ..AccountStatus::ENABLED
+        },
+        groups: KnownGroups { is_complete: true, ..KnownGroups::default() },
+        ..UserEntry::new(id.into(), login.to_owned(), attributes)
+    }
 }

@@ -157,9 +157,11 @@ async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
     match check {
         ResolverCheck::Works { users, more, note } => {
             let qualifier = if more { "more than " } else { "" };
-            let caveat = if note.is_empty() { String::new() } else { format!(", but {note}") };
-            let noun = if users == 1 { "user" } else { "users" };
-            let text = format!("resolver {name} works: {qualifier}{users} {noun}{caveat}");
+            let count = format!("{qualifier}{users} {}", if users == 1 { "user" } else { "users" });
+            let text = match note.as_str() {
+                "" => format!("resolver {name} works: {count}"),
+                note => format!("resolver {name} has {count}, but {note}"),
+            };
             let all = json!({ "name": name, "users": users, "more": more, "note": note });
             output::result(format, &text, &all)
         }

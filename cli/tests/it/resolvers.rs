@@ -34,7 +34,7 @@ fn sql_and_ldap_resolvers_can_be_added_interactively() {
     let created = Command::new("python3").args(["-c", CREATE_DATABASE_SCRIPT, &file]).output().unwrap();
     assert!(created.status.success(), "{}", stderr(&created));
     let output = add_resolver(&format!("sql|people|sqlite|{file}|people"), &[]);
-    assert!(output.contains("resolver people works: 1 user, but the table people has no column"), "{output}");
+    assert!(output.contains("resolver people has 1 user, but the table people has no column"), "{output}");
     json(&["realm", "set", "people", "--resolver", "people", "--json"], home);
     let users = json(&["user", "list", "--realm", "people", "--json"], home);
     assert_eq!(users[0]["username"], "carol", "{users}");

@@ -11,7 +11,7 @@ use tessera_core::user::UserId;
 use super::{ConnectorError, Connectors};
 use crate::admission::Ticket;
 use crate::directory_gates::CallKind;
-use crate::password::{PasswordVerdict, check_hash};
+use crate::password::{PasswordVerdict, check_hash, find_problem};
 use crate::resolver::PasswordCheck;
 use crate::{admin_password, foreign_hash};
 
@@ -69,7 +69,9 @@ impl Connectors {
         keyring: &Keyring,
     ) -> Result<Answer, ConnectorError> {
         let opened = self.resolver(resolver, keyring).await?;
-        Ok(Answer::HashInspected(self.look_up(ticket, resolver, || opened.hash_problem(id)).await?))
+        let Some(source) = opened.hash_source() else { return Ok(Answer::HashInspected(None)) };
+        let hash = self.look_up(ticket, resolver, || opened.password_version(id)).await?;
+        Ok(Answer::HashInspected(find_problem(source, hash.expose())))
     }
 
     pub(super) async fn verify_admin(

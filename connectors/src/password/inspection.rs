@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use tessera_core::decision::facts::ResolverTest;
 use tessera_core::resolver::hash_problem::{HashProblem, UnverifiablePasswords};
 
 use super::scheme::{HashSource, Scheme};
@@ -75,15 +74,12 @@ impl HashSurvey {
         Self { users: UnverifiablePasswords { count, logins: Vec::new() }, ..Self::default() }
     }
 
-    /// Combines the findings with the other warnings of a resolver test.
-    pub(crate) fn into_test(self, rows: u64, mut warnings: Vec<String>) -> ResolverTest {
-        warnings.extend(self.problems.iter().map(|(problem, (count, login))| match count - 1 {
+    /// Returns the warnings for a resolver test, and the users whom they concern.
+    pub(crate) fn into_findings(self) -> (Vec<String>, UnverifiablePasswords) {
+        let warnings = self.problems.iter().map(|(problem, (count, login))| match count - 1 {
             0 => format!("the password of {login} cannot be verified: {problem}"),
             more => format!("the passwords of {login} and {more} more cannot be verified: {problem}"),
-        }));
-        if warnings.is_empty() {
-            return ResolverTest::RowCount(rows);
-        }
-        ResolverTest::RowsWithWarning { rows, problem: warnings.join("; "), unverifiable: self.users }
+        });
+        (warnings.collect(), self.users)
     }
 }

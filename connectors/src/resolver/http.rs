@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_core::configuration::fields::resolver::CHECK_PASSWORDS;
-use tessera_core::decision::facts::{ResolverTest, SearchTerm};
+use tessera_core::decision::facts::SearchTerm;
 use tessera_core::resolver::failure::ResolverFailure;
 use tessera_core::resolver::roster::{Roster, RosterUser};
 use tessera_core::secret::SecretText;
@@ -31,7 +31,9 @@ pub(crate) use self::entra::Entra;
 use self::group_names::GroupNames;
 pub(crate) use self::scim::Scim;
 use super::definition::{Definition, DefinitionError};
-use super::{PasswordCheck, ResolverError, ResolverFuture, RosterBuilder, UserIdResolver, matches_term};
+use super::{
+    Inspection, PasswordCheck, ResolverError, ResolverFuture, RosterBuilder, UserIdResolver, matches_term,
+};
 use crate::password::PasswordVerdict;
 
 /// Timeout for a whole lookup. Shorter than the node's request timeout.
@@ -122,6 +124,19 @@ impl<D: Directory> HttpResolver<D> {
         Ok(by_id::find_each(&self.directory, &[id.as_str().to_owned()], deadline).await?.pop())
     }
 
+    /// Fails unless the ID leads back to the user, who would otherwise get another user's tokens.
+    async fn confirm_id(&self, user: &UserEntry, deadline: Instant) -> Result<()> {
+        if D::HAS_UNIQUE_IDS {
+            return Ok(());
+        }
+        let UserEntry { login, user_id, .. } = user;
+        match self.by_id(user_id, deadline).await?.map(|owner| owner.entry.login) {
+            Some(owner) if owner == *login => Ok(()),
+            Some(owner) => Err(invalid_reply(&format!("the ID {user_id} for both {owner} and {login}"))),
+            None => Err(invalid_reply(&format!("no user for the ID {user_id} of {login}"))),
+        }
+    }
+
     /// Adds the user's groups if a policy refers to groups.
     async fn with_groups(&self, mut user: User, deadline: Instant) -> Result<Arc<UserEntry>> {
         if self.group_names.are_needed() {
@@ -140,26 +155,6 @@ impl<D: Directory> HttpResolver<D> {
         let Listed { items, is_doubtful } = self.directory.list(USERS_MAX, deadline).await?;
         Ok(Listed { items: directory::within_limit(items, USERS_MAX, "users")?, is_doubtful })
     }
-
-    /// Tries the requests of a login for one listed user. Returns a warning, which may be empty.
-    async fn test_lookups(&self, user: &User, deadline: Instant) -> Result<String> {
-        if self.by_login(&user.entry.login, deadline).await?.is_empty()
-            || self.by_id(&user.entry.user_id, deadline).await?.is_none()
-        {
-            return Err(ResolverFailure::other(
-                "the server lists a user but does not find that user by name or ID",
-            ));
-        }
-        let groups = async {
-            self.group_names.names(&self.directory.groups_of(user, deadline).await?)?;
-            self.directory.test_groups(&self.group_names.named_ids(), deadline).await
-        };
-        match groups.await {
-            Ok(()) => Ok(String::new()),
-            Err(failure) if self.group_names.are_needed() => Err(failure),
-            Err(failure) => Ok(format!("groups cannot be read: {failure}")),
-        }
-    }
 }
 
 /// Returns false for text that cannot be a login or ID. In a URL's path, dot segments would select another resource.
@@ -172,6 +167,7 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
         self.lookup(move |deadline| async move {
             let mut entries = Vec::new();
             for user in self.by_login(login, deadline).await? {
+                self.confirm_id(&user.entry, deadline).await?;
                 entries.push(self.with_groups(user, deadline).await?);
             }
             Ok(entries)
@@ -244,14 +240,7 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
         })
     }
 
-    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        Box::pin(async move { Ok(self.search_partial(terms).await?.0) })
-    }
-
-    fn search_partial<'a>(
-        &'a self,
-        terms: &'a [SearchTerm],
-    ) -> ResolverFuture<'a, (Vec<Arc<UserEntry>>, bool)> {
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, (Vec<Arc<UserEntry>>, bool)> {
         // Servers differ too much in the filters they support, so patterns are matched here.
         let exact = terms.iter().find(|term| term.field == "username" && !term.pattern.contains('*'));
         let timeout = if exact.is_some() { LOOKUP_TIMEOUT } else { SEARCH_TIMEOUT };
@@ -296,29 +285,29 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
         })
     }
 
-    fn test(&self) -> ResolverFuture<'_, ResolverTest> {
+    fn inspect(&self) -> ResolverFuture<'_, Inspection> {
         self.run(SEARCH_TIMEOUT, move |deadline| async move {
             self.directory.test_access(self.checks_passwords, deadline).await?;
-            let users = self.directory.list(TEST_USERS_MAX, deadline).await?.items;
-            let problem = match users.first() {
-                Some(user) => self.test_lookups(user, deadline).await?,
-                None => String::new(),
-            };
-            let untested = if self.checks_passwords { D::UNTESTED_PASSWORDS } else { "" };
-            let paging = self.directory.test_paging(deadline).await.err();
-            let paging = paging.map(|failure| failure.to_string()).unwrap_or_default();
-            let problems: Vec<_> = [paging.as_str(), problem.as_str(), untested]
-                .into_iter()
-                .filter(|text| !text.is_empty())
-                .collect();
-            let problem = problems.join("; ");
-            let uids = users
-                .iter()
-                .filter(|user| user.entry.account.is_listed())
-                .take(TEST_USERS_MAX)
-                .map(|user| user.entry.user_id.as_str().to_owned())
-                .collect();
-            Ok(ResolverTest::Users { uids, size_limit_exceeded: users.len() > TEST_USERS_MAX, problem })
+            let listed = self.directory.list(TEST_USERS_MAX, deadline).await?.items;
+            if let Some(user) = listed.first() {
+                self.group_names.names(&self.directory.groups_of(user, deadline).await?)?;
+            }
+            self.directory.test_groups(&self.group_names.named_ids(), deadline).await?;
+            let paging = self.directory.test_paging(deadline).await.err().map(|failure| failure.to_string());
+            let untested = D::UNTESTED_PASSWORDS.filter(|_| self.checks_passwords).map(str::to_owned);
+            let is_blind =
+                self.checks_passwords && listed.iter().all(|user| user.password_version.is_empty());
+            let unseen = is_blind
+                .then(|| "a new password ends no session, because no user has a time of change".to_owned());
+            let users: Vec<_> = listed.into_iter().map(|user| Arc::new(user.entry)).collect();
+            let people = users.iter().filter(|user| user.account.is_listed()).take(TEST_USERS_MAX);
+            Ok(Inspection {
+                names: Some(people.map(|user| user.user_id.to_string()).collect()),
+                has_more: users.len() > TEST_USERS_MAX,
+                users,
+                warnings: paging.into_iter().chain(untested).chain(unseen).collect(),
+                ..Inspection::default()
+            })
         })
     }
 }

@@ -36,7 +36,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use futures::TryFutureExt as _;
 use ldap3::{Ldap, Scope};
-use tessera_core::decision::facts::{ResolverTest, SearchTerm};
+use tessera_core::decision::facts::SearchTerm;
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::group::{GroupGap, GroupKey, VisibleGroups};
@@ -50,9 +50,10 @@ use self::group_cache::GroupCache;
 use self::search::{FoundEntries, Query};
 use self::service_connection::Servers;
 use self::windows_names::DomainCache;
+use super::account::with_mapped_status;
 use super::definition::{Definition, DefinitionError};
 use super::failed_servers::FailedServers;
-use super::{PasswordCheck, ResolverError, ResolverFuture, RosterBuilder, UserIdResolver};
+use super::{Inspection, PasswordCheck, ResolverError, ResolverFuture, RosterBuilder, UserIdResolver};
 use crate::password::PasswordVerdict;
 
 /// Timeout for a whole lookup. Shorter than the node's request timeout.
@@ -203,12 +204,12 @@ impl LdapResolver {
         attributes.entry("username".to_owned()).or_insert_with(|| login.clone());
         attributes.insert("userid".to_owned(), uid.clone());
         // Login attributes are case-insensitive (RFC 4519).
-        Ok(UserEntry {
+        Ok(with_mapped_status(UserEntry {
             multi_valued: value_lists,
             ignores_case: true,
             account: self.status_of(entry),
             ..UserEntry::new(UserId::from(uid), login, attributes)
-        })
+        }))
     }
 
     fn status_of(&self, entry: &Entry) -> AccountStatus {
@@ -413,14 +414,7 @@ impl UserIdResolver for LdapResolver {
         self.run(self.read_password_version(uid).map_ok(SecretText::new))
     }
 
-    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        self.run(self.search_users(terms).map_ok(|(users, _)| users))
-    }
-
-    fn search_partial<'a>(
-        &'a self,
-        terms: &'a [SearchTerm],
-    ) -> ResolverFuture<'a, (Vec<Arc<UserEntry>>, bool)> {
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, (Vec<Arc<UserEntry>>, bool)> {
         self.run(self.search_users(terms))
     }
 
@@ -428,7 +422,7 @@ impl UserIdResolver for LdapResolver {
         self.run(self.list_with_groups())
     }
 
-    fn test(&self) -> ResolverFuture<'_, ResolverTest> {
+    fn inspect(&self) -> ResolverFuture<'_, Inspection> {
         self.run(self.run_test())
     }
 }

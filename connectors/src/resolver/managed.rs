@@ -3,24 +3,25 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use tessera_core::decision::facts::{ResolverTest, SearchTerm};
+use tessera_core::decision::facts::SearchTerm;
 use tessera_core::import::managed_users::{IGNORE_CASE, ManagedUser, USERS};
-use tessera_core::resolver::hash_problem::HashProblem;
 use tessera_core::secret::SecretText;
 use tessera_core::text::text_search::fold;
 use tessera_core::user::{UserEntry, UserId};
 
 use super::definition::{Definition, DefinitionError};
-use super::{PasswordCheck, ResolverError, ResolverFuture, UserIdResolver, matches_term, status_from_hash};
-use crate::password::{HashSource, HashSurvey, find_problem};
+use super::{Inspection, ResolverError, ResolverFuture, UserIdResolver, local_user, matches_term, only_user};
+use crate::password::{HashSource, HashSurvey};
 
 pub(crate) struct ManagedResolver {
+    name: String,
     users: Arc<[ManagedUser]>,
     entries: Vec<Arc<UserEntry>>,
     ignores_case: bool,
     /// By each result of [`login_keys`]. Several users share one only if case is ignored.
     by_login: HashMap<String, Vec<usize>>,
-    by_id: HashMap<String, usize>,
+    /// Imports reject a shared ID, but a definition may come from elsewhere.
+    by_id: HashMap<String, Vec<usize>>,
 }
 
 impl std::fmt::Debug for ManagedResolver {
@@ -41,22 +42,28 @@ impl ManagedResolver {
         let ignores_case = definition.flag(IGNORE_CASE);
         let entry = |user: &ManagedUser| UserEntry {
             ignores_case,
-            account: status_from_hash(&user.password),
-            ..UserEntry::new(UserId::from(user.userid.as_str()), user.username.clone(), user.attributes())
+            ..local_user(&user.userid, &user.username, &user.password, user.attributes())
         };
         let entries = users.iter().map(entry).map(Arc::new).collect();
-        let (mut by_login, mut by_id) = (HashMap::<_, Vec<_>>::new(), HashMap::new());
+        let (mut by_login, mut by_id) = (HashMap::<_, Vec<_>>::new(), HashMap::<_, Vec<_>>::new());
         for (index, user) in users.iter().enumerate() {
             for key in login_keys(&user.username, ignores_case) {
                 by_login.entry(key).or_default().push(index);
             }
-            by_id.insert(user.userid.clone(), index);
+            by_id.entry(user.userid.clone()).or_default().push(index);
         }
-        Ok(Self { users: users.into(), entries, ignores_case, by_login, by_id })
+        Ok(Self {
+            name: definition.name().to_owned(),
+            users: users.into(),
+            entries,
+            ignores_case,
+            by_login,
+            by_id,
+        })
     }
 
-    fn entry(&self, index: Option<&usize>) -> Option<Arc<UserEntry>> {
-        index.and_then(|index| self.entries.get(*index)).cloned()
+    fn with_id(&self, id: &str) -> impl Iterator<Item = Arc<UserEntry>> {
+        self.by_id.get(id).into_iter().flatten().filter_map(|index| self.entries.get(*index)).cloned()
     }
 }
 
@@ -74,45 +81,39 @@ impl UserIdResolver for ManagedResolver {
         let keys = login_keys(login, self.ignores_case);
         let found: BTreeSet<&usize> =
             keys.iter().filter_map(|key| self.by_login.get(key)).flatten().collect();
-        Box::pin(async move { Ok(found.into_iter().filter_map(|index| self.entry(Some(index))).collect()) })
+        let users = found.into_iter().filter_map(|index| self.users.get(*index));
+        Box::pin(async move { Ok(users.flat_map(|user| self.with_id(&user.userid)).collect()) })
     }
 
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
-        Box::pin(async move { Ok(self.entry(self.by_id.get(uid.as_str()))) })
+        Box::pin(async move { only_user(&self.name, self.with_id(uid.as_str()).collect()) })
     }
 
-    fn check_password<'a>(&'a self, uid: &'a UserId, _: &'a SecretText) -> ResolverFuture<'a, PasswordCheck> {
-        Box::pin(async move {
-            Ok(PasswordCheck::against(HashSource::Database, self.password_version(uid).await?))
-        })
-    }
-
-    fn hash_problem<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<HashProblem>> {
-        Box::pin(
-            async move { Ok(find_problem(HashSource::Database, self.password_version(uid).await?.expose())) },
-        )
+    fn hash_source(&self) -> Option<HashSource> {
+        Some(HashSource::Database)
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
         Box::pin(async move {
-            let user = self.by_id.get(uid.as_str()).and_then(|index| self.users.get(*index));
+            self.find_by_uid(uid).await?;
+            let user = self.by_id.get(uid.as_str()).and_then(|indexes| self.users.get(*indexes.last()?));
             Ok(SecretText::from(user.map_or("", |user| user.password.as_str())))
         })
     }
 
-    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, (Vec<Arc<UserEntry>>, bool)> {
         Box::pin(async move {
             let found =
                 self.entries.iter().filter(|entry| terms.iter().all(|term| matches_term(entry, term)));
-            Ok(found.cloned().collect())
+            Ok((found.cloned().collect(), false))
         })
     }
 
-    fn test(&self) -> ResolverFuture<'_, ResolverTest> {
+    fn inspect(&self) -> ResolverFuture<'_, Inspection> {
         Box::pin(async move {
             let hashes = self.users.iter().map(|user| (user.username.as_str(), user.password.as_str()));
-            let rows = self.users.len().try_into().unwrap_or(u64::MAX);
-            Ok(HashSurvey::new(HashSource::Database, hashes).into_test(rows, Vec::new()))
+            let (warnings, unverifiable) = HashSurvey::new(HashSource::Database, hashes).into_findings();
+            Ok(Inspection { users: self.entries.clone(), warnings, unverifiable, ..Inspection::default() })
         })
     }
 }

@@ -4,6 +4,8 @@
 //! file's metadata (inode, size, timestamps) and reloads the file if it has changed. Other callers keep using the old
 //! data in the meantime, so a change can take the interval plus the load time to appear. If the file becomes unusable,
 //! lookups fail rather than use the old data, which may include users who have since been removed.
+//!
+//! Invalid lines are skipped, but a lookup that finds nothing fails if one of them may be the user's.
 
 mod file;
 #[cfg(any(test, feature = "fuzzing"))]
@@ -17,18 +19,17 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
-use tessera_core::decision::facts::{ResolverTest, SearchTerm};
+use tessera_core::decision::facts::SearchTerm;
 use tessera_core::resolver::failure::FailureCause;
-use tessera_core::resolver::hash_problem::HashProblem;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 
 use self::file::Snapshot;
 pub use self::file::{FILE_BYTES_MAX, LoadError};
-use self::table::{SkippedLines, Table};
+use self::table::{InvalidLine, Table};
 use super::definition::file_path;
-use super::{PasswordCheck, ResolverError, ResolverFuture, UserIdResolver};
-use crate::password::{HashSource, HashSurvey, find_problem};
+use super::{Inspection, ResolverError, ResolverFuture, UserIdResolver, only_user};
+use crate::password::{HashSource, HashSurvey};
 
 /// Minimum interval between checks for file changes. Lookups in between make no system calls.
 pub const FILE_CHECK_INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
@@ -125,6 +126,30 @@ impl PasswdResolver {
         self.store.table()
     }
 
+    /// Fails if no user was found, but an invalid line may be the user's.
+    fn confirm(
+        &self,
+        table: &Table,
+        users: Vec<Arc<UserEntry>>,
+        may_match: impl Fn(&InvalidLine) -> bool,
+    ) -> Result<Vec<Arc<UserEntry>>, ResolverError> {
+        let Some(InvalidLine { number, error, .. }) =
+            table.invalid_lines().iter().take_while(|_| users.is_empty()).find(|line| may_match(line))
+        else {
+            return Ok(users);
+        };
+        let problem =
+            format!("line {number} of the password file may be this user's, but is invalid ({error})");
+        Err(ResolverError::invalid_data(&self.store.name, problem))
+    }
+
+    fn user_in(&self, table: &Table, uid: &str) -> Result<Option<Arc<UserEntry>>, ResolverError> {
+        only_user(
+            &self.store.name,
+            self.confirm(table, table.find_by_uid(uid), |line| line.may_have_uid(uid))?,
+        )
+    }
+
     /// Runs slow work on the blocking thread pool.
     async fn run_blocking<T, F>(&self, work: F) -> Result<T, ResolverError>
     where
@@ -141,37 +166,32 @@ impl PasswdResolver {
 
 impl UserIdResolver for PasswdResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        Box::pin(async move { Ok(self.table().await?.find_by_login(login)) })
+        Box::pin(async move {
+            let table = self.table().await?;
+            self.confirm(&table, table.find_by_login(login), |line| line.may_have_login(login))
+        })
     }
 
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
-        Box::pin(async move { Ok(self.table().await?.find_by_uid(uid.as_str())) })
+        Box::pin(async move { self.user_in(&*self.table().await?, uid.as_str()) })
     }
 
-    fn check_password<'a>(&'a self, uid: &'a UserId, _: &'a SecretText) -> ResolverFuture<'a, PasswordCheck> {
-        Box::pin(
-            async move { Ok(PasswordCheck::against(HashSource::File, self.password_version(uid).await?)) },
-        )
-    }
-
-    fn hash_problem<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<HashProblem>> {
-        Box::pin(
-            async move { Ok(find_problem(HashSource::File, self.password_version(uid).await?.expose())) },
-        )
+    fn hash_source(&self) -> Option<HashSource> {
+        Some(HashSource::File)
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
         Box::pin(async move {
-            let stored = self.table().await?.password_hash(uid.as_str());
-            Ok(stored.map_or_else(|| SecretText::from(""), |hash| SecretText::from(hash.as_str())))
+            let table = self.table().await?;
+            self.user_in(&table, uid.as_str())?;
+            Ok(SecretText::from(table.password_hash(uid.as_str())))
         })
     }
 
-    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, (Vec<Arc<UserEntry>>, bool)> {
         Box::pin(async move {
-            let table = self.table().await?;
-            let terms = terms.to_vec();
-            self.run_blocking(move || table.search(&terms)).await
+            let (table, terms) = (self.table().await?, terms.to_vec());
+            self.run_blocking(move || (table.search(&terms), !table.invalid_lines().is_empty())).await
         })
     }
 
@@ -183,24 +203,21 @@ impl UserIdResolver for PasswdResolver {
         Some(u64::from_be_bytes([0, 0, first, second, third, fourth, fifth, sixth]))
     }
 
-    fn test(&self) -> ResolverFuture<'_, ResolverTest> {
+    fn inspect(&self) -> ResolverFuture<'_, Inspection> {
         Box::pin(async move {
             let file_state = Arc::clone(&self.store);
             self.run_blocking(move || file_state.refresh()).await?;
             let table = self.store.table()?;
-            let rows = u64::try_from(table.user_count()).unwrap_or(u64::MAX);
-            let mut problems = Vec::new();
-            if let SkippedLines { count, first: Some((line, reason)) } = table.skipped() {
-                problems.push(format!("invalid lines: {count}, starting at line {line} ({reason})"));
-            }
-            if table.ambiguous_logins() > 0 {
-                problems.push(format!(
-                    "duplicate logins (these users cannot log in): {}",
-                    table.ambiguous_logins()
-                ));
-            }
             self.run_blocking(move || {
-                HashSurvey::new(HashSource::File, table.password_hashes()).into_test(rows, problems)
+                let (mut warnings, unverifiable) =
+                    HashSurvey::new(HashSource::File, table.password_hashes()).into_findings();
+                if let lines @ [InvalidLine { number, error, .. }, ..] = table.invalid_lines() {
+                    warnings.insert(
+                        0,
+                        format!("invalid lines: {}, starting at line {number} ({error})", lines.len()),
+                    );
+                }
+                Inspection { users: table.search(&[]), warnings, unverifiable, ..Inspection::default() }
             })
             .await
         })
@@ -263,15 +280,9 @@ impl FileState {
 }
 
 /// Lets one caller per [`FILE_CHECK_INTERVAL`] check the file.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct CheckTimer {
     next_check_ms: AtomicU64,
-}
-
-impl Default for CheckTimer {
-    fn default() -> Self {
-        Self { next_check_ms: AtomicU64::new(INTERVAL_MS) }
-    }
 }
 
 impl CheckTimer {
@@ -304,7 +315,7 @@ mod tests {
             .into_iter()
             .filter(|&now| timer.is_due(now))
             .collect();
-        assert_eq!(due, [250, 500, 10_000, 10_250]);
+        assert_eq!(due, [0, 250, 500, 10_000, 10_250]);
     }
 
     #[test]

@@ -1,6 +1,5 @@
 //! Resolver for a user table in PostgreSQL, MySQL, MariaDB or SQLite.
 
-mod account;
 mod config;
 mod connection;
 mod dialect;
@@ -14,8 +13,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use futures::TryFutureExt as _;
-use tessera_core::decision::facts::{ResolverTest, SearchTerm};
-use tessera_core::resolver::hash_problem::HashProblem;
+use tessera_core::decision::facts::SearchTerm;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{HAS_FORMER_ID, UserEntry, UserId};
 
@@ -25,8 +23,8 @@ use self::pool::{Database, Lookup};
 use self::queries::{BATCH_SIZE, LIST_ROWS_MAX, Table};
 use super::definition::Definition;
 use super::failed_servers::FailedServers;
-use super::{PasswordCheck, ResolverError, ResolverFuture, UserIdResolver};
-use crate::password::{HashSource, HashSurvey, find_problem, is_placeholder};
+use super::{Inspection, ResolverError, ResolverFuture, UserIdResolver};
+use crate::password::{HashSource, HashSurvey, is_placeholder};
 
 /// Looks up users on demand, without keeping a copy of the table.
 #[derive(Debug)]
@@ -188,22 +186,27 @@ impl SqlResolver {
         Ok(users.into_iter().map(Arc::new).collect())
     }
 
-    async fn run_test(&self) -> Result<ResolverTest, DatabaseError> {
-        let (table, rows) = self.database.query_now(Table::count).await?;
-        let count = rows.iter().flatten().next().and_then(|text| str::from_utf8(text).ok()?.parse().ok());
-        let rows = count.ok_or_else(|| DatabaseError::invalid("failed to count the users".to_owned()))?;
+    async fn run_test(&self) -> Result<Inspection, DatabaseError> {
+        let (table, rows) =
+            self.database.query_now(|table| table.select_matching(&[], LIST_ROWS_MAX)).await?;
+        let has_more = rows.len() > LIST_ROWS_MAX;
+        let users = self.without_aliases(&table, rows::users(&table, rows)?).await?;
+        let users: Vec<_> = users.into_iter().map(Arc::new).collect();
         let mut warnings = Vec::new();
         if !table.missing_columns.is_empty() {
             warnings.push(table.missing_columns.clone());
         }
-        if table.lacks_password_column(&self.database.config) {
-            return Ok(HashSurvey::unreadable(rows).into_test(rows, warnings));
-        }
-        let survey = self.survey_hashes(&table, &mut warnings).await.unwrap_or_else(|cause| {
-            warnings.push(format!("failed to inspect the password hashes: {cause}"));
-            HashSurvey::default()
-        });
-        Ok(survey.into_test(rows, warnings))
+        let survey = if table.lacks_password_column(&self.database.config) {
+            HashSurvey::unreadable(u64::try_from(users.len()).unwrap_or(u64::MAX))
+        } else {
+            self.survey_hashes(&table, &mut warnings).await.unwrap_or_else(|cause| {
+                warnings.push(format!("failed to inspect the password hashes: {cause}"));
+                HashSurvey::default()
+            })
+        };
+        let (problems, unverifiable) = survey.into_findings();
+        warnings.extend(problems);
+        Ok(Inspection { users, has_more, warnings, unverifiable, ..Inspection::default() })
     }
 
     async fn survey_hashes(&self, table: &Table, warnings: &mut Vec<String>) -> Result<HashSurvey, String> {
@@ -253,16 +256,8 @@ impl UserIdResolver for SqlResolver {
         self.run(self.find_users(uids))
     }
 
-    fn check_password<'a>(&'a self, uid: &'a UserId, _: &'a SecretText) -> ResolverFuture<'a, PasswordCheck> {
-        Box::pin(async move {
-            Ok(PasswordCheck::against(HashSource::Database, self.password_version(uid).await?))
-        })
-    }
-
-    fn hash_problem<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<HashProblem>> {
-        Box::pin(
-            async move { Ok(find_problem(HashSource::Database, self.password_version(uid).await?.expose())) },
-        )
+    fn hash_source(&self) -> Option<HashSource> {
+        Some(HashSource::Database)
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
@@ -274,11 +269,11 @@ impl UserIdResolver for SqlResolver {
         })
     }
 
-    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        self.run(self.search_users(terms))
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, (Vec<Arc<UserEntry>>, bool)> {
+        self.run(self.search_users(terms).map_ok(|users| (users, false)))
     }
 
-    fn test(&self) -> ResolverFuture<'_, ResolverTest> {
+    fn inspect(&self) -> ResolverFuture<'_, Inspection> {
         self.run(self.run_test())
     }
 }

@@ -15,7 +15,7 @@ use super::support::{TestResolver, assert_fails, resolver_with_groups, uuids};
 
 const VPN: &str = "11111111-2222-3333-4444-555555555555";
 
-fn entra(server: &JsonServer, changes: &[(&str, &str)]) -> TestResolver {
+pub(super) fn entra(server: &JsonServer, changes: &[(&str, &str)]) -> TestResolver {
     let names = json!({ "vpn": VPN }).to_string();
     let parameters = [
         ("GRAPH_URL", server.url.as_str()),

@@ -119,6 +119,11 @@ impl Quota {
         Self { units, period, full_at: Instant::now() }
     }
 
+    /// For tests that send more requests than a real quota admits while the clock stands still.
+    pub(crate) fn unlimited() -> Self {
+        Self::new(1, Duration::ZERO)
+    }
+
     pub(crate) fn admits(&mut self, cost: u32) -> bool {
         let now = Instant::now();
         let full_at = self.full_at.max(now) + self.period * cost / self.units;

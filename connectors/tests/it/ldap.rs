@@ -412,6 +412,6 @@ async fn connection_test_reports_a_truncated_listing() {
         let Answer::ResolverTested(ResolverTest::Users { problem, .. }) = answer else {
             panic!("{answer:?}")
         };
-        assert_eq!(problem.contains("lists only 5"), is_truncated, "{problem}");
+        assert_eq!(problem.contains("lists only 5 users"), is_truncated, "{problem}");
     }
 }

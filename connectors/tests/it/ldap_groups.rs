@@ -112,11 +112,9 @@ async fn resolver_test_reports_missing_attributes() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let wrong = "no user visible to the service account has the attribute ";
-    let cases: [(&[(&str, &str)], &str); 4] = [
+    let cases: [(&[(&str, &str)], &str); 2] = [
         (&[("USERINFO", r#"{"username": "userid", "givenname": "givenName"}"#)], ""),
         (&[("USERINFO", r#"{"username": "uid", "mobile": "mobil"}"#)], "mobil (mobile)"),
-        (&[("LOGINNAMEATTRIBUTE", "uidd")], "uidd (LOGINNAMEATTRIBUTE)"),
-        (&[("UIDTYPE", "GUIDE"), ("LOGINNAMEATTRIBUTE", "x")], "x (LOGINNAMEATTRIBUTE), GUIDE (UIDTYPE)"),
     ];
     for (changes, names) in cases {
         let resolver = ldap_resolver(&uri(slapd.port), changes);
@@ -125,6 +123,13 @@ async fn resolver_test_reports_missing_attributes() {
         };
         let expected = if names.is_empty() { String::new() } else { format!("{wrong}{names}") };
         assert_eq!(problem, expected);
+    }
+    for (change, expected) in [
+        (("LOGINNAMEATTRIBUTE", "uidd"), "uidd (LOGINNAMEATTRIBUTE)"),
+        (("UIDTYPE", "GUIDE"), "(UIDTYPE) is missing"),
+    ] {
+        let failure = ldap_resolver(&uri(slapd.port), &[change]).test().await.resolver_failure().unwrap();
+        assert!(failure.message.contains(expected), "{failure}");
     }
 }
 

@@ -39,6 +39,8 @@ mod phone_numbers;
 mod proxy;
 mod radius;
 mod radius_timeouts;
+mod resolver_contract;
+mod samba;
 mod scim;
 mod scim_false_totals;
 mod scim_limits;

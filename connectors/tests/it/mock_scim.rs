@@ -40,9 +40,11 @@ pub(crate) enum Or {
 }
 
 pub(crate) struct Scim {
-    /// IDs, which are also the names.
+    /// IDs.
     pub(crate) users: Vec<String>,
-    /// Each group's ID and its one member.
+    /// The users' names, in the same order. Without them, the IDs are the names.
+    pub(crate) logins: Vec<String>,
+    /// Each group's ID and its members, separated by commas.
     pub(crate) groups: Vec<(String, String)>,
     pub(crate) page_size: usize,
     pub(crate) dialect: Dialect,
@@ -53,7 +55,15 @@ pub(crate) struct Scim {
 impl Scim {
     pub(crate) fn new(users: Vec<String>) -> Self {
         let quota = Quota::new(40, Duration::from_secs(1));
-        Self { users, groups: Vec::new(), page_size: 100, dialect: Dialect::Standard, or: Or::Applied, quota }
+        Self {
+            users,
+            logins: Vec::new(),
+            groups: Vec::new(),
+            page_size: 100,
+            dialect: Dialect::Standard,
+            or: Or::Applied,
+            quota,
+        }
     }
 
     pub(crate) fn respond(&mut self, request: &Request) -> Response {
@@ -68,22 +78,27 @@ impl Scim {
 
     fn read(&self, request: &Request) -> Result<Value, &'static str> {
         let filter = self.filter(&request.param("filter"))?;
-        let matches = |id: &String| filter.as_ref().is_none_or(|values| values.contains(id));
+        let matches = |id: &str| filter.as_ref().is_none_or(|values| values.iter().any(|value| value == id));
         let is_aws = self.dialect == Dialect::Aws;
         let has_members = !is_aws && request.param("excludedAttributes") != "members";
-        let user = |id: &String| json!({ "id": id, "userName": id });
-        let group = |(id, member): &(String, String)| {
-            let members = Vec::from_iter(has_members.then(|| json!({ "value": member })));
-            json!({ "id": id, "displayName": id, "members": members })
+        let logins = if self.logins.is_empty() { &self.users } else { &self.logins };
+        let mut users = self.users.iter().zip(logins);
+        let by_login = request.param("filter").starts_with("userName");
+        let user = |(id, login): (&String, &String)| json!({ "id": id, "userName": login });
+        let group = |(id, members): &(String, String)| {
+            let members = members.split(',').filter(|_| has_members).map(|member| json!({ "value": member }));
+            json!({ "id": id, "displayName": id, "members": Vec::from_iter(members) })
         };
         let found: Vec<_> = match *request.url.path_segments().unwrap().collect::<Vec<_>>() {
-            ["Users", id] => return self.users.iter().find(|user| *user == id).map(user).ok_or(NOT_FOUND),
+            ["Users", id] => return users.find(|user| user.0 == id).map(user).ok_or(NOT_FOUND),
             ["Groups", id] => {
                 return self.groups.iter().find(|group| group.0 == id).map(group).ok_or(NOT_FOUND);
             }
-            ["Users"] => self.users.iter().filter(|id| matches(id)).map(user).collect(),
-            ["Groups"] if !is_aws || self.users.iter().any(matches) => {
-                self.groups.iter().filter(|group| matches(&group.1)).map(group).collect()
+            ["Users"] => {
+                users.filter(|(id, login)| matches(if by_login { login } else { id })).map(user).collect()
+            }
+            ["Groups"] if !is_aws || self.users.iter().any(|id| matches(id)) => {
+                self.groups.iter().filter(|group| group.1.split(',').any(matches)).map(group).collect()
             }
             _ => return Err(NOT_FOUND),
         };

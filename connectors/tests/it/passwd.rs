@@ -25,8 +25,6 @@ carol:x:1002:100::/:
 dave::1003:100:Dave *Star*,,,,d@x.example
 erin:!locked:e-7:100:100%_real
   frank:abJnggxhB/yWI:1005:100:Frank:a:b:c:d:e\r
-broken line
-grace:*:1006
 ";
 
 fn config(dir: &TempDir) -> PasswdConfig {
@@ -56,7 +54,7 @@ async fn logins(resolver: &PasswdResolver, terms: &[(&str, &str)]) -> String {
         .iter()
         .map(|&(field, pattern)| SearchTerm { field: field.to_owned(), pattern: pattern.to_owned() })
         .collect();
-    let found = resolver.search(&terms).await.unwrap();
+    let (found, _) = resolver.search(&terms).await.unwrap();
     found.iter().map(|entry| entry.login.as_str()).collect::<Vec<_>>().join(" ")
 }
 
@@ -80,7 +78,7 @@ async fn a_user_is_found_by_login_and_by_uid() {
     );
     assert_eq!(resolver.find_by_uid(&UserId::from("1000")).await.unwrap(), Some(entry));
     assert_eq!(uid_of(&resolver, "frank").await.as_deref(), Some("1005"));
-    for unknown in ["Alice", "alice ", "", "#", "# people", "broken line", "grace", "1000"] {
+    for unknown in ["Alice", "alice ", "", "#", "# people", "1000"] {
         assert_eq!(uid_of(&resolver, unknown).await, None, "{unknown:?}");
     }
     assert_eq!(resolver.find_by_uid(&UserId::from("alice")).await.unwrap(), None);
@@ -146,32 +144,50 @@ async fn searches_follow_the_matching_rules() {
     ] {
         assert_eq!(logins(&resolver, terms).await, expected, "{terms:?}");
     }
-    assert_eq!(resolver.search(&[]).await.unwrap().len(), 6);
+    assert_eq!(resolver.search(&[]).await.unwrap().0.len(), 6);
+}
+
+async fn warning(dir: &TempDir) -> (u64, String) {
+    let file = dir.path().join("users").display().to_string();
+    let resolver = support::resolver(ResolverKind::Passwd, &[("fileName".into(), file)].into());
+    match ask_once(&Question::TestResolver { resolver }).await {
+        Answer::ResolverTested(ResolverTest::RowsWithWarning { rows, problem, .. }) => (rows, problem),
+        other => panic!("{other:?}"),
+    }
 }
 
 #[tokio::test]
 async fn last_line_wins_and_shared_login_is_ambiguous() {
-    let (_dir, resolver) = resolver("a:x:1:1:first\nb:x:2:1:\na:x:3:1:again\nc:x:2:1:other login\n");
+    let (dir, resolver) = resolver("a::1:1:first\nb::2:1:\na::3:1:again\nb::2:1:second line\n");
     assert_eq!(resolver.find_by_login("a").await.unwrap().len(), 2);
-    let ResolverTest::RowsWithWarning { rows: 3, problem, .. } = resolver.test().await.unwrap() else {
-        panic!("expected a partial result")
-    };
-    assert!(problem.ends_with("(these users cannot log in): 1"), "{problem}");
+    assert_eq!(warning(&dir).await, (3, "logins with several IDs cannot log in: 1, starting with a".into()));
     assert_eq!(uid_of(&resolver, "b").await.as_deref(), Some("2"));
     let two = resolver.find_by_uid(&UserId::from("2")).await.unwrap().unwrap();
-    assert_eq!((two.login.as_str(), two.attributes["description"].as_str()), ("c", "other login"));
+    assert_eq!(two.attributes["description"], "second line");
 }
 
 #[tokio::test]
-async fn invalid_lines_are_skipped() {
+async fn a_shared_id_has_no_password_and_affects_no_other_user() {
+    let (_dir, resolver) = resolver("anna:abJnggxhB/yWI:1:1:\nben:abJnggxhB/yWI:1:1:\ncleo::2:1:\n");
+    assert!(resolver.check_password(&"1".into(), &"password".into()).await.is_err());
+    assert_eq!(uid_of(&resolver, "cleo").await.as_deref(), Some("2"));
+}
+
+#[tokio::test]
+async fn an_invalid_line_fails_only_the_lookups_that_it_may_answer() {
     let dir = tempfile::tempdir().unwrap();
-    fs::write(dir.path().join("users"), b"bad\nb\xffd:x:1:1:\n:x:2:1:\nc:x::1:\ngood:x:4:1:\n").unwrap();
+    fs::write(dir.path().join("users"), b"short:x:5\nb\xf6b:x:1:1:\n:x:2:1:\ngood::4:1:\n").unwrap();
     let resolver = PasswdResolver::open(&config(&dir)).unwrap();
-    let ResolverTest::RowsWithWarning { rows: 1, problem, .. } = resolver.test().await.unwrap() else {
-        panic!("the invalid lines were not reported");
-    };
-    assert_eq!(problem, "invalid lines: 4, starting at line 1 (fewer than five fields)");
-    assert_eq!(uid_of(&resolver, "good").await.as_deref(), Some("4"));
+    assert_eq!(
+        warning(&dir).await,
+        (1, "invalid lines: 3, starting at line 1 (fewer than five fields)".into())
+    );
+    for (login, count) in [("good", Some(1)), ("nobody", Some(0)), ("short", None), ("böb", None)] {
+        assert_eq!(resolver.find_by_login(login).await.ok().map(|users| users.len()), count, "{login}");
+    }
+    for (id, exists) in [("4", Some(true)), ("9", Some(false)), ("5", None), ("1", None), ("2", None)] {
+        assert_eq!(resolver.find_by_uid(&id.into()).await.ok().map(|user| user.is_some()), exists, "{id}");
+    }
 }
 
 #[track_caller]
@@ -242,7 +258,7 @@ async fn users_of_a_deleted_file_are_not_served() {
     assert!(matches!(resolver.refresh(), Err(ResolverError::Unavailable { .. })));
     assert!(resolver.find_by_login("alice").await.is_err());
     assert!(resolver.check_password(&"1".into(), &"password".into()).await.is_err());
-    assert!(resolver.test().await.is_err());
+    assert!(resolver.inspect().await.is_err());
     assert_eq!(resolver.content_hash(), None);
 
     fs::write(&users, "alice:x:5:1:\n").unwrap();

@@ -6,7 +6,7 @@ use tessera_core::record::ResolverKind;
 
 use super::clock::Clock;
 use super::json_server::{JsonServer, OK, Request, Response};
-use super::mock_scim::BEARER_TOKEN;
+use super::mock_scim::{BEARER_TOKEN, Scim};
 use super::support::{TestResolver, UnresponsiveServer, assert_fails, resolver_with_groups};
 use super::tls_server::TlsServer;
 
@@ -144,6 +144,32 @@ async fn a_404_means_deleted_only_if_other_users_are_found() {
         assert_eq!(scim(&server.url, &[]).find_by_id("u2").await.ok(), expected, "{missing}");
         let owners = scim(&server.url, &[]).existing_ids(&["u20".to_owned(), "u21".to_owned()]).await;
         assert_eq!(owners.ok(), expected.map(|_| Vec::new()), "{missing}");
+    }
+}
+
+#[tokio::test]
+async fn a_user_whose_path_a_proxy_rejects_is_not_gone() {
+    let (_clock, server) = (Clock::stop(), overriding("/Users/u1", ("404 Not Found", json!("<html>"))).await);
+    assert_eq!(scim(&server.url, &[]).find_by_id("u1").await.unwrap().unwrap().login, "bjensen");
+}
+
+#[tokio::test]
+async fn an_id_that_would_be_rounded_is_rejected() {
+    let page = r#"{"totalResults": 1, "Resources": [{"id": 123456789012345678901, "userName": "a"}]}"#;
+    let (_clock, server) = (Clock::stop(), overriding("/Users", (OK, json!(page))).await);
+    assert_fails(scim(&server.url, &[]).by_login("a").await, "without id");
+}
+
+#[tokio::test]
+async fn the_test_says_if_password_changes_cannot_be_seen() {
+    let mut mock = Scim::new(vec!["anna".to_owned()]);
+    let respond =
+        move |request: &Request| if request.body.is_empty() { mock.respond(request) } else { list(0, &[]) };
+    let (_clock, server) = (Clock::stop(), JsonServer::start(respond).await);
+    for (checks, warns) in [("True", true), ("False", false)] {
+        let answer =
+            scim(&server.url, &[("CHECK_PASSWORDS", checks), ("GROUP_LOOKUP", "attribute")]).test().await;
+        assert_eq!(format!("{answer:?}").contains("a new password ends no session"), warns, "{answer:?}");
     }
 }
 

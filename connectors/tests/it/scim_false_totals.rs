@@ -56,8 +56,11 @@ const SERVER: Server = Server {
 
 impl Server {
     fn respond(self, request: &Request) -> Response {
-        if request.url.path() == "/Users" {
-            return (OK, json!({ "totalResults": 1, "Resources": [{ "id": "anna", "userName": "anna" }] }));
+        let anna = json!({ "id": "anna", "userName": "anna" });
+        match request.url.path() {
+            "/Users" => return (OK, json!({ "totalResults": 1, "Resources": [anna] })),
+            "/Users/anna" => return (OK, anna),
+            _ => {}
         }
         let mut filter = request.param("filter");
         match if filter.contains("id ne") { self.exclusion } else { Exclusion::Applied } {
@@ -91,8 +94,8 @@ impl Server {
     async fn is_readable(self, pages: usize) -> bool {
         let server = JsonServer::start(move |request| self.respond(request)).await;
         let result = scim(&server.url, &[("GROUP_LOOKUP", "direct")]).by_login("anna").await;
-        // The documented limit of a search, the user and the control.
-        assert!(server.requests("").len() <= pages + 7 + 2, "{self:?}");
+        // The documented limit of a search, the user by name and by ID, and the control.
+        assert!(server.requests("").len() <= pages + 7 + 3, "{self:?}");
         match &result {
             Ok(user) => assert_eq!(user.as_ref().unwrap().groups.list.len(), self.memberships, "{self:?}"),
             Err(error) => assert!(error.contains("incomplete"), "{self:?}: {error}"),

@@ -177,8 +177,8 @@ async fn complete_lists_need_evidence_but_no_paging() {
 
         let (server, users) = start(Scim { dialect, ..with_groups(20) }, "direct").await;
         assert_eq!(groups_of_anna(&users).await, Ok(uuids(1, 20)));
-        // The user, two pages, the cursor, `id ne`, a lower count and the control; perhaps the unfiltered page.
-        assert_eq!(server.requests("").len(), if is_proven { 7 } else { 8 });
+        // The user twice, two pages, the cursor, `id ne`, a lower count and the control; perhaps the unfiltered page.
+        assert_eq!(server.requests("").len(), if is_proven { 8 } else { 9 });
     }
 }
 
@@ -193,10 +193,19 @@ async fn the_test_names_a_list_that_may_be_incomplete() {
         (sized(Dialect::Standard, 100, 450, 10), ""),
     ] {
         mock.groups.push(("other".to_owned(), "ben".to_owned()));
-        let (_, users) = start(mock, "direct").await;
+        let (_, users) = start(Scim { quota: Quota::unlimited(), ..mock }, "direct").await;
         assert_eq!(warning(&users).await.split(':').next(), Some(expected));
     }
-    let (_, users) = start(Scim { dialect: Dialect::Unpaged, ..with_groups(1) }, "direct").await;
+    let (_, users) = start(
+        Scim {
+            dialect: Dialect::Unpaged,
+            quota: Quota::unlimited(),
+            users: vec!["anna".to_owned(), "cleo".to_owned()],
+            ..with_groups(1)
+        },
+        "direct",
+    )
+    .await;
     let warning = warning(&users).await;
     assert!(warning.contains("/Users may be") && warning.contains("/Groups may be"), "{warning}");
 }
@@ -246,14 +255,16 @@ async fn a_roster_says_if_the_server_hides_the_members() {
 }
 
 #[tokio::test]
-async fn a_login_with_forty_groups_costs_twelve_requests() {
+async fn a_login_with_forty_groups_costs_thirteen_requests() {
     let _clock = Clock::stop();
-    // The user, two pages of groups, `id ne`, the last group and the control; then four that test `or`, and two batches.
-    for (lookup, requests) in [("direct", 6), ("nested", 12)] {
+    // The user twice, two pages of groups, `id ne`, the last group and the control; then four that test `or`, and two batches.
+    for (lookup, requests) in [("direct", 7), ("nested", 13)] {
         let (server, users) = start(with_groups(40), lookup).await;
         assert_eq!(groups_of_anna(&users).await, Ok(uuids(1, 40)));
         assert_eq!(server.requests("").len(), requests);
-        assert!(server.requests("").iter().all(|request| request.url.query().unwrap().len() <= 2048));
+        assert!(
+            server.requests("").iter().all(|request| request.url.query().unwrap_or_default().len() <= 2048)
+        );
     }
 }
 
@@ -296,7 +307,7 @@ async fn single_lookups_outlast_the_quota() {
 async fn the_paging_test_reads_the_first_page_once_and_reports_its_error() {
     let _clock = Clock::stop();
     for fails in [false, true] {
-        let mut mock = with_groups(1);
+        let mut mock = Scim { quota: Quota::unlimited(), ..with_groups(1) };
         let server = JsonServer::start(move |request| {
             let is_paging_test = request.url.query().is_some_and(|query| query.starts_with("excluded"))
                 && request.param("filter").is_empty();

@@ -48,7 +48,8 @@ INSERT INTO "Users" VALUES
 fn expected_test_result() -> Answer {
     Answer::ResolverTested(ResolverTest::RowsWithWarning {
         rows: 7,
-        problem: "the password of dave cannot be verified: unsupported hash scheme (unknown format)"
+        problem: "the password of dave cannot be verified: unsupported hash scheme (unknown format); \
+            logins with several IDs cannot log in: 1, starting with twin"
             .to_owned(),
         unverifiable: UnverifiablePasswords { count: 1, logins: vec!["dave".to_owned()] },
     })

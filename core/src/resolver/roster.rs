@@ -56,7 +56,7 @@ impl RosterUser {
             phone: field("phone").into(),
             ignores_case: entry.ignores_case,
             account: entry.account,
-            groups: entry.groups_from_field(),
+            groups: entry.groups.list.clone(),
             member_of: entry
                 .values(MEMBER_OF)
                 .unwrap_or_default()

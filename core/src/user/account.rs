@@ -1,9 +1,9 @@
 //! The states in which a directory rejects an account.
 
-/// The field of an SQL resolver's mapping whose column is true for accounts that may log in.
-pub const SQL_ENABLED_FIELD: &str = "account_enabled";
-/// The opposite of [`SQL_ENABLED_FIELD`].
-pub const SQL_DISABLED_FIELD: &str = "account_disabled";
+/// The field of a resolver's mapping that is true for accounts that may log in.
+pub const ENABLED_FIELD: &str = "account_enabled";
+/// The opposite of [`ENABLED_FIELD`].
+pub const DISABLED_FIELD: &str = "account_disabled";
 
 /// The reasons why a directory rejects a password, other than it being wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

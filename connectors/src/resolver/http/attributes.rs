@@ -7,6 +7,7 @@ use tessera_core::user::{UserEntry, UserId};
 
 use super::client::{Result, invalid_reply};
 use super::group_names::is_group_attribute;
+use crate::resolver::account::with_mapped_status;
 use crate::resolver::definition::{Definition, DefinitionError};
 
 /// Returns an attribute, or null. Names are case-insensitive (RFC 7643, section 2.1).
@@ -22,7 +23,10 @@ pub(super) fn text(resource: &Value, name: &str) -> Option<String> {
 }
 
 pub(super) fn required(resource: &Value, name: &str) -> Result<String> {
-    text(resource, name).ok_or_else(|| invalid_reply(&format!("a resource without {name}")))
+    // Fractions and numbers beyond 64 bits are rounded, which could make two IDs equal.
+    text(resource, name)
+        .filter(|_| !attribute(resource, name).is_f64())
+        .ok_or_else(|| invalid_reply(&format!("a resource without {name}")))
 }
 
 /// Returns the values of an attribute that may have any number of them.
@@ -131,6 +135,6 @@ impl AttributeMap {
                 entry.multi_valued.insert(field.clone(), values);
             }
         }
-        Ok(entry)
+        Ok(with_mapped_status(entry))
     }
 }

@@ -37,7 +37,9 @@ pub(crate) trait Directory: Debug + Send + Sync {
     /// Whether policies may identify groups by their display names.
     const TRUSTS_DISPLAY_NAMES: bool;
     /// The warning to give if the connection test cannot show that password checks work.
-    const UNTESTED_PASSWORDS: &'static str = "";
+    const UNTESTED_PASSWORDS: Option<&'static str> = None;
+    /// Whether the IDs are the service's own keys. Otherwise, each login checks that its ID is not another user's.
+    const HAS_UNIQUE_IDS: bool;
 
     /// Returns the server's name for a submitted login.
     fn full_login(&self, login: &str) -> String {

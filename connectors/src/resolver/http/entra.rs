@@ -176,8 +176,11 @@ impl Entra {
 impl Directory for Entra {
     /// Display names are not unique, and by default every user can create groups.
     const TRUSTS_DISPLAY_NAMES: bool = false;
-    const UNTESTED_PASSWORDS: &'static str = "password checks were not tested, so try a login; they need the \
-        delegated permission User.Read with admin consent, and fail whenever Entra ID requires its own MFA";
+    const UNTESTED_PASSWORDS: Option<&'static str> = Some(
+        "password checks were not tested, so try a login; they need the \
+        delegated permission User.Read with admin consent, and fail whenever Entra ID requires its own MFA",
+    );
+    const HAS_UNIQUE_IDS: bool = true;
 
     fn full_login(&self, login: &str) -> String {
         if login.contains('@') || self.default_domain.is_empty() {
@@ -307,7 +310,7 @@ fn is_object_id(text: &str) -> bool {
 pub(super) fn parse_user(attributes: &AttributeMap, includes_guests: bool, resource: &Value) -> Result<User> {
     let mut entry = attributes.to_entry(resource, LOGIN)?;
     let is_enabled = attribute(resource, ENABLED).as_bool();
-    entry.account.is_disabled =
+    entry.account.is_disabled |=
         !is_enabled.ok_or_else(|| invalid_reply("a user without accountEnabled; grant User.Read.All"))?;
     // Accounts that are older than the property have no type.
     let is_guest = text(resource, USER_TYPE)

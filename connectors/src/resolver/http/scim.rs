@@ -93,6 +93,7 @@ impl Scim {
 
 impl Directory for Scim {
     const TRUSTS_DISPLAY_NAMES: bool = true;
+    const HAS_UNIQUE_IDS: bool = false;
 
     async fn find_by_login(&self, login: &str, deadline: Instant) -> Result<Vec<User>> {
         let filter = equals("userName", login);
@@ -102,11 +103,16 @@ impl Directory for Scim {
 
     async fn find_by_id(&self, id: &str, deadline: Instant) -> Result<Option<User>> {
         let reply = self.server.get(&["Users", id], &[], deadline).await?;
-        if reply.status == 404 {
-            Ok(None)
-        } else {
-            parse_user(&self.attributes, &reply.into_json()?).map(Some)
+        if reply.status != 404 {
+            return parse_user(&self.attributes, &reply.into_json()?).map(Some);
         }
+        if !attribute(&reply.body, "schemas").is_null() {
+            return Ok(None);
+        }
+        // This is no SCIM error, and proxies reject some paths, such as those with an escaped slash. Not every server can
+        // search by ID, so a failure is left to `confirm_absence`.
+        let found = self.search_by_ids(&[id.to_owned()], deadline).await.unwrap_or_default();
+        Ok(found.into_iter().find(|user| user.entry.user_id.as_str() == id))
     }
 
     /// A wrong URL also yields 404, so the same request must work for a user who exists.
@@ -253,7 +259,7 @@ fn parse_user(attributes: &AttributeMap, resource: &Value) -> Result<User> {
     // The attribute is optional, and some servers send it as a string.
     let is_active = attribute(resource, "active").is_null()
         || text(resource, "active").is_some_and(|active| active.eq_ignore_ascii_case("true"));
-    entry.account.is_disabled = !is_active;
+    entry.account.is_disabled |= !is_active;
     let groups =
         items(resource, "groups").iter().map(|group| Ok((required(group, "value")?, text(group, "display"))));
     Ok(User {

@@ -48,8 +48,6 @@ pub(super) enum DirectoryError {
         "the LDAP server returned only {0} of the matching entries; raise its size limit for the service account"
     )]
     Truncated(usize),
-    #[error("the login filter (LDAPFILTER) matches no user")]
-    NoLoginMatches,
 }
 
 /// Returns true if a bind or a search of the base DN should go to the next server after this result.
@@ -84,8 +82,7 @@ impl DirectoryError {
             Self::ErrorResult { .. }
             | Self::NotServing(_)
             | Self::InvalidResponse(_)
-            | Self::Truncated(_)
-            | Self::NoLoginMatches => FailureCause::Other,
+            | Self::Truncated(_) => FailureCause::Other,
         }
     }
 }

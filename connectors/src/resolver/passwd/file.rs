@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tessera_core::resolver::failure::FailureCause;
 
@@ -17,11 +17,10 @@ use crate::resolver::failure_cause::io_cause;
 /// Maximum file size: 64 MiB, enough for over half a million users.
 pub const FILE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
-/// A file that was read less than this long after its last modification is reloaded at the next check.
-///
-/// File timestamps only advance with the kernel's timer tick (up to 10 ms), so a second write within the same tick
-/// could otherwise go unnoticed.
-const SETTLING_TIME_NS: i128 = 50_000_000;
+/// A file counts only once it has been unchanged for this long, because a half-written one lacks users. Also, timestamps
+/// only advance with the kernel's timer tick (up to 10 ms), so a second write within the same tick would go unnoticed.
+const SETTLING_TIME: Duration = Duration::from_millis(50);
+const READS_MAX: usize = 20;
 
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
@@ -83,7 +82,7 @@ impl FileStamp {
     fn is_settled(&self) -> bool {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let now_ns = i128::try_from(now.as_nanos()).unwrap_or(i128::MAX);
-        now_ns.abs_diff(self.changed_ns) > SETTLING_TIME_NS.unsigned_abs()
+        now_ns.abs_diff(self.changed_ns) > SETTLING_TIME.as_nanos()
     }
 }
 
@@ -114,15 +113,22 @@ impl Snapshot {
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "runs on a blocking thread")]
 pub(super) fn load(path: &Path, name: &str) -> Snapshot {
-    match read(path) {
-        Ok((metadata, bytes)) => {
-            let stamp = FileStamp::from_metadata(&metadata);
-            let content = parse_users(&bytes, path, name);
-            Snapshot { stamp: Some(stamp).filter(FileStamp::is_settled), content }
+    let failed = |error| Snapshot { stamp: None, content: Err(Arc::new(error)) };
+    for _ in 0..READS_MAX {
+        match read(path) {
+            Ok(Some((stamp, bytes))) => {
+                return Snapshot { stamp: Some(stamp), content: parse_users(&bytes, path, name) };
+            }
+            Ok(None) => std::thread::sleep(SETTLING_TIME),
+            Err(error) => return failed(error),
         }
-        Err(error) => Snapshot { stamp: None, content: Err(Arc::new(error)) },
     }
+    failed(LoadError::Unreadable {
+        path: path.to_owned(),
+        source: io::Error::other("it is still being written"),
+    })
 }
 
 fn parse_users(bytes: &[u8], path: &Path, name: &str) -> Result<Arc<Table>, Arc<LoadError>> {
@@ -133,8 +139,8 @@ fn parse_users(bytes: &[u8], path: &Path, name: &str) -> Result<Arc<Table>, Arc<
     Err(Arc::new(LoadError::NoUsableLine { path: path.to_owned() }))
 }
 
-/// Returns the file's metadata and content. The metadata is read first, so that a concurrent change is detected.
-fn read(path: &Path) -> Result<(Metadata, Vec<u8>), LoadError> {
+/// Returns the file's stamp and content, or `None` if the file is being written.
+fn read(path: &Path) -> Result<Option<(FileStamp, Vec<u8>)>, LoadError> {
     let unreadable = |source| LoadError::Unreadable { path: path.to_owned(), source };
     // Also check before opening, because opening a FIFO would block until there is a writer.
     if !fs::metadata(path).map_err(unreadable)?.is_file() {
@@ -148,10 +154,15 @@ fn read(path: &Path) -> Result<(Metadata, Vec<u8>), LoadError> {
     if metadata.len() > FILE_BYTES_MAX {
         return Err(LoadError::TooLarge { path: path.to_owned() });
     }
+    let stamp = FileStamp::from_metadata(&metadata);
+    if !stamp.is_settled() {
+        return Ok(None);
+    }
     let mut bytes = Vec::with_capacity(usize::try_from(metadata.len()).unwrap_or_default());
-    let length = file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes).map_err(unreadable)?;
+    let length = (&file).take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes).map_err(unreadable)?;
     if u64::try_from(length).unwrap_or(u64::MAX) > FILE_BYTES_MAX {
         return Err(LoadError::TooLarge { path: path.to_owned() });
     }
-    Ok((metadata, bytes))
+    let is_unchanged = stamp == FileStamp::from_metadata(&file.metadata().map_err(unreadable)?);
+    Ok(is_unchanged.then_some((stamp, bytes)))
 }

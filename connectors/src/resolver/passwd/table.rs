@@ -8,35 +8,17 @@ use std::sync::{Arc, OnceLock};
 use sha2::{Digest, Sha256};
 use tessera_core::decision::facts::SearchTerm;
 use tessera_core::text::charset::decode_text;
+use tessera_core::user::UserEntry;
 use tessera_core::user::user_input::to_nfc;
-use tessera_core::user::{UserEntry, UserId};
-use zeroize::Zeroizing;
 
-use super::super::{ANY_FIELD, status_from_hash};
+use super::super::{ANY_FIELD, local_user};
 use super::search_pattern::{NumberPattern, TextPattern};
 
 /// Maximum number of fields per line, as in LinOTP. The home directory and later fields are ignored.
 const FIELDS_MAX: usize = 8;
-/// Number of invalid lines that are logged individually. The rest are only counted.
-const LOGGED_LINES_MAX: usize = 10;
-
-/// One line of the file. `Debug` omits the password hash.
-pub(super) struct PasswdLine<'a> {
-    login: &'a str,
-    cryptpass: &'a str,
-    uid: &'a str,
-    gecos: &'a str,
-}
-
-impl fmt::Debug for PasswdLine<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("PasswdLine")
-            .field("login", &self.login)
-            .field("uid", &self.uid)
-            .field("gecos", &self.gecos)
-            .finish_non_exhaustive()
-    }
-}
+const INVALID_LINES_MAX: usize = 10_000;
+/// Bounds the work for a file in which all lines have one ID or login. Two are enough to reject them.
+const DUPLICATES_MAX: usize = 2;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(super) enum LineError {
@@ -51,7 +33,7 @@ pub(super) enum LineError {
 }
 
 /// Reads one line that is neither blank nor a comment.
-pub(super) fn parse_line(line: &str) -> Result<PasswdLine<'_>, LineError> {
+fn parse_line(line: &str) -> Result<User, LineError> {
     let mut fields = line.splitn(FIELDS_MAX, ':');
     let mut field = || fields.next().ok_or(LineError::TooFewFields);
     let (login, cryptpass, uid, _gid, gecos) = (field()?, field()?, field()?, field()?, field()?);
@@ -61,7 +43,8 @@ pub(super) fn parse_line(line: &str) -> Result<PasswdLine<'_>, LineError> {
     if uid.is_empty() {
         return Err(LineError::EmptyUid);
     }
-    Ok(PasswdLine { login, cryptpass, uid, gecos })
+    let (login, gecos) = (to_nfc(login).into(), to_nfc(gecos).into());
+    Ok(User { login, uid: uid.into(), gecos, cryptpass: cryptpass.into(), entry: OnceLock::new() })
 }
 
 /// The parts of the GECOS field. Missing parts are empty.
@@ -112,16 +95,6 @@ struct User {
 }
 
 impl User {
-    fn new(line: &PasswdLine<'_>) -> Self {
-        Self {
-            login: to_nfc(line.login).into(),
-            uid: line.uid.into(),
-            gecos: to_nfc(line.gecos).into(),
-            cryptpass: line.cryptpass.into(),
-            entry: OnceLock::new(),
-        }
-    }
-
     fn entry(&self) -> Arc<UserEntry> {
         Arc::clone(self.entry.get_or_init(|| Arc::new(self.build_entry())))
     }
@@ -139,36 +112,60 @@ impl User {
             ("mobile", gecos.mobile),
         ];
         let attributes = attributes.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        UserEntry {
-            account: status_from_hash(&self.cryptpass),
-            ..UserEntry::new(UserId::from(&*self.uid), self.login.clone().into_string(), attributes.into())
-        }
+        local_user(&self.uid, &self.login, &self.cryptpass, attributes.into())
     }
 }
 
 /// All users in a file.
 ///
-/// Users are identified by ID. If several lines share an ID, the last one wins and all their logins map to it. A login
-/// shared by different IDs is ambiguous and authenticates no one, so that no user gets another's tokens. Such a login
-/// is still recorded, because otherwise the same login in another resolver would appear to be unique.
+/// Of several lines with the same login and ID, the last one wins. Lines that share only one of the two authenticate no
+/// one, so that no user gets another's tokens. They are still recorded, because otherwise the same login in another
+/// resolver would appear to be unique.
 ///
 /// Logins and names are normalised to Unicode form NFC, both in the file and in searches. IDs are not normalised,
 /// because stored tokens refer to them.
+#[derive(Default)]
 pub(super) struct Table {
-    /// In the order in which their IDs first appear in the file.
+    /// In the order of the file.
     users: Vec<User>,
-    by_login: HashMap<Box<str>, usize>,
-    duplicate_logins: HashMap<Box<str>, Vec<usize>>,
-    by_uid: HashMap<Box<str>, usize>,
+    by_login: HashMap<Box<str>, Vec<usize>>,
+    by_uid: HashMap<Box<str>, Vec<usize>>,
     content_hash: [u8; 32],
-    skipped: SkippedLines,
+    invalid_lines: Vec<InvalidLine>,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct SkippedLines {
-    pub(super) count: usize,
-    /// Line number and error of the first skipped line.
-    pub(super) first: Option<(usize, LineError)>,
+/// What can still be read of an invalid line. `None` could be any value.
+pub(super) struct InvalidLine {
+    pub(super) number: usize,
+    pub(super) error: LineError,
+    login: Option<Box<str>>,
+    uid: Option<Box<str>>,
+    /// Set if the file ends within this line, or has more invalid lines than are kept.
+    hides_any_user: bool,
+}
+
+impl InvalidLine {
+    fn new(number: usize, error: LineError, line: &[u8], is_last: bool) -> Self {
+        let field = |index| std::str::from_utf8(line.split(|&byte| byte == b':').nth(index)?).ok();
+        let (login, uid) =
+            (field(0).map(|login| to_nfc(login).into()), field(2).filter(|uid| !uid.is_empty()));
+        Self {
+            number,
+            error,
+            login,
+            uid: uid.map(Box::from),
+            hides_any_user: is_last && error == LineError::TooFewFields,
+        }
+    }
+
+    /// A login in another encoding has characters outside ASCII.
+    pub(super) fn may_have_login(&self, login: &str) -> bool {
+        self.hides_any_user || self.login.as_deref().map_or(!login.is_ascii(), |own| own == to_nfc(login))
+    }
+
+    pub(super) fn may_have_uid(&self, uid: &str) -> bool {
+        self.hides_any_user || self.uid.as_deref().is_none_or(|own| own == uid)
+    }
 }
 
 impl fmt::Debug for Table {
@@ -178,85 +175,49 @@ impl fmt::Debug for Table {
 }
 
 impl Table {
-    /// Parses a whole file. Invalid lines are skipped, and their line numbers are logged.
+    /// Parses a whole file, and logs the first invalid line.
     pub(super) fn parse(bytes: &[u8], resolver: &str) -> Self {
-        let mut table = Self {
-            users: Vec::new(),
-            by_login: HashMap::new(),
-            duplicate_logins: HashMap::new(),
-            by_uid: HashMap::new(),
-            content_hash: Sha256::digest(bytes).into(),
-            skipped: SkippedLines::default(),
-        };
+        let mut table = Self { content_hash: Sha256::digest(bytes).into(), ..Self::default() };
         let text = to_utf8(bytes);
         // Old Macs end lines with `\r` alone.
         let end = if text.contains(&b'\n') { b'\n' } else { b'\r' };
-        let mut shared = 0_usize;
-        for (index, line) in text.split(|&byte| byte == end).enumerate() {
-            let line = line.trim_ascii();
+        for (number, whole) in (1..).zip(text.split_inclusive(|&byte| byte == end)) {
+            let line = whole.trim_ascii();
             if line.is_empty() || line.starts_with(b"#") {
                 continue;
             }
-            let parsed = std::str::from_utf8(line).map_err(|_| LineError::NotUtf8).and_then(parse_line);
-            match parsed {
-                Ok(line) if table.insert(&line) => {}
-                Ok(_) => {
-                    shared += 1;
-                    if shared <= LOGGED_LINES_MAX {
-                        let line = index + 1;
-                        tracing::warn!(
-                            resolver.name = resolver,
-                            line,
-                            "duplicate login in password file; users with this name cannot log in"
-                        );
-                    }
+            match std::str::from_utf8(line).map_err(|_| LineError::NotUtf8).and_then(parse_line) {
+                Ok(user) => table.insert(user),
+                Err(error) if table.invalid_lines.len() < INVALID_LINES_MAX => {
+                    table.invalid_lines.push(InvalidLine::new(number, error, line, !whole.ends_with(&[end])));
                 }
-                Err(error) => {
-                    table.skipped.count += 1;
-                    table.skipped.first.get_or_insert((index + 1, error));
-                    if table.skipped.count <= LOGGED_LINES_MAX {
-                        let line = index + 1;
-                        tracing::warn!(resolver.name = resolver, line, reason = %error, "skipping invalid line in password file");
-                    }
+                Err(_) => {
+                    table.invalid_lines.iter_mut().take(1).for_each(|first| first.hides_any_user = true)
                 }
             }
         }
-        let skipped = table.skipped.count;
-        if skipped > LOGGED_LINES_MAX {
-            tracing::warn!(resolver.name = resolver, skipped, "skipped many invalid lines in password file");
+        if let lines @ [InvalidLine { number, error, .. }, ..] = table.invalid_lines() {
+            tracing::warn!(resolver.name = resolver, skipped = lines.len(), line = number, reason = %error, "skipping invalid lines in password file");
         }
         table
     }
 
-    /// Adds a user. Returns false if another user has the same login.
-    fn insert(&mut self, line: &PasswdLine<'_>) -> bool {
-        let user = User::new(line);
-        let known = self.by_uid.get(line.uid).copied();
-        let index = known.unwrap_or(self.users.len());
-        match known.and_then(|index| self.users.get_mut(index)) {
-            Some(slot) => *slot = user,
-            None => {
-                self.by_uid.insert(line.uid.into(), index);
-                self.users.push(user);
-            }
+    fn insert(&mut self, user: User) {
+        let same_uid = self.by_uid.entry(user.uid.clone()).or_default();
+        let is_same = |index: &&usize| self.users.get(**index).is_some_and(|known| known.login == user.login);
+        if let Some(known) =
+            same_uid.iter().take(DUPLICATES_MAX).find(is_same).and_then(|index| self.users.get_mut(*index))
+        {
+            *known = user;
+        } else {
+            same_uid.push(self.users.len());
+            self.by_login.entry(user.login.clone()).or_default().push(self.users.len());
+            self.users.push(user);
         }
-        let login = to_nfc(line.login);
-        let first = *self.by_login.entry(login.clone().into()).or_insert(index);
-        if first != index {
-            let users = self.duplicate_logins.entry(login.clone().into()).or_insert_with(|| vec![first]);
-            if !users.contains(&index) {
-                users.push(index);
-            }
-        }
-        !self.duplicate_logins.contains_key(&*login)
     }
 
-    pub(super) const fn skipped(&self) -> SkippedLines {
-        self.skipped
-    }
-
-    pub(super) fn ambiguous_logins(&self) -> usize {
-        self.duplicate_logins.len()
+    pub(super) fn invalid_lines(&self) -> &[InvalidLine] {
+        &self.invalid_lines
     }
 
     pub(super) const fn user_count(&self) -> usize {
@@ -267,21 +228,22 @@ impl Table {
         self.content_hash
     }
 
+    fn listed<'a>(&'a self, indexes: Option<&'a Vec<usize>>) -> impl Iterator<Item = &'a User> {
+        indexes.into_iter().flatten().take(DUPLICATES_MAX).filter_map(|index| self.users.get(*index))
+    }
+
+    /// Returns the users with this login, and those who share an ID with one of them.
     pub(super) fn find_by_login(&self, login: &str) -> Vec<Arc<UserEntry>> {
-        let login = to_nfc(login);
-        let one = || self.by_login.get(&*login).map(std::slice::from_ref);
-        let users = self.duplicate_logins.get(&*login).map(Vec::as_slice).or_else(one).unwrap_or_default();
-        users.iter().filter_map(|index| self.users.get(*index)).map(User::entry).collect()
+        self.listed(self.by_login.get(&*to_nfc(login))).flat_map(|user| self.find_by_uid(&user.uid)).collect()
     }
 
-    pub(super) fn find_by_uid(&self, uid: &str) -> Option<Arc<UserEntry>> {
-        self.by_uid.get(uid).and_then(|&index| self.users.get(index)).map(User::entry)
+    pub(super) fn find_by_uid(&self, uid: &str) -> Vec<Arc<UserEntry>> {
+        self.listed(self.by_uid.get(uid)).map(User::entry).collect()
     }
 
-    /// Returns the stored hash of a user, for the password check only.
-    pub(super) fn password_hash(&self, uid: &str) -> Option<Zeroizing<String>> {
-        let user = self.by_uid.get(uid).and_then(|&index| self.users.get(index))?;
-        Some(Zeroizing::new(user.cryptpass.to_string()))
+    /// Returns the stored hash of a user, or an empty string.
+    pub(super) fn password_hash(&self, uid: &str) -> &str {
+        self.listed(self.by_uid.get(uid)).next().map_or("", |user| &user.cryptpass)
     }
 
     /// Returns each user's login and hash.
@@ -405,12 +367,13 @@ mod tests {
             utf16,
         ] {
             let table = Table::parse(&file, "staff");
-            assert_eq!((table.user_count(), table.skipped()), (2, SkippedLines::default()));
+            assert_eq!((table.user_count(), table.invalid_lines().len()), (2, 0));
             assert_eq!(table.find_by_login("alice").len() + table.find_by_login("j\u{f6}rg").len(), 2);
         }
         let latin1: Vec<u8> = text.chars().map(|c| u8::try_from(u32::from(c)).unwrap()).collect();
-        let skipped = SkippedLines { count: 1, first: Some((2, LineError::NotUtf8)) };
-        assert_eq!(Table::parse(&latin1, "staff").skipped(), skipped);
+        let table = Table::parse(&latin1, "staff");
+        let [line] = table.invalid_lines() else { panic!("expected one invalid line") };
+        assert_eq!((line.number, line.error), (2, LineError::NotUtf8));
     }
 
     #[test]
@@ -441,9 +404,9 @@ mod tests {
             (":x:1:1:", LineError::EmptyLogin),
             ("alice:x::1:", LineError::EmptyUid),
         ] {
-            assert_eq!(parse_line(line).unwrap_err(), error, "{line:?}");
+            assert_eq!(parse_line(line).err(), Some(error), "{line:?}");
         }
-        assert_eq!(parse_line("alice:hash:1:1:").unwrap().cryptpass, "hash");
+        assert_eq!(&*parse_line("alice:hash:1:1:").unwrap().cryptpass, "hash");
     }
 
     #[test]
@@ -454,13 +417,8 @@ mod tests {
             table.find_by_login(login).iter().map(|user| user.user_id.to_string()).collect()
         };
         assert_eq!((ids("alice"), ids("carol")), (vec!["1".to_owned(), "3".to_owned()], vec![]));
-        assert_eq!(table.ambiguous_logins(), 1);
-        assert_eq!(
-            table.find_by_uid("3").unwrap().login,
-            "alice",
-            "the user's tokens should still have an owner"
-        );
-        assert_eq!(ids("bob"), ["2"], "two lines with the same ID should be one user");
+        assert_eq!(table.find_by_uid("3")[0].login, "alice", "the user's tokens should still have an owner");
+        assert_eq!(ids("bob"), ["2"], "two lines with the same login and ID should be one user");
     }
 
     /// `ü` can be encoded as U+00FC or as U+0075 U+0308. macOS uses the latter.
@@ -469,7 +427,7 @@ mod tests {
         let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
         for stored in [one, two] {
             let table = Table::parse(format!("{stored}:x:{two}:1:{stored}").as_bytes(), "files");
-            assert_eq!(table.find_by_uid(two).unwrap().user_id, two.into(), "IDs must not be normalized");
+            assert_eq!(table.find_by_uid(two)[0].user_id, two.into(), "IDs must not be normalized");
             for typed in [one, two] {
                 assert_eq!(table.find_by_login(typed)[0].login, one);
                 let term = SearchTerm { field: "username".to_owned(), pattern: format!("{typed}*") };
@@ -480,9 +438,8 @@ mod tests {
 
     #[test]
     fn hashes_do_not_appear_in_debug_output() {
-        let line = parse_line("alice:SECRETHASH:1:1:Alice").unwrap();
         let table = Table::parse(b"alice:SECRETHASH:1:1:Alice", "files");
         let entry = table.find_by_login("alice");
-        assert!(!format!("{line:?} {table:?} {entry:?}").contains("SECRETHASH"));
+        assert!(!format!("{table:?} {entry:?}").contains("SECRETHASH"));
     }
 }

@@ -4,8 +4,7 @@
 use tessera_core::decision::facts::SearchTerm;
 use tessera_core::user::{HAS_FORMER_ID, UserEntry, UserId};
 
-use super::super::ANY_FIELD;
-use super::account;
+use super::super::{ANY_FIELD, account};
 use super::config::{GROUPS, PASSWORD, SECRET_FIELDS, SqlConfig, USER_ID, USERNAME};
 use super::dialect::{Column, Dialect, Values, to_like_pattern};
 
@@ -143,11 +142,6 @@ impl Table {
             [self.password.as_ref()?, &self.username].map(|column| self.dialect.cast_to_text(&column.name));
         let columns = format!("{}, {password}, {login}", self.dialect.exact_id(&self.user_id));
         Some(self.select(&columns, "1 = 1", Values::new(), LIST_ROWS_MAX))
-    }
-
-    pub(super) fn count(&self) -> Statement {
-        let count = format!("COUNT(DISTINCT {})", self.dialect.exact_id(&self.user_id));
-        self.select(&self.dialect.cast_to_text(&count), "1 = 1", Values::new(), 1)
     }
 
     /// Selects the rows of at least `limit + 1` users that match all terms, or else more than [`LIST_ROWS_MAX`] rows.

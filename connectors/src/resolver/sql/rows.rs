@@ -8,7 +8,7 @@ use serde_json::Value;
 use tessera_core::user::group::Group;
 use tessera_core::user::{UserEntry, UserId};
 
-use super::account;
+use super::super::account::with_mapped_status;
 use super::config::{USER_ID, USERNAME};
 use super::dialect::Dialect;
 use super::error::DatabaseError;
@@ -83,14 +83,13 @@ fn entry(table: &Table, row: &Row) -> Result<Option<UserEntry>, DatabaseError> {
     let cast = attributes.insert(USER_ID.to_owned(), exact.to_string());
     let mut user = UserEntry {
         ignores_case: ignores_case == b"1" && has_letters,
-        account: account::read(&attributes),
         former_id: cast.filter(|cast| *cast != String::from_utf8_lossy(id)).map(UserId::from),
         ..UserEntry::new(exact, login, attributes)
     };
     let names = names.iter().map(|name| name.trim()).filter(|name| !name.is_empty());
     user.groups.list = names.map(|name| Arc::new(Group::new(name, name))).collect();
     user.groups.is_complete = true;
-    Ok(Some(user))
+    Ok(Some(with_mapped_status(user)))
 }
 
 /// Reads a JSON array, or names that are separated by commas. Returns `None` for another structure, because splitting

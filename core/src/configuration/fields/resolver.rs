@@ -29,7 +29,7 @@ const PASSWD: &[Field] = &[
             "Changes to the file are detected automatically, and the metric `tessera_passwd_file_hash` \
              shows whether all nodes have the same copy. The comment field holds the full name, room, \
              mobile number, phone number and email address, in that order. A login that appears with two \
-             different IDs is rejected.",
+             different IDs is rejected, and so are logins that share an ID.",
         ),
     Field::new("content", Secret, "File contents")
         .advanced()
@@ -202,9 +202,8 @@ const SQL: &[Field] = &[
              unsalted forms, `{CRYPT}`, `{PKCS5S2}`, hex SHA-256, MySQL's `PASSWORD()`, DES and BSDi crypt. \
              The version prefix of ownCloud and Nextcloud is ignored. A salt must be part of the hash. The \
              limits are about a million rounds, bcrypt cost 15, and 128 MiB for Argon2. Other hashes never \
-             match, and the resolver test names them. To reject disabled \
-             accounts, map `account_enabled` or `account_disabled` to an existing column with true/false, \
-             yes/no or 1/0. NULL means false, and any other value disables the account.",
+             match, and the resolver test names them. To reject [disabled \
+             accounts](users.md#disabled-and-expired-accounts), map `account_enabled` or `account_disabled`.",
         ),
     Field::new("Where", Text, "Filter")
         .advanced()

@@ -22,7 +22,7 @@ use crate::decision::Stop;
 use crate::decision::facts::Answer;
 use crate::record::{Parameter, ResolverKind, TokenV1};
 use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::user::account::{AccountRestriction, SQL_DISABLED_FIELD, SQL_ENABLED_FIELD};
+use crate::user::account::{AccountRestriction, DISABLED_FIELD, ENABLED_FIELD};
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -194,7 +194,7 @@ fn reports_account_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
         ResolverKind::Ldap | ResolverKind::Scim | ResolverKind::Entra => true,
         ResolverKind::Sql => matches!(
             source.definition.parameters.get("Map"),
-            Some(Parameter::Plain(map)) if map.contains(SQL_ENABLED_FIELD) || map.contains(SQL_DISABLED_FIELD)
+            Some(Parameter::Plain(map)) if map.contains(ENABLED_FIELD) || map.contains(DISABLED_FIELD)
         ),
         ResolverKind::Passwd => false,
     })

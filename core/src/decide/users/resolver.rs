@@ -6,7 +6,6 @@ mod connection_test;
 mod draft_test;
 mod import_users;
 mod link_accounts;
-mod lost_users;
 mod migrate_tokens;
 mod parameters;
 mod replace;

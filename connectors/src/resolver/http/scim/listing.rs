@@ -3,7 +3,7 @@
 //! Neither `totalResults` nor a short page ends a list, because some servers report the length of the page and each
 //! has its own page size. Others ignore `startIndex` and page only by cursor (RFC 9865), or not at all.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use tessera_core::resolver::failure::ResolverFailure;
@@ -21,7 +21,8 @@ const LARGE_PAGE_SIZE: usize = 200;
 /// The resources read so far.
 pub(super) struct Listing<T> {
     found: Vec<T>,
-    ids: BTreeSet<String>,
+    /// The login of each ID. It is empty for groups.
+    ids: BTreeMap<String, String>,
     /// The highest `totalResults`. If the list shrinks between pages, an entry may be skipped, and this detects it.
     total: Option<usize>,
     /// The lengths of the pages that were not empty.
@@ -30,7 +31,7 @@ pub(super) struct Listing<T> {
 
 impl<T> Listing<T> {
     pub(super) const fn expecting(total: Option<usize>) -> Self {
-        Self { found: Vec::new(), ids: BTreeSet::new(), total, pages: Vec::new() }
+        Self { found: Vec::new(), ids: BTreeMap::new(), total, pages: Vec::new() }
     }
 
     pub(super) fn add(
@@ -41,8 +42,15 @@ impl<T> Listing<T> {
     ) -> Result<()> {
         let resources = items(page, "Resources");
         for resource in resources {
-            if !self.ids.insert(required(resource, "id")?) {
-                return Err(query.incomplete("the same resource appears twice"));
+            let (id, login) = (required(resource, "id")?, text(resource, "userName").unwrap_or_default());
+            match self.ids.insert(id.clone(), login.clone()) {
+                Some(other) if other == login => {
+                    return Err(query.incomplete("the same resource appears twice"));
+                }
+                Some(other) => {
+                    return Err(invalid_reply(&format!("the ID {id} for both {other} and {login}")));
+                }
+                None => {}
             }
             self.found.push(parse(resource)?);
         }
@@ -61,7 +69,7 @@ impl<T> Listing<T> {
         if matches!(reply.status, 400 | 403..=422 | 500..) {
             return Some(NextPage::Rejected);
         }
-        let is_known = |resource: &Value| text(resource, "id").is_some_and(|id| self.ids.contains(&id));
+        let is_known = |resource: &Value| text(resource, "id").is_some_and(|id| self.ids.contains_key(&id));
         let resources = items(&reply.body, "Resources");
         (!resources.is_empty() && resources.iter().all(is_known)).then_some(NextPage::Repeated)
     }
@@ -188,7 +196,8 @@ impl Server {
         if listing.total > Some(count) {
             return failure.map_or_else(|| listing.finish(query), Err);
         }
-        let ended = EndedList { server: self, query, ids: &listing.ids, size, pages: &listing.pages, next };
+        let ids = listing.ids.keys().cloned().collect();
+        let ended = EndedList { server: self, query, ids: &ids, size, pages: &listing.pages, next };
         let verdict = Box::pin(ended.judge()).await?;
         match (verdict, failure) {
             (Completeness::Complete, _) => listing.finish(query),

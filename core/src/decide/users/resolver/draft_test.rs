@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::lost_users::loses_all_users;
 use super::parameters::plain_text;
 use super::{SetResolver, TestResolverReply};
 use crate::context::{Context, Request};
@@ -12,7 +11,7 @@ use crate::decision::availability::Availability;
 use crate::decision::facts::{LongList, Question, ResolverTest};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::ResolverV1;
-use crate::resolver::failure::{FailureCause, ResolverFailure};
+use crate::resolver::failure::ResolverFailure;
 use crate::resolver::resolver_name::{ResolverRef, spec};
 use crate::user::{ResolverName, UserEntry};
 
@@ -87,19 +86,7 @@ fn connect(
 ) -> Result<(ResolverRef, Result<ResolverTest, ResolverFailure>), Stop> {
     cx.audit.info = "not stored".into();
     let resolver = draft_resolver(cx, draft)?;
-    let kind = resolver.definition.kind;
-    let previous = draft.previous_definition(cx, &DRAFT_RESOLVER_NAME.into(), kind)?;
-    let mut result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.resolver_test()?;
-    let configuration = cx.view.configuration();
-    if result.is_ok()
-        && let Some(stored) =
-            previous.and_then(|(name, _)| configuration.sources.get(&spec(kind, name.as_str())))
-        && loses_all_users(cx, stored, &resolver)?
-    {
-        let problem =
-            "no sampled user would be found by their login; check the filters and the username mapping";
-        result = Err(ResolverFailure::new(FailureCause::Other, problem.to_owned()));
-    }
+    let result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.resolver_test()?;
     if let Err(problem) = &result {
         probe_shared_servers(cx, &resolver)?;
         cx.note(&problem.message);
@@ -201,18 +188,6 @@ mod tests {
             state.run(&TestResolverDraft(passwd_draft(""))),
             Err(Refusal::MissingParameter("fileName"))
         );
-    }
-
-    #[test]
-    fn a_draft_that_loses_all_users_fails_its_test() {
-        let mut state = TestState::with_users();
-        state.run(&ldap_draft("corp", "", "ldap://a", "geheim")).unwrap();
-        let draft = TestDraftConnection(ldap_draft("corp", "corp", "ldap://a", ""));
-        for (resolver, works) in [("corp", false), (DRAFT_RESOLVER_NAME, true)] {
-            state.add_user(resolver, "dora", "d1");
-            state.directory.last_mut().unwrap().resolver = spec(crate::record::ResolverKind::Ldap, resolver);
-            assert_eq!(state.run(&draft).unwrap().outcome.is_ok(), works);
-        }
     }
 
     #[test]
