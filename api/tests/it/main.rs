@@ -23,6 +23,7 @@ mod health;
 mod https;
 mod impact;
 #[path = "../../../connectors/tests/it/json_server.rs"]
+#[expect(dead_code, reason = "shared with the connectors' tests")]
 mod json_server;
 mod limits;
 mod login_counts;
