@@ -19,11 +19,16 @@ impl Address {
     pub(crate) fn parse(url: &str) -> Result<Self, MigrationError> {
         let (scheme, rest) = url.split_once(':').ok_or(MigrationError::InvalidUrl)?;
         match scheme.split('+').next() {
-            Some("postgres" | "postgresql") => Ok(Self::Postgres(Secret::new(format!("postgres:{rest}")))),
+            Some("postgres" | "postgresql") => Ok(Self::Postgres(Secret::new(format!(
+                "postgres:{rest}{}",
+                tls_mode(rest, "&sslmode=verify-full")
+            )))),
             Some("mysql" | "mariadb") => {
-                let rest =
-                    rest.replace("unix_socket=", "socket=").replace("ssl_ca=", "ssl-mode=verify_ca&ssl-ca=");
-                Ok(Self::MySql(Secret::new(format!("mysql:{rest}"))))
+                let rest = rest.replace("unix_socket=", "socket=").replace("ssl_ca=", "ssl-ca=");
+                Ok(Self::MySql(Secret::new(format!(
+                    "mysql:{rest}{}",
+                    tls_mode(&rest, "&ssl-mode=verify_identity")
+                ))))
             }
             Some("sqlite") => {
                 let path = rest.strip_prefix("///").unwrap_or(rest);
@@ -31,6 +36,17 @@ impl Address {
             }
             _ => Err(MigrationError::InvalidUrl),
         }
+    }
+}
+
+/// Returns `full`, which overrides the URL's mode, if the URL asks for any verification. The drivers ignore a CA in weaker
+/// modes, and always trust the system's CAs too, so without the name any public certificate would pass.
+fn tls_mode(url: &str, full: &'static str) -> &'static str {
+    let options = url.rsplit_once('?').unwrap_or_default().1.to_lowercase().replace(['-', '_'], "");
+    if ["sslca=", "sslrootcert=", "=verifyca"].iter().any(|option| options.contains(option)) {
+        full
+    } else {
+        ""
     }
 }
 
@@ -55,5 +71,41 @@ impl Location {
             Address::parse(&config.database().ok_or_else(|| MigrationError::UnknownFile(from.into()))?)?
         };
         Ok(Self { address, password: None, config })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sqlx::mysql::{MySqlConnectOptions, MySqlSslMode};
+    use sqlx::postgres::{PgConnectOptions, PgSslMode};
+
+    use super::Address;
+
+    #[test]
+    fn a_ca_means_that_the_name_is_verified() {
+        for (url, is_verified) in [
+            ("postgresql://db/otp", false),
+            ("postgresql://db/otp?sslmode=require", false),
+            ("postgresql://db/otp?sslmode=require&sslrootcert=/ca.pem", true),
+            ("postgresql+psycopg2://db/otp?sslmode=verify-ca", true),
+            ("mysql://db/otp?charset=utf8", false),
+            ("mysql+pymysql://db/otp?ssl_ca=/ca.pem", true),
+            ("mysql://db/otp?ssl-ca=/ca.pem&ssl-mode=REQUIRED", true),
+        ] {
+            let verifies = match Address::parse(url).unwrap() {
+                Address::Postgres(url) => {
+                    matches!(
+                        url.expose().parse::<PgConnectOptions>().unwrap().get_ssl_mode(),
+                        PgSslMode::VerifyFull
+                    )
+                }
+                Address::MySql(url) => matches!(
+                    url.expose().parse::<MySqlConnectOptions>().unwrap().get_ssl_mode(),
+                    MySqlSslMode::VerifyIdentity
+                ),
+                Address::Sqlite(_) => false,
+            };
+            assert_eq!(verifies, is_verified, "{url}");
+        }
     }
 }

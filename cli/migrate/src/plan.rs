@@ -129,7 +129,10 @@ impl Plan {
         if let Some(url) = parameters.get("Connect").and_then(|url| UrlParts::parse(url.expose()))
             && let Some(password) = url.decoded_password()
         {
-            let moved = [("Connect", url.without_password()), ("Password", password)];
+            let moved = [
+                ("Connect", url.without_password()),
+                ("Password", resolver::encode_secret("Password", &password)),
+            ];
             parameters.extend(moved.map(|(key, value)| (key.to_owned(), Secret::new(value))));
         }
         let fields = resolver::fields(kind);

@@ -415,7 +415,7 @@ impl Add {
             None if exists && !prompt::is_interactive() => return Ok(None),
             file => prompt::secret_field(field, file, suffix)?,
         };
-        Ok(Some((field.key, secret)))
+        Ok(Some((field.key, Secret::new(resolver::encode_secret(field.key, secret.expose())))))
     }
 }
 

@@ -169,11 +169,12 @@ const SQL: &[Field] = &[
     Field::new("Database", Text, "Database")
         .help("The name of the database, or the file for SQLite.")
         .details("A SQLite file must be the same on every node."),
-    Field::new("User", Text, "User").role(Role::Account),
+    Field::new("User", Text, "User").role(Role::Account).details("It is percent-decoded."),
     Field::new("Password", Secret, "Password").may_be_empty().role(Role::Password).details(
-        "The user and password are percent-decoded, so write `%` as `%25`. Enter the password again \
-         when you change the connection, `Table` or `Where`. A rejected password is retried after ten \
-         seconds.",
+        "`tessera resolver add` and the admin UI take the password as it is. In the API and in configuration \
+         files, it is percent-decoded, so write `%` as `%25` there. Enter the password again when you change \
+         the connection, `Table` or `Where`. A rejected password is retried after ten seconds. MariaDB \
+         accounts that use `ed25519` or `parsec` cannot log in; use `mysql_native_password`.",
     ),
     Field::new("conParams", Text, "Connection parameters")
         .advanced()
@@ -181,8 +182,8 @@ const SQL: &[Field] = &[
         .details(
             "Join `sslmode`, `sslrootcert` and `unix_socket` with `&`; other parameters are ignored. By \
              default, the connection uses TLS 1.2 or later if possible, and is otherwise unencrypted. The \
-             mode `require` insists on encryption, `verify-full` also verifies the certificate, and \
-             `disable` turns TLS off. With SQLite, `collation=nocase` makes logins case-insensitive.",
+             mode `require` insists on encryption, `verify-full` and `verify-ca` also verify the certificate and \
+             its name, and `disable` turns TLS off. With SQLite, `collation=nocase` makes logins case-insensitive.",
         ),
     Field::new("Connect", Text, "Connection URL")
         .advanced()
@@ -223,9 +224,16 @@ const SQL: &[Field] = &[
         .role(Role::CaCertificate)
         .help("PEM.")
         .details(
-            "Turns on certificate verification. This CA is trusted in addition to the system trust store.",
+            "A CA, here or in `sslrootcert`, means `verify-full`, and is an error with `disable` or `prefer`. \
+             It is trusted in addition to the system trust store.",
         ),
 ];
+
+/// Returns the parameter for a secret as a person enters it. LinOTP's API expects SQL passwords to be percent-encoded.
+#[must_use]
+pub fn encode_secret(key: &str, secret: &str) -> String {
+    if key == "Password" { secret.replace('%', "%25") } else { secret.to_owned() }
+}
 
 pub const CHECK_PASSWORDS: Field =
     Field::new("CHECK_PASSWORDS", Switch, "Check users’ passwords").with_default("False").help(

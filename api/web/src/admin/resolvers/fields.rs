@@ -153,7 +153,7 @@ pub(crate) fn to_parameters(
         *servers = ldap_urls(servers);
     }
     let secrets = params.iter().filter(|(name, _)| is_secret(name));
-    all.extend(secrets.map(|(name, text)| (name.to_owned(), text.to_owned())));
+    all.extend(secrets.map(|(name, text)| (name.to_owned(), resolver::encode_secret(name, text))));
     // A browser also submits the untouched field, and an empty value would remove the stored credentials.
     all.retain(|name, text| name != resolver::PROXY_CREDENTIALS.key || !text.is_empty());
     Ok(all)
