@@ -88,6 +88,7 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         Finding::UnlimitedPairing(tokens) => access::describe_unlimited_pairing(language, tokens),
         Finding::StaticTokens(tokens) => access::describe_static_tokens(language, tokens),
         Finding::UnprovenPasskeys(tokens) => access::describe_unproven_passkeys(language, tokens),
+        Finding::UnknownOwners(tokens) => access::describe_unknown_owners(language, tokens),
         Finding::PasskeysSelfEnrolled(name) => {
             access::describe_self_enrolled_passkeys(language, name.as_str())
         }

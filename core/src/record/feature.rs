@@ -62,6 +62,8 @@ pub enum Feature {
     OtpPrompts,
     /// Which resolvers do not have a name.
     Absences,
+    /// No member reads the IDs of SQL users with loss.
+    ExactIds,
 }
 
 impl Feature {
@@ -93,7 +95,7 @@ impl Feature {
             | Self::PolicyPriority
             | Self::ProxyCredentials => 6,
             Self::Proofs | Self::Blocks | Self::ResolverLinks | Self::OidcOptions | Self::OtpPrompts => 7,
-            Self::Absences => 8,
+            Self::Absences | Self::ExactIds => 8,
         }
     }
 }

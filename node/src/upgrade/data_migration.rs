@@ -9,12 +9,13 @@ use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::cluster::data_migration;
 use tessera_core::decide::cluster::data_migration::{
-    AlignKeyCounters, CompleteMigration, FixTokenRealms, KEY_COUNTERS_MIGRATION, RIGHTS_MIGRATION,
-    RealmEvidence, RealmFixCounts, ReportLostRights, SealUrls, TOKEN_REALMS_MIGRATION,
-    URL_PASSWORDS_MIGRATION,
+    AlignKeyCounters, CompleteMigration, EXACT_IDS_MIGRATION, FindDamagedIds, FixTokenRealms,
+    KEY_COUNTERS_MIGRATION, RIGHTS_MIGRATION, RealmEvidence, RealmFixCounts, ReportLostRights, SealUrls,
+    TOKEN_REALMS_MIGRATION, URL_PASSWORDS_MIGRATION,
 };
 use tessera_core::decide::rights::lost_access_warnings;
-use tessera_core::record::Feature;
+use tessera_core::record::{Feature, ResolverKind};
+use tessera_core::user::ResolverSpec;
 use tokio::task::{JoinError, spawn_blocking};
 
 use crate::audit::SearchError;
@@ -103,6 +104,31 @@ async fn migrate(node: &Node) -> Result<(), MigrationError> {
     }
     if is_due(KEY_COUNTERS_MIGRATION) && Feature::Trust.is_supported_by(&*node.store().view()) {
         align_key_counters(node).await?;
+    }
+    if is_due(EXACT_IDS_MIGRATION) && Feature::ExactIds.is_supported_by(&*node.store().view()) {
+        // An unavailable database must not delay the others.
+        let (configuration, mut result) = (node.configuration(), Ok(()));
+        for source in
+            configuration.sources.values().filter(|source| source.definition.kind == ResolverKind::Sql)
+        {
+            result = result.and(repair_ids(node, source.spec.clone()).await);
+        }
+        result?;
+        node.run_internal("upgrade", CompleteMigration { name: EXACT_IDS_MIGRATION }).await??;
+    }
+    Ok(())
+}
+
+async fn repair_ids(node: &Node, resolver: ResolverSpec) -> Result<(), MigrationError> {
+    for mut repair in node.run_internal("upgrade", FindDamagedIds(resolver)).await?? {
+        for (serial, (_, contradiction)) in repair.claims.clone() {
+            if let Some(query) = contradiction
+                && !node.audit_log().await?.search(query).await?.row_numbers.is_empty()
+            {
+                repair.claims.remove(&serial);
+            }
+        }
+        node.run_internal("upgrade", repair).await??;
     }
     Ok(())
 }

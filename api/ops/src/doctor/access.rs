@@ -252,6 +252,18 @@ pub(super) fn describe_unproven_passkeys(language: Language, tokens: &AffectedTo
     token_finding(language, tokens, problem, fix)
 }
 
+pub(super) fn describe_unknown_owners(language: Language, tokens: &AffectedTokens) -> Description {
+    let problem = language.say(
+        "Tokens are suspended because their stored user ID does not show whose they are",
+        "Token sind ausgesetzt, weil ihre gespeicherte Benutzer-ID den Besitzer nicht erkennen lässt",
+    );
+    let fix = language.say(
+        "Find each owner with `tessera audit search --serial SERIAL`, and assign the token again or remove it.",
+        "Ermitteln Sie die Besitzer mit `tessera audit search --serial SERIAL`. Weisen Sie die Token neu zu oder entfernen Sie sie.",
+    );
+    token_finding(language, tokens, problem, fix)
+}
+
 pub(super) fn describe_self_enrolled_passkeys(language: Language, application: &str) -> Description {
     Description {
         object: AffectedObject::Application,

@@ -188,6 +188,7 @@ fn tokens() -> Vec<Example> {
         (Finding::UnlimitedPairing(affected()), serials),
         (Finding::StaticTokens(affected()), serials),
         (Finding::UnprovenPasskeys(affected()), serials),
+        (Finding::UnknownOwners(affected()), serials),
         (
             Finding::PasskeysSelfEnrolled("wiki".into()),
             "Once a user has a passkey, adding or removing one takes a passkey.",

@@ -3,11 +3,13 @@
 //! The leader runs each migration once, after all members stop writing the old format. [`Key::Upgrades`] lists the
 //! completed ones.
 
+mod exact_ids;
 mod key_counters;
 mod token_realms;
 
 use std::sync::Arc;
 
+pub use exact_ids::{EXACT_IDS_MIGRATION, FindDamagedIds};
 pub use key_counters::{AlignKeyCounters, KEY_COUNTERS_MIGRATION};
 pub use token_realms::{
     AUTO_ASSIGN_PATTERNS, FixTokenRealms, REALM_ACTIONS, RealmEvidence, RealmFixCounts, RealmOrigin,
@@ -32,8 +34,13 @@ pub const URL_PASSWORDS_MIGRATION: &str = "url-passwords";
 /// The migration that reports, once, which operations now require a permission.
 pub const RIGHTS_MIGRATION: &str = "rights";
 
-pub const ALL: [&str; 4] =
-    [TOKEN_REALMS_MIGRATION, URL_PASSWORDS_MIGRATION, RIGHTS_MIGRATION, KEY_COUNTERS_MIGRATION];
+pub const ALL: [&str; 5] = [
+    TOKEN_REALMS_MIGRATION,
+    URL_PASSWORDS_MIGRATION,
+    RIGHTS_MIGRATION,
+    KEY_COUNTERS_MIGRATION,
+    EXACT_IDS_MIGRATION,
+];
 
 #[must_use]
 pub fn is_migration_done(state: &dyn StateRead, name: &str) -> bool {

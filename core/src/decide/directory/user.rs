@@ -120,6 +120,11 @@ impl KnownUser {
         std::iter::once(&self.owner).chain(&self.aliases)
     }
 
+    /// Returns the accounts with the user's [`UserEntry::former_id`].
+    pub(crate) fn former_accounts(&self) -> impl Iterator<Item = Owner> {
+        self.owners().filter_map(|own| self.entry.former_account_in(&own.resolver))
+    }
+
     /// Makes this user the one whom the row is about.
     pub(crate) fn record_in(&self, row: &mut AuditRowV1) {
         row.user = self.login.as_str().into();

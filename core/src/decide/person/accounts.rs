@@ -399,6 +399,14 @@ impl<'a> Search<'a> {
     }
 
     fn earlier_accounts(&mut self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        for former in self.user.former_accounts() {
+            // Rarely, the damaged ID is another user's real one.
+            if has_records(cx, &former)
+                && (self.was_named(&former) || !matches!(self.look_up(cx, &former)?, UserLookup::Entry(_)))
+            {
+                self.add(former, Match::Earlier);
+            }
+        }
         for named in std::mem::take(&mut self.named) {
             if !self.found.accounts.contains_key(&named.owner) && self.is_earlier(cx, &named)? {
                 self.add(named.owner, Match::Earlier);

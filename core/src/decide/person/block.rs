@@ -48,7 +48,9 @@ pub(crate) fn blocked_accounts(cx: &mut Context<'_>, user: &KnownUser) -> Result
     let mut accounts: Vec<_> =
         user.owners().cloned().chain(Person::recorded(cx, &user.owner, &user.login)).collect();
     let mut named = accounts_named(cx, &user.login).into_iter();
-    if named.any(|named| matches!(named.key, Key::Blocks(_)) && !accounts.contains(&named.owner)) {
+    if named.any(|named| matches!(named.key, Key::Blocks(_)) && !accounts.contains(&named.owner))
+        || user.former_accounts().any(|former| stored(cx, &former).is_some())
+    {
         let found = cx.isolating_outages(|cx| Person::find(cx, user))?.0.accounts.into_iter();
         // A namesake is another person, and an outage must block nobody.
         let found = found.filter(|(_, matched)| !matches!(matched, Match::Namesake | Match::UncheckedId));
@@ -85,10 +87,12 @@ pub(crate) fn move_accounts(
         cx.view.delete(Key::Blocks(blocks.owner.key_text()));
     }
     for (blocks, owner) in moving {
-        let mut moved = BlocksV1 { owner, ..Arc::unwrap_or_clone(blocks) };
-        moved
-            .realms
-            .extend(stored(cx, &moved.owner).into_iter().flat_map(|existing| existing.realms.clone()));
-        store(cx, moved);
+        merge(cx, BlocksV1 { owner, ..Arc::unwrap_or_clone(blocks) });
     }
+}
+
+/// Stores blocks in addition to those that the account has.
+pub(crate) fn merge(cx: &mut Context<'_>, mut blocks: BlocksV1) {
+    blocks.realms.extend(stored(cx, &blocks.owner).into_iter().flat_map(|existing| existing.realms.clone()));
+    store(cx, blocks);
 }

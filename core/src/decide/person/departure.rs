@@ -37,12 +37,26 @@ pub(crate) fn record(cx: &mut Context<'_>, owner: &Owner, last: Option<&UserEntr
             None if is_name(owner, &login) => Recognition::Administrator,
             None => Recognition::Login,
         };
-        let departure = DepartureV1 { at: cx.facts.now, login, recognized_by };
-        cx.view.put(Key::Departure(serial), Record::Departure(Arc::new(departure)));
-        cx.view.put(Key::Suspensions, Record::Increment);
+        suspend(cx, serial, login, recognized_by);
         count += 1;
     }
     count
+}
+
+fn suspend(cx: &mut Context<'_>, serial: Serial, login: Box<str>, recognized_by: Recognition) {
+    let departure = DepartureV1 { at: cx.facts.now, login, recognized_by };
+    cx.view.put(Key::Departure(serial), Record::Departure(Arc::new(departure)));
+    cx.view.put(Key::Suspensions, Record::Increment);
+}
+
+/// Suspends a token until an administrator decides whose it is.
+pub(crate) fn record_unknown_owner(cx: &mut Context<'_>, serial: Serial) {
+    suspend(cx, serial, "".into(), Recognition::Administrator);
+}
+
+pub(crate) fn has_unknown_owner(state: &dyn StateRead, serial: &Serial) -> bool {
+    stored(state, serial)
+        .is_some_and(|left| left.login.is_empty() && left.recognized_by == Recognition::Administrator)
 }
 
 /// Returns true if the ID would be the same for the next holder of the login.

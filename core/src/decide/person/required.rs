@@ -90,14 +90,19 @@ pub(crate) fn move_accounts(
         }
     }
     for (found, account) in moving {
-        let existing = read(cx, &account);
-        store(cx, existing, &found.login);
-        update(cx, &account, "", |required| {
-            required.removed_in.extend_from_slice(&found.removed_in);
-            required.upstream_in.extend_from_slice(&found.upstream_in);
-            required.blocked_in.extend_from_slice(&found.blocked_in);
-        });
+        merge(cx, &account, &found, &found.login);
     }
+}
+
+/// Adds another account's requirements to this one's.
+pub(crate) fn merge(cx: &mut Context<'_>, account: &Owner, other: &RequiredFactorV1, login: &str) {
+    let existing = read(cx, account);
+    store(cx, existing, login);
+    update(cx, account, "", |required| {
+        required.removed_in.extend_from_slice(&other.removed_in);
+        required.upstream_in.extend_from_slice(&other.upstream_in);
+        required.blocked_in.extend_from_slice(&other.blocked_in);
+    });
 }
 
 /// Returns true if the person has left this account, so that its record may be lifted with theirs. The recorded login alone

@@ -100,6 +100,19 @@ pub(crate) fn follow_resolver(
     });
 }
 
+/// Binds the roles that name one of the users, and are bound to that user's former ID, to the exact one.
+pub(crate) fn follow_exact_ids(cx: &mut Context<'_>, resolver: &str, users: &[Arc<UserEntry>]) {
+    for (role, account) in cx.view.configuration().policies.roles() {
+        if let Some(BoundAccount::DirectoryUser(id)) = account.filter(|_| role.holder.resolver() == resolver)
+            && let Some(user) = users
+                .iter()
+                .find(|user| user.former_id.as_ref() == Some(id) && role.holder.has_login_of(user))
+        {
+            set(cx, role, Some(BoundAccount::DirectoryUser(user.user_id.clone())));
+        }
+    }
+}
+
 /// Returns the roles of directory users that still follow a name, because they come from an earlier version or a file.
 #[must_use]
 pub fn unbound_roles(policies: &PolicySet) -> Vec<Assignment> {

@@ -95,6 +95,8 @@ pub enum Finding {
     StaticTokens(AffectedTokens),
     /// Passkeys from links or administrators replace the password only because they predate the rule against that.
     UnprovenPasskeys(AffectedTokens),
+    /// Tokens are suspended because their stored user ID does not show whose they are.
+    UnknownOwners(AffectedTokens),
     /// An application accepts only passkeys, but users can get their first with another method.
     PasskeysSelfEnrolled(ApplicationName),
     /// The last run of the leavers job needs approval.
@@ -372,6 +374,7 @@ impl Finding {
             Self::UnlimitedPairing(_) => "pairing_never_expires",
             Self::StaticTokens(_) => "static_tokens",
             Self::UnprovenPasskeys(_) => "passkeys_unproven",
+            Self::UnknownOwners(_) => "token_owner_unknown",
             Self::PasskeysSelfEnrolled(_) => "passkeys_self_enrolled",
             Self::LeaversHalted { .. } => "leavers_halted",
             Self::LeaversSkippedResolver(_) => "leavers_resolver_skipped",
@@ -448,6 +451,7 @@ impl Finding {
             | Self::RoleHoldersUnknown(_)
             | Self::StaticTokens(_)
             | Self::UnprovenPasskeys(_)
+            | Self::UnknownOwners(_)
             | Self::PasskeysSelfEnrolled(_)
             | Self::LeaversHalted { .. }
             | Self::LeaversSkippedResolver(_)

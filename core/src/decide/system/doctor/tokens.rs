@@ -1,8 +1,9 @@
-//! Checks for static password tokens, pairings that never expire, and passkeys that nobody has vouched for.
+//! Checks for static password tokens, unknown owners, pairings that never expire, and passkeys that nobody has vouched for.
 
 use std::ops::ControlFlow;
 
 use super::finding::{AffectedTokens, Finding};
+use crate::decide::person::departure::has_unknown_owner;
 use crate::decide::tokens::passkey_standing::has_unproven_standing;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::record::{Key, PAIRING_STATE_KEY, Record, TokenInfo, TokenType, TokenV1, token_info};
@@ -38,7 +39,7 @@ fn pairing_never_expires(info: &TokenInfo) -> bool {
 #[must_use]
 pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding> {
     let (mut pairings, mut passwords) = (AffectedTokens::default(), AffectedTokens::default());
-    let mut passkeys = AffectedTokens::default();
+    let (mut passkeys, mut suspended) = (AffectedTokens::default(), AffectedTokens::default());
     let add = |tokens: &mut AffectedTokens, serial: &str| {
         tokens.count += 1;
         if include_serials && tokens.serials.len() < SERIALS_MAX {
@@ -53,6 +54,9 @@ pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding
             && head.info.validity_end.is_none()
         {
             add(&mut passwords, serial);
+        }
+        if has_unknown_owner(state, &serial.into()) {
+            add(&mut suspended, serial);
         }
         if matches!(head.token_type, TokenType::Qr | TokenType::Push | TokenType::Fido2)
             && let Some(Record::Token(token)) =
@@ -71,5 +75,6 @@ pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding
     let pairings = (pairings.count > 0).then_some(Finding::UnlimitedPairing(pairings));
     let passwords = (passwords.count > 0).then_some(Finding::StaticTokens(passwords));
     let passkeys = (passkeys.count > 0).then_some(Finding::UnprovenPasskeys(passkeys));
-    pairings.into_iter().chain(passwords).chain(passkeys).collect()
+    let suspended = (suspended.count > 0).then_some(Finding::UnknownOwners(suspended));
+    pairings.into_iter().chain(passwords).chain(passkeys).chain(suspended).collect()
 }
