@@ -21,7 +21,7 @@ pub(crate) struct Status {
     /// Only members of this directory group
     ///
     /// LDAP groups come from `memberOf`, `member`, `uniqueMember` and `memberUid`, and include nested groups. In an
-    /// SQL resolver, map a column with comma-separated names to the field `groups`.
+    /// SQL resolver, map a column with their names to the field `groups`.
     #[arg(long)]
     group: Option<String>,
     /// Only users whose name, username or email address contains these words

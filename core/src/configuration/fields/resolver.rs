@@ -191,7 +191,7 @@ const SQL: &[Field] = &[
     Field::new("Table", Text, "Table").details(
         "A table or view, optionally with its schema, such as `hr.people`. Its collation decides \
          whether logins are case-sensitive. Table and column names are quoted, and logins and search \
-         patterns are sent as bound values.",
+         patterns are sent as bound values. Index the login and the ID, because each login looks up both.",
     ),
     Field::new("Map", Mapping, "Column mapping")
         .help("Maps user fields to columns; userid and username are required.")
