@@ -87,7 +87,7 @@ await fixtures.enrollSamples();
 await fixtures.enroll("hmac", "GONE1", "alice");
 await cluster.call("/admin/remove", { serial: "GONE1" });
 await cluster.call("/admins/add", { username: "helen", password: "correct horse", role: "helpdesk", realms: REALM });
-await cluster.call("/admins/roles/set", { resolver: "people", group: "cn=security-auditors,ou=groups,dc=corp,dc=example", role: "auditor" });
+await cluster.call("/admins/roles/set", { resolver: "people", username: "zoe", role: "auditor" });
 await fixtures.setPolicy("helpdesk_audit", "audit", "view", "helen");
 const balancer = await Balancer.start(cluster.nodes);
 await cluster.call("/system/setRadiusClient", { name: "vpn", address: "192.0.2.10, 2001:db8::/32", allow_unsigned: "1" });

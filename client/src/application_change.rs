@@ -133,8 +133,8 @@ impl Client {
         change: &ApplicationChange,
     ) -> Result<SavedApplication, ClientError> {
         let bool_param = |is_set: bool| if is_set { "true" } else { "false" };
-        let [methods, addresses, radius_clients, claim_groups] =
-            [&change.methods, &change.addresses, &change.radius_clients, &change.claim_groups]
+        let [methods, addresses, radius_clients] =
+            [&change.methods, &change.addresses, &change.radius_clients]
                 .map(|list| list.as_ref().map(|list| list.join(",")));
         let [redirect_uris, logout_uris] =
             [&change.redirect_uris, &change.logout_uris].map(|list| list.as_ref().map(|list| list.join(" ")));
@@ -166,13 +166,14 @@ impl Client {
             ("email_verified", change.email_verified.map(bool_param)),
             ("refresh_tokens", change.refresh_tokens.map(bool_param)),
             ("token_lifetime", token_lifetime.as_deref()),
-            ("claim_groups", claim_groups.as_deref()),
+            ("claim_groups", change.claim_groups.as_ref().is_some_and(Vec::is_empty).then_some("")),
             ("claim_email", change.claim_email.map(bool_param)),
             ("release", change.release.then_some("true")),
             ("dry_run", change.dry_run.then_some("true")),
         ]);
         // Group names may contain commas.
         parameters.extend(change.groups.iter().flatten().map(|group| ("groups[]", group.as_str())));
+        parameters.extend(change.claim_groups.iter().flatten().map(|list| ("claim_groups[]", list.as_str())));
         self.slow_call(Method::POST, "/system/setApplication", &parameters).await?.into_value()
     }
 

@@ -45,7 +45,7 @@ pub trait Request: Send + Sync {
     const NEEDS_LONG_TIMEOUT: bool = false;
 
     /// Maximum number of external queries (`Question`s) per request. The limit guarantees that the request terminates.
-    const QUESTIONS_MAX: usize = 512;
+    const QUESTIONS_MAX: usize = 1024;
 
     /// The system permission that the caller needs. Realm-level permissions are checked by the request itself.
     ///

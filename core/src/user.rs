@@ -10,13 +10,12 @@ pub mod user_input;
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use self::account::AccountRestriction;
-use self::group::{Group, KnownGroups};
+use self::group::KnownGroups;
 use crate::time::UnixMillis;
 
 /// Defines string newtypes that are cheap to clone. Names of up to 23 bytes need no allocation, which matters because
@@ -188,26 +187,13 @@ pub struct UserEntry {
 pub const HAS_FORMER_ID: &str = "hasFormerId";
 
 impl UserEntry {
-    /// Returns the comma-separated names in the field `groups`, for resolvers that have no group objects.
-    #[must_use]
-    pub fn groups_from_field(&self) -> Vec<Arc<Group>> {
-        let names = self.values("groups").unwrap_or_default().iter().flat_map(|list| list.split(','));
-        names
-            .map(str::trim)
-            .filter(|name| !name.is_empty())
-            .map(|name| Arc::new(Group::new(name, name)))
-            .collect()
-    }
-
     /// Returns an attribute's values, which may be empty strings, or `None` if the user lacks the attribute.
     #[must_use]
     pub fn values(&self, attribute: &str) -> Option<&[String]> {
         let one = || self.attributes.get(attribute).map(std::slice::from_ref);
         self.multi_valued.get(attribute).map(Vec::as_slice).or_else(one)
     }
-}
 
-impl UserEntry {
     /// Creates an entry with a case-sensitive login and single-valued attributes.
     #[must_use]
     pub const fn new(user_id: UserId, login: String, attributes: BTreeMap<String, String>) -> Self {
@@ -218,9 +204,17 @@ impl UserEntry {
             multi_valued: BTreeMap::new(),
             ignores_case: false,
             account: AccountStatus::ENABLED,
-            groups: KnownGroups { list: Vec::new(), is_complete: false, flat: None, gaps: BTreeMap::new() },
+            groups: KnownGroups { list: Vec::new(), is_complete: false, gaps: BTreeMap::new() },
             former_id: None,
         }
+    }
+
+    pub(crate) fn former_account_in(&self, resolver: &ResolverSpec) -> Option<Owner> {
+        Some(Owner { resolver: resolver.clone(), user_id: self.former_id.clone()? })
+    }
+
+    pub(crate) fn account_in(&self, resolver: &ResolverSpec) -> Owner {
+        Owner { resolver: resolver.clone(), user_id: self.user_id.clone() }
     }
 }
 
@@ -235,15 +229,5 @@ impl Owner {
     /// Returns the account with the same ID in another resolver.
     pub(crate) fn in_resolver(&self, resolver: &ResolverSpec) -> Self {
         Self { resolver: resolver.clone(), user_id: self.user_id.clone() }
-    }
-}
-
-impl UserEntry {
-    pub(crate) fn former_account_in(&self, resolver: &ResolverSpec) -> Option<Owner> {
-        Some(Owner { resolver: resolver.clone(), user_id: self.former_id.clone()? })
-    }
-
-    pub(crate) fn account_in(&self, resolver: &ResolverSpec) -> Owner {
-        Owner { resolver: resolver.clone(), user_id: self.user_id.clone() }
     }
 }

@@ -12,6 +12,7 @@ use tessera_core::decide::system::applications::{
     GroupChoice, OidcChange, ReplyChoice, SetApplication, TestApplication, parse_last_day, parse_methods,
 };
 use tessera_core::decision::Refusal;
+use tessera_core::policy::condition::user_list::{escape_group, split_groups};
 use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, GroupV1, SigningAlgorithm};
 use tessera_core::user::{ApplicationName, RadiusClientName};
 pub(crate) use warnings::issuer_texts;
@@ -69,14 +70,14 @@ pub fn read(params: &mut Params) -> Result<SetApplication, Refusal> {
             token_seconds: params.number("token_lifetime")?,
             claims_email: params.flag("claim_email")?,
         },
-        claimed_groups: list("claim_groups").map(|names| claimed_groups(&names.join(","))),
+        claimed_groups: list("claim_groups").map(|names| claimed_groups(&names)),
         release: params.flag("release")?.unwrap_or(false),
     })
 }
 
-fn claimed_groups(text: &str) -> Option<Vec<GroupChoice>> {
-    let names = text.split(',').map(str::trim).filter(|name| !name.is_empty());
-    (text.trim() != EVERYONE).then(|| names.map(|name| GroupChoice::Named(name.to_owned())).collect())
+fn claimed_groups(lists: &[String]) -> Option<Vec<GroupChoice>> {
+    let names: Vec<String> = lists.iter().flat_map(|list| split_groups(list)).collect();
+    (names != [EVERYONE]).then(|| names.into_iter().map(GroupChoice::Named).collect())
 }
 
 /// Formats the value of `claim_groups`.
@@ -87,11 +88,7 @@ pub fn claimed_groups_text(record: &ApplicationV1) -> String {
     else {
         return EVERYONE.to_owned();
     };
-    let text = |group: &GroupV1| match group_reference(record, group) {
-        text if text.contains(',') => format!("{}/{}", group.resolver, group.id),
-        text => text,
-    };
-    groups.iter().map(text).collect::<Vec<_>>().join(", ")
+    groups.iter().map(|group| escape_group(&group_reference(record, group))).collect::<Vec<_>>().join(", ")
 }
 
 fn choice<T>(
@@ -128,7 +125,7 @@ pub fn replies_text(record: &ApplicationV1) -> String {
 #[must_use]
 pub fn group_reference(record: &ApplicationV1, group: &GroupV1) -> String {
     let is_ambiguous = *group.name == *EVERYONE
-        || group.name.contains([':', ',', '\n'])
+        || group.name.contains([':', ',', '=', '\n'])
         || record.all_groups().any(|other| other != group && other.name.eq_ignore_ascii_case(&group.name));
     if is_ambiguous { format!("{}/{}", group.resolver, group.id) } else { group.name.to_string() }
 }

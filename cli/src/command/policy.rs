@@ -56,7 +56,8 @@ pub(crate) enum Policy {
     /// The file uses LinOTP's INI format, in UTF-8 or UTF-16, and may be up to 1 MiB. Each policy is a `[name]` section
     /// with the keys `scope` and `action`. The keys `realm`, `user`, `client`, `time` and `active` are optional: by
     /// default, a policy is active and applies to everyone at all times. Keys are case-insensitive, `name` is ignored, and
-    /// any other key is rejected. Lines that start with `#` or `;` are comments.
+    /// any other key is rejected. Lines that start with `#` or `;` are comments. Quote a `user` or `action` that has a `#`
+    /// after a space.
     Import(Import),
     /// Show which policies would apply to a request.
     #[command(
@@ -106,6 +107,8 @@ pub(crate) struct Set {
     #[arg(long)]
     realm: Option<String>,
     /// Users, administrators or `group:NAME` entries the policy applies to, separated by commas [default: *]
+    ///
+    /// Write a comma in a group's name as `\,`.
     #[arg(long, visible_alias = "admin", value_name = "LOGIN")]
     owner: Option<String>,
     /// Client addresses, networks, RADIUS clients or `nas:IDENTIFIER` entries, separated by commas [default: *]

@@ -135,25 +135,6 @@ async fn hidden_groups_and_member_lists_are_unreadable() {
     }
 }
 
-#[tokio::test]
-#[ignore = "servers: needs slapd"]
-async fn member_of_rules_out_only_groups_without_subgroups() {
-    let _clock = Clock::stop();
-    let slapd = Slapd::start(0, 1, false);
-    add_group(&slapd, "vpn", ALICE).await;
-    add_group(&slapd, "inner", BOB).await;
-    add(
-        &slapd,
-        "cn=outer,dc=example",
-        &[("objectClass", &["groupOfNames"]), ("member", &[ALICE, "cn=inner,dc=example"])],
-    )
-    .await;
-    let users = ldap_resolver(&uri(slapd.port), &[]);
-    groups(&users, "alice").await;
-    let expected = Arc::new([groups(&users, "alice").await["vpn"].id.clone()].into());
-    assert_eq!(users.by_login("alice").await.unwrap().unwrap().groups.flat, Some(expected));
-}
-
 /// RFC 2307, section 2.3.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]

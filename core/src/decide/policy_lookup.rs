@@ -130,8 +130,9 @@ impl Directory for Context<'_> {
         let may_be_alias = user.entry.is_some()
             && user.resolver != Some(LOCAL_ADMIN_RESOLVER)
             && realm.is_some_and(|realm| realm.resolvers.contains(&resolver));
+        // Without a login, the entry stands in for the members of its groups.
         if user.login.is_empty() {
-            return Ok(false);
+            return Ok(is_own && user.entry.is_some_and(|entry| entry.groups.contains(&group.id)));
         }
         if !is_own && !may_be_alias {
             return replaced_groups::rule_out(self, user, group, effect).map(|()| false);

@@ -25,7 +25,7 @@ use tessera_core::secret::{KeyId, Keyring, SecretText};
 use tessera_core::state::txn::{Dependency, Outcome, Revision, Txn};
 use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor, level_of};
 use tessera_core::time::UnixMillis;
-use tessera_core::user::group::VisibleGroups;
+use tessera_core::user::group::{Group, VisibleGroups};
 use tessera_core::user::{RealmName, ResolverName, ResolverSpec, Serial, SettingKey, UserEntry, UserId};
 
 #[derive(Clone, Debug)]
@@ -36,6 +36,14 @@ pub(crate) struct DirectoryUser {
 }
 
 impl DirectoryUser {
+    /// Mimics a resolver whose entries come with all their groups, and whose groups have their names as IDs.
+    #[allow(dead_code, reason = "each test binary uses only part of this file")]
+    pub(crate) fn set_groups(&mut self, names: &[&str]) {
+        let groups = &mut Arc::make_mut(&mut self.entry).groups;
+        groups.list = names.iter().map(|name| Arc::new(Group::new(name, name))).collect();
+        groups.is_complete = true;
+    }
+
     /// Mimics LDAP, which matches any value of the login attribute and may ignore case.
     fn matches_login(&self, login: &str) -> bool {
         let UserEntry { login: own_login, multi_valued, ignores_case, .. } = &*self.entry;
@@ -438,7 +446,7 @@ impl TestState {
             }
             Question::UserGroups { resolver, user_id } => {
                 let user = find_user(&resolver.spec, &|user| user.entry.user_id == *user_id);
-                let list = user.map(|user| user.entry.groups_from_field()).unwrap_or_default();
+                let list = user.map(|user| user.entry.groups.list.clone()).unwrap_or_default();
                 Answer::Groups(VisibleGroups { list, gap: None })
             }
             Question::GroupIsReadable { resolver, id } => {

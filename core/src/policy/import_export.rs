@@ -35,8 +35,8 @@ pub enum ImportError {
     /// A closing quote is missing or is followed by extra text.
     #[error("line {0}: the quotation marks do not match")]
     InvalidQuoting(usize),
-    /// A value that looks like a comment.
-    #[error("line {0}: a value that begins with # must be quoted")]
+    /// A `#` that may begin either a comment or a part of the value.
+    #[error("line {0}: quote a value that contains #, and put a comment on its own line")]
     UnquotedHashSign(usize),
     /// A section without a required key.
     #[error("policy {policy} has no {key}")]
@@ -88,7 +88,8 @@ fn quoted(value: &str) -> String {
 pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
     // A file without any LF uses classic Mac line endings.
     let line_end = if file.contains('\n') { '\n' } else { '\r' };
-    let mut reader = Reader { rest: file.trim_start_matches('\u{feff}'), line: 0, line_end };
+    let mut reader =
+        Reader { rest: file.trim_start_matches('\u{feff}'), line: 0, line_end, takes_hash_signs: false };
     let mut sections: Vec<(String, BTreeMap<&str, String>)> = Vec::new();
     while let Some(line) = reader.next_line() {
         let text = line.trim();
@@ -108,6 +109,7 @@ pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
         };
         let key = key.trim();
         let line = reader.line;
+        reader.takes_hash_signs = ["user", "action"].iter().any(|name| name.eq_ignore_ascii_case(key));
         let value = reader.value(value.trim())?;
         let Some((_, keys)) = sections.last_mut() else { return Err(ImportError::NoSection(line)) };
         let known = KEYS.iter().find(|known| known.eq_ignore_ascii_case(key));
@@ -157,6 +159,8 @@ struct Reader<'a> {
     rest: &'a str,
     line: usize,
     line_end: char,
+    /// Whether the current value can have a `#` after a space, as in `alice, #department == sales`.
+    takes_hash_signs: bool,
 }
 
 impl<'a> Reader<'a> {
@@ -184,7 +188,11 @@ impl<'a> Reader<'a> {
         if text.starts_with(is_curly) && text.ends_with(is_curly) {
             return Err(ImportError::CurlyQuotes(self.line));
         }
-        if text.starts_with(['"', '\'']) { self.quoted(text) } else { Ok(strip_comment(text).to_owned()) }
+        if text.starts_with(['"', '\'']) {
+            self.quoted(text)
+        } else {
+            self.strip_comment(text).map(str::to_owned)
+        }
     }
 
     fn read_multiline(&mut self, first: &'a str, quotes: &str) -> Result<String, ImportError> {
@@ -222,9 +230,18 @@ impl<'a> Reader<'a> {
                 return rest.split_once(quote).ok_or(ImportError::InvalidQuoting(self.line));
             }
         }
-        let end = text.find(',').unwrap_or(text.len());
-        let (value, after) = text.split_at_checked(end).unwrap_or((text, ""));
-        Ok((strip_comment(value).trim(), after))
+        let text = self.strip_comment(text)?;
+        let (value, after) = text.find(',').and_then(|end| text.split_at_checked(end)).unwrap_or((text, ""));
+        Ok((value.trim(), after))
+    }
+
+    /// Strips a trailing comment from an unquoted value.
+    fn strip_comment<'t>(&self, text: &'t str) -> Result<&'t str, ImportError> {
+        let mut before_signs = text.match_indices('#').filter_map(|(at, _)| text.get(..at));
+        match before_signs.find(|before| before.is_empty() || before.ends_with(char::is_whitespace)) {
+            Some(_) if self.takes_hash_signs => Err(ImportError::UnquotedHashSign(self.line)),
+            before => Ok(before.unwrap_or(text).trim()),
+        }
     }
 
     fn expect_line_end(&self, rest: &str, value: String) -> Result<String, ImportError> {
@@ -235,14 +252,6 @@ impl<'a> Reader<'a> {
             Err(ImportError::InvalidQuoting(self.line))
         }
     }
-}
-
-/// Strips a trailing comment from an unquoted value.
-fn strip_comment(text: &str) -> &str {
-    let end = text.match_indices('#').map(|(at, _)| at).find(|at| {
-        text.get(..*at).is_some_and(|before| before.is_empty() || before.ends_with(char::is_whitespace))
-    });
-    end.and_then(|end| text.get(..end)).unwrap_or(text).trim()
 }
 
 #[cfg(test)]
@@ -317,7 +326,7 @@ scope = authentication
 
     #[test]
     fn missing_values_get_defaults() {
-        let file = "# policies\n[a]\r\naction = max_count_dpw=3 # three\nscope = gettoken\nclient = None\n\
+        let file = "# policies\n[a]\r\naction = 'max_count_dpw=3' # three\nscope = gettoken # old\nclient = None\n\
                     realm = \"\"\nuser = \"local:\", koelbel\n";
         let policy = import_single(file);
         assert_eq!(&*policy.action, "max_count_dpw=3");
@@ -326,6 +335,27 @@ scope = authentication
         assert_eq!(
             &*import_single("[a]\naction = otppin=1, autosms\nscope=x\nrealm = r1, r2").realm,
             "r1, r2"
+        );
+    }
+
+    #[test]
+    fn a_comment_takes_nothing_from_a_value() {
+        for line in [
+            "user = *@office #email == alice@example.com",
+            "User = alice, #department == sales",
+            "user = alice,\t#department == sales",
+            "user = \"alice\", #department == sales",
+            "user = \"alice\", *@office #mobile, bob",
+            "action = smstext=Ticket #4 code <otp>",
+        ] {
+            assert_eq!(import(&format!("[a]\n{line}")), Err(ImportError::UnquotedHashSign(2)), "{line}");
+        }
+        let policy = import_single(
+            "[a]\nscope = x\naction = \"smstext=Ticket #4\" # why\nuser = *@office#mobile\nrealm = \"a\", b # not c, d",
+        );
+        assert_eq!(
+            [&*policy.action, &*policy.user, &*policy.realm],
+            ["smstext=Ticket #4", "*@office#mobile", "a, b"]
         );
     }
 

@@ -9,10 +9,8 @@ use crate::algo::radius::reply_attribute::ReplyAttribute;
 use crate::text::wildcard::matches_pattern;
 use crate::user::UserEntry;
 
-/// Placeholder for the short names of a user's groups.
+/// Placeholder for the names of a user's groups.
 const GROUPS: &str = "groups";
-/// The LDAP attribute that lists a user's groups.
-const MEMBER_OF: &str = "memberOf";
 
 /// The attributes that a policy sends to RADIUS clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,7 +37,7 @@ struct Placeholder {
 }
 
 /// The values that result from expanding a template for one user.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Expansion {
     pub(crate) values: Vec<String>,
     /// Values that were left out because the RADIUS client would split them.
@@ -76,8 +74,7 @@ impl RadiusReply {
 
     /// Returns the user attributes that must be fetched from the resolver.
     pub(crate) fn fields(&self) -> impl Iterator<Item = &str> {
-        let fields = self.0.iter().filter_map(|template| Some(template.placeholder.as_ref()?.field.as_str()));
-        fields.map(|field| if field == GROUPS { MEMBER_OF } else { field })
+        self.0.iter().filter_map(Template::field).filter(|field| *field != GROUPS)
     }
 }
 
@@ -102,14 +99,28 @@ impl Template {
         Ok(Self { name: name.to_owned(), attribute, text: text.to_owned(), placeholder })
     }
 
-    /// Expands the template once for each matching value of the user's attribute, or once for the joined values.
-    pub(crate) fn expand(&self, user: Option<&UserEntry>) -> Expansion {
-        let Some(placeholder) = &self.placeholder else {
+    fn field(&self) -> Option<&str> {
+        Some(&self.placeholder.as_ref()?.field)
+    }
+
+    pub(crate) fn needs_groups(&self) -> bool {
+        self.field() == Some(GROUPS)
+    }
+
+    /// Expands the template once for each matching group or value of the user's attribute, or once for all of them.
+    pub(crate) fn expand(&self, user: Option<&UserEntry>, groups: &[String]) -> Expansion {
+        let Some(placeholder @ Placeholder { field, pattern, .. }) = &self.placeholder else {
             return Expansion { values: vec![self.text.clone()], omitted: Vec::new() };
         };
-        let Some(user) = user else { return Expansion::default() };
+        let all = if field == GROUPS {
+            groups
+        } else {
+            user.and_then(|user| user.values(field)).unwrap_or_default()
+        };
+        let matching =
+            all.iter().filter(|value| !value.is_empty() && matches_pattern(pattern, &value.to_lowercase()));
         let (omitted, mut found): (Vec<String>, Vec<String>) =
-            placeholder.values(user).into_iter().partition(|value| self.would_be_split(placeholder, value));
+            matching.cloned().partition(|value| self.would_be_split(placeholder, value));
         if let Some(separator) = &placeholder.separator
             && !found.is_empty()
         {
@@ -159,18 +170,6 @@ impl Placeholder {
             text_after: after.to_owned(),
         })
     }
-
-    fn values(&self, user: &UserEntry) -> Vec<String> {
-        let mut found: Vec<String> = match self.field.as_str() {
-            GROUPS => {
-                let groups = user.values(GROUPS).or(user.values(MEMBER_OF)).unwrap_or_default();
-                groups.iter().map(|group| short_name(group)).collect()
-            }
-            field => user.values(field).unwrap_or_default().to_vec(),
-        };
-        found.retain(|value| !value.is_empty() && matches_pattern(&self.pattern, &value.to_lowercase()));
-        found
-    }
 }
 
 /// Parses an address that is stored as a number: signed in Active Directory, unsigned in SQL databases. Small numbers
@@ -178,24 +177,6 @@ impl Placeholder {
 fn numeric_address(text: &str) -> Option<Ipv4Addr> {
     let octets = text.parse().map(i32::to_be_bytes).or_else(|_| text.parse().map(u32::to_be_bytes)).ok()?;
     (!matches!(octets, [0, ..])).then(|| octets.into())
-}
-
-/// Returns the unescaped value of a DN's first component (RFC 4514 section 2.4).
-pub(crate) fn short_name(group: &str) -> String {
-    let Some((_, value)) = group.split_once('=') else { return group.to_owned() };
-    let (mut rest, mut name) = (value.as_bytes(), Vec::new());
-    let hex = |digits: &[u8]| u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok();
-    loop {
-        let (byte, tail) = match rest {
-            [] | [b',', ..] => return String::from_utf8_lossy(&name).into_owned(),
-            [b'\\', high, low, tail @ ..] if high.is_ascii_hexdigit() => {
-                (hex(&[*high, *low]).unwrap_or(b'?'), tail)
-            }
-            [b'\\', byte, tail @ ..] | [byte, tail @ ..] => (*byte, tail),
-        };
-        name.push(byte);
-        rest = tail;
-    }
 }
 
 #[cfg(test)]
@@ -206,12 +187,14 @@ mod tests {
     fn placeholders_expand_per_attribute_value() {
         let mut user =
             UserEntry::new("1".into(), "eva".to_owned(), [("phone".to_owned(), String::new())].into());
-        let groups = [r"CN=VPN\, old,DC=example", r"CN=Lu\C4\8Di\C4\87", "cn=vpn; Class={phone},dc=example"];
-        user.multi_valued.insert(MEMBER_OF.to_owned(), groups.map(str::to_owned).into());
+        let groups = ["VPN, old", "Lučić", "vpn; Class={phone}"].map(str::to_owned);
+        let dn = r"CN=VPN\, old,DC=example";
+        user.multi_valued.insert("memberOf".to_owned(), vec![dn.to_owned(), "CN=other".to_owned()]);
+        user.attributes.insert("groups".to_owned(), "not,the,list".to_owned());
         for (text, expected) in [
             ("Class={groups}", &["VPN, old", "Lučić", "vpn; Class={phone}"][..]),
             ("class = OU={groups:lu*};;; Idle-Timeout=5;", &["OU=Lučić;", "5"]),
-            ("26.9.1={memberOf:*old,dc=example}", &[groups[0]]),
+            ("26.9.1={memberOf:*old,dc=example}", &[dn]),
             ("Class=OU={groups|join=;}; Idle-Timeout=5", &["OU=VPN, old;Lučić", "5"]),
             ("Class=OU={groups:vpn*|join=;;};;", &["OU=VPN, old;"]),
             ("Class=OU={groups}", &["OU=VPN, old", "OU=Lučić"]),
@@ -222,7 +205,7 @@ mod tests {
         ] {
             let RadiusReply(templates) = RadiusReply::parse(text).unwrap();
             let values: Vec<String> =
-                templates.iter().flat_map(|template| template.expand(Some(&user)).values).collect();
+                templates.iter().flat_map(|template| template.expand(Some(&user), &groups).values).collect();
             assert_eq!(values, expected, "{text}");
         }
     }

@@ -12,7 +12,7 @@ use super::scope::Scope;
 use crate::record::{NamedRoleV1, PolicyV1};
 use crate::user::{PolicyName, RealmName};
 
-pub use holder::{GROUP_ATTRIBUTE, Holder};
+pub use holder::Holder;
 
 /// The scopes that are open to every administrator as long as the scope has no active policy.
 pub const PERMISSION_SCOPES: [Scope; 6] =

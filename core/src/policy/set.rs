@@ -309,7 +309,7 @@ impl PolicySet {
     }
 
     /// Iterates over all policies, including inactive ones, in name order.
-    pub fn iter(&self) -> impl Iterator<Item = &Arc<Policy>> {
+    pub fn iter(&self) -> impl Iterator<Item = &Arc<Policy>> + Clone {
         self.all.values()
     }
 

@@ -77,6 +77,15 @@ impl RosterUser {
         folded_words.iter().all(|word| self.search_text.contains(word.as_str()))
     }
 
+    /// Completes an entry from a listing, which may lack the groups that conditions see.
+    pub(crate) fn add_groups_to(&self, entry: &mut UserEntry) {
+        entry.groups = KnownGroups { list: self.groups.clone(), is_complete: true, ..KnownGroups::default() };
+        if !self.member_of.is_empty() {
+            let names = self.member_of.iter().map(|group| group.full_name.to_string());
+            entry.multi_valued.insert(MEMBER_OF.to_owned(), names.collect());
+        }
+    }
+
     /// Returns an entry for display. It lacks the attributes that policies need.
     pub(crate) fn to_entry(&self) -> UserEntry {
         let fields = [("givenname", &self.given_name), ("surname", &self.surname), ("email", &self.email)];
@@ -150,11 +159,7 @@ impl Roster {
         ];
         entry.attributes.extend(fields.map(|(name, value)| (name.to_owned(), value.to_owned())));
         entry.ignores_case = user.ignores_case;
-        entry.groups = KnownGroups { list: user.groups.clone(), is_complete: true, ..KnownGroups::default() };
-        if !user.member_of.is_empty() {
-            let names = user.member_of.iter().map(|group| group.full_name.to_string());
-            entry.multi_valued.insert(MEMBER_OF.to_owned(), names.collect());
-        }
+        user.add_groups_to(&mut entry);
         // Any other attribute may have more values than the roster keeps.
         attributes.iter().all(|name| **name == *MEMBER_OF).then_some(entry)
     }

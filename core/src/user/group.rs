@@ -1,6 +1,6 @@
 //! Directory groups, as resolvers report them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,9 +22,35 @@ impl Group {
 
     /// Returns true if this is the group's name, its DN, or the first value of its DN. Ignores case.
     pub(crate) fn is_called(&self, name: &str) -> bool {
-        let name = normalize_dn(name);
-        let first_value = self.full_name.split(',').next().and_then(|part| Some(part.split_once('=')?.1));
-        [&*self.name, &*self.full_name].into_iter().chain(first_value).any(|own| normalize_dn(own) == name)
+        // A DN has two ways to escape a comma.
+        let fold = |text: &str| normalize_dn(&text.to_lowercase().replace("\\2c", "\\,"));
+        let name = fold(name);
+        [&*self.name, &*self.full_name, &first_value(&self.full_name)]
+            .into_iter()
+            .any(|own| fold(own) == name)
+    }
+
+    /// Returns the name. A hidden group has only a DN, whose first value stands in for it.
+    pub(crate) fn short_name(&self) -> String {
+        if self.is_hidden { first_value(&self.full_name) } else { self.name.to_string() }
+    }
+}
+
+/// Returns the unescaped value of a DN's first component (RFC 4514 section 2.4).
+fn first_value(group: &str) -> String {
+    let Some((_, value)) = group.split_once('=') else { return group.to_owned() };
+    let (mut rest, mut name) = (value.as_bytes(), Vec::new());
+    let hex = |digits: &[u8]| u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok();
+    loop {
+        let (byte, tail) = match rest {
+            [] | [b',', ..] => return String::from_utf8_lossy(&name).into_owned(),
+            [b'\\', high, low, tail @ ..] if high.is_ascii_hexdigit() => {
+                (hex(&[*high, *low]).unwrap_or(b'?'), tail)
+            }
+            [b'\\', byte, tail @ ..] | [byte, tail @ ..] => (*byte, tail),
+        };
+        name.push(byte);
+        rest = tail;
     }
 }
 
@@ -33,11 +59,14 @@ impl Group {
 pub struct KnownGroups {
     pub list: Vec<Arc<Group>>,
     pub is_complete: bool,
-    /// The IDs of groups that contain no groups and appear in `memberOf`. A member's `list` has them, provided that the
-    /// directory maintains `memberOf` for all members.
-    pub flat: Option<Arc<BTreeSet<Box<str>>>>,
     /// The attributes, such as `memberOf`, that may lack some of the user's groups.
     pub gaps: BTreeMap<String, GroupGap>,
+}
+
+impl KnownGroups {
+    pub(crate) fn contains(&self, id: &str) -> bool {
+        self.list.iter().any(|group| *group.id == *id)
+    }
 }
 
 /// What the directory hides about a user's groups, from least to most.

@@ -1,5 +1,6 @@
 //! Tests for assigning roles and for the resulting permissions.
 
+mod groups;
 mod holders;
 mod links;
 mod recovery;
@@ -33,6 +34,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::role::{Holder, Role};
 use tessera_core::policy::{Scope, import_export};
 use tessera_core::token::init::{Init, SeedSource};
+use tessera_core::user::group::Group;
 
 use crate::state::TestState;
 
@@ -45,7 +47,8 @@ fn cluster() -> TestState {
     state
         .run(&Bootstrap { admin: Some(("admin".into(), LOCAL_PASSWORD.into())), ..Bootstrap::default() })
         .unwrap();
-    Arc::make_mut(&mut state.directory[0].entry).multi_valued.insert("memberOf".into(), vec![GROUP.into()]);
+    let group = Group { full_name: GROUP.into(), ..Group::new("g1", "IT, Berlin") };
+    Arc::make_mut(&mut state.directory[0].entry).groups.list = vec![group.into()];
     as_local(&mut state, "admin");
     state
 }
@@ -95,7 +98,7 @@ fn assign(state: &mut TestState, holder: &Holder, name: &str, realms: &str) -> R
 }
 
 fn group(name: &str) -> Holder {
-    Holder::Group { resolver: "staff".into(), group: name.into() }
+    Holder::Group { resolver: "staff".into(), group: name.into(), id: None }
 }
 
 fn policy(scope: &str, action: &str, user: &str) -> SetPolicy {
@@ -185,7 +188,7 @@ fn group_and_user_roles_add_up_and_follow_the_resolver() {
     sign_in(&mut state, "alice", "alice-password").unwrap();
     enroll(&mut state, "B", "bob@corp").unwrap();
     enroll(&mut state, "C", "carol@lab").unwrap();
-    Arc::make_mut(&mut state.directory[0].entry).multi_valued.clear();
+    state.directory[0].set_groups(&[]);
     assert_fails(enroll(&mut state, "D", "bob@corp"), "permission");
 
     as_local(&mut state, "admin");
@@ -221,7 +224,7 @@ fn a_group_member_is_protected_in_every_resolver_and_during_an_outage() {
 fn invalid_assignments_change_nothing() {
     let mut state = cluster();
     for (holder, name, realms, expected) in [
-        (group("cn=a,*"), "auditor", "*", "one group"),
+        (group("cn=a,*"), "auditor", "*", "not found"),
         (group("cn=a\nb"), "auditor", "*", "one line"),
         (group(GROUP), "custom", "*", "expected owner"),
         (group(GROUP), "auditor", "", "at least one realm"),
@@ -271,7 +274,7 @@ fn roles_survive_export_and_import() {
     add(&mut state, "adam", role("administrator", "*")).unwrap();
     assign(&mut state, &group(GROUP), "auditor", "lab").unwrap();
     let file = import_export::export(Configuration::load(&state).policies.iter().map(Arc::as_ref));
-    let mut other = cluster();
+    let mut other = current_cluster();
     for login in ["helen.h@example.com", "adam"] {
         add(&mut other, login, RoleParams::default()).unwrap();
     }

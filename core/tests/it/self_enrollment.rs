@@ -32,6 +32,8 @@ fn cluster() -> TestState {
         .run(&SetSelfEnrollment { enabled: true, portal: false, url: Some("https://otp.example.com".into()) })
         .unwrap();
     state.run(&Init { serial: Some("A".into()), user: UserParams::login("alice"), ..totp() }).unwrap();
+    state.add_user("staff", "ines", "u8");
+    state.directory.last_mut().unwrap().set_groups(&["cn=it"]);
     let holder = HolderParams {
         resolver: Some("staff".into()),
         group: Some("cn=it".into()),

@@ -168,10 +168,7 @@ fn administrators() -> Vec<Example> {
             "Only enabled, fully enrolled tokens other than `spass` and `pw` count. With \
              `security.admin_token_required`, administrators without any token cannot sign in.",
         ),
-        (
-            Finding::NoSpareOwnerToken("olga".into()),
-            "Owners who have their role through a group are not counted.",
-        ),
+        (Finding::NoSpareOwnerToken("olga".into()), ""),
         (Finding::AdminListingFailed("staff".into()), ""),
         (
             Finding::RoleHolderGone(Holder::User { resolver: "staff".into(), login: "alice".into() }),

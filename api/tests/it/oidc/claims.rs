@@ -105,6 +105,8 @@ async fn an_application_chooses_its_claims(site: &Site<'_>) {
     for (change, groups) in [
         ("enabled=true", json!(["staff"])),
         ("claim_groups=", json!([])),
+        ("claim_groups[]=staff&claim_groups[]=admins,staff", json!(["admins", "staff"])),
+        ("claim_groups[]=", json!([])),
         ("claim_groups=*", json!(["admins", "staff"])),
     ] {
         site.configure("/system/setApplication", &format!("name=shop&{change}")).await;

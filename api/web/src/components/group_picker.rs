@@ -6,6 +6,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::directory::groups::{GroupList, ListedGroup};
 use tessera_core::decide::rollout::group_list::SuggestGroups;
+use tessera_core::policy::condition::user_list::escape_group;
 
 /// Any other group can still be typed.
 const SUGGESTIONS_MAX: usize = 1000;
@@ -20,24 +21,24 @@ impl GroupPicker {
         Self(call.run_as_action("admin/grouplist", SuggestGroups { realm: realm.to_owned() }).await.ok())
     }
 
-    /// Renders a text input with the ID `name`. Each suggestion is `prefix` followed by a group's name.
-    pub(crate) fn input(&self, language: Language, name: &str, value: &str, prefix: &str) -> Markup {
+    /// Renders a text input with the ID `name`.
+    pub(crate) fn input(&self, language: Language, name: &str, value: &str) -> Markup {
         let list = format!("{name}-groups");
         html! {
             input.input type="text" name=(name) id=(name) value=(value) list=(list) autocomplete="off" spellcheck="false";
-            (self.suggestions(language, &list, prefix))
+            (self.suggestions(language, &list, false))
         }
     }
 
-    /// Renders a `datalist`, and a hint if it lacks groups.
-    pub(crate) fn suggestions(&self, language: Language, id: &str, prefix: &str) -> Markup {
+    /// Renders a `datalist`, and a hint if it lacks groups. A policy names them as `group:NAME`.
+    pub(crate) fn suggestions(&self, language: Language, id: &str, is_for_policy: bool) -> Markup {
         let is_complete =
             |list: &GroupList| list.unavailable_resolvers.is_empty() && list.groups.len() <= SUGGESTIONS_MAX;
         html! {
             datalist id=(id) {
                 @if let Some(list) = &self.0 {
                     @for listed in list.groups.iter().take(SUGGESTIONS_MAX) {
-                        option value={ (prefix) (listed.reference) } { (listed.group.name) " · " (member_count(language, list, listed)) }
+                        option value={ @if is_for_policy { "group:" (escape_group(&listed.reference)) } @else { (listed.reference) } } { (listed.group.name) " · " (member_count(language, list, listed)) }
                     }
                 }
             }

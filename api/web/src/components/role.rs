@@ -17,7 +17,7 @@ pub(crate) const fn role_label(language: Language, role: Role) -> &'static str {
 pub(crate) fn holder_label(language: Language, holder: &Holder) -> String {
     match holder {
         Holder::Local(login) => login.clone(),
-        Holder::User { resolver, login: name } | Holder::Group { resolver, group: name } => {
+        Holder::User { resolver, login: name } | Holder::Group { resolver, group: name, .. } => {
             format!("{name} ({resolver})")
         }
         Holder::Resolver(resolver) => {

@@ -92,15 +92,15 @@ fn a_bare_login_stays_within_its_budget() {
 #[test]
 fn a_login_through_policies_stays_within_its_budget() {
     let [first, returning] = vpn_logins(vpn::with_policies());
-    first.assert_within([3, 2, 260, 8, 4, 1070]);
-    returning.assert_within([3, 2, 250, 6, 2, 750]);
+    first.assert_within([4, 3, 360, 8, 4, 1070]);
+    returning.assert_within([4, 3, 350, 6, 2, 750]);
 }
 
 #[test]
 fn a_login_through_an_application_stays_within_its_budget() {
     let [first, returning] = vpn_logins(vpn::with_application());
-    first.assert_within([3, 2, 250, 8, 4, 1110]);
-    returning.assert_within([3, 2, 240, 6, 2, 800]);
+    first.assert_within([4, 3, 340, 8, 4, 1110]);
+    returning.assert_within([4, 3, 330, 6, 2, 800]);
 }
 
 #[test]

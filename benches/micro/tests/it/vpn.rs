@@ -8,7 +8,7 @@ use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::record::{ApplicationKind, GroupV1, Key, PolicyV1, Record, ResolverKind, TokenType};
 use tessera_core::state::txn::Txn;
 use tessera_core::user::UserEntry;
-use tessera_core::user::group::{Group, KnownGroups};
+use tessera_core::user::group::{Group, VisibleGroups};
 
 use crate::fixture::{Directory, Fixture, Token};
 use crate::reference::SHA1;
@@ -86,16 +86,18 @@ fn answer(question: &Question) -> Answer {
     if matches!(question, Question::Roster { .. }) {
         return Answer::Unavailable("only saving the application asks for the list of users".to_owned());
     }
+    let list: Vec<_> = OWN_GROUPS.map(|name| Arc::new(group(name))).into();
+    if matches!(question, Question::UserGroups { .. }) {
+        return Answer::Groups(VisibleGroups { list, gap: None });
+    }
     assert!(matches!(question, Question::UserByLogin { .. } | Question::UserById { .. }), "{question:?}");
     let attributes = ["username", "email", "givenname", "surname", "mobile", "phone"];
     let attributes = attributes.map(|name| (name.to_owned(), USER.to_owned())).into();
     let mut entry =
         UserEntry::new("ad097efc-9c9f-1041-9c4c-616559c07535".into(), USER.to_owned(), attributes);
-    let list: Vec<_> = OWN_GROUPS.map(|name| Arc::new(group(name))).into();
     entry
         .multi_valued
         .insert("memberOf".to_owned(), list.iter().map(|own| own.full_name.to_string()).collect());
-    let flat = Some(Arc::new(SITES.map(|site| group(site).id).into()));
-    entry.groups = KnownGroups { list, flat, ..KnownGroups::default() };
+    entry.groups.list = list;
     Answer::User(Some(Arc::new(entry)))
 }

@@ -49,10 +49,9 @@ impl From<RoleName> for Role {
 pub(crate) struct HolderArgs {
     /// Local administrator; with --resolver, a directory user, or '*' for all
     login: Option<String>,
-    /// Name or DN of a directory group
+    /// Name, DN or ID of a directory group
     ///
-    /// Membership is read from `memberOf`. An LDAP group is stored by its DN. If the user cache is on, a
-    /// change of membership applies when the cache entry expires.
+    /// The group is stored by its ID, and has the same members as for applications and policies.
     #[arg(long, value_name = "GROUP", requires = "resolver")]
     group: Option<String>,
     /// Resolver of the user or group

@@ -92,6 +92,8 @@ pub(super) struct Options {
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = "OpenID Connect")]
     claim_email: Option<bool>,
     /// The only groups that the `groups` claim can name; empty for none, or `*` for all, as in a new application
+    ///
+    /// Give names or DNs, and repeat the option for a second DN. Write a comma in a name as `\,`.
     #[arg(long, value_name = "NAME,…", help_heading = "OpenID Connect")]
     claim_groups: Option<Vec<String>>,
     /// Issue refresh tokens, with which the client checks its users again until their session ends

@@ -2,7 +2,7 @@
 //!
 //! Memberships are never cached: removing a user from a group takes effect at the next login.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -15,10 +15,6 @@ const MAX_AGE: Duration = Duration::from_secs(5);
 struct Groups {
     expires_at: Option<Instant>,
     by_dn: HashMap<String, Arc<Group>>,
-    /// See [`KnownGroups::flat`]. All of them are in `by_dn`.
-    flat: Arc<BTreeSet<Box<str>>>,
-    /// The IDs of groups that were ever found not to be flat.
-    indirect: BTreeSet<Box<str>>,
 }
 
 #[derive(Debug, Default)]
@@ -37,7 +33,7 @@ impl GroupCache {
     fn lock(&self, now: Instant) -> MutexGuard<'_, Groups> {
         let mut all = self.0.get_or_init(Mutex::default).lock().unwrap_or_else(PoisonError::into_inner);
         if all.expires_at.is_some_and(|end| end <= now) {
-            *all = Groups { indirect: std::mem::take(&mut all.indirect), ..Groups::default() };
+            *all = Groups::default();
         }
         all
     }
@@ -48,39 +44,14 @@ impl GroupCache {
             return KnownGroups::default();
         }
         let all = self.lock(now);
-        let list: Vec<_> = dns.filter_map(|dn| all.by_dn.get(&normalize_dn(dn)).cloned()).collect();
-        KnownGroups {
-            flat: (!list.is_empty()).then(|| Arc::clone(&all.flat)),
-            list,
-            ..KnownGroups::default()
-        }
+        let list = dns.filter_map(|dn| all.by_dn.get(&normalize_dn(dn)).cloned()).collect();
+        KnownGroups { list, ..KnownGroups::default() }
     }
 
-    /// Returns the groups that are in frequent use, and not yet known to be flat or not.
-    pub(super) fn insert(&self, groups: &[Arc<Group>], now: Instant) -> Vec<Arc<Group>> {
+    pub(super) fn insert(&self, groups: &[Arc<Group>], now: Instant) {
         let mut all = self.lock(now);
         all.expires_at.get_or_insert(now + MAX_AGE);
-        let mut unclassified = Vec::new();
-        for group in groups {
-            let was_cached = all.by_dn.insert(normalize_dn(&group.full_name), Arc::clone(group)).is_some();
-            if was_cached && !all.flat.contains(&group.id) && !all.indirect.contains(&group.id) {
-                unclassified.push(Arc::clone(group));
-            }
-        }
-        unclassified
-    }
-
-    pub(super) fn classify(&self, group: &Arc<Group>, is_flat: bool, now: Instant) {
-        let mut all = self.lock(now);
-        if all.indirect.contains(&group.id) {
-            return;
-        }
-        if !is_flat {
-            all.indirect.insert(group.id.clone());
-            Arc::make_mut(&mut all.flat).remove(&group.id);
-        } else if all.by_dn.get(&normalize_dn(&group.full_name)) == Some(group) {
-            Arc::make_mut(&mut all.flat).insert(group.id.clone());
-        }
+        all.by_dn.extend(groups.iter().map(|group| (normalize_dn(&group.full_name), Arc::clone(group))));
     }
 }
 

@@ -1,6 +1,6 @@
 //! Looks up one user's groups, including those that `memberOf` omits: primary, nested and POSIX groups.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -91,34 +91,8 @@ impl LdapResolver {
             let reads: Vec<_> = batch.iter().map(|dn| self.read_group(dn, GROUP_FILTER, deadline)).collect();
             groups.extend(try_join_all(reads).await?.into_iter().map(Arc::new));
         }
-        self.remember_groups(&user, &groups, started_at).await;
+        self.group_cache.insert(&groups, started_at);
         Ok(Some(VisibleGroups { list: groups, gap }))
-    }
-
-    /// Caches a user's groups, and finds out for which of them `memberOf` is enough.
-    async fn remember_groups(&self, user: &Entry, groups: &[Arc<Group>], started_at: Instant) {
-        let direct: BTreeSet<String> = user.texts(MEMBER_OF).map(normalize_dn).collect();
-        for group in groups.iter().filter(|group| !direct.contains(&normalize_dn(&group.full_name))) {
-            self.group_cache.classify(group, false, started_at);
-        }
-        let unclassified = self.group_cache.insert(groups, started_at);
-        // In Active Directory, any group may be someone's primary group.
-        if unclassified.is_empty() || self.resolves_nested_groups(user) {
-            return;
-        }
-        let conditions: String =
-            unclassified.iter().map(|group| equality_filter(MEMBER_OF, &group.full_name)).collect();
-        let (filter, deadline) = (format!("(&{GROUP_FILTER}(|{conditions}))"), started_at + LOOKUP_TIMEOUT);
-        // Without an answer, later logins keep searching.
-        let Ok(base) = self.group_base(deadline).await else { return };
-        let query = self.query(base, Scope::Subtree, filter).select(&[MEMBER_OF]);
-        let Ok(nested) = self.lookup(&query, deadline, true).await else { return };
-        let parents: BTreeSet<String> =
-            nested.entries.iter().flat_map(|group| group.texts(MEMBER_OF)).map(normalize_dn).collect();
-        for group in &unclassified {
-            let is_flat = !nested.truncated && !parents.contains(&normalize_dn(&group.full_name));
-            self.group_cache.classify(group, is_flat, started_at);
-        }
     }
 
     /// Searches the groups' member lists, once for each level of nesting. The keys are normalized DNs.
@@ -134,15 +108,10 @@ impl LdapResolver {
         conditions.extend(self.posix_names(user).iter().map(|name| equality_filter("memberUid", name)));
         let primary = user.first_value(GID_ATTR).map(|number| equality_filter(GID_ATTR, &number));
         conditions.extend(primary.map(|number| format!("(&(objectClass=posixGroup){number})")));
-        let (attributes, mut found) = ([&GROUP_ATTRS[..], &[GID_ATTR]].concat(), BTreeMap::new());
-        let base = self.group_base(deadline).await?;
+        let (base, mut found) = (self.group_base(deadline).await?, BTreeMap::new());
         while !conditions.is_empty() {
             let filter = format!("(&{GROUP_FILTER}(|{}))", std::mem::take(&mut conditions));
-            for group in self.find_groups(base, filter, &attributes, deadline).await? {
-                // It may be someone's primary group, which `memberOf` omits.
-                if group.first_raw_value(GID_ATTR).is_some() {
-                    self.group_cache.classify(&Arc::new(describe(&group)), false, Instant::now());
-                }
+            for group in self.find_groups(base, filter, &GROUP_ATTRS, deadline).await? {
                 let is_new = found.insert(normalize_dn(&group.dn), describe(&group)).is_none();
                 if is_new && user.texts(MEMBER_OF).all(|dn| dn != group.dn) {
                     conditions.push_str(&containing(&group.dn));

@@ -291,7 +291,7 @@ const SCIM: &[Field] = &[
         .with_default("nested")
         .advanced()
         .details(
-            "Groups are read at each login once a policy or role refers to them. Many servers leave \
+            "Groups are read at each login that depends on them. Many servers leave \
              `User.groups` empty, so `direct` also searches `/Groups` for `members.value eq \"ID\"`, \
              which costs up to five requests if the groups fit on one page. `nested` adds one search per 25 \
              groups and level, and one that tests `or` in filters. If that test fails, it adds one per \

@@ -1,6 +1,7 @@
 //! Assigns, lists and removes [roles](crate::policy::role).
 
 pub(crate) mod bindings;
+mod groups;
 pub(crate) mod holder_status;
 mod list;
 mod params;
@@ -43,6 +44,7 @@ impl Request for SetRole {
         require_all_rights(cx, "assign roles")?;
         let (role, realms) = self.role.parse(&cx.view.configuration())?;
         let (holder, user) = cx.uncached(|cx| self.holder.find(cx))?;
+        let holder = groups::make_room(cx, holder)?;
         audit_holder(cx, &holder);
         if let Some(user) = &user {
             cx.uncached(|cx| renamed_users::make_room(cx, &holder, user))?;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::groups::{is_member, read_groups};
+use super::groups::{groups_of, is_member};
 use super::user::KnownUser;
 use crate::context::Context;
-use crate::decision::{Refusal, Stop};
+use crate::decision::Stop;
 use crate::record::GroupV1;
 use crate::resolver::resolver_name::name_of;
 use crate::user::ResolverSpec;
@@ -21,19 +21,7 @@ pub(crate) fn claimed_names(
     user: &KnownUser,
     chosen: &[GroupV1],
 ) -> Result<Vec<String>, Stop> {
-    let mut own = Vec::new();
-    for owner in user.owners() {
-        let entry = (*owner == user.owner).then_some(&*user.entry);
-        let visible = read_groups(cx, owner, entry)?.needed_to("read the user's groups")?;
-        let resolver = name_of(&owner.resolver);
-        if visible.gap.is_some() {
-            return Err(Refusal::Unavailable(format!(
-                "resolver {resolver} cannot read all of the user's groups; check its account's permissions"
-            ))
-            .into());
-        }
-        own.extend(visible.list.into_iter().map(|group| (resolver, group)));
-    }
+    let own = groups_of(cx, user)?.needed_to("read the user's groups")?;
     let configuration = cx.view.configuration();
     let specs: &[ResolverSpec] = configuration.realms.get(&user.realm).map_or(&[], |realm| &realm.resolvers);
     let has_plain_name = |group: &Group| {
@@ -85,6 +73,7 @@ mod tests {
     use crate::context::Request;
     use crate::decide::directory::user::{UserParams, identify_user};
     use crate::decide::test_state::TestState;
+    use crate::decision::Refusal;
     use crate::decision::facts::Question;
     use crate::user::group::GroupGap;
 
@@ -104,12 +93,9 @@ mod tests {
         let mut state = TestState::with_users();
         state.add_realm("corp", &["staff", "guests"]);
         for (user, groups) in
-            state.directory.iter_mut().zip(["admins,wiki", "Admins,vpn", "vpn,staff/admins"])
+            state.directory.iter_mut().zip([["admins", "wiki"], ["Admins", "vpn"], ["vpn", "staff/admins"]])
         {
-            let entry = Arc::make_mut(&mut user.entry);
-            entry.attributes.insert("groups".to_owned(), groups.to_owned());
-            entry.groups.list = entry.groups_from_field();
-            entry.groups.is_complete = true;
+            user.set_groups(&groups);
         }
         state
     }

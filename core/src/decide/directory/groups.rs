@@ -105,22 +105,6 @@ fn unavailable_alias(
     Ok(None)
 }
 
-/// Like [`is_member`], but also trusts `memberOf` to rule a group out. Most users are outside most of the groups that
-/// select reply attributes, so a search for that would slow down every login. Must not decide who gets in.
-pub(crate) fn is_member_for_reply(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-    group: &GroupV1,
-) -> Result<Availability<bool>, Stop> {
-    let (known, spec, groups) = (&user.entry.groups, &user.owner.resolver, std::slice::from_ref(group));
-    if group.resolver.as_str() == name_of(spec)
-        && known.flat.as_ref().is_some_and(|ids| ids.contains(&group.id))
-    {
-        return Ok(Availability::Available(includes(spec, &known.list, groups)));
-    }
-    is_member(cx, user, groups)
-}
-
 /// Like [`is_member`], for one account. Its entry may save the query.
 fn has_member(
     cx: &mut Context<'_>,
@@ -159,13 +143,25 @@ pub(crate) fn matches_condition(
     if effect.excludes && !is_readable(cx, group)? {
         return Err(Refusal::Conflict(format!("failed to apply a policy: {}", unreadable(group))).into());
     }
-    let resolver = group.resolver.as_str();
-    if let Some(gap) = read_groups(cx, &owner, Some(entry))?.needed_to("read the user's groups")?.gap
-        && is_hidden(cx, resolver, GroupKey::Id(group.id.clone()), gap)?
-    {
-        return Err(unknown_membership(resolver, &group.name).into());
+    if may_hide(cx, &owner, entry, group)? {
+        return Err(unknown_membership(group.resolver.as_str(), &group.name).into());
     }
     Ok(false)
+}
+
+/// Returns true if the account may be in the group, although its list lacks it.
+pub(crate) fn may_hide(
+    cx: &mut Context<'_>,
+    owner: &Owner,
+    entry: &UserEntry,
+    group: &GroupV1,
+) -> Result<bool, Stop> {
+    let resolver = group.resolver.as_str();
+    if resolver != name_of(&owner.resolver) {
+        return Ok(false);
+    }
+    let gap = read_groups(cx, owner, Some(entry))?.needed_to("read the user's groups")?.gap;
+    gap.map_or(Ok(false), |gap| is_hidden(cx, resolver, GroupKey::Id(group.id.clone()), gap))
 }
 
 /// Returns true if the gap may hide a membership in the group.
@@ -193,7 +189,9 @@ fn ask_about_group(
 ) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     let source = configuration.sources.values().find(|source| name_of(&source.spec) == resolver);
-    let Some(source) = source.filter(|source| has_group_objects(source.definition.kind)) else {
+    let Some(source) =
+        source.filter(|source| !matches!(source.definition.kind, ResolverKind::Passwd | ResolverKind::Sql))
+    else {
         return Ok(true);
     };
     let answer = cx.ask(question(source.clone()))?;
@@ -209,11 +207,7 @@ fn unreadable(group: &GroupV1) -> Outage {
     Outage(format!("group {} of resolver {} is missing or unreadable", group.name, group.resolver))
 }
 
-const fn has_group_objects(kind: ResolverKind) -> bool {
-    !matches!(kind, ResolverKind::Passwd | ResolverKind::Sql)
-}
-
-pub(super) fn read_groups(
+fn read_groups(
     cx: &mut Context<'_>,
     owner: &Owner,
     entry: Option<&UserEntry>,
@@ -224,35 +218,40 @@ pub(super) fn read_groups(
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else {
         return Ok(Availability::Unavailable(outage::record(cx, &owner.resolver, None)));
     };
-    Ok(Availability::Available(match entry {
-        Some(entry) if entry.groups.is_complete => {
-            VisibleGroups { list: entry.groups.list.clone(), gap: entry.groups.gaps.values().next().copied() }
-        }
-        Some(entry) if !has_group_objects(resolver.definition.kind) => {
-            VisibleGroups { list: entry.groups_from_field(), gap: None }
-        }
-        Some(_) | None => {
-            let answer = cx.ask(Question::UserGroups { resolver, user_id: owner.user_id.clone() })?;
-            let Answer::Groups(groups) = answer else {
-                return Ok(Availability::Unavailable(outage::record(
-                    cx,
-                    &owner.resolver,
-                    answer.resolver_failure(),
-                )));
-            };
-            groups.clone()
-        }
-    }))
+    if let Some(known) = entry.map(|entry| &entry.groups).filter(|known| known.is_complete) {
+        let gap = known.gaps.values().next().copied();
+        return Ok(Availability::Available(VisibleGroups { list: known.list.clone(), gap }));
+    }
+    let answer = cx.ask(Question::UserGroups { resolver, user_id: owner.user_id.clone() })?;
+    let Answer::Groups(groups) = answer else {
+        return Ok(Availability::Unavailable(outage::record(cx, &owner.resolver, answer.resolver_failure())));
+    };
+    Ok(Availability::Available(groups.clone()))
 }
 
-/// Returns all groups of a user, sorted by name.
-pub fn groups_of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Availability<Vec<GroupV1>>, Stop> {
-    Ok(read_groups(cx, &user.owner, Some(&user.entry))?.map(|own| {
-        let mut groups: Vec<GroupV1> =
-            own.list.iter().map(|group| stored(&user.owner.resolver, group)).collect();
-        groups.sort_by_cached_key(|group| group.name.to_lowercase());
-        groups
-    }))
+type ResolverGroup = (ResolverName, Arc<Group>);
+
+/// Returns the groups of all of a user's accounts. A list that may lack a group counts as unavailable.
+pub(crate) fn groups_of(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+) -> Result<Availability<Vec<ResolverGroup>>, Stop> {
+    let mut all = Vec::new();
+    for owner in user.owners() {
+        let resolver = owner.resolver.resolver();
+        match read_groups(cx, owner, (*owner == user.owner).then_some(&*user.entry))? {
+            Availability::Available(VisibleGroups { list, gap: None }) => {
+                all.extend(list.into_iter().map(|group| (resolver.clone(), group)));
+            }
+            Availability::Available(_) => {
+                return Ok(Availability::Unavailable(Outage(format!(
+                    "resolver {resolver} cannot read all of the user's groups; check its account's permissions"
+                ))));
+            }
+            Availability::Unavailable(outage) => return Ok(Availability::Unavailable(outage)),
+        }
+    }
+    Ok(Availability::Available(all))
 }
 
 /// Lists the groups of these resolvers. The caller checks permissions.
@@ -270,12 +269,7 @@ pub fn list(cx: &mut Context<'_>, specs: &[ResolverSpec], freshness: Freshness) 
         list.groups.extend(roster.member_counts.iter().map(|(group, members)| ListedGroup {
             group: stored(spec, group),
             full_name: group.full_name.clone(),
-            // A comma would end the entry in a policy's user column, unless it is part of a DN.
-            reference: if group.name.contains(',') && !group.name.contains('=') {
-                format!("{}/{}", name_of(spec), group.id)
-            } else {
-                group.name.to_string()
-            },
+            reference: group.name.to_string(),
             members: *members,
         }));
     }
@@ -335,6 +329,10 @@ pub(crate) fn find_in(
         let usable = roster.member_counts.keys().filter(|group| !(group.is_hidden && roster.lacks_groups));
         let matching = usable.filter(|group| *group.id == *name || group.is_called(name));
         found.extend(matching.map(|group| (stored(spec, group), Arc::clone(group))));
+    }
+    // Where names are IDs, `vpn` and `VPN` differ in nothing else.
+    if let Some(exact) = found.iter().find(|(group, _)| qualified.is_some() && *group.id == *name) {
+        return Ok(exact.clone());
     }
     let refusal = match (found.as_slice(), incomplete) {
         ([only], _) => return Ok(only.clone()),

@@ -44,7 +44,9 @@ pub(crate) fn rule_out(
 pub(crate) fn check_deletion(cx: &mut Context<'_>, resolver: &str) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let names_group = |policy: &&Arc<Policy>| {
+        // A role is not evaluated for the users of other resolvers.
         policy.fields.active
+            && policy.role.is_none()
             && policy
                 .user()
                 .is_ok_and(|users| users.groups().any(|group| group.resolver.as_str() == resolver))

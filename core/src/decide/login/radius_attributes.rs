@@ -12,7 +12,7 @@ use crate::decide::policy_lookup::all_values;
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::policy::catalogue::authorization::RADIUS_REPLY;
-use crate::policy::radius_reply::RadiusReply;
+use crate::policy::radius_reply::{RadiusReply, Template};
 
 /// Maximum size in bytes of policy-defined attributes. The rest of the packet is reserved for attributes that proxies
 /// add.
@@ -50,9 +50,19 @@ fn attributes(
         Err(problem) => return Ok(Err(problem)),
     };
     let of_policies = all_values(cx, &RADIUS_REPLY, login_user.policy_subject())?;
-    for template in of_application.into_iter().chain(&of_policies).flat_map(|reply| &reply.0) {
+    let templates = of_application.into_iter().chain(&of_policies).flat_map(|reply| &reply.0);
+    let (user, mut groups) = (login_user.as_known_user(), Vec::new());
+    if let Some(user) = user.filter(|_| templates.clone().any(Template::needs_groups)) {
+        match groups::groups_of(cx, user)? {
+            Availability::Available(own) => groups.extend(own.iter().map(|(_, group)| group.short_name())),
+            Availability::Unavailable(outage) => return Ok(Err(outage.0)),
+        }
+        groups.sort_unstable();
+        groups.dedup();
+    }
+    for template in templates {
         let attribute = template.attribute;
-        let expansion = template.expand(login_user.as_known_user().map(|user| &*user.entry));
+        let expansion = template.expand(user.map(|user| &*user.entry), &groups);
         if !expansion.omitted.is_empty() {
             cx.note(&format!(
                 "{} omits values that contain a separator: {:?}",
@@ -95,8 +105,11 @@ fn application_replies<'a>(
     let mut replies = Vec::new();
     for (reply, attributes) in application.record.replies.iter().zip(&application.replies) {
         if let Some(group) = &reply.group {
-            match groups::is_member_for_reply(cx, user, group)? {
+            match groups::is_member(cx, user, std::slice::from_ref(group))? {
                 Availability::Available(true) => {}
+                Availability::Available(false) if groups::may_hide(cx, &user.owner, &user.entry, group)? => {
+                    return Ok(Err(format!("membership in group {} is hidden", group.name)));
+                }
                 Availability::Available(false) => continue,
                 Availability::Unavailable(outage) => return Ok(Err(outage.0)),
             }

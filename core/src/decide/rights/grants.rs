@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::context::Context;
 use crate::decide::policy_lookup::{PolicyTarget, subject};
-use crate::decision::Stop;
 use crate::decision::facts::{Administrator, is_api_key};
+use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, access, admin, cluster, definitions};
 use crate::policy::query::{Lookup, Match, Precedence};
 use crate::policy::role::PERMISSION_SCOPES;
@@ -33,7 +33,8 @@ pub(crate) fn matching_policies<'p>(
 ) -> Result<Option<Vec<Match<'p>>>, Stop> {
     let lookup = Lookup { action: None, precedence: Precedence::Lazy, ..Lookup::strict(scope, "") };
     match policies.select(&lookup, subject, cx) {
-        Err(Stop::Refuse(_)) => Ok(None),
+        // An outage must not pass for a role.
+        Err(Stop::Refuse(refusal)) if !matches!(refusal, Refusal::Unavailable(_)) => Ok(None),
         result => result.map(Some),
     }
 }

@@ -10,15 +10,15 @@ use crate::decide::directory::{UserLookup, resolver_ref, user_by_id, user_by_log
 use crate::decision::availability::Availability;
 use crate::decision::facts::{Administrator, Question};
 use crate::decision::{Refusal, Stop};
-use crate::policy::Subject;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Holder, Role};
+use crate::policy::{Scope, Subject};
 use crate::record::token_info::{self, FORWARD_SERIAL};
 use crate::record::{IndexKey, Key, Record, TokenType};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry, UserId};
 
-/// Maximum number of individual user lookups per request. It must stay below the limit on the number of `Question`s.
+/// Maximum number of individual user lookups per request. Each takes up to two of its `Question`s.
 const LOOKUPS_MAX: usize = 400;
 const CONCURRENT_LOOKUPS: usize = 16;
 
@@ -158,12 +158,15 @@ fn look_up(
             "cannot check whether the user is an administrator: resolver {name} is unavailable"
         ))
     };
-    let needs_attributes = cx.view.configuration().policies.iter().any(|policy| {
-        policy.scope.is_some_and(|scope| scope.applies_to_administrators())
-            && policy
-                .user()
-                .is_ok_and(|users| users.attributes().next().is_some() || users.groups().next().is_some())
-    });
+    let configuration = cx.view.configuration();
+    let policies = configuration
+        .policies
+        .iter()
+        .filter(|policy| policy.scope.is_some_and(Scope::applies_to_administrators));
+    let mut conditions = policies.filter_map(|policy| policy.user().ok());
+    let needs_groups =
+        conditions.clone().any(|users| users.groups().any(|group| group.resolver == spec.resolver()));
+    let needs_attributes = needs_groups || conditions.any(|users| users.attributes().next().is_some());
     if is_local_admin_resolver(spec) || (ids.len() > CONCURRENT_LOOKUPS && !needs_attributes) {
         let Availability::Available(users) = users_by_id(cx, spec, ids, None)? else {
             return Err(unavailable().into());
@@ -188,6 +191,12 @@ fn look_up(
                 UserLookup::Unavailable(_) => return Err(unavailable().into()),
             }
         }
+    }
+    for chunk in entries.chunks(CONCURRENT_LOOKUPS).filter(|_| needs_groups) {
+        let ids = chunk.iter().filter(|entry| !entry.groups.is_complete).map(|entry| entry.user_id.clone());
+        cx.ask_all(
+            ids.map(|user_id| Question::UserGroups { resolver: resolver.clone(), user_id }).collect(),
+        )?;
     }
     Ok(entries)
 }

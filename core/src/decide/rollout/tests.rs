@@ -197,7 +197,7 @@ fn coverage_counts_each_active_person_once() {
 fn users_are_filtered_by_text_and_group() {
     let mut site = Site::new();
     site.set_field("bob", "surname", "Müller");
-    site.set_field("bob", "groups", "Sales, VPN");
+    site.0.directory[1].set_groups(&["Sales", "VPN"]);
     for (search, group, expected) in [
         ("alice@CORP", "", &["alice"][..]),
         ("alice@lab", "", &[]),

@@ -7,13 +7,12 @@ use crate::decide::rights::require_user;
 use crate::decision::availability::Availability;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::GroupV1;
 
 #[derive(Clone, Debug)]
 pub struct ShowUserGroups(pub UserParams);
 
 impl Request for ShowUserGroups {
-    type Reply = Availability<Vec<GroupV1>>;
+    type Reply = Availability<Vec<String>>;
     /// The user's page already audits its lookup.
     const AUDITED: bool = false;
 
@@ -21,6 +20,11 @@ impl Request for ShowUserGroups {
         let resolution = identify_user(cx, &self.0)?;
         require_user(cx, &admin::USERLIST, &self.0, &resolution)?;
         let user = resolution.into_known_user()?.ok_or_else(|| Refusal::UnknownUser(self.0.user.clone()))?;
-        groups_of(cx, &user)
+        Ok(groups_of(cx, &user)?.map(|own| {
+            let mut names: Vec<String> = own.iter().map(|(_, group)| group.name.to_string()).collect();
+            names.sort_by_cached_key(|name| name.to_lowercase());
+            names.dedup();
+            names
+        }))
     }
 }

@@ -24,10 +24,10 @@ actions! { DEFINITIONS in Authorization;
     ///
     /// # Details
     ///
-    /// `{groups}` sends one attribute for each group in the user's `memberOf` or `groups` field, by its short name,
-    /// and `{groups:vpn-*}` only those that match. `{memberOf}` gives full names, for directories where short names
-    /// are ambiguous. Any other user field or directory attribute works too, such as `{msRADIUSFramedIPAddress}`. An
-    /// empty field sends nothing.
+    /// `{groups}` sends one attribute with the name of each of the user's groups, including nested ones, and
+    /// `{groups:vpn-*}` only those that match. If not all of them can be read, the login is rejected. Any user field or
+    /// directory attribute works too, such as `{msRADIUSFramedIPAddress}`, or `{memberOf}` for DNs where names are
+    /// ambiguous. An empty field sends nothing.
     ///
     /// `{groups:vpn-*|join=;}` joins the values with a punctuation mark or a space; for a comma, quote the action's
     /// value. A group whose name contains the separator is omitted and named in the audit log, because it would be

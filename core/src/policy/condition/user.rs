@@ -356,10 +356,6 @@ impl UserCondition {
         })
     }
 
-    pub(crate) const fn has_one_entry(&self) -> bool {
-        self.entries.len() == 1
-    }
-
     pub(crate) fn resolvers(&self) -> impl Iterator<Item = &str> {
         self.entries.iter().filter_map(|entry| match &entry.form {
             Matcher::Selector(Selector::Resolver { resolver, .. })

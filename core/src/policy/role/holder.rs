@@ -2,10 +2,12 @@
 
 use std::fmt;
 
+use crate::policy::condition::user_list::{format_group, group_condition, parse_group};
+use crate::record::GroupV1;
 use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
+use crate::resolver::roster::MEMBER_OF;
 use crate::user::{UserEntry, UserId};
 
-pub const GROUP_ATTRIBUTE: &str = "memberOf";
 /// The pseudo realm and resolver name that API keys have when policies are matched.
 const API_KEYS: &str = "api-keys";
 
@@ -19,7 +21,9 @@ pub enum Holder {
     },
     Group {
         resolver: String,
+        /// Only a label, if there is an `id`. Roles that were stored without one compare it with `memberOf`.
         group: String,
+        id: Option<String>,
     },
     /// All users of a resolver.
     Resolver(String),
@@ -27,6 +31,11 @@ pub enum Holder {
 }
 
 impl Holder {
+    /// Returns `None` if a policy cannot hold the group's ID.
+    pub(crate) fn of_group(group: &GroupV1) -> Option<Self> {
+        Self::from_condition(&format_group(group)?)
+    }
+
     /// Returns the resolver that authenticates the holder.
     #[must_use]
     pub fn resolver(&self) -> &str {
@@ -71,18 +80,23 @@ impl Holder {
             Self::Local(login) | Self::User { login, .. } => {
                 format!("{}.{}:", escape(login), self.resolver())
             }
-            Self::Group { resolver, group } => format!("*.{resolver}:#{GROUP_ATTRIBUTE} == {group}"),
+            Self::Group { resolver, group, id: Some(id) } => group_condition(resolver, group, id),
+            Self::Group { resolver, group, id: None } => format!("*.{resolver}:#{MEMBER_OF} == {group}"),
             Self::Resolver(resolver) => format!("*.{resolver}:"),
             Self::ApiKey(name) => format!("{}@{API_KEYS}", escape(name)),
         }
     }
 
     /// The inverse of [`Self::condition`].
-    pub(super) fn from_condition(condition: &str) -> Option<Self> {
-        let holder = if let Some((selector, test)) = condition.split_once(':') {
+    pub(crate) fn from_condition(condition: &str) -> Option<Self> {
+        let holder = if let Some(GroupV1 { resolver, id, name }) = parse_group(condition) {
+            Self::Group { resolver: resolver.to_string(), group: name.into(), id: Some(id.into()) }
+        } else if let Some((selector, test)) = condition.split_once(':') {
             let (login, resolver) = selector.rsplit_once('.')?;
             match (login, test.split_once(" == ")) {
-                (_, Some((_, group))) => Self::Group { resolver: resolver.into(), group: group.into() },
+                (_, Some((_, group))) => {
+                    Self::Group { resolver: resolver.into(), group: group.into(), id: None }
+                }
                 ("*", None) => Self::Resolver(resolver.into()),
                 _ if resolver == LOCAL_ADMIN_RESOLVER => Self::Local(unescape(login)?),
                 _ => Self::User { resolver: resolver.into(), login: unescape(login)? },
@@ -99,7 +113,7 @@ impl fmt::Display for Holder {
         match self {
             Self::Local(login) => write!(f, "local administrator {login}"),
             Self::User { resolver, login } => write!(f, "user {login} of resolver {resolver}"),
-            Self::Group { resolver, group } => write!(f, "group {group} of resolver {resolver}"),
+            Self::Group { resolver, group, .. } => write!(f, "group {group} of resolver {resolver}"),
             Self::Resolver(resolver) => write!(f, "all users of resolver {resolver}"),
             Self::ApiKey(name) => write!(f, "API key {name}"),
         }

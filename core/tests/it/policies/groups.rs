@@ -5,6 +5,7 @@ use std::sync::Arc;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::doctor::{CheckConditions, Finding, LoginProblem};
 use tessera_core::policy::PolicyFields;
+use tessera_core::policy::condition::user_list::split_groups;
 use tessera_core::record::{Key, RadiusClientV1, RadiusCredential, Record, ResolverKind, ResolverV1};
 use tessera_core::resolver::resolver_name::spec;
 
@@ -62,6 +63,40 @@ fn a_name_must_select_one_group() {
 }
 
 #[test]
+fn a_comma_in_a_name_is_escaped_and_never_guessed() {
+    let mut site = site();
+    site.add_user("res1", "ida", &[]);
+    site.state.directory.last_mut().unwrap().set_groups(&["vpn, eva", "a,b,c", "VPN"]);
+    for (users, hint) in [("group:vpn, eva", r"group:vpn\, eva"), ("*, !group:a,b,c", r"group:a\, b\, c")] {
+        let error = site.set(ALLOW.user(users)).unwrap_err().to_string();
+        assert!(error.contains(hint), "{error}");
+    }
+    for (users, expected) in [
+        (r"group:vpn\, eva", [false, false, true]),
+        (r"*, !group:a\, b\, c", [true, true, false]),
+        (r"group:a\,b\,c, eva", [false, true, true]),
+        ("eva, group:res1/vpn", [true, true, false]),
+        ("group:res1/VPN", [false, false, true]),
+    ] {
+        site.policy(ALLOW.user(users));
+        let found = ["ada", "eva", "ida"].map(|user| site.verdict(user, &format!("pw-{user}")).accepted());
+        assert_eq!(found, expected, "{users}");
+    }
+}
+
+#[test]
+fn a_list_of_groups_keeps_dns_and_escaped_commas() {
+    for (list, expected) in [
+        (" a,b , ,c", &["a", "b", "c"][..]),
+        (r"Sales\, EMEA, b", &["Sales, EMEA", "b"]),
+        (r"a, cn=Sales\, EMEA,dc=example, b", &["a", r"cn=Sales\, EMEA,dc=example", "b"]),
+        ("ad/cn=a,dc=example, ad/cn=b,dc=example", &["ad/cn=a,dc=example", "ad/cn=b,dc=example"]),
+    ] {
+        assert_eq!(Vec::from_iter(split_groups(list)), expected);
+    }
+}
+
+#[test]
 fn saving_again_keeps_the_group() {
     let mut site = site();
     site.policy(ALLOW.user("res1:#group:vpn == deleted")).policy(ALLOW.user("group:vpn"));
@@ -85,7 +120,7 @@ fn a_hidden_group_lifts_no_exclusion() {
         }
         assert_eq!(admitted(site.policy(policy)), [false, true, true]);
         for user in &mut site.state.directory {
-            Arc::make_mut(&mut user.entry).attributes.remove("groups");
+            user.set_groups(&[]);
         }
         let error = site.state.run(&request("ada", "pw-ada")).unwrap_err();
         assert!(error.to_string().contains("missing or unreadable"), "{error}");

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::login::radius::{RadiusAnswer, RadiusLogin};
 use tessera_core::decide::system::radius_clients::SetRadiusClient;
+use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::record::{Feature, Key, Pin, Record};
 use tessera_core::state::StateRead as _;
+use tessera_core::user::group::{Group, GroupGap};
 
 use super::cases;
 use super::site::{HOTP_CODES, Site, TestPolicy, answer, pin_and_otp, policy_with_action, request};
@@ -48,8 +50,10 @@ impl Site {
     }
 
     fn set_groups(&mut self, groups: impl Iterator<Item = String>) {
-        let groups = groups.map(|name| format!("cn={name},dc=example")).collect();
-        Arc::make_mut(&mut self.state.directory[0].entry).multi_valued.insert("memberOf".to_owned(), groups);
+        // As from LDAP, the list takes a question, and a group without a readable entry has only its DN.
+        let hidden = |dn: String| Arc::new(Group { is_hidden: true, ..Group::new(&dn, &dn) });
+        let list = groups.map(|name| hidden(format!("cn={name},dc=example"))).collect();
+        Arc::make_mut(&mut self.state.directory[0].entry).groups.list = list;
     }
 }
 
@@ -133,6 +137,35 @@ cases! {
         assert!(site.state.last_audit().info.contains("x;admins"));
     }
 
+    the_reply_names_the_listed_groups_whatever_the_attributes_say(site) {
+        site.with_vpn().state.directory[0].set_groups(&["vpn-guest", "admins", "vpn-a=b, c"]);
+        let entry = Arc::make_mut(&mut site.state.directory[0].entry);
+        entry.attributes.insert("groups".to_owned(), "vpn-guest,admins".to_owned());
+        entry.multi_valued.insert("memberOf".to_owned(), vec!["cn=vpn-full,dc=example".to_owned()]);
+        site.policy(reply("radius_reply=Class={groups:vpn-*}"));
+        let expected = ["vpn-a=b, c", "vpn-guest"].map(|name| ("Class".to_owned(), name.to_owned()));
+        assert_eq!(site.radius_login(&login("hans", &pin_and_otp(0))), RadiusAnswer::Accept(expected.into()));
+    }
+
+    groups_are_read_only_for_a_reply_that_names_them_and_must_be_complete(site) {
+        let asked = |site: &Site| site.state.questions.iter().find(|asked| matches!(asked, Question::UserGroups { .. })).cloned();
+        site.with_vpn().set_groups([r"Lu\C4\8Di\C4\87\, old".to_owned()].into_iter());
+        site.policy(reply("radius_reply=Class=staff"));
+        assert_ne!(site.radius_login(&login("hans", &pin_and_otp(0))), RadiusAnswer::Reject);
+        site.policy(reply("radius_reply=Class={groups}"));
+        assert_eq!(site.radius_login(&login("hans", "wrong")), RadiusAnswer::Reject);
+        assert_eq!(asked(&site), None);
+        let expected = vec![("Class".to_owned(), "Lučić, old".to_owned())];
+        assert_eq!(site.radius_login(&login("hans", &pin_and_otp(1))), RadiusAnswer::Accept(expected));
+
+        site.state.answers.push((asked(&site).unwrap(), Answer::Unavailable("busy".to_owned())));
+        assert_eq!(site.radius_login(&login("hans", &pin_and_otp(2))), RadiusAnswer::Reject);
+        site.state.directory[0].set_groups(&["vpn"]);
+        Arc::make_mut(&mut site.state.directory[0].entry).groups.gaps.insert("memberOf".into(), GroupGap::AnyGroups);
+        assert_eq!(site.radius_login(&login("hans", &pin_and_otp(3))), RadiusAnswer::Reject);
+        assert!(site.reason().contains("cannot read all of the user's groups"), "{}", site.reason());
+    }
+
     addresses_may_be_stored_as_numbers(site) {
         site.with_vpn().policy(reply("radius_reply=Framed-IP-Address={msRADIUSFramedIPAddress}"));
         let cases = [
@@ -178,7 +211,7 @@ cases! {
         site.with_vpn().set_groups(["vpn-a", "mail", "VPN-b"].map(str::to_owned).into_iter());
         site.policy(reply("radius_reply=Session-Timeout=60; Class={groups:vpn-*}").name("A"));
         site.policy(reply("radius_reply=Session-Timeout=5; Class=vpn-a").name("B").user("hans"));
-        assert_eq!(*Configuration::load(&site.state).policies.attributes(), ["memberOf".into()]);
+        assert!(Configuration::load(&site.state).policies.attributes().is_empty());
         let expected = [("Session-Timeout", "5"), ("Class", "vpn-a"), ("Class", "VPN-b")];
         let expected = expected.map(|(name, value)| (name.to_owned(), value.to_owned()));
         assert_eq!(site.radius_login(&login("hans", &pin_and_otp(0))), RadiusAnswer::Accept(expected.into()));

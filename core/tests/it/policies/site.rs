@@ -141,6 +141,9 @@ impl Site {
         self.state.add_user(resolver, login, &format!("id-{login}"));
         let user = self.state.directory.last_mut().unwrap();
         user.password = format!("pw-{login}");
+        if let Some((_, names)) = attributes.iter().find(|(name, _)| *name == "groups") {
+            user.set_groups(&Vec::from_iter(names.split(", ")));
+        }
         let entry = Arc::make_mut(&mut user.entry);
         for (name, value) in attributes {
             entry.attributes.insert((*name).to_owned(), (*value).to_owned());

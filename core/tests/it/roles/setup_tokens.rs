@@ -63,7 +63,7 @@ fn a_directory_issuer_is_checked_at_redemption() {
     Arc::make_mut(&mut state.directory[0].entry).user_id = "u9".into();
     assert_fails(redeem(&mut state, &token), "no longer an Owner");
     state.directory[0] = alice.clone();
-    Arc::make_mut(&mut state.directory[0].entry).multi_valued.clear();
+    state.directory[0].set_groups(&[]);
     assert_fails(redeem(&mut state, &token), "no longer an Owner");
     state.directory[0] = alice;
     assert_eq!(redeem(&mut state, &token), Ok(2));

@@ -75,7 +75,7 @@ const FIELDS: &[Param] = &[
     optional(
         "claim_groups",
         List,
-        "for `oidc`: the groups that `groups` may name, separated by commas; `*` for all",
+        "for `oidc`: the groups that `groups` may name, separated by commas; `\\,` is a comma in a name; `*` for all",
     ),
     optional("claim_email", Flag, "for `oidc`: send the email address; `true` by default"),
     optional("new", Flag, "`true` to create only, `false` to update only"),

@@ -21,7 +21,7 @@ const HOLDER: &[Param] = &[
         Text,
         "a local administrator; with `resolver`, one of its users, or `*` for all of them",
     ),
-    optional("group", Text, "the name or DN of a directory group; requires `resolver`"),
+    optional("group", Text, "the name, DN or ID of a directory group; requires `resolver`"),
     optional("resolver", Text, "the resolver of the user or group"),
     optional("api_key", Text, "the name of an API key"),
 ];
@@ -59,7 +59,7 @@ impl From<RoleEntry> for RoleAssignment {
             holder_status,
             renamed_to,
             username,
-            group,
+            group: group.map(|_| entry.holder.name().to_owned()),
             resolver,
             api_key,
             role: entry.role.name(),

@@ -99,7 +99,7 @@ impl RoleForm {
         html! {
             (field("resolver", "Resolver", "", None, &dropdown("resolver", &options, resolver.as_deref().unwrap_or_default())))
             (field("group", language.say("Group", "Gruppe"), "", None,
-                &self.groups.input(language, "group", group.as_deref().unwrap_or_default(), "")))
+                &self.groups.input(language, "group", group.as_deref().unwrap_or_default())))
             (field("username", language.say("Username", "Benutzername"), alternative, None,
                 &text("username", "text", username.as_deref().unwrap_or_default())))
         }

@@ -188,7 +188,7 @@ impl Editor<'_> {
                 } @else {
                     (language.say("Enter usernames, or a directory group: ", "Geben Sie Benutzernamen oder eine Gruppe ein: "))
                     span.code { "group:vpn" } ". "
-                    (self.groups.suggestions(language, "who-options", "group:"))
+                    (self.groups.suggestions(language, "who-options", true))
                 }
             }
             datalist #from-options { @for client in self.radius_clients { option value=(client.name) { (client.addresses().join(", ")) } } }

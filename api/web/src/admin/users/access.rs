@@ -12,7 +12,6 @@ use tessera_core::decide::login::dry_run::overview::{ApplicationAccess, UserAppl
 use tessera_core::decide::users::user_groups::ShowUserGroups;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::availability::Availability;
-use tessera_core::record::GroupV1;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 use crate::admin::context::AdminContext;
@@ -59,7 +58,7 @@ impl<T> Lookup<T> {
 
 #[derive(Clone, Debug)]
 pub(super) struct Access {
-    groups: Lookup<GroupV1>,
+    groups: Lookup<String>,
     applications: Lookup<ApplicationAccess>,
     rejects_other_clients: bool,
     may_open_applications: bool,
@@ -154,7 +153,7 @@ impl Access {
 
     pub(super) fn render_groups(&self, language: Language) -> Markup {
         self.groups.section(language, language.say("Groups", "Gruppen"), |groups| {
-            html! { p { (groups.iter().map(|group| &*group.name).collect::<Vec<_>>().join(", ")) } }
+            html! { p { (groups.join(", ")) } }
         })
     }
 

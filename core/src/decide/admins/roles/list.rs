@@ -2,15 +2,18 @@
 //! role's.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use super::holder_status::{HolderStatus, holder_statuses};
 use crate::context::{Context, Request};
 use crate::decide::rights::grants::matching_policies;
 use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
-use crate::policy::role::{Assignment, GROUP_ATTRIBUTE, Holder, Role};
+use crate::policy::role::{Assignment, Holder, Role};
 use crate::policy::{Identity, PolicyFields, PolicySet, Scope, Subject};
 use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::resolver::roster::MEMBER_OF;
+use crate::user::group::Group;
 use crate::user::{PolicyName, RealmName, UserEntry};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -72,15 +75,13 @@ pub(super) fn other_policies(
     holder: &Holder,
 ) -> Result<Vec<PolicyName>, Stop> {
     // A user with an empty login stands in for the members of a group or resolver.
-    let (login, groups) = match holder {
-        Holder::Local(login) | Holder::User { login, .. } | Holder::ApiKey(login) => {
-            (login.as_str(), BTreeMap::new())
-        }
-        Holder::Group { group, .. } => ("", [(GROUP_ATTRIBUTE.to_owned(), group.clone())].into()),
-        Holder::Resolver(_) => ("", BTreeMap::new()),
-    };
-    let mut entry = UserEntry::new(login.into(), login.to_owned(), groups);
+    let login = if matches!(holder, Holder::Group { .. } | Holder::Resolver(_)) { "" } else { holder.name() };
+    let mut entry = UserEntry::new(login.into(), login.to_owned(), BTreeMap::new());
     entry.groups.is_complete = true;
+    if let Holder::Group { group, id, .. } = holder {
+        entry.attributes.extend(id.is_none().then(|| (MEMBER_OF.to_owned(), group.clone())));
+        entry.groups.list.extend(id.as_ref().map(|id| Arc::new(Group::new(id, group))));
+    }
     let identity = Identity {
         login,
         lowercase_login: None,

@@ -5,15 +5,11 @@ use std::sync::Arc;
 
 use crate::configuration::Configuration;
 use crate::context::Context;
-use crate::decide::directory::groups::find_existing;
-use crate::decide::directory::roster_search::roster;
 use crate::decide::directory::{UserLookup, user_by_login};
 use crate::decision::{Refusal, Stop, required};
-use crate::policy::condition::user::UserCondition;
 use crate::policy::role::{Holder, Role};
-use crate::record::{Key, ResolverKind};
+use crate::record::Key;
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
-use crate::resolver::roster::Freshness;
 use crate::user::{RealmName, ResolverName, ResolverSpec, UserEntry};
 
 const NAME_BYTES_MAX: usize = 1024;
@@ -31,6 +27,7 @@ pub struct RoleParams {
 pub struct HolderParams {
     /// A local administrator or, with `resolver`, a directory user. `*` selects all users of the resolver.
     pub username: Option<String>,
+    /// A name, a DN or an ID, or the user column of the group's role.
     pub group: Option<String>,
     pub resolver: Option<String>,
     pub api_key: Option<String>,
@@ -67,7 +64,8 @@ impl From<&Holder> for HolderParams {
         let params = Self { resolver: holder.directory().map(str::to_owned), ..Self::default() };
         match holder {
             Holder::Local(_) | Holder::User { .. } => Self { username: name, ..params },
-            Holder::Group { .. } => Self { group: name, ..params },
+            Holder::Group { id: Some(_), .. } => Self { group: Some(holder.condition()), ..params },
+            Holder::Group { id: None, .. } => Self { group: name, ..params },
             Holder::Resolver(_) => Self { username: Some(ALL_USERS.to_owned()), ..params },
             Holder::ApiKey(_) => Self { api_key: name, ..params },
         }
@@ -96,7 +94,12 @@ impl HolderParams {
             (Some(login), None, None, None) => Ok(Holder::Local(login)),
             (Some(login), None, None, Some(resolver)) if login == ALL_USERS => Ok(Holder::Resolver(resolver)),
             (Some(login), None, None, Some(resolver)) => Ok(Holder::User { resolver, login }),
-            (None, Some(group), None, Some(resolver)) => Ok(Holder::Group { resolver, group }),
+            (None, Some(group), None, Some(resolver)) => {
+                let stored = Holder::from_condition(&group).filter(|stored| {
+                    matches!(stored, Holder::Group { resolver: own, id: Some(_), .. } if *own == resolver)
+                });
+                Ok(stored.unwrap_or(Holder::Group { resolver, group, id: None }))
+            }
             (None, Some(_), None, None) => Err(Refusal::MissingParameter("resolver")),
             (None, None, Some(name), None) => Ok(Holder::ApiKey(name)),
             _ => Err(Refusal::Invalid("specify exactly one user, group or API key".to_owned())),
@@ -104,32 +107,16 @@ impl HolderParams {
     }
 
     /// Returns the holder, with a username spelled as in its resolver, and a directory user's entry. Fails if the holder
-    /// does not exist.
+    /// does not exist, but does not look up a group.
     pub(super) fn find(&self, cx: &mut Context<'_>) -> Result<(Holder, Option<Arc<UserEntry>>), Stop> {
         let configuration = cx.view.configuration();
         let mut holder = self.parse()?;
-        if let Holder::Group { resolver, group } = &mut holder {
-            let own = find_resolver(&configuration, resolver)?;
-            let is_ldap_name = own == spec(ResolverKind::Ldap, resolver) && !group.contains('=');
-            if is_ldap_name || group.starts_with(&format!("{resolver}/")) {
-                *group = member_of_value(cx, &own, group)?;
-            }
-        }
-        let condition = holder.condition();
         let mut user = None;
         let exists = match &mut holder {
             Holder::Local(login) => cx.view.get(&Key::Admin(login.as_str().into())).is_some(),
             Holder::ApiKey(name) => cx.view.get(&Key::ApiKey(name.as_str().into())).is_some(),
-            Holder::Resolver(resolver) => find_resolver(&configuration, resolver).map(|_| true)?,
-            Holder::Group { resolver, .. } => {
-                find_resolver(&configuration, resolver)?;
-                // Text such as `cn=a,*` would add a second entry to the user column.
-                let is_one_entry = UserCondition::parse(&condition).is_ok_and(|users| users.has_one_entry());
-                if !is_one_entry {
-                    let problem = "expected the name or DN of one group";
-                    return Err(Refusal::invalid("group", problem).into());
-                }
-                true
+            Holder::Resolver(resolver) | Holder::Group { resolver, .. } => {
+                find_resolver(&configuration, resolver).map(|_| true)?
             }
             Holder::User { resolver, login } => {
                 match user_by_login(cx, &find_resolver(&configuration, resolver)?, login)? {
@@ -149,21 +136,6 @@ impl HolderParams {
         };
         if exists { Ok((holder, user)) } else { Err(Refusal::NotFound(format!("{holder} not found")).into()) }
     }
-}
-
-/// Looks up a group. Fails if its members would not get the role, because their `memberOf` omits it.
-fn member_of_value(cx: &mut Context<'_>, spec: &ResolverSpec, name: &str) -> Result<String, Stop> {
-    let (_, group) = find_existing(cx, std::slice::from_ref(spec), name)?;
-    let roster = roster(cx, spec, Freshness::Cached)?.needed_to("list the group's members")?;
-    let mut members = roster.users().iter().filter(|user| user.groups.contains(&group)).peekable();
-    if members.peek().is_some()
-        && !members.any(|user| user.member_of.iter().any(|own| own.full_name == group.full_name))
-    {
-        let problem =
-            format!("roles need memberOf, which the directory does not set for the members of {name}");
-        return Err(Refusal::invalid("group", problem).into());
-    }
-    Ok(group.full_name.to_string())
 }
 
 pub(super) fn find_resolver(configuration: &Configuration, name: &str) -> Result<ResolverSpec, Refusal> {

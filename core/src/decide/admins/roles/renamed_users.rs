@@ -3,14 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::params::find_resolver;
-use super::{bindings, store};
+use super::{bindings, groups, store};
 use crate::context::Context;
 use crate::decide::directory::{UserLookup, user_by_id, user_by_login};
 use crate::decision::{Refusal, Stop};
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder};
 use crate::record::BoundAccount;
-use crate::user::group::Group;
 use crate::user::{Owner, UserEntry, UserId};
 
 fn bound_roles<'p>(policies: &'p PolicySet, resolver: &str) -> Vec<(&'p Assignment, &'p UserId)> {
@@ -37,21 +36,10 @@ fn unavailable(holder: &Holder) -> Stop {
 pub(super) fn names_of(cx: &mut Context<'_>, holder: &Holder) -> Result<BTreeSet<Holder>, Stop> {
     let configuration = cx.view.configuration();
     let policies = &configuration.policies;
-    if let Holder::Group { resolver, group: name } = holder
+    if let Holder::Group { resolver, group, id: None } = holder
         && policies.for_holder(holder).next().is_none()
     {
-        let holders = policies.roles().into_keys().map(|role| role.holder.clone());
-        let named: BTreeSet<Holder> = holders
-            .filter(|other| matches!(other, Holder::Group { resolver: own, group } if own == resolver && Group::new(group, group).is_called(name)))
-            .collect();
-        if named.len() > 1 {
-            return Err(Refusal::invalid(
-                "group",
-                format!("several groups called {name} have a role; use the DN"),
-            )
-            .into());
-        }
-        return Ok(named);
+        return groups::names_of(cx, resolver, group);
     }
     if !matches!(holder, Holder::User { .. })
         || policies.for_holder(holder).next().is_some()

@@ -72,9 +72,7 @@ fn site(tokens: [(bool, bool); 3]) -> TestState {
     state.now = NOW;
     state.set_format_level(Feature::Applications.level());
     for (user, group) in state.directory.iter_mut().zip(["vpn", "ops"]) {
-        let entry = Arc::make_mut(&mut user.entry);
-        entry.attributes.insert("groups".to_owned(), group.to_owned());
-        entry.groups.list = entry.groups_from_field();
+        user.set_groups(&[group]);
     }
     for ((owner, kind, byte, _), (has_pin, is_enabled)) in TOKENS.into_iter().zip(tokens) {
         let mut init = Init {

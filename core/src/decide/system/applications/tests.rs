@@ -23,7 +23,8 @@ fn site() -> TestState {
 }
 
 fn set_alices_groups(state: &mut TestState, groups: &str) {
-    Arc::make_mut(&mut state.directory[0].entry).attributes.insert("groups".into(), groups.into());
+    state.directory[0]
+        .set_groups(&Vec::from_iter(groups.split(',').map(str::trim).filter(|name| !name.is_empty())));
 }
 
 fn named(name: &str) -> SetApplication {

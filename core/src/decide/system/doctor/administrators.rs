@@ -1,6 +1,6 @@
 //! Checks that MFA is required for every administrator, that each of them has a token, and that role holders exist.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::finding::{Administrators, Finding};
@@ -20,12 +20,11 @@ use crate::decision::availability::Availability;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::policy::query::{Lookup, Match, Precedence};
-use crate::policy::radius_reply::short_name;
-use crate::policy::role::{Holder, PERMISSION_SCOPES};
+use crate::policy::role::PERMISSION_SCOPES;
 use crate::policy::{Directory, Identity, Subject};
 use crate::record::{GroupV1, IndexKey, Key};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use crate::resolver::roster::Freshness;
+use crate::resolver::roster::{Freshness, MEMBER_OF};
 use crate::user::group::MatchEffect;
 use crate::user::{Owner, PolicyName, ResolverSpec, UserEntry};
 
@@ -43,7 +42,7 @@ struct OwnResolverOnly;
 impl Directory for OwnResolverOnly {
     fn is_in_group(&mut self, user: &Identity<'_>, group: &GroupV1, _: MatchEffect) -> Result<bool, Stop> {
         let entry = user.entry.filter(|_| user.resolver == Some(group.resolver.as_str()));
-        Ok(entry.is_some_and(|entry| entry.groups.list.iter().any(|own| own.id == group.id)))
+        Ok(entry.is_some_and(|entry| entry.groups.contains(&group.id)))
     }
 
     fn find(&mut self, _: &str, _: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
@@ -62,43 +61,31 @@ fn administrators(
     if truncation(cx, resolver).is_some() {
         return Ok(None);
     }
-    if policies.iter().any(|policy| policy.user().is_ok_and(|users| users.groups().next().is_some())) {
-        let Availability::Available(roster) = roster(cx, resolver, Freshness::Cached)? else {
-            return Ok(None);
+    let mut conditions = policies.iter().filter_map(|policy| policy.user().ok());
+    if conditions
+        .any(|users| users.groups().next().is_some() || users.attributes().any(|name| name == MEMBER_OF))
+    {
+        let roster = match roster(cx, resolver, Freshness::Cached)? {
+            Availability::Available(roster) if !roster.lacks_groups => roster,
+            Availability::Available(_) | Availability::Unavailable(_) => return Ok(None),
         };
         for user in &mut users {
             if let Some((_, listed)) = roster.find(user.user_id.as_str()) {
-                Arc::make_mut(user).groups.list.clone_from(&listed.groups);
+                listed.add_groups_to(Arc::make_mut(user));
             }
         }
     }
     if is_local_admin_resolver(resolver) || !policies.has_roles() {
         return Ok(Some(users));
     }
-    // User listings do not include groups, but the roster does.
-    let mut members = BTreeSet::new();
-    for role in policies.iter().filter_map(|policy| policy.role.as_ref()) {
-        if let Holder::Group { resolver: name, group } = &role.holder
-            && name == name_of(resolver)
-        {
-            let Availability::Available(roster) = roster(cx, resolver, Freshness::Cached)? else {
-                return Ok(None);
-            };
-            // The roster lists a group under its DN if its name is ambiguous or unreadable.
-            let positions = roster.members(&short_name(group)).iter().chain(roster.members(group));
-            let found = positions.filter_map(|index| roster.users().get(*index));
-            members.extend(found.map(|user| user.user_id.clone()));
-        }
-    }
     users.retain(|entry| {
         let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
         let user = KnownUser::new(entry.clone(), owner, ADMIN_REALM.into(), "");
         let subject = Subject { user: Some(user.identity()), ..Subject::default() };
-        members.contains(&entry.user_id)
-            || PERMISSION_SCOPES.into_iter().any(|scope| {
-                let lookup = Lookup { action: None, ..Lookup::strict(scope, "") };
-                !policies.select(&lookup, &subject, &mut OwnResolverOnly).is_ok_and(|found| found.is_empty())
-            })
+        PERMISSION_SCOPES.into_iter().any(|scope| {
+            let lookup = Lookup { action: None, ..Lookup::strict(scope, "") };
+            !policies.select(&lookup, &subject, &mut OwnResolverOnly).is_ok_and(|found| found.is_empty())
+        })
     });
     Ok(Some(users))
 }
@@ -190,7 +177,7 @@ pub(super) fn check_spare_token(cx: &mut Context<'_>) -> Result<Option<Finding>,
     Ok(ways_in.pop().flatten().map(Finding::NoSpareOwnerToken))
 }
 
-/// Write access to the configuration stands in for the role. User listings lack groups, so roles of groups do not count.
+/// Write access to the configuration stands in for the role.
 fn is_owner(Configuration { policies, .. }: &Configuration, user: &KnownUser) -> bool {
     let subject = Subject { user: Some(user.identity()), ..Subject::default() };
     !policies.has_active_policy(WRITE.scope)

@@ -468,7 +468,7 @@ fn counts_the_users_whose_factors_it_did_not_check() {
 #[test]
 fn reports_grace_periods_and_empty_groups() {
     let mut state = hardened_state();
-    Arc::make_mut(&mut state.directory[0].entry).attributes.insert("groups".into(), "vpn".into());
+    state.directory[0].set_groups(&["vpn"]);
     for (group, until, expected) in
         [("vpn", 1, ""), ("gone", 4_000_000_000, "application_grace_period application_group_empty")]
     {

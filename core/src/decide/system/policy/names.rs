@@ -9,11 +9,16 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::condition::client::ClientCondition;
 use crate::policy::condition::split_negation;
 use crate::policy::condition::user::UserCondition;
-use crate::policy::condition::user_list::{format_group, group_label, split_conditions, typed_group};
+use crate::policy::condition::user_list::{
+    escape_group, format_group, group_label, split_conditions, typed_group,
+};
 use crate::record::{Feature, GroupV1, PolicyV1};
 use crate::resolver::roster::{Freshness, MEMBER_OF};
-use crate::user::PolicyName;
 use crate::user::group::Group;
+use crate::user::{PolicyName, ResolverSpec};
+
+/// How many of the entries after a group are tried as parts of its name.
+const NAME_COMMAS_MAX: usize = 3;
 
 /// A live preview runs on every keystroke, so it must not list a directory again for each unknown name.
 pub(super) fn resolve_names(
@@ -33,15 +38,17 @@ pub(super) fn resolve_names(
     if entries.iter().copied().any(|entry| typed_group(entry).is_some()) {
         let specs = configuration.resolvers_for_policy(&record);
         let mut resolved = Vec::new();
-        for entry in entries {
-            let Some(typed) = typed_group(entry) else {
+        for (position, &entry) in entries.iter().enumerate() {
+            let Some(typed) = &typed_group(entry) else {
                 resolved.push(entry.to_owned());
                 continue;
             };
+            let freshness = if is_live_preview { Freshness::BestEffort } else { Freshness::Cached };
+            check_commas(cx, &specs, typed, entries.get(position + 1..).unwrap_or_default(), freshness)?;
             let kept = stored_group(&configuration, name, typed);
             let text = match kept.filter(|group| specs.iter().any(|spec| spec.resolver() == group.resolver)) {
                 Some(group) => format_group(&group),
-                None if is_live_preview => condition(&find_in(cx, &specs, typed, Freshness::BestEffort)?),
+                None if is_live_preview => condition(&find_in(cx, &specs, typed, freshness)?),
                 None => condition(&find_existing(cx, &specs, typed)?),
             };
             let text = text.ok_or_else(|| {
@@ -58,6 +65,32 @@ pub(super) fn resolve_names(
         return Err(Refusal::invalid("user", "groups can be named once all nodes run this version").into());
     }
     Ok(record)
+}
+
+/// Fails if `group:Sales, EMEA` could mean one group, rather than a group and a login.
+fn check_commas(
+    cx: &mut Context<'_>,
+    specs: &[ResolverSpec],
+    typed: &str,
+    following: &[&str],
+    freshness: Freshness,
+) -> Result<(), Stop> {
+    let mut name = typed.to_owned();
+    for next in following.iter().take(NAME_COMMAS_MAX).take_while(|next| typed_group(next).is_none()) {
+        name = format!("{name}, {next}");
+        match find_in(cx, specs, &name, freshness) {
+            Ok(_) => {
+                let problem = format!(
+                    "for the group {name}, write group:{}; otherwise put {next} first",
+                    escape_group(&name)
+                );
+                return Err(Refusal::invalid("user", problem).into());
+            }
+            Err(Stop::Refuse(_)) => {}
+            Err(stop) => return Err(stop),
+        }
+    }
+    Ok(())
 }
 
 /// A hidden group has no ID to follow, and only `memberOf` shows its members.

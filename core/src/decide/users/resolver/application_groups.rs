@@ -1,10 +1,14 @@
 //! Updates the groups of applications when a resolver is renamed or replaced.
 
+use std::sync::Arc;
+
 use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decision::{Refusal, Stop};
 use crate::record::{ApplicationV1, GroupReplyV1, GroupV1, Key, Record};
 use crate::resolver::roster::Freshness;
+use crate::user::group::Group;
+use crate::user::id_class::IdClass;
 use crate::user::{ApplicationName, ResolverName, ResolverSpec};
 
 pub(super) fn rename(cx: &mut Context<'_>, old: &ResolverName, new: &ResolverName) -> Result<(), Stop> {
@@ -21,7 +25,7 @@ pub(super) fn migrate(
 ) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     replace(cx, &from.resolver(), |cx, (_, record), group| {
-        let new = counterpart(cx, to, group)?;
+        let new = counterpart(cx, to, &Group::new(&group.id, &group.name))?.map(|(new, _)| new);
         let is_in_realm =
             configuration.realms.get(&record.realm).is_some_and(|realm| realm.resolvers.contains(from));
         let old = (new.is_none() || (leaves_owners && is_in_realm)).then(|| group.clone());
@@ -30,11 +34,18 @@ pub(super) fn migrate(
     .map(drop)
 }
 
-fn counterpart(cx: &mut Context<'_>, to: &ResolverSpec, group: &GroupV1) -> Result<Option<GroupV1>, Stop> {
-    for text in [&group.id, &group.name] {
+/// Returns the only group of `to` with the same ID, or else DN, or else name.
+pub(super) fn counterpart(
+    cx: &mut Context<'_>,
+    to: &ResolverSpec,
+    old: &Group,
+) -> Result<Option<(GroupV1, Arc<Group>)>, Stop> {
+    // A short ID, such as a GID, may be another group's.
+    let id = IdClass::of(&old.id).is_unique.then_some(&*old.id);
+    for text in id.into_iter().chain([&*old.full_name, &*old.name]) {
         match groups::find_in(cx, std::slice::from_ref(to), text, Freshness::Current) {
             Err(Stop::Refuse(Refusal::InvalidParameter { .. })) => {}
-            found => return Ok(Some(found?.0)),
+            found => return found.map(Some),
         }
     }
     Ok(None)

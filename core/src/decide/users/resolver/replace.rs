@@ -22,7 +22,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::condition::user_list::format_group;
 use crate::policy::role::{Assignment, Holder};
-use crate::record::{ApplicationV1, BoundAccount, Feature, Key, PolicyV1, RealmV1, Record};
+use crate::record::{ApplicationV1, BoundAccount, Feature, GroupV1, Key, PolicyV1, RealmV1, Record};
 use crate::resolver::resolver_name::name_of;
 use crate::settings::organizations::organization_key;
 use crate::user::{RealmName, ResolverSpec};
@@ -222,9 +222,20 @@ fn switch_roles(
         let holder = match &old.holder {
             holder if holder.directory() != Some(name_of(translator.from)) => continue,
             Holder::User { login, .. } => Holder::User { resolver: resolver.clone(), login: login.clone() },
-            Holder::Group { group, .. } => {
+            Holder::Group { resolver: from, group, id: Some(id) } => {
+                let group = GroupV1 {
+                    resolver: from.as_str().into(),
+                    id: id.as_str().into(),
+                    name: group.as_str().into(),
+                };
+                let new = Holder::of_group(&translator.group(cx, &group, &subject)?);
+                // Without a counterpart, the role stays with the old resolver.
+                let Some(new) = new.filter(|new| *new != old.holder) else { continue };
+                new
+            }
+            Holder::Group { group, id: None, .. } => {
                 let group = translator.member_of(cx, group, &subject)?.unwrap_or_else(|| group.clone());
-                Holder::Group { resolver: resolver.clone(), group }
+                Holder::Group { resolver: resolver.clone(), group, id: None }
             }
             Holder::Resolver(_) | Holder::Local(_) | Holder::ApiKey(_) => Holder::Resolver(resolver.clone()),
         };

@@ -19,6 +19,7 @@ use tessera_core::record::{
     TokenType,
 };
 use tessera_core::token::init::UpstreamParams;
+use tessera_core::user::group::GroupGap;
 
 use super::forwarding::FORWARD;
 use super::*;
@@ -130,6 +131,12 @@ fn members_get_the_reply_attributes_of_their_groups() {
     });
     let verdict = site.log_in_at(EntryPoint::Radius, request("ida", "pw-ida755224"));
     assert_eq!(verdict.attributes, [("Class".to_owned(), "vpn".to_owned())]);
+
+    // The attributes of `admins` could be a restriction.
+    let entry = Arc::make_mut(&mut site.state.directory.last_mut().unwrap().entry);
+    entry.groups.gaps.insert("memberOf".into(), GroupGap::PrimaryGroup);
+    assert!(!site.log_in_at(EntryPoint::Radius, request("ida", "pw-ida287082")).accepted());
+    assert!(site.reason().contains("group admins is hidden"), "{}", site.reason());
 }
 
 #[test]
@@ -453,7 +460,6 @@ fn unreadable_groups_reject_the_login() {
     let mut site = site();
     site.add_user("res1", "ida", &[("groups", "vpn")]);
     let entry = Arc::make_mut(&mut site.state.directory.last_mut().unwrap().entry);
-    (entry.groups.list, entry.groups.is_complete) = (entry.groups_from_field(), true);
     Arc::make_mut(&mut entry.groups.list[0]).is_hidden = true;
     site.enroll("I1", "", "ida", "");
     application(&mut site, "vpn", |vpn| {

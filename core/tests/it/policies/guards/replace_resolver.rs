@@ -27,13 +27,13 @@ fn replace(site: &mut Site) -> Replacement {
     by_admin(site, &replace_request(false, false))
 }
 
-/// Sets a user's `groups` field, and `memberOf` with the resolver as the suffix.
+/// Sets a user's group, and `memberOf`.
 fn join(site: &mut Site, resolver: &str, login: &str, group: &str) {
     let mut users = site.state.directory.iter_mut();
     let user =
         users.find(|user| user.resolver == TestState::spec(resolver) && user.entry.login == login).unwrap();
+    user.set_groups(&[group]);
     let entry = Arc::make_mut(&mut user.entry);
-    entry.attributes.insert("groups".to_owned(), group.to_owned());
     entry.multi_valued.insert("memberOf".to_owned(), vec![group.to_owned()]);
 }
 
@@ -146,7 +146,7 @@ fn conditions_with_a_realm_and_policies_for_administrators_are_compared() {
 #[test]
 fn a_new_user_who_would_gain_a_role_is_named() {
     let mut site = site_with_temp(Some("anna"));
-    let holder = Holder::Group { resolver: "old".to_owned(), group: "temps".to_owned() };
+    let holder = Holder::Group { resolver: "old".to_owned(), group: "temps".to_owned(), id: None };
     let role = RoleParams { name: Some("auditor".to_owned()), realms: None };
     by_admin(&mut site, &SetRole { holder: (&holder).into(), role });
     site.state.add_user("new", "zoe", "99");

@@ -157,7 +157,7 @@ impl Editor<'_> {
                     input.input name="groups[]" id={ "group-" (index) } value=(group) list="groups" aria-labelledby="groups-label"
                         autocomplete="off" autocapitalize="none" spellcheck="false";
                 }
-                (self.picker.suggestions(language, "groups", ""))
+                (self.picker.suggestions(language, "groups", false))
                 span.help { (language.say("Without a group, all users in the realm may log in.", "Ohne Gruppe dürfen sich alle Benutzer des Realms anmelden.")) }
                 p { button.button.bare name="action" value="add-group" { (Icon::Plus) (language.say("Another group", "Weitere Gruppe")) } }
             }

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::super::application_groups::counterpart;
 use crate::context::Context;
-use crate::decide::directory::groups;
 use crate::decide::directory::roster_search::roster;
-use crate::decision::{Refusal, Stop};
+use crate::decision::Stop;
 use crate::policy::condition::split_negation;
 use crate::policy::condition::user::with_resolver_renamed;
 use crate::policy::condition::user_list::{format_group, parse_group, split_conditions};
@@ -15,7 +15,6 @@ use crate::resolver::resolver_name::name_of;
 use crate::resolver::roster::{Freshness, MEMBER_OF};
 use crate::user::ResolverSpec;
 use crate::user::group::{Group, normalize_dn};
-use crate::user::id_class::IdClass;
 
 pub(super) struct Translator<'a> {
     pub(super) from: &'a ResolverSpec,
@@ -38,23 +37,16 @@ impl<'a> Translator<'a> {
         Ok(roster.member_counts.keys().find(|group| is_wanted(group)).cloned())
     }
 
-    /// Returns the only new group with the same ID, or else DN, or else name.
+    /// Records a group that has no counterpart.
     fn counterpart(
         &mut self,
         cx: &mut Context<'_>,
         old: &Group,
         user: &str,
     ) -> Result<Option<(GroupV1, Arc<Group>)>, Stop> {
-        // A short ID, such as a GID, may be another group's.
-        let id = IdClass::of(&old.id).is_unique.then_some(&*old.id);
-        for text in id.into_iter().chain([&*old.full_name, &*old.name]) {
-            match groups::find_in(cx, std::slice::from_ref(self.to), text, Freshness::Current) {
-                Err(Stop::Refuse(Refusal::InvalidParameter { .. })) => {}
-                found => return found.map(Some),
-            }
-        }
-        self.unmatched.insert((old.name.to_string(), user.to_owned()));
-        Ok(None)
+        let found = counterpart(cx, self.to, old)?;
+        self.unmatched.extend(found.is_none().then(|| (old.name.to_string(), user.to_owned())));
+        Ok(found)
     }
 
     /// A group without a counterpart stays. It then admits nobody, and a restriction by it fails closed.

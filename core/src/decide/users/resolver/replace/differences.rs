@@ -13,8 +13,8 @@ use crate::policy::condition::user::UserCondition;
 use crate::policy::{Directory, Identity};
 use crate::record::GroupV1;
 use crate::resolver::resolver_name::{ResolverRef, name_of};
-use crate::resolver::roster::{Freshness, MEMBER_OF};
-use crate::user::group::{KnownGroups, MatchEffect};
+use crate::resolver::roster::Freshness;
+use crate::user::group::MatchEffect;
 use crate::user::{RealmName, UserEntry, UserId};
 
 const EXAMPLES_MAX: usize = 10;
@@ -123,13 +123,7 @@ fn entries_with_groups(
     let mut entries = BTreeMap::new();
     for mut entry in search_resolver(cx, resolver, &[])?.needed_to("compare users")? {
         if let Some((_, listed)) = roster.find(entry.user_id.as_str()) {
-            let entry = Arc::make_mut(&mut entry);
-            entry.groups =
-                KnownGroups { list: listed.groups.clone(), is_complete: true, ..KnownGroups::default() };
-            if !listed.member_of.is_empty() {
-                let names = listed.member_of.iter().map(|group| group.full_name.to_string());
-                entry.multi_valued.insert(MEMBER_OF.to_owned(), names.collect());
-            }
+            listed.add_groups_to(Arc::make_mut(&mut entry));
         }
         entries.insert(entry.user_id.clone(), entry);
     }
@@ -180,6 +174,6 @@ impl Directory for BothEntries<'_> {
         let [from, _] = self.resolvers;
         let counts = [Some(from), user.resolver].contains(&Some(group.resolver.as_str()));
         let entry = self.find(group.resolver.as_str(), user.login)?.filter(|_| counts);
-        Ok(entry.is_some_and(|entry| entry.groups.list.iter().any(|own| own.id == group.id)))
+        Ok(entry.is_some_and(|entry| entry.groups.contains(&group.id)))
     }
 }
