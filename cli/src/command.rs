@@ -65,6 +65,7 @@ mod side_request;
 mod sink;
 mod subscription;
 mod suggested_values;
+mod table_args;
 mod test_first;
 mod timestamp;
 mod token;
@@ -481,7 +482,7 @@ mod tests {
             "tessera dev --nodes many",
             "tessera realm set demo",
             "tessera resolver add corp --type nis",
-            "tessera user import staff.csv --resolver staff --column userid=one",
+            "tessera user import staff.csv --resolver staff --column userid",
             "tessera resolver add corp --set Driver",
             "tessera policy set pin_vpn --scope authentication",
             "tessera policy delete",

@@ -36,7 +36,7 @@ const READ_ONLY_PREFIXES: [&str; 9] = [
 #[derive(Clone)]
 pub struct Client {
     transport: Arc<Transport>,
-    operation: Option<Arc<str>>,
+    pub(crate) operation: Option<Arc<str>>,
 }
 
 impl fmt::Debug for Client {

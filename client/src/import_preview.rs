@@ -1,6 +1,6 @@
 //! Dry runs of token, user and policy imports.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::client::{Client, upload_body};
 use crate::error::ClientError;
@@ -9,7 +9,7 @@ use crate::transport::{Payload, Request};
 use crate::user::{ImportedUsers, UserRow};
 
 /// A sample token from the start of an import file, as parsed by the server.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct PreviewedToken {
@@ -46,10 +46,8 @@ pub struct UsersPreview {
     pub changes: ImportedUsers,
     /// The first few users as parsed by the server, for checking the column mapping.
     pub first: Vec<UserRow>,
-    /// The columns that are not imported because their headers are unknown.
+    /// The columns that have values but were dismissed.
     pub ignored_columns: Vec<String>,
-    /// The fields that were read in the default order because the skipped header is unknown.
-    pub read_by_position: Vec<String>,
 }
 
 /// The changes that a policy import would make, by policy name.

@@ -1,6 +1,6 @@
 //! Token file imports with a streamed progress report (`/admin/loadtokens`, Tessera only).
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -49,7 +49,7 @@ pub enum ImportLine {
 }
 
 /// The result for one row of the file.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default)]
 pub struct ImportRow {
     /// One-based line number in the file.
@@ -144,6 +144,7 @@ impl Client {
         let path = "/admin/loadtokens";
         let mut all = parameters.to_vec();
         all.push(("report", "lines"));
+        all.extend(self.operation.as_deref().map(|id| ("undo_id", id)));
         let (content_type, bytes) = crate::client::upload_body(&all, file_name, content)?;
         let request = Request::post(path, Payload::Body { content_type: &content_type, bytes: &bytes });
         let mut finished = false;

@@ -13,7 +13,7 @@ pub struct UndoFilter {
     pub operation: Option<String>,
     /// The login of the administrator, or the name of the API key, who made the changes.
     pub administrator: Option<String>,
-    /// `remove`, `disable`, `unassign`, `reassign` or `set-realms`.
+    /// `remove`, `disable`, `unassign`, `reassign`, `set-realms` or `replace`.
     pub change: Option<String>,
     /// The serial of one token.
     pub serial: Option<String>,

@@ -3,12 +3,11 @@
 //! Each parser turns a string into a [`ParsedTokens`]. Files are untrusted, so all sizes are bounded, parsers never
 //! panic, and error messages never contain a seed.
 //!
-//! [`managed_users`] has the users that are imported from a file. [`crate::decide::tokens::import`] enrolls the parsed
-//! tokens.
+//! [`table`] reads all CSV files. [`managed_users`] has the users that are imported from a file.
+//! [`crate::decide::tokens::import`] enrolls the parsed tokens.
 
 pub mod assignments;
 pub mod columns;
-pub(crate) mod csv_reader;
 pub mod detect;
 pub mod device;
 pub mod dpw;
@@ -29,11 +28,9 @@ pub mod privacyidea_csv;
 mod problem;
 pub mod pskc;
 pub mod safenet;
-mod unread_columns;
+pub mod table;
 mod xml_reader;
 pub mod yubikey_csv;
-
-use std::borrow::Cow;
 
 pub use device::{Device, DeviceAssignment};
 pub use normalize::normalize_seed;
@@ -109,7 +106,7 @@ pub struct ParsedTokens {
     invalid_seeds: usize,
 }
 
-/// An error in a token file. It gives the line number but never a value that may be secret.
+/// An error in an imported file. It gives the line number but never a value that may be secret.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line_number}: {problem}")]
 pub struct ImportError {
@@ -161,11 +158,6 @@ impl ParsedTokens {
 
     fn record_error(&mut self, error: ImportError) {
         push_or_count(&mut self.failures, error, &mut self.notes.unlisted.failed);
-    }
-
-    /// Returns a row's line number and cells, or records the error if the row is malformed.
-    fn cells<'t>(&mut self, (line_number, cells): csv_reader::Row<'t>) -> Option<(usize, Vec<Cow<'t, str>>)> {
-        cells.map_err(|problem| self.record_error(problem)).ok().map(|cells| (line_number, cells))
     }
 
     fn add_result(&mut self, row: Result<Row, ImportError>) -> Result<(), ImportError> {

@@ -1,9 +1,8 @@
-//! Text formats and matching: character sets, CSV, base64, percent-encoding, shell words, wildcards and free-text search.
+//! Text formats and matching: character sets, CSV formulas, base64, percent-encoding, shell words, wildcards and free-text search.
 
 pub mod ascii_json;
 pub mod base64url;
 pub mod charset;
-pub(crate) mod csv;
 pub mod csv_injection;
 pub mod deserializers;
 pub mod percent;

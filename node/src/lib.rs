@@ -38,7 +38,7 @@ pub use announcements::faults::Faults;
 pub use audit::retention::RetentionError;
 pub use config::NodeConfig;
 pub use import::passwords::{HashError, PasswordFormatError, check_passwords, has_password};
-pub use import::tokens::{BatchCallback, ImportJob, ImportJobError, TokenFile};
+pub use import::tokens::{BatchCallback, ImportJob, ImportJobError};
 pub use jobs::key_rotation::status::KeyStatus;
 pub use membership::autopilot::{ChangeRefused, Members, MembershipState, ZoneWarning};
 pub use membership::discovery::Discovery;

@@ -21,6 +21,7 @@ pub mod radius_clients;
 pub mod reporting;
 pub mod role_params;
 pub mod sinks;
+pub mod table_params;
 pub mod token_import;
 pub mod undo;
 pub mod user_paging;

@@ -8,6 +8,7 @@ use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Lines, Reply, xml_failure, xml_success};
 use tessera_api_http::upload_budget::offload_if_large;
 use tessera_core::decide::tokens::import::{ImportOutcome, RowReport};
+use tessera_core::decision::facts::Caller;
 use tessera_core::decision::{ErrorKind, Refusal};
 use tessera_core::import::duo_csv::TokenModel;
 use tessera_core::import::format::{Format, Options};
@@ -18,8 +19,11 @@ use tessera_core::import::{ImportError, ParsedTokens, SkippedRow, etoken, push_o
 use tessera_core::secret::SecretText;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::RealmName;
-use tessera_node::{ImportJob, ImportJobError, Node, RunError, TokenFile};
+use tessera_node::{ImportJob, ImportJobError, Node, RunError};
 use tokio::sync::OwnedSemaphorePermit;
+
+use self::preview::PreviewRow;
+use crate::table_params::table_options;
 
 /// The maximum number of failed rows listed in the summary.
 const LISTED_FAILURES_MAX: usize = 20;
@@ -70,7 +74,7 @@ pub async fn parse_file(
 ) -> Result<ParsedFile, ImportError> {
     let ImportOptions { format, options, realm, owner_mode: owners, enable, resets_counters } = options;
     let ParsedTokens { mut rows, skipped, failures: failed, notes, .. } =
-        node.read_tokens(TokenFile { format, text, options }).await?;
+        node.read_tokens(format, text, options).await?;
     let has_owners = rows.iter().any(|row| row.token.assignment.is_some());
     owners.apply(&mut rows);
     Ok(ParsedFile {
@@ -102,12 +106,12 @@ pub fn stream_progress(
     if !dry_run {
         sender.send(&header);
     }
-    let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
+    let (node, caller) = (call.shared.node.clone(), call.caller.clone());
     tokio::spawn(async move {
         let mut send_preview = |reports: &[RowReport]| {
             if let Some((Value::Object(mut header), mut first)) = waiting.take() {
                 preview::show_stored_counters(&mut first, reports);
-                header.insert("first".to_owned(), first.into());
+                header.insert("first".to_owned(), json!(first));
                 sender.send(&Value::Object(header));
             }
         };
@@ -115,7 +119,8 @@ pub fn stream_progress(
             send_preview(&reports);
             sender.send(&json!({ "rows": rows_json(&reports) }));
         };
-        let end = import.run(&mut send_batch).await;
+        let end = run(&node, &caller, job, dry_run, &mut send_batch).await;
+        drop(permit);
         send_preview(&[]);
         sender.send(&match end {
             Ok(()) => match notes.why_empty {
@@ -145,25 +150,41 @@ fn interruption_line(error: &ImportJobError) -> Value {
     json!({ "done": false, "error": message, "stop_code": code, "kind": ErrorKind::Unavailable.name() })
 }
 
-/// An import that can run on its own task.
-pub struct Import {
-    pub node: Node,
-    pub job: ImportJob,
-    pub dry_run: bool,
-    pub caller: tessera_core::decision::facts::Caller,
-    pub permit: OwnedSemaphorePermit,
+/// Runs the import in a spawned task, so that it continues if the request is cancelled.
+pub async fn summarize(
+    call: &Call,
+    parsed: ParsedFile,
+    dry_run: bool,
+    permit: OwnedSemaphorePermit,
+) -> Result<Summary, ImportJobError> {
+    let ParsedFile { job, skipped, failed: failed_rows, notes, .. } = parsed;
+    let mut summary = Summary {
+        preview: preview::first_rows(&job.rows),
+        skipped,
+        failed_rows,
+        notes,
+        ..Summary::default()
+    };
+    let (node, caller) = (call.shared.node.clone(), call.caller.clone());
+    let task = tokio::spawn(async move {
+        run(&node, &caller, job, dry_run, &mut |reports| summary.add(reports)).await?;
+        drop(permit);
+        Ok(summary)
+    });
+    task.await.map_err(|_| RunError::Unavailable)?
 }
 
-impl Import {
-    pub async fn run(self, report: &mut (dyn FnMut(Vec<RowReport>) + Send)) -> Result<(), ImportJobError> {
-        let Self { node, job, dry_run, caller, permit } = self;
-        let result = if dry_run {
-            node.dry_run_import(&job, &caller, report).await
-        } else {
-            node.import(job, &caller, report).await
-        };
-        drop(permit);
-        result
+async fn run(
+    node: &Node,
+    caller: &Caller,
+    job: ImportJob,
+    dry_run: bool,
+    report: &mut (dyn FnMut(Vec<RowReport>) + Send),
+) -> Result<(), ImportJobError> {
+    if dry_run {
+        node.dry_run_import(&job, caller, report).await
+    } else {
+        node.import(job, caller, report).await
     }
 }
 
@@ -216,12 +237,7 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
             .flag("nonstandard")
             .map_err(ReadError::Json)?
             .unwrap_or(format.is_from_linotp()),
-        columns: params
-            .text("columns")
-            .filter(|_| format == Format::OathCsv)
-            .unwrap_or_default()
-            .parse()
-            .map_err(ReadError::Formatted)?,
+        table: table_options(params).map_err(|refusal| ReadError::Formatted(refusal.to_string()))?,
         updates: params.flag("update").map_err(ReadError::Json)?.unwrap_or(false),
         allows_empty: false,
     };
@@ -264,32 +280,29 @@ fn pskc_protection(params: &mut Params) -> Result<KeyProtection, ReadError> {
 /// Import totals for the final report.
 #[derive(Default)]
 pub struct Summary {
-    pub imported: usize,
+    pub created: usize,
     /// Imported tokens that already existed with the same seed.
     pub unchanged: usize,
     /// Imported tokens that already existed with a different seed or different OTP parameters.
     pub replaced: usize,
     pub failed_rows: Vec<ImportError>,
-    /// A preview of the first tokens; filled only in a dry run.
-    pub preview: Vec<Value>,
+    pub skipped: Vec<SkippedRow>,
+    pub preview: Vec<PreviewRow>,
+    has_reports: bool,
     pub notes: ImportNotes,
 }
 
 impl Summary {
-    pub fn add(&mut self, reports: Vec<RowReport>) {
-        preview::show_stored_counters(&mut self.preview, &reports);
+    fn add(&mut self, reports: Vec<RowReport>) {
+        if !std::mem::replace(&mut self.has_reports, true) {
+            preview::show_stored_counters(&mut self.preview, &reports);
+        }
         for RowReport { line: line_number, outcome, overtaken_counter, .. } in reports {
             self.notes.warnings.extend(overtaken_counter.map(|_| ImportWarning::CountersAhead));
             match outcome {
-                ImportOutcome::Created => self.imported += 1,
-                ImportOutcome::Replaced | ImportOutcome::Corrected(_) => {
-                    self.imported += 1;
-                    self.replaced += 1;
-                }
-                ImportOutcome::Unchanged => {
-                    self.imported += 1;
-                    self.unchanged += 1;
-                }
+                ImportOutcome::Created => self.created += 1,
+                ImportOutcome::Replaced | ImportOutcome::Corrected(_) => self.replaced += 1,
+                ImportOutcome::Unchanged => self.unchanged += 1,
                 ImportOutcome::Failed(problem) => {
                     let error = ImportError { line_number, problem };
                     push_or_count(&mut self.failed_rows, error, &mut self.notes.unlisted.failed);
@@ -299,6 +312,7 @@ impl Summary {
     }
 
     pub fn reply(&self, reply_format: &ImportReplyFormat, dry_run: bool) -> Reply {
+        let imported = self.created + self.replaced + self.unchanged;
         let failed = self.failed_rows.len() + self.notes.unlisted.failed;
         let (verb, negated) = if dry_run { ("can be", "cannot") } else { ("were", "were not") };
         let name = if let ImportReplyFormat::Xml(name) = reply_format {
@@ -306,7 +320,7 @@ impl Summary {
         } else {
             String::new()
         };
-        let mut message = format!("{} tokens {verb} imported from the file{name}", self.imported);
+        let mut message = format!("{imported} tokens {verb} imported from the file{name}");
         if self.unchanged > 0 {
             message.push_str(&format!("; {} already existed and are unchanged", self.unchanged));
         }
@@ -321,16 +335,16 @@ impl Summary {
         }
         message.extend(self.notes.warnings.iter().map(|warning| format!("; {warning}")));
         message.extend(self.notes.why_empty.iter().map(|problem| format!("; {problem}")));
-        let mut options = vec![("imported", self.imported.to_string())];
+        let mut options = vec![("imported", imported.to_string())];
         if !self.failed_rows.is_empty() {
             options.push(("failed", failed.to_string()));
         }
         match reply_format {
             ImportReplyFormat::Xml(_) => xml_success(&message, &options),
             ImportReplyFormat::Json | ImportReplyFormat::Lines => {
-                let mut detail = json!({ "imported": self.imported, "failed": failures(&self.failed_rows) });
+                let mut detail = json!({ "imported": imported, "failed": failures(&self.failed_rows) });
                 if let Some(members) = detail.as_object_mut().filter(|_| dry_run) {
-                    members.insert("first".to_owned(), self.preview.clone().into());
+                    members.insert("first".to_owned(), json!(self.preview));
                 }
                 add_notes(&mut detail, &self.notes);
                 reply::success(message, 1, Some(detail))

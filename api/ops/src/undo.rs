@@ -35,7 +35,11 @@ pub const FILTER: &[Param] = &[
         Text,
         "login of the administrator, or name of the API key, who made the changes",
     ),
-    optional("change", OneOf(&["remove", "disable", "unassign", "reassign", "set-realms"]), "kind of change"),
+    optional(
+        "change",
+        OneOf(&["remove", "disable", "unassign", "reassign", "set-realms", "replace"]),
+        "kind of change",
+    ),
     optional("serial", Text, "serial number of one token"),
     optional("since", Number, "start of the time range, in Unix seconds"),
     optional("before", Number, "exclusive end of the time range, in Unix seconds"),
@@ -44,7 +48,7 @@ pub const FILTER: &[Param] = &[
 pub fn read_filter(params: &Params) -> Result<UndoFilter, Refusal> {
     let action = |name| {
         UndoAction::find(name).ok_or_else(|| {
-            invalid_param("change", "expected remove, disable, unassign, reassign or set-realms")
+            invalid_param("change", "expected remove, disable, unassign, reassign, set-realms or replace")
         })
     };
     Ok(UndoFilter {

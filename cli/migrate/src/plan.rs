@@ -75,6 +75,12 @@ pub struct ManagedUsers {
     pub ignores_case: bool,
 }
 
+impl ManagedUsers {
+    /// The columns of the file. An empty one precedes them, so that a login that starts with `#` is no comment.
+    pub const COLUMNS: [&str; 8] =
+        ["username", "userid", "surname", "givenname", "email", "phone", "mobile", "password"];
+}
+
 #[derive(Debug)]
 pub struct Setting {
     pub value: Secret,

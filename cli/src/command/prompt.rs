@@ -81,11 +81,7 @@ pub(super) fn read_text(path: impl AsRef<Path>) -> anyhow::Result<String> {
     let name = path.as_ref().display();
     let bytes = input::read(path.as_ref(), input::TEXT_BYTES_MAX)?;
     let text = decode_text(bytes, "").ok();
-    let mut text = text.with_context(|| format!("cannot read {name}: it is not valid UTF-8 or UTF-16"))?;
-    if text.starts_with('\u{feff}') {
-        text.remove(0);
-    }
-    Ok(text)
+    text.with_context(|| format!("cannot read {name}: it is not valid UTF-8 or UTF-16"))
 }
 
 /// Reads a secret from one line of standard input. On a terminal, prompts and hides the input.

@@ -235,7 +235,7 @@ impl Token {
         let is_undoable = matches!(
             self,
             Self::Remove(_) | Self::Disable(_) | Self::Unassign(_) | Self::Assign(_) | Self::SetRealms(_)
-        );
+        ) || matches!(&self, Self::Import(import) if import.update);
         let removes_tokens = matches!(self, Self::Remove(_) | Self::Unassign(_) | Self::Purge(_));
         let operation = undo_hint::new_operation_id()?;
         let result = self.run_as_administrator(&admin.client.in_operation(&operation), format).await;

@@ -20,6 +20,7 @@ use self::end_sessions::EndSessions;
 use super::prompt::Confirmation;
 use super::resolver::{format_resolvers, resolver_name};
 use super::side_request;
+use super::table_args::TableArgs;
 use super::token_search;
 use super::what_changed;
 use super::{realm, resolver};
@@ -65,16 +66,19 @@ pub(crate) enum User {
     Invitations(invitations::Invitations),
     /// Replace the users of a managed resolver with those in a file.
     ///
-    /// The file may be UTF-8 or UTF-16, separated by commas, semicolons or tabs. Nothing is imported if a line
-    /// lacks an ID or login, a quote is not closed, or a spreadsheet has rounded or reformatted an ID. To give a
-    /// user a new ID, import the file once without that user. An empty file requires `--yes`.
+    /// The file may be separated by commas, semicolons, tabs or bars. Nothing is imported if a row has another number
+    /// of columns than the first, a line lacks an ID or login, a quote is not closed, or a spreadsheet has altered a
+    /// value. Lines that start with `#` are comments. To give a user a new ID, import the file once without that user.
+    /// An empty file requires `--yes`.
     ///
-    /// Users are stored encrypted, in at most 3 MiB. Reading stops at 200,000 rows or 4,000,000 fields, and files
-    /// over 1 MiB wait for running token imports. The resolver itself can only be renamed or deleted.
+    /// If you map columns by number, as in `--column userid=3`, they count from 0 and no other column is read.
+    ///
+    /// Users are stored encrypted, in at most 3 MiB. Reading stops at 200,000 users, and files over 1 MiB wait for
+    /// running token imports. The resolver itself can only be renamed or deleted.
     #[command(
         after_help = "Example:\n  tessera user import staff.csv --resolver staff --plaintext-passwords --dry-run\n\n\
-        The default column order is username, userid, surname, givenname, email, phone, mobile, password. \
-        A header row or --column overrides it."
+        Without a header row or --column, a file needs these eight columns: username, userid, surname, givenname, \
+        email, phone, mobile, password."
     )]
     Import(Import),
     /// End all sessions of a user or administrator.
@@ -114,23 +118,16 @@ pub(crate) struct Import {
     dry_run: bool,
     #[command(flatten)]
     confirmation: Confirmation,
-    /// File encoding if not Unicode, such as `windows-1252` (Windows ANSI)
-    #[arg(long, value_name = "ENCODING")]
-    encoding: Option<String>,
     /// Treat the passwords in the file as plain text rather than hashes
     ///
     /// Supported hashes include sha512-crypt, sha256-crypt, bcrypt, phpass and `{SSHA}`.
     #[arg(long)]
     plaintext_passwords: bool,
-    /// CSV: treat the first line as a header
+    /// CSV: skip a header with unknown names; use it with columns that are mapped by number
     #[arg(long)]
     skip_header: bool,
-    /// CSV: field delimiter [default: detected]
-    #[arg(long, value_name = "CHARACTER")]
-    delimiter: Option<String>,
-    /// CSV: map a field to a zero-based column, such as `userid=3`; may be repeated
-    #[arg(long, value_name = "FIELD=COLUMN", value_parser = parse_column)]
-    column: Vec<(String, usize)>,
+    #[command(flatten)]
+    table: TableArgs,
 }
 
 /// The format of a user file.
@@ -142,12 +139,23 @@ enum FileFormat {
     Passwd,
 }
 
-fn parse_column(text: &str) -> Result<(String, usize), String> {
-    let (field, column) = text.split_once('=').ok_or("expected FIELD=COLUMN")?;
-    Ok((field.to_owned(), column.parse().map_err(|_| format!("'{column}' is not a column number"))?))
-}
-
 impl Import {
+    /// Moves the columns that are mapped by number to LinOTP's `column_mapping`.
+    fn table_parameters(&self) -> anyhow::Result<Vec<(&'static str, String)>> {
+        let (mut positions, mut column) = (BTreeMap::new(), Vec::new());
+        for entry in &self.table.column {
+            match entry.split_once('=').map(|(field, index)| (field, index.parse::<usize>())) {
+                Some((field, Ok(index))) if field != "ignore" => positions.extend([(field, index)]),
+                Some(_) | None => column.push(entry.clone()),
+            }
+        }
+        let mut all = TableArgs { column, ..self.table.clone() }.parameters();
+        if !positions.is_empty() {
+            all.push(("column_mapping", serde_json::to_string(&positions)?));
+        }
+        Ok(all)
+    }
+
     async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         let content = input::read(&self.file, FILE_BYTES_MAX)?;
         anyhow::ensure!(
@@ -159,19 +167,15 @@ impl Import {
             self.resolver
         );
         let flag = |is_set: bool| if is_set { "true" } else { "false" };
-        let columns: BTreeMap<&str, usize> =
-            self.column.iter().map(|(field, column)| (field.as_str(), *column)).collect();
-        let mapping = if columns.is_empty() { String::new() } else { serde_json::to_string(&columns)? };
-        let parameters = [
+        let table = self.table_parameters()?;
+        let mut parameters = vec![
             ("resolver", self.resolver.as_str()),
             ("format", if self.format == FileFormat::Csv { "csv" } else { "passwd" }),
             ("dryrun", flag(self.dry_run)),
             ("passwords_in_plaintext", flag(self.plaintext_passwords)),
             ("skip_header", flag(self.skip_header)),
-            ("delimiter", self.delimiter.as_deref().unwrap_or_default()),
-            ("column_mapping", mapping.as_str()),
-            ("encoding", self.encoding.as_deref().unwrap_or_default()),
         ];
+        parameters.extend(table.iter().map(|(name, value)| (*name, value.as_str())));
         let name = self.file.file_name().unwrap_or_default().to_string_lossy().into_owned();
         if self.dry_run {
             let preview =
@@ -197,18 +201,9 @@ impl Import {
     }
 }
 
-fn note_columns(UsersPreview { ignored_columns, read_by_position, .. }: &UsersPreview) {
-    if !read_by_position.is_empty() {
-        output::note(&format!(
-            "the header is unknown, so these fields were read by position: {}",
-            read_by_position.join(", ")
-        ));
-    }
+fn note_columns(UsersPreview { ignored_columns, .. }: &UsersPreview) {
     if !ignored_columns.is_empty() {
-        output::note(&format!(
-            "ignored unknown columns: {}; to use them, map every column with --column",
-            ignored_columns.join(", ")
-        ));
+        output::note(&format!("ignored: {}", ignored_columns.join(", ")));
     }
 }
 

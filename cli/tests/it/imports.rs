@@ -44,7 +44,8 @@ fn imports_can_be_previewed() {
     token_import_detects_the_format(&files);
     token_import_maps_corrects_and_counts(&files);
     token_import_shows_and_resets_stored_counters(&files);
-    strict_token_import_guesses_no_column(&files);
+    token_import_replaces_a_seed_on_request(&files);
+    user_import_maps_columns(&files);
     oversized_files_are_not_read(&files);
     whitespace_in_a_referenced_secret_is_reported(&files);
     token_init_takes_base32_and_uris(&files.operator);
@@ -202,22 +203,34 @@ fn token_import_shows_and_resets_stored_counters(files: &ImportFixture<'_>) {
     assert!(import(0, &["--reset-counter"]).contains("1 replaced") && is_accepted());
 }
 
-fn strict_token_import_guesses_no_column(files: &ImportFixture<'_>) {
-    let key = "f0".repeat(20);
-    for (headers, cells, column) in [
-        ("Time step (ms)", "totp,60000", "Time step (ms)"),
-        ("Counter (hex)", "hotp,100", "Counter (hex)"),
-        ("Digits,Warranty (months)", "totp,6,60", "Warranty (months)"),
+/// The OTP for counter 0 is that of RFC 4226 appendix D.
+fn token_import_replaces_a_seed_on_request(files: &ImportFixture<'_>) {
+    files.import(&files.write("first.csv", format!("R1,{HEX_SEED}\n")), "token", &[]);
+    let file = files.write("second.csv", format!("R1,{}\n", "f0".repeat(20)));
+    assert!(files.import(&file, "token", &[]).0.contains("1 failed"));
+    let (output, notes) = files.import(&file, "token", &["--update"]);
+    assert!(output.contains("1 replaced"), "{output} {notes}");
+    let operation = notes.split_once("tessera undo restore ").expect(&notes).1.trim();
+    files.operator.run_ok(&["undo", "restore", operation, "--yes"]);
+    files.operator.run_ok(&["token", "check", "--serial", "R1", "755224"]);
+}
+
+fn user_import_maps_columns(files: &ImportFixture<'_>) {
+    for (content, options) in [
+        ("1,anna,7\n", &["--column", "userid=0", "--column", "username=1"][..]),
+        ("Badge,Login,Room\n1,anna,7\n", &["--column", "userid=Badge", "--column", "ignore=Room"]),
+        ("anna;1;Adams, Dr.;;;;;\n", &["--delimiter", ";"]),
     ] {
-        let file = files.write("guess.csv", format!("Serial,Secret,Type,{headers}\nG1,{key},{cells}\n"));
-        let (output, problem) = files.import(&file, "token", &["--strict"]);
-        assert!(problem.contains(column) && !output.contains("1 created"), "{headers}: {output} {problem}");
+        let (file, preview) = (files.write("mapped.csv", content), ["--resolver", "mapped", "--dry-run"]);
+        assert!(files.import(&file, "user", &preview).1.contains(options[0]), "{content}");
+        let (output, problem) = files.import(&file, "user", &[&preview[..], options].concat());
+        assert!(output.contains("1 users created"), "{content}: {problem}");
     }
 }
 
 fn token_import_maps_corrects_and_counts(files: &ImportFixture<'_>) {
     let file = files.write("size.csv", format!("Serial,Secret,Size\nM1,{},8\n", "cd".repeat(20)));
-    assert!(files.import(&file, "token", &[]).1.contains("--column 'digits=Size'"));
+    assert!(files.import(&file, "token", &[]).1.contains("--column 'ignore=Size'"));
     for (options, expected) in [
         (&["--column", "ignore=Size"][..], "1 created"),
         (&["--column", "digits=Size"], "1 failed"),

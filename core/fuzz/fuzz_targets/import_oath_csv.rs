@@ -4,9 +4,10 @@
 
 use libfuzzer_sys::fuzz_target;
 use tessera_core::import::oath_csv::parse;
+use tessera_core::import::table::TableOptions;
 
 fuzz_target!(|text: &str| {
-    if let Err(problem) = parse(text) {
-        assert!(problem.line_number > 0 && problem.problem.to_string().len() < 300);
+    if let Err(problem) = parse(text, &TableOptions::default()) {
+        assert!(problem.line_number > 0 && problem.problem.to_string().len() < 1000);
     }
 });

@@ -3,8 +3,8 @@
 //! Requests record their changes through `tokens::undo_journal`. A token's entries are undone newest first, and only
 //! while nothing else has changed the token.
 //!
-//! Other changes to its owner, status or credential supersede its entries. A restore never writes an existing token's
-//! OTP counter.
+//! Other changes to its owner, status or credential supersede its entries. A restore writes an existing token's OTP
+//! counter only together with its former seed.
 
 mod eligibility;
 pub mod filter;

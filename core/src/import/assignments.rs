@@ -1,11 +1,19 @@
 //! Token assignment lists: `serial, login, PIN`, or named columns in any order.
 
-use super::columns::{OWNER_COLUMN_HEADERS, PIN_HEADERS, SERIAL_HEADERS};
-use super::csv_reader::{self, column_name, strip_apostrophe};
-use super::normalize;
+use super::columns::{PIN, SERIAL, USER};
+use super::normalize::{self, strip_apostrophe};
 use super::notes::ImportNotes;
+use super::table::{Schema, Table, TableOptions};
 use super::{ImportError, TOKENS_MAX};
 use crate::secret::SecretText;
+
+const SCHEMA: Schema = Schema {
+    fields: &[SERIAL, USER, PIN],
+    required: [SERIAL, USER],
+    order: &[SERIAL, USER, PIN],
+    is_ragged: true,
+    fits_order: |_, _| true,
+};
 
 #[derive(Clone, Debug)]
 pub struct Assignment {
@@ -18,63 +26,24 @@ pub struct Assignment {
 
 /// Parses an assignment list. Fails if the list is empty or any line is invalid, because a partial import would leave
 /// it unclear which users got a token.
-pub fn parse(text: &str) -> Result<(Vec<Assignment>, ImportNotes), ImportError> {
-    let mut notes = ImportNotes::default();
+pub fn parse(text: &str, options: &TableOptions) -> Result<(Vec<Assignment>, ImportNotes), ImportError> {
     let mut all: Vec<Assignment> = Vec::new();
-    let (mut serial_at, mut login_at, mut pin_at) = (0, 1, Some(2));
-    let mut width = None;
-    for row in csv_reader::rows(text) {
-        let (line_number, cells) = row?;
-        let cells = cells?;
-        let names = || cells.iter().map(|cell| column_name(cell));
-        let find_column = |aliases: &[&str]| names().position(|name| aliases.contains(&name.as_str()));
-        if all.is_empty()
-            && let (Some(serial), Some(login)) =
-                (find_column(&SERIAL_HEADERS), find_column(&OWNER_COLUMN_HEADERS))
-        {
-            (serial_at, login_at, pin_at) = (serial, login, find_column(&PIN_HEADERS));
-            width = Some(cells.len());
-            for (index, name) in cells.iter().enumerate() {
-                if ![Some(serial), Some(login), pin_at].contains(&Some(index)) {
-                    notes.ignore(name);
-                }
-            }
-            continue;
-        }
-        if all.is_empty() && width.is_none() && find_column(&SERIAL_HEADERS).is_some() {
-            return Err(ImportError::new(line_number, "missing a column named user, login, owner or upn"));
-        }
-        if cells.iter().all(|cell| cell.is_empty()) {
-            continue;
-        }
-        if cells.iter().skip(width.unwrap_or(3)).any(|cell| !cell.is_empty()) {
-            return Err(ImportError::new(
-                line_number,
-                "too many columns; put a PIN in quotes if it contains the delimiter",
-            ));
-        }
-        let cell = |at: usize| cells.get(at).map_or("", |cell| cell.as_ref());
-        let (serial, login) = (strip_apostrophe(cell(serial_at)), cell(login_at));
+    let notes = Table::open(text, &SCHEMA, options)?.read(|row| {
+        let (serial, login) = (strip_apostrophe(row.get(SERIAL)), row.get(USER));
         if serial.is_empty() || login.is_empty() {
-            return Err(ImportError::new(
-                line_number,
-                "expected a serial number, a login and an optional PIN",
-            ));
+            return Err(ImportError::new(row.line, "expected a serial number, a login and an optional PIN"));
         }
         if all.len() >= TOKENS_MAX {
             return Err(ImportError::new(
-                line_number,
+                row.line,
                 format!("a list may contain at most {TOKENS_MAX} tokens"),
             ));
         }
-        let pin = normalize::pin(pin_at.map_or("", cell))
-            .map_err(|problem| ImportError::new(line_number, problem))?;
-        all.push(Assignment {
-            serial: serial.to_owned(),
-            login: login.to_owned(),
-            pin: Some(SecretText::from(pin)).filter(|_| !pin.is_empty()),
-        });
-    }
+        let pin = normalize::pin(row.get(PIN)).map_err(|problem| ImportError::new(row.line, problem))?;
+        let pin = Some(SecretText::from(pin)).filter(|_| !pin.is_empty());
+        all.push(Assignment { serial: serial.to_owned(), login: login.to_owned(), pin });
+        Ok(())
+    })?;
     if all.is_empty() { Err(ImportError::new(1, "the list contains no tokens")) } else { Ok((all, notes)) }
 }
 
@@ -84,7 +53,12 @@ mod tests {
 
     fn read(text: &str) -> Vec<(String, String, Option<String>)> {
         let pin = |pin: Option<SecretText>| pin.map(|pin| pin.expose().to_owned());
-        parse(text).unwrap().0.into_iter().map(|row| (row.serial, row.login, pin(row.pin))).collect()
+        parse(text, &TableOptions::default())
+            .unwrap()
+            .0
+            .into_iter()
+            .map(|row| (row.serial, row.login, pin(row.pin)))
+            .collect()
     }
 
     #[test]
@@ -97,7 +71,7 @@ mod tests {
         for text in [
             "\u{feff}A1, alice \r\n\r\n# phones\r\nA2,bob,\"12,\"\"34\"\r\nA3,eve@shop,'007\r\n",
             "Serial;Login;PIN\rA1;alice;\rA2;bob;\"12,\"\"34\"\rA3;eve@shop;007\r",
-            "sep=\t\nPIN\tSeriennummer\tBenutzer\tRoom\n\tA1\talice\t7\n\"12,\"\"34\"\tA2\tbob\t\n007\tA3\teve@shop\t8\n",
+            "sep=\t\nPIN\tSeriennummer\tBenutzer\tRoom\n\tA1\talice\t\n\"12,\"\"34\"\tA2\tbob\t\n007\tA3\teve@shop\t\n",
         ] {
             assert_eq!(read(text), expected, "{text:?}");
         }
@@ -105,26 +79,19 @@ mod tests {
 
     #[test]
     fn invalid_line_rejects_whole_list() {
-        let expected_error = "expected a serial number, a login and an optional PIN";
         for (text, problem) in [
-            ("A1,alice\nA2 bob\n", format!("line 2: {expected_error}")),
-            ("A1,alice\n,bob\n", format!("line 2: {expected_error}")),
-            (
-                "Serial number;Employee;Department\nA1;alice;7\n",
-                "line 1: missing a column named user, login, owner or upn".to_owned(),
-            ),
-            ("serial,login\n", "line 1: the list contains no tokens".to_owned()),
-            ("A1,\"alice\nA2,bob", "line 1: unclosed quote".to_owned()),
-            (
-                "A1,alice,1234.0\n",
-                "line 1: the PIN was altered by a spreadsheet; format the column as text".to_owned(),
-            ),
-            (
-                "A1,alice,1,2\n",
-                "line 1: too many columns; put a PIN in quotes if it contains the delimiter".to_owned(),
-            ),
+            ("A1,alice\nA2 bob\n", "line 2: expected a serial number"),
+            ("A1,alice\n,bob\n", "line 2: expected a serial number"),
+            ("Serial number;Employee;Department\nA1;alice;7\n", "line 1: no column is named user"),
+            ("serial,user,Code\nA1,dan,1", "line 2: column 'Code' is unknown"),
+            ("serial,login\n", "line 1: the list contains no tokens"),
+            ("A1,\"alice\nA2,bob", "line 1: a quote is not closed"),
+            ("A1,alice,1234.0\n", "line 1: the PIN was altered by a spreadsheet"),
+            ("A1,alice,NULL\n", "line 1: the PIN is a placeholder"),
+            ("A1,alice,1,2\n", "line 1: column 'column 4' is unknown"),
         ] {
-            assert_eq!(parse(text).unwrap_err().to_string(), problem);
+            let message = parse(text, &TableOptions::default()).unwrap_err().to_string();
+            assert!(message.starts_with(problem), "{message}");
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::duo_csv::{self, TokenModel};
 use super::format::{Format, Options, read};
+use super::table::{Table, TableOptions};
 use super::xml_reader::Document;
 use super::{
     ImportError, ImportProblem, ParsedTokens, Row, dpw, google_authenticator, numbered_lines, oath_csv,
@@ -39,8 +40,8 @@ pub fn read_or_suggest_format(
     random: &mut Random,
 ) -> Result<ParsedTokens, ImportError> {
     let result = read(format, text, options, random);
-    // Format detection does not know the mapping.
-    if result.is_err() && !options.columns.is_empty() {
+    // Format detection does not know these options.
+    if result.is_err() && (options.table.columns.has_fields() || options.table.delimiter.is_some()) {
         return result;
     }
     let Some(problem) = find_problem(format, text, result.as_ref().ok()) else { return result };
@@ -108,15 +109,22 @@ pub fn detect_format(text: &str) -> Option<Format> {
     if duo_csv::is_yubikey_list(text) {
         return Some(Format::DuoCsv);
     }
-    if oath_csv::has_header(text) {
+    let (options, mut random) = (TableOptions::lenient(), Random::new(&[0; 32]));
+    if Table::open(text, &oath_csv::SCHEMA, &options).is_ok_and(|table| !table.layout.header.is_empty()) {
         return Some(Format::OathCsv);
     }
-    let mut random = Random::new(&[0; 32]);
+    let oath = oath_csv::parse(text, &options);
+    // If no parser finds a token, this one says what is wrong.
+    let is_broken_table =
+        !oath.as_ref().is_ok_and(|parsed| parsed.rows.is_empty() && parsed.failures.is_empty());
     let candidates = [
-        (Format::OathCsv, oath_csv::parse(text)),
-        (Format::YubikeyCsv, yubikey_csv::parse(text, &mut random)),
-        (Format::PrivacyIdeaCsv, privacyidea_csv::parse(text)),
-        (Format::DuoCsv, duo_csv::parse(text, TokenModel { is_time_based: Some(false), digits: None })),
+        (Format::OathCsv, oath),
+        (Format::YubikeyCsv, yubikey_csv::parse(text, &options, &mut random)),
+        (Format::PrivacyIdeaCsv, privacyidea_csv::parse(text, &options)),
+        (
+            Format::DuoCsv,
+            duo_csv::parse(text, TokenModel { is_time_based: Some(false), digits: None }, &options),
+        ),
     ];
     let mut best = (None, 0);
     for (format, parsed) in candidates {
@@ -125,11 +133,8 @@ pub fn detect_format(text: &str) -> Option<Format> {
             best = (Some(format), count);
         }
     }
-    if matches!(best.0, None | Some(Format::DuoCsv)) && oath_csv::partial_header(text).is_some() {
-        return Some(Format::OathCsv);
-    }
     let is_dpw = || dpw::parse(text).is_ok_and(|parsed| !parsed.rows.is_empty());
-    best.0.or_else(|| is_dpw().then_some(Format::Dpw))
+    best.0.or(is_broken_table.then_some(Format::OathCsv)).or_else(|| is_dpw().then_some(Format::Dpw))
 }
 
 fn format_of_line(line: &str) -> Option<Format> {

@@ -39,7 +39,7 @@ pub struct Device {
     pub is_disabled: bool,
     /// Whether the token may have an OTP length or a time step that `admin/init` rejects.
     pub may_be_nonstandard: bool,
-    /// Whether these OTP parameters may replace those of a stored token with the same seed.
+    /// Whether the seed and the OTP parameters may replace those of a stored token.
     pub may_update: bool,
 }
 

@@ -1,6 +1,6 @@
 //! Daily password (DPW) token lists: a serial and a secret per line, separated by whitespace.
 
-use super::csv_reader::column_name;
+use super::columns::SERIAL;
 use super::normalize::is_scientific_notation;
 use super::{Device, ImportError, ParsedTokens, Row, numbered_lines};
 
@@ -17,8 +17,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             (unquote(serial), unquote(secret.trim_start_matches(is_separator).trim_end()))
         });
         match cells {
-            Some((serial, _))
-                if matches!(column_name(serial).as_str(), "serial" | "serialnumber" | "seriennummer") => {}
+            Some((serial, _)) if SERIAL.has_name(serial) => {}
             Some((_, secret)) if is_scientific_notation(secret) => {
                 let problem = "the secret was rounded by a spreadsheet; format the column as text";
                 parsed.record_error(ImportError::new(line_number, problem));

@@ -2,11 +2,17 @@
 //!
 //! Duo asks for the token type and the OTP length in its upload form, so the file has neither.
 
-use std::borrow::Cow;
-
-use super::columns::{Columns, Field};
+use super::columns::{COUNTER, Field, KEY, SERIAL, STEP};
 use super::notes::ImportWarning;
-use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, csv_reader, normalize, oath_csv};
+use super::table::rows::Rows;
+use super::table::{Schema, Table, TableOptions, has_digit};
+use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, normalize, oath_csv};
+
+const SCHEMA: Schema =
+    Schema { fields: &[SERIAL, KEY, STEP, COUNTER], order: &[SERIAL, KEY, STEP], ..oath_csv::SCHEMA };
+const PRIVATE_ID: Field = Field::new("privateid", "privateidentity privateidentifier");
+const YUBIKEY_FIELDS: [Field; 3] = [SERIAL, PRIVATE_ID, KEY];
+const YUBIKEY_SCHEMA: Schema = Schema { fields: &YUBIKEY_FIELDS, order: &YUBIKEY_FIELDS, ..oath_csv::SCHEMA };
 
 /// The token properties that a Duo file does not specify.
 #[derive(Clone, Copy, Debug, Default)]
@@ -20,30 +26,27 @@ const YUBIKEY_OTP_CHARS: u32 = 44;
 /// The number of rows in which a YubiKey list must have its first key.
 const SAMPLE_ROWS: usize = 20;
 
-pub fn parse(text: &str, mut model: TokenModel) -> Result<ParsedTokens, ImportError> {
+pub fn parse(text: &str, mut model: TokenModel, options: &TableOptions) -> Result<ParsedTokens, ImportError> {
     if is_yubikey_list(text) {
-        return parse_yubikeys(text, model.digits);
+        return parse_yubikeys(text, model.digits, options);
+    }
+    let table = Table::open(text, &SCHEMA, options)?;
+    let third = if table.layout.has(COUNTER) { COUNTER } else { STEP };
+    if table.layout.has(COUNTER) && table.layout.has(STEP) {
+        return Err(ImportError::new(1, ImportProblem::WrongFormat("oathcsv")));
+    } else if !table.layout.header_of(third).is_empty() {
+        model.is_time_based.get_or_insert(table.layout.has(STEP));
     }
     let mut parsed = ParsedTokens::with_capacity_for(text);
-    for row in csv_reader::rows(text) {
-        let Some((line_number, cells)) = parsed.cells(row?) else { continue };
-        let [serial, key, number] =
-            [0, 1, 2].map(|column| cells.get(column).map_or("", |cell| cell.as_ref()));
-        if let Some(header) = oath_csv::header(&cells) {
-            model = apply_header(&header, model).map_err(|problem| ImportError::new(line_number, problem))?;
-            continue;
+    let notes = table.read(|row| {
+        if row.get(SERIAL).is_empty() || row.get(KEY).is_empty() {
+            parsed.skip(row.line, ImportProblem::NoSerialOrSeed);
+            return Ok(());
         }
-        if cells.iter().all(|cell| cell.is_empty()) {
-            continue;
-        }
-        if serial.is_empty() || key.is_empty() {
-            parsed.skip(line_number, ImportProblem::NoSerialOrSeed);
-            continue;
-        }
-        parsed.notes.ignore_columns_from(3, &cells);
-        let row = parse_row(line_number, [serial, key, number], model);
-        parsed.add_result(row.map_err(|problem| ImportError::new(line_number, problem)))?;
-    }
+        let token = parse_row(row.line, [SERIAL, KEY, third].map(|field| row.get(field)), model);
+        parsed.add_result(token.map_err(|problem| ImportError::new(row.line, problem)))
+    })?;
+    parsed.notes.ignored = notes.ignored;
     let is_time_based = model.is_time_based.map_or_else(|| has_time_steps(&parsed.rows), Ok)?;
     for row in parsed.rows.iter_mut().filter(|_| is_time_based) {
         row.token.token_type = "totp".into();
@@ -55,62 +58,55 @@ pub fn parse(text: &str, mut model: TokenModel) -> Result<ParsedTokens, ImportEr
     Ok(parsed)
 }
 
-/// Takes the token type from the name of the third column. Fails if the header describes another layout.
-fn apply_header(header: &Columns, model: TokenModel) -> Result<TokenModel, ImportProblem> {
-    let named = [Field::Step, Field::Counter].into_iter().find(|field| header.of(*field) == Some(2));
-    let given = [model.is_time_based.and(Some(Field::Type)), model.digits.and(Some(Field::Digits))];
-    let given: Vec<Field> = given.into_iter().flatten().collect();
-    if header.contradicts(&[Field::Serial, Field::Key, named.unwrap_or(Field::Step)], &given) {
-        return Err(ImportProblem::WrongFormat("oathcsv"));
-    }
-    Ok(TokenModel { is_time_based: model.is_time_based.or(named.map(|field| field == Field::Step)), ..model })
-}
-
-/// Returns the serial and the AES key if the row describes a YubiKey.
-fn yubikey_cells<'c>(cells: &'c [Cow<'_, str>]) -> Option<(&'c str, &'c str)> {
-    let [serial, private_id, key, rest @ ..] = cells else { return None };
-    let is_yubikey = serial.contains(char::is_numeric)
-        && normalize::is_hex(private_id, 12)
-        && normalize::is_hex(key, 32)
-        && rest.iter().all(|cell| cell.is_empty());
-    is_yubikey.then_some((serial.as_ref(), key.as_ref()))
-}
-
-fn is_yubikey_header(cells: &[Cow<'_, str>]) -> bool {
-    cells.get(1).is_some_and(|name| csv_reader::column_name(name).starts_with("private"))
+fn is_yubikey([serial, private_id, key]: [&str; 3]) -> bool {
+    has_digit(serial) && normalize::is_hex(private_id, 12) && normalize::is_hex(key, 32)
 }
 
 pub(super) fn is_yubikey_list(text: &str) -> bool {
-    let rows = csv_reader::rows(text).take(SAMPLE_ROWS).filter_map(|row| row.ok()?.1.ok());
-    rows.take_while(|cells| is_yubikey_header(cells) || oath_csv::header(cells).is_none())
-        .any(|cells| yubikey_cells(&cells).is_some())
+    let options = TableOptions::lenient();
+    let has_layout =
+        Table::open(text, &YUBIKEY_SCHEMA, &options).is_ok_and(|table| table.layout.has(PRIVATE_ID));
+    let mut rows = Rows::open(text, &options).into_iter().flatten().take(SAMPLE_ROWS).flatten();
+    has_layout
+        && rows.any(|row| match row.cells.as_slice() {
+            [serial, id, key, rest @ ..] => {
+                is_yubikey([serial, id, key]) && rest.iter().all(String::is_empty)
+            }
+            _ => false,
+        })
 }
 
-fn parse_yubikeys(text: &str, length: Option<u32>) -> Result<ParsedTokens, ImportError> {
+fn parse_yubikeys(
+    text: &str,
+    length: Option<u32>,
+    options: &TableOptions,
+) -> Result<ParsedTokens, ImportError> {
     let mut parsed = ParsedTokens::with_capacity_for(text);
+    let notes = Table::open(text, &YUBIKEY_SCHEMA, options)?.read(|row| {
+        let token = parse_yubikey(YUBIKEY_FIELDS.map(|field| row.get(field)), length);
+        let token = token.map_err(|problem| ImportError::new(row.line, problem));
+        parsed.add_result(token.map(|token| Row {
+            line_number: row.line,
+            token,
+            counter: None,
+            identity: None,
+        }))
+    })?;
+    parsed.notes.ignored = notes.ignored;
     // The token learns it from the first OTP.
     parsed.notes.ignore("private ID");
     parsed.notes.warnings.extend(length.is_none().then_some(ImportWarning::AssumedPublicIdLength));
-    for row in csv_reader::rows(text) {
-        let Some((line_number, cells)) = parsed.cells(row?) else { continue };
-        if is_yubikey_header(&cells) || cells.iter().all(|cell| cell.is_empty()) {
-            continue;
-        }
-        let row = yubikey_cells(&cells).ok_or("expected a serial, a private ID and an AES key").and_then(
-            |(serial, key)| {
-                // Yubico's own list yields the same serial, so importing both creates no duplicate.
-                let serial = format!("UBAM{}_X", oath_csv::checked_serial(serial, key)?);
-                let token = Device {
-                    seed: normalize::normalize_seed(key, false)?,
-                    otplen: length.or(Some(YUBIKEY_OTP_CHARS)),
-                    ..Device::new("yubikey", &serial, "")
-                };
-                Ok(Row { line_number, token, counter: None, identity: None })
-            },
-        );
-        parsed.add_result(row.map_err(|problem| ImportError::new(line_number, problem)))?;
-    }
     Ok(parsed)
+}
+
+fn parse_yubikey(cells @ [serial, _, key]: [&str; 3], length: Option<u32>) -> Result<Device, &'static str> {
+    if !is_yubikey(cells) {
+        return Err("expected a serial, a private ID and an AES key");
+    }
+    // Yubico's own list yields the same serial, so importing both creates no duplicate.
+    let serial = format!("UBAM{}_X", oath_csv::checked_serial(serial, key)?);
+    let (seed, otplen) = (normalize::normalize_seed(key, false)?, length.or(Some(YUBIKEY_OTP_CHARS)));
+    Ok(Device { seed, otplen, ..Device::new("yubikey", &serial, "") })
 }
 
 /// Parses a row, provisionally as an HOTP token. The actual type is known only once all rows have been read.

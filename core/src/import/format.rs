@@ -1,8 +1,8 @@
 //! Token file formats and the entry point for parsing them.
 
-use super::columns::ColumnMapping;
 use super::duo_csv::{self, TokenModel};
 use super::pskc::KeyProtection;
+use super::table::TableOptions;
 use super::{
     ImportError, ParsedTokens, dpw, duplicates, etoken, google_authenticator, keycloak, oath_csv, otpauth,
     pam_oath, privacyidea_csv, pskc, safenet, yubikey_csv,
@@ -82,6 +82,12 @@ impl Format {
         matches!(self, SafeNet | OathCsv | YubikeyCsv | Feitian | Pskc | Dpw | EToken)
     }
 
+    /// Returns true for the formats whose columns can be mapped.
+    #[must_use]
+    pub const fn is_table(self) -> bool {
+        matches!(self, Self::OathCsv | Self::PrivacyIdeaCsv | Self::DuoCsv)
+    }
+
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|format| format.name() == name)
@@ -103,11 +109,11 @@ pub struct Options {
     pub owner: String,
     /// `tokentype` and `otplen`: the token type and OTP length for a file in Duo's format, which does not specify them.
     pub model: TokenModel,
-    /// `columns`: the meaning of an OATH CSV file's columns.
-    pub columns: ColumnMapping,
+    /// `delimiter` and `columns`, for CSV files.
+    pub table: TableOptions,
     /// `nonstandard`: allows OTP lengths and time steps that `admin/init` rejects.
     pub allows_nonstandard: bool,
-    /// `update`: corrects the OTP parameters of stored tokens with the same seed.
+    /// `update`: replaces the seeds and OTP parameters of stored tokens.
     pub updates: bool,
     /// Reports a file without tokens in the notes instead of failing.
     pub allows_empty: bool,
@@ -129,14 +135,14 @@ pub fn read(
 ) -> Result<ParsedTokens, ImportError> {
     let mut parsed = match format {
         Format::SafeNet => safenet::parse(text, &options.hashlib),
-        Format::OathCsv => oath_csv::parse_mapped(text, &options.columns),
-        Format::YubikeyCsv => yubikey_csv::parse(text, random),
+        Format::OathCsv => oath_csv::parse(text, &options.table),
+        Format::YubikeyCsv => yubikey_csv::parse(text, &options.table, random),
         Format::Feitian => pskc::parse_feitian(text),
         Format::Pskc => pskc::parse(text, &options.protection, options.checks_serials),
         Format::Dpw => dpw::parse(text),
         Format::EToken => etoken::parse(text, &options.start_date),
-        Format::PrivacyIdeaCsv => privacyidea_csv::parse(text),
-        Format::DuoCsv => duo_csv::parse(text, options.model),
+        Format::PrivacyIdeaCsv => privacyidea_csv::parse(text, &options.table),
+        Format::DuoCsv => duo_csv::parse(text, options.model, &options.table),
         Format::Otpauth => otpauth::parse(text),
         Format::PamOath => pam_oath::parse(text),
         Format::GoogleAuthenticator => google_authenticator::parse(text, &options.owner),

@@ -3,16 +3,15 @@
 //! All users of a resolver are kept in one encrypted parameter of its definition. As a result, imports are atomic,
 //! renaming or deleting the resolver includes its users, and nothing is readable without the cluster key.
 
-mod layout;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::import::csv_reader;
-use crate::import::normalize::is_scientific_notation;
-use crate::text::csv;
-use layout::Layout;
+use super::ImportError;
+use super::columns::Field;
+use super::normalize::{is_null, is_scientific_notation, is_spreadsheet_error};
+use super::table::rows::Rows;
+use super::table::{Schema, Table, TableOptions};
 
 /// The resolver parameter that holds the users.
 pub const USERS: &str = "Users";
@@ -28,10 +27,28 @@ pub const STORED_BYTES_MAX: usize = 3 * 1024 * 1024;
 )]
 pub struct TooManyUsers(pub usize);
 
-/// Maximum number of rows in a file, excluding empty rows and passwd comments.
+/// Maximum number of users in a file. Parsing stops there, because each takes about a kilobyte of memory.
 const ROWS_MAX: usize = 200_000;
-/// Maximum total number of fields, excluding trailing empty ones.
-const FIELDS_MAX: usize = 20 * ROWS_MAX;
+const PASSWD_FIELDS: usize = 7;
+
+const USERNAME: Field = Field::new("username", "login loginname user samaccountname benutzername benutzer");
+const USERID: Field = Field::new("userid", "id uid employeeid employeenumber personalnummer");
+/// In LinOTP's order.
+const FIELDS: [Field; 8] = [
+    USERNAME,
+    USERID,
+    Field::new("surname", "lastname familyname sn nachname"),
+    Field::new("givenname", "firstname vorname"),
+    Field::new("email", "mail emailaddress emailadresse"),
+    Field::new("phone", "telephone telephonenumber phonenumber telefon"),
+    Field::new("mobile", "mobilephone mobilenumber cellphone handy mobil mobiltelefon"),
+    Field::secret(
+        "password",
+        "passwd pass pw pwd userpassword cryptpass passwort kennwort hash passwordhash",
+    ),
+];
+const SCHEMA: Schema =
+    Schema { fields: &FIELDS, required: [USERNAME, USERID], order: &FIELDS, is_ragged: false, fits_order };
 
 pub fn serialize_users(users: &[ManagedUser]) -> Result<Vec<u8>, TooManyUsers> {
     let text = serde_json::to_vec(users).unwrap_or_default();
@@ -62,20 +79,6 @@ impl std::fmt::Debug for ManagedUser {
 }
 
 impl ManagedUser {
-    fn field(&mut self, name: &str) -> Option<&mut String> {
-        Some(match name {
-            "userid" => &mut self.userid,
-            "username" => &mut self.username,
-            "surname" => &mut self.surname,
-            "givenname" => &mut self.givenname,
-            "email" => &mut self.email,
-            "phone" => &mut self.phone,
-            "mobile" => &mut self.mobile,
-            "password" => &mut self.password,
-            _ => return None,
-        })
-    }
-
     /// Returns all fields except the password.
     #[must_use]
     pub fn attributes(&self) -> BTreeMap<String, String> {
@@ -96,270 +99,106 @@ impl ManagedUser {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UserFileFormat {
     /// One user per line, with delimited fields.
-    Csv {
-        /// Detected automatically if `None`.
-        delimiter: Option<char>,
-        /// The quote character. Inside a quoted field, it is escaped by doubling it.
-        quote: char,
-        /// Whether the first line is a header row.
-        skip_header: bool,
-        /// The 0-based column of each field. If `None`, the header row or the default order is used.
-        columns: Option<BTreeMap<String, usize>>,
-    },
+    Csv(TableOptions),
     /// The `/etc/passwd` format.
     Passwd,
 }
 
-impl Default for UserFileFormat {
-    fn default() -> Self {
-        Self::Csv { delimiter: None, quote: '"', skip_header: false, columns: None }
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum FileError {
-    /// The file is too large. Parsing stops at the limit, because each row takes about a kilobyte of memory.
-    #[error(
-        "the file has more than {ROWS_MAX} rows or {FIELDS_MAX} fields, too many for a managed resolver; \
-         use a database instead"
-    )]
-    TooLong,
-    #[error(
-        "unknown field '{0}'; expected username, userid, surname, givenname, email, phone, mobile or password"
-    )]
-    UnknownField(String),
-    /// Two lines have the same id or login.
-    #[error("line {line}: duplicate {field}")]
-    Duplicate {
-        /// The line number of the second occurrence.
-        line: usize,
-        /// `userid` or `username`. The value is omitted because it could be a password if the columns are mixed up.
-        field: &'static str,
-    },
-    /// A quote is never closed, so the rest of the file would be parsed as one field.
-    #[error("line {0}: unclosed quote")]
-    UnclosedQuote(usize),
-    /// A row lacks a required field. It cannot be skipped, because the import would then delete that user.
-    #[error("line {line}: missing {field}")]
-    Incomplete {
-        line: usize,
-        /// `userid` or `username`.
-        field: &'static str,
-    },
-    /// The header lacks a required column.
-    #[error("line {line}: no column is named {field}; specify the column mapping")]
-    MissingColumn {
-        line: usize,
-        /// `userid` or `username`.
-        field: &'static str,
-    },
-    #[error("line {line}: the {field} contains a control character")]
-    ControlCharacter {
-        line: usize,
-        /// The name of the field: `userid` or `username`.
-        field: &'static str,
-    },
-    /// A spreadsheet rounded the value, and the original digits cannot be recovered.
-    #[error("line {line}: the {field} was rounded by a spreadsheet; format the column as text")]
-    RoundedBySpreadsheet { line: usize, field: &'static str },
-    #[error("line {0}: this row looks like a spreadsheet's total, not a user; remove it")]
-    TotalRow(usize),
-    /// The header is not the first row. The rows above it cannot be skipped, because they could be users rather than
-    /// titles.
-    #[error("line {0}: the header must be the first row; remove the rows above it")]
-    MisplacedHeader(usize),
-    #[error(
-        "line {0}: this row looks like a header with unknown names; start the file with a header that names \
-         username, userid and the other fields, or pass --skip-header and --column"
-    )]
-    UnknownHeader(usize),
-    /// The file has content but no users.
-    #[error("the file contains no users")]
-    Empty,
-}
-
 /// The contents of a user file.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ParsedUsers {
     pub users: Vec<ManagedUser>,
-    /// The first columns that the header assigns to no field: their names, or `#N` if they have none.
+    /// The first columns that have values but were dismissed.
     pub ignored_columns: Vec<String>,
-    /// The fields that were read in the default order because the skipped header is unknown.
-    pub read_by_position: Vec<String>,
 }
 
-/// Parses a user file.
+/// Parses a user file. An empty file yields no users.
 ///
-/// An empty file yields no users. An invalid line is an error, because skipping it would delete that user. The
-/// exception is passwd files, where lines without an ID or login are skipped.
-pub fn parse(text: &str, form: &UserFileFormat) -> Result<ParsedUsers, FileError> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let mut users = Vec::new();
+/// An invalid line is an error, because skipping it would delete that user. Errors quote no values, because any of
+/// them could be a password in the wrong column.
+pub fn parse(text: &str, format: &UserFileFormat) -> Result<ParsedUsers, ImportError> {
+    let mut parsed = ParsedUsers::default();
     let (mut ids, mut logins) = (BTreeSet::new(), BTreeSet::new());
-    let (rows, layout) = match form {
-        UserFileFormat::Passwd => (passwd_rows(text)?, Layout::default()),
-        UserFileFormat::Csv { delimiter, quote, skip_header, columns } => {
-            let rows =
-                csv_rows(text, delimiter.unwrap_or_else(|| csv_reader::detect_delimiter(text)), *quote)?;
-            csv_users(rows, *skip_header, columns.as_ref())?
-        }
-    };
-    for (line, user) in rows {
-        for (seen, field, text) in
-            [(&mut ids, "userid", &user.userid), (&mut logins, "username", &user.username)]
+    let mut add = |line: usize, values: [&str; 8]| {
+        let user = checked_user(values).map_err(|problem| ImportError::new(line, problem))?;
+        for (seen, field, value) in
+            [(&mut ids, USERID, &user.userid), (&mut logins, USERNAME, &user.username)]
         {
-            if !seen.insert(text.clone()) {
-                return Err(FileError::Duplicate { line, field });
+            if !seen.insert(value.clone()) {
+                return Err(ImportError::new(line, format!("duplicate {}", field.name)));
             }
         }
-        users.push(user);
-    }
-    if users.is_empty() && !text.trim().is_empty() {
-        Err(FileError::Empty)
-    } else {
-        Ok(ParsedUsers { users, ignored_columns: layout.ignored, read_by_position: layout.by_position })
-    }
-}
-
-/// Users with their line numbers.
-type NumberedUsers = Vec<(usize, ManagedUser)>;
-
-/// Converts rows to users.
-fn csv_users(
-    mut rows: Vec<(usize, Vec<String>)>,
-    skip_header: bool,
-    explicit_columns: Option<&BTreeMap<String, usize>>,
-) -> Result<(NumberedUsers, Layout), FileError> {
-    rows.retain(|(_, row)| !is_separator(row));
-    let layout = Layout::of(&rows, skip_header, explicit_columns)?;
-    let mut known = ManagedUser::default();
-    if let Some(field) = layout.columns.keys().find(|field| known.field(field).is_none()) {
-        return Err(FileError::UnknownField(field.clone()));
-    }
-    if let Some((line, _)) = rows.last().filter(|(_, row)| rows.len() > 1 && csv_reader::is_total_row(row)) {
-        return Err(FileError::TotalRow(*line));
-    }
-    let mut users = Vec::with_capacity(rows.len());
-    for (line, row) in rows.into_iter().skip(layout.start) {
-        let is_comment = row.first().is_some_and(|first| first.trim_start().starts_with('#'));
-        match from_row(line, &row, &layout.columns) {
-            Err(FileError::Incomplete { .. }) if is_comment => {}
-            user => users.push((line, user?)),
+        if parsed.users.len() == ROWS_MAX {
+            let problem =
+                format!("more than {ROWS_MAX} users are too many for a managed resolver; use a database");
+            return Err(ImportError::new(line, problem));
         }
-    }
-    Ok((users, layout))
-}
-
-/// Detects a `sep=;` line, which may already have been split at that delimiter.
-fn is_separator(row: &[String]) -> bool {
-    matches!(row, [only] if csv_reader::separator(only.trim()).is_some() || only.trim().eq_ignore_ascii_case("sep="))
-}
-
-fn from_row(
-    line: usize,
-    row: &[String],
-    columns: &BTreeMap<String, usize>,
-) -> Result<ManagedUser, FileError> {
-    let mut user = ManagedUser::default();
-    for (field, column) in columns {
-        if let (Some(slot), Some(text)) = (user.field(field), row.get(*column)) {
-            text.trim().clone_into(slot);
-        }
-    }
-    for (field_name, text) in [("username", &user.username), ("userid", &user.userid)] {
-        if text.is_empty() {
-            return Err(FileError::Incomplete { line, field: field_name });
-        }
-        if text.chars().any(char::is_control) {
-            return Err(FileError::ControlCharacter { line, field: field_name });
-        }
-    }
-    for (field_name, text) in [("userid", &user.userid), ("phone", &user.phone), ("mobile", &user.mobile)] {
-        if is_scientific_notation(text) {
-            return Err(FileError::RoundedBySpreadsheet { line, field: field_name });
-        }
-    }
-    Ok(user)
-}
-
-/// Accumulates CSV rows without storing empty rows or trailing empty fields. A spreadsheet export can contain millions
-/// of empty rows and fields.
-#[derive(Default)]
-struct Rows {
-    full: Vec<(usize, Vec<String>)>,
-    last: Vec<String>,
-    /// Number of empty fields seen since the end of `last`.
-    empty_fields: usize,
-    fields: usize,
-}
-
-impl Rows {
-    fn end_field(&mut self, field: String) -> Result<(), FileError> {
-        if field.trim().is_empty() {
-            self.empty_fields += 1;
-            return Ok(());
-        }
-        let empty_fields = std::mem::take(&mut self.empty_fields);
-        self.fields += empty_fields + 1;
-        if self.fields > FIELDS_MAX || self.full.len() >= ROWS_MAX {
-            return Err(FileError::TooLong);
-        }
-        self.last.extend(std::iter::repeat_n(String::new(), empty_fields).chain([field]));
+        parsed.users.push(user);
         Ok(())
-    }
-
-    fn end_row(&mut self, line: usize) {
-        self.empty_fields = 0;
-        if !self.last.is_empty() {
-            self.full.push((line, std::mem::take(&mut self.last)));
+    };
+    match format {
+        UserFileFormat::Csv(options) => {
+            let table = Table::open(text, &SCHEMA, options)?;
+            let notes = table.read(|row| add(row.line, FIELDS.map(|field| row.get(field))))?;
+            parsed.ignored_columns.extend(notes.ignored);
+        }
+        UserFileFormat::Passwd => {
+            for row in Rows::new(text, b':', None) {
+                let row = row?;
+                if row.cells.len() > PASSWD_FIELDS {
+                    return Err(ImportError::new(row.number, "a passwd line has at most seven fields"));
+                }
+                add(row.number, passwd_values(&row.cells))?;
+            }
         }
     }
+    if parsed.users.is_empty() && !text.trim().is_empty() {
+        return Err(ImportError::new(1, "the file contains no users"));
+    }
+    Ok(parsed)
 }
 
-/// Splits a CSV file (RFC 4180) into rows with their starting line numbers. Accepts LF, CRLF and CR.
-fn csv_rows(text: &str, delimiter: char, quote: char) -> Result<Vec<(usize, Vec<String>)>, FileError> {
-    let mut rows = Rows::default();
-    let (mut rest, mut line, mut begin) = (text, 1_usize, 1_usize);
-    loop {
-        let field = csv::field(rest, delimiter, quote).ok_or(FileError::UnclosedQuote(line))?;
-        line += field.value.matches(['\r', '\n']).count() - field.value.matches("\r\n").count();
-        rows.end_field(field.value.into_owned())?;
-        if let Some(next) = field.rest.strip_prefix(delimiter) {
-            rest = next;
-            continue;
-        }
-        rows.end_row(begin);
-        let Some(next) = field.rest.strip_prefix("\r\n").or_else(|| field.rest.get(1..)) else {
-            return Ok(rows.full);
-        };
-        line += 1;
-        (rest, begin) = (next, line);
-    }
+/// Rejects an unknown header, shifted columns, and a list that starts with the ID.
+fn fits_order(cells: &[String], options: &TableOptions) -> bool {
+    let [username, userid, _, _, email] =
+        std::array::from_fn(|index| cells.get(index).map_or("", String::as_str));
+    let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    let is_swapped = is_number(username) && !userid.is_empty() && !userid.contains(char::is_numeric);
+    (options.is_linotp || (cells.len() >= FIELDS.len() && !is_swapped))
+        && (email.is_empty() || email.contains('@') || is_null(email))
 }
 
 /// The GECOS field has LinOTP's order: full name, room, mobile, phone, e-mail.
-fn passwd_rows(text: &str) -> Result<NumberedUsers, FileError> {
-    let lines = text.lines().flat_map(|line| line.split('\r')).enumerate();
-    let lines = lines.filter(|(_, line)| !line.trim_start().starts_with('#'));
-    let rows: Vec<_> = lines
-        .map(|(index, line)| {
-            let mut fields = line.trim().split(':');
-            let mut next = || fields.next().unwrap_or_default().to_owned();
-            let (username, password, userid, _gid, gecos) = (next(), next(), next(), next(), next());
-            let mut parts = gecos.split(',');
-            let name = parts.next().unwrap_or_default();
-            let (givenname, surname) = name.split_once(' ').unwrap_or((name, ""));
-            let mut parts = parts.skip(1).map(str::to_owned);
-            let mut next = || parts.next().unwrap_or_default();
-            let (mobile, phone, email) = (next(), next(), next());
-            let (givenname, surname) = (givenname.to_owned(), surname.to_owned());
-            let user = ManagedUser { userid, username, surname, givenname, email, phone, mobile, password };
-            (index + 1, user)
-        })
-        .filter(|(_, user)| !user.userid.is_empty() && !user.username.is_empty())
-        .take(ROWS_MAX + 1)
-        .collect();
-    if rows.len() > ROWS_MAX { Err(FileError::TooLong) } else { Ok(rows) }
+fn passwd_values(cells: &[String]) -> [&str; 8] {
+    let [username, password, userid, _, gecos] =
+        std::array::from_fn(|index| cells.get(index).map_or("", String::as_str));
+    let mut parts = gecos.split(',');
+    let [name, _, mobile, phone, email] = std::array::from_fn(|_| parts.next().unwrap_or_default());
+    let (givenname, surname) = name.split_once(' ').unwrap_or((name, ""));
+    [username, userid, surname, givenname, email, phone, mobile, password]
+}
+
+/// Builds a user from the values of [`FIELDS`].
+fn checked_user(mut values: [&str; 8]) -> Result<ManagedUser, String> {
+    for (Field { name, .. }, value) in FIELDS.into_iter().zip(&mut values) {
+        let is_required = matches!(name, "username" | "userid");
+        // Null and Nan are also the names of people.
+        let is_name = matches!(name, "username" | "userid" | "surname" | "givenname");
+        if matches!(*value, "NULL" | "\\N") || (!is_name && is_null(value)) {
+            *value = "";
+        }
+        if is_required && value.is_empty() {
+            return Err(format!("missing {name}"));
+        } else if is_required && value.contains(char::is_control) {
+            return Err(format!("the {name} contains a control character"));
+        } else if is_spreadsheet_error(value) {
+            return Err(format!("the {name} is a spreadsheet error; correct or empty the cell"));
+        } else if is_scientific_notation(value) {
+            return Err(format!("the {name} was rounded by a spreadsheet; format the column as text"));
+        }
+    }
+    let [username, userid, surname, givenname, email, phone, mobile, password] = values.map(str::to_owned);
+    Ok(ManagedUser { userid, username, surname, givenname, email, phone, mobile, password })
 }
 
 /// The changes made by an import, as maps from ID to login. Following LinOTP's naming, the `updated` field lists the
@@ -399,138 +238,136 @@ impl UserDiff {
 mod tests {
     use super::*;
 
-    fn parse(text: &str, form: &UserFileFormat) -> Result<Vec<ManagedUser>, FileError> {
-        super::parse(text, form).map(|file| file.users)
+    const HEADER: &str = "username,userid,surname,givenname,email,phone,mobile,password";
+    const ALICE: &str = "alice,1,Adams,Alice,a@x,11,12,secret";
+
+    fn mapped(columns: &str) -> TableOptions {
+        TableOptions { columns: columns.parse().unwrap(), ..TableOptions::default() }
     }
 
-    #[test]
-    fn columns_with_unknown_headers_are_ignored_and_listed() {
-        for (headers, mobile, password, ignored) in [
-            ("mobile,password", "555", "Sales", &[][..]),
-            ("mobile,department", "555", "", &["department"]),
-            ("room,pw", "", "Sales", &["room"]),
-            ("mobile", "555", "", &["#8"]),
-        ] {
-            let text =
-                format!("username,userid,surname,givenname,email,phone,{headers}\ndan,1,,,,,555,Sales");
-            let file = super::parse(&text, &UserFileFormat::default()).unwrap();
-            assert_eq!(file.users, [user(["dan", "1", "", "", "", "", mobile, password])], "{headers}");
-            assert_eq!(file.ignored_columns, ignored);
-        }
-    }
-
-    #[test]
-    fn rejects_oversized_files() {
-        let (csv, rows) = (UserFileFormat::default(), ROWS_MAX + 1);
-        for (text, form) in [
-            ("a:x:1:1:::\n".repeat(rows), &UserFileFormat::Passwd),
-            ("-::-\n".repeat(rows), &UserFileFormat::Passwd),
-            ("a,1\n".repeat(rows), &csv),
-            ("#\n".repeat(rows), &csv),
-            ("-\n".repeat(rows), &csv),
-            (format!("alice,1{}x", ",".repeat(FIELDS_MAX)), &csv),
-        ] {
-            assert_eq!(parse(&text, form), Err(FileError::TooLong), "{:?}", &text[..12]);
-        }
-    }
-
-    #[test]
-    fn size_limits_ignore_empty_rows_and_columns() {
-        let saved = format!("alice,1{0}\r\n", ",".repeat(30))
-            + &format!("{}\r\n", ",".repeat(31)).repeat(ROWS_MAX + 1);
-        assert_eq!(parse(&saved, &UserFileFormat::default()).unwrap().len(), 1);
-        let with_comments = format!("{}alice:x:1:1:::", "#\n\n".repeat(ROWS_MAX + 1));
-        assert_eq!(parse(&with_comments, &UserFileFormat::Passwd).unwrap().len(), 1);
-    }
-
-    fn user(fields: [&str; 8]) -> ManagedUser {
-        let [username, userid, surname, givenname, email, phone, mobile, password] =
-            fields.map(str::to_owned);
-        ManagedUser { userid, username, surname, givenname, email, phone, mobile, password }
-    }
-
-    /// The quoting rules are those of RFC 4180, section 2.
-    #[test]
-    fn parses_csv_with_quotes_blank_lines_and_missing_columns() {
-        let text = "\u{feff}alice,1,Adams,Alice,a@x,1,2,$6$x\r\n\"bob\",2,\"Brown, \"\"Bobby\"\"\",Bob\n\n\
-                    carol,4,\"two\nlines\"\n";
-        let users = parse(text, &UserFileFormat::default()).unwrap();
-        let expected = [
-            user(["alice", "1", "Adams", "Alice", "a@x", "1", "2", "$6$x"]),
-            user(["bob", "2", "Brown, \"Bobby\"", "Bob", "", "", "", ""]),
-            user(["carol", "4", "two\nlines", "", "", "", "", ""]),
-        ];
-        assert_eq!(users, expected);
-        let columns = BTreeMap::from([("userid".to_owned(), 0), ("username".to_owned(), 2)]);
-        let form = UserFileFormat::Csv {
-            delimiter: Some(';'),
-            quote: '\'',
-            skip_header: true,
-            columns: Some(columns),
-        };
-        assert_eq!(
-            parse("id;x;login\n7;;'a;b'", &form).unwrap(),
-            [user(["a;b", "7", "", "", "", "", "", ""])]
+    /// Returns each user's values in the default order.
+    fn read_as(text: &str, format: &UserFileFormat) -> Result<String, String> {
+        let users = parse(text, format).map_err(|error| error.to_string())?.users.into_iter();
+        let users = users.map(
+            |ManagedUser { userid, username, surname, givenname, email, phone, mobile, password }| {
+                [username, userid, surname, givenname, email, phone, mobile, password].join(",")
+            },
         );
+        Ok(users.collect::<Vec<_>>().join("\n"))
     }
 
-    /// Covers spreadsheet exports, CR line endings and the column names used by HR systems.
+    fn read(text: &str, options: &TableOptions) -> Result<String, String> {
+        read_as(text, &UserFileFormat::Csv(options.clone()))
+    }
+
     #[test]
-    fn parses_all_csv_dialects() {
-        let expected = [
-            user(["alice", "1", "Adams", "Alice", "", "", "", ""]),
-            user(["bob", "2", "", "", "", "", "", ""]),
-        ];
+    fn ordinary_files_need_no_option() {
         for text in [
-            "alice,1,Adams,Alice\nbob,2\n",
-            "alice;1;Adams;Alice\r\nbob;2;;\r\n",
-            "sep=;\r\nalice;1;Adams;Alice\r\nbob;2\r\n",
-            "alice\t1\tAdams\tAlice\rbob\t2\r",
-            "username,userid,surname,givenname\nalice,1,Adams,Alice\nbob,2\n",
-            "username,userid,surname,first name\nalice,1,Adams,Alice\n# left,\nbob,2\n",
+            "alice,1,Adams,Alice,,,,\nbob,2,,,,,,\n",
+            "sep=;\r\nalice;1;Adams;Alice;;;;;\r\n;;;\r\nbob;2;;;;;;;\r\n",
+            "username\tuserid\tsurname\tfirst name\ralice\t1\tAdams\tAlice\rbob\t2\t\t\r",
+            "username,userid,surname,givenname\nalice,1,Adams,Alice\n# Sales, Berlin\n#eve,3,Evans,Eve\nbob,2,,\n",
             "Staff of November;;;\n;;;\nVorname;Nachname;Personal-Nummer;Benutzer\nAlice;Adams;1;alice\n;;2;bob\n",
+            &format!(
+                "{HEADER}\nalice,1,Adams,Alice,null,\\N,None,nan\n{HEADER}\nbob,2,NULL,NULL,NULL,NULL,NULL,NULL"
+            ),
         ] {
-            assert_eq!(parse(text, &UserFileFormat::default()).unwrap(), expected, "{text:?}");
-            let skipping_header =
-                UserFileFormat::Csv { delimiter: None, quote: '"', skip_header: true, columns: None };
-            if text.contains("ser") {
-                assert_eq!(parse(text, &skipping_header).unwrap(), expected, "{text:?}");
+            assert_eq!(
+                read(text, &mapped("")).as_deref(),
+                Ok("alice,1,Adams,Alice,,,,\nbob,2,,,,,,"),
+                "{text:?}"
+            );
+        }
+        let quoted = read("nan,1,\"Null, \"\"Jr.\"\"\",\"two\nlines\",,,,", &mapped(""));
+        assert_eq!(quoted.as_deref(), Ok("nan,1,Null, \"Jr.\",two\nlines,,,,"));
+        assert_eq!(read("\r\n", &mapped("")).as_deref(), Ok(""));
+    }
+
+    #[test]
+    fn a_slip_stops_the_import_for_every_client() {
+        for (text, problem) in [
+            (format!("{ALICE}\nbob,2,Baker, Jr.,Bob,b@x,21,22,secret"), "line 2: the row has 9 columns"),
+            (format!("{HEADER}\nbob,2,Baker, Jr.,Bob,b@x,21,22,"), "line 2: the row has 9 columns"),
+            (format!("{ALICE}\nbob,2,Baker,Bob,b@x,21,secret"), "line 2: the row has 7 columns"),
+            (format!("{ALICE}\n2 rows exported,2027-01-05"), "line 2: the row has 2 columns"),
+            (format!("bob\n{ALICE}"), "line 1: the row has 1 columns"),
+            ("bob,2,Baker, Jr.,Bob,b@x,21,22,secret".to_owned(), "line 1: the row is neither"),
+            (
+                format!("Compte,Matricule,Nom,Prenom,Courriel,Fixe,Portable,Service\n{ALICE}"),
+                "line 1: the row is neither",
+            ),
+            (format!("{ALICE}\nbob,2,,,,,,#N/A"), "line 2: the password is a spreadsheet error"),
+            (format!("{ALICE}\nalice,2,,,,,,"), "line 2: duplicate username"),
+            (format!("{ALICE}\nbob,1,,,,,,"), "line 2: duplicate userid"),
+            (format!("{ALICE}\nbob,NULL,,,,,,"), "line 2: missing userid"),
+            (format!("{ALICE}\n,2,,,,,,"), "line 2: missing username"),
+            (format!("{ALICE}\n\u{1b}[32mb,2,,,,,,"), "line 2: the username contains a control"),
+            (format!("{ALICE}\nbob,1.001E+03,,,,,,"), "line 2: the userid was rounded"),
+            (format!("{ALICE}\n{HEADER}"), "line 2: a header must come first"),
+            ("a,1,\"Adams,Alice\nb,2".to_owned(), "line 1: a quote is not closed"),
+            ("username,password\na,secret".to_owned(), "line 1: no column is named userid"),
+            ("username,userid,department\na,1,Sales".to_owned(), "line 2: column 'department' is unknown"),
+            ("password,username,userid\n#1,a,1".to_owned(), "line 2: the # may start a comment or a value"),
+            (format!("{HEADER}\n# none"), "line 1: the file contains no users"),
+        ] {
+            for options in [TableOptions::default(), TableOptions::lenient()] {
+                let message = read(&text, &options).unwrap_err();
+                assert!(message.starts_with(problem) && !message.contains("secret"), "{text}: {message}");
             }
         }
     }
 
     #[test]
-    fn parses_passwd_gecos_field() {
-        let text = "# comment\nalice:HASH:1001:100:Alice van Dyk,Room 1,+49 1,+49 2,a@x:/home/a:/bin/sh\nbob:x:7:7::\n";
-        let expected = [
-            user(["alice", "1001", "van Dyk", "Alice", "a@x", "+49 2", "+49 1", "HASH"]),
-            user(["bob", "7", "", "", "", "", "", "x"]),
-        ];
-        assert_eq!(parse(text, &UserFileFormat::Passwd).unwrap(), expected);
+    fn an_option_settles_what_would_be_a_guess() {
+        let positions = |has_header| {
+            let mut options = TableOptions { has_header, ..TableOptions::default() };
+            options.columns.add_positions([("userid".to_owned(), 0), ("username".to_owned(), 1)].into());
+            options
+        };
+        for (text, options) in [
+            ("alice,1", TableOptions::lenient()),
+            ("alice,1", mapped("username=column 1,userid=column 2")),
+            ("1,alice,,,,,,secret", positions(false)),
+            ("id,login,password,room\n1,alice,secret,7", positions(false)),
+            ("Matricule,Compte\n1,alice", positions(true)),
+            ("Matricule,Compte\n1,alice", mapped("userid=Matricule,username=Compte")),
+            (
+                "a,b,c,d,e,f,g,Service\nalice,1,,,,,,Sales",
+                TableOptions { has_header: true, ..TableOptions::lenient() },
+            ),
+            ("username;userid;dn\nalice;1;CN=a,OU=b,DC=c", mapped("ignore=dn")),
+            ("username,userid,room,floor\nalice,1,7,2", mapped("ignore=*")),
+            ("alice;1;;;;;;;a,b", TableOptions { delimiter: Some(b';'), ..mapped("ignore=column 9") }),
+        ] {
+            assert!(read(text, &mapped("")).unwrap_err().contains(" --"), "{text}");
+            assert_eq!(read(text, &options).as_deref(), Ok("alice,1,,,,,,"), "{text}");
+        }
+        let quoted = TableOptions { quote: Some(b'\''), ..TableOptions::lenient() };
+        assert_eq!(read("'a,b',1", &quoted).as_deref(), Ok("a,b,1,,,,,,"));
+        let parsed = parse(
+            "login,room\nalice,7",
+            &UserFileFormat::Csv(mapped("username=login,userid=login,ignore=*")),
+        );
+        assert_eq!(
+            parsed.map(|file| (file.users[0].userid.clone(), file.ignored_columns)),
+            Ok(("alice".into(), vec!["room".into()]))
+        );
     }
 
     #[test]
-    fn rejects_duplicate_users_and_empty_files() {
-        let duplicate = |line, field| FileError::Duplicate { line, field };
-        for (text, problem) in [
-            ("a,1\nb,2\na,3", duplicate(3, "username")),
-            ("a,1\nb,1", duplicate(2, "userid")),
-            ("a,1\nb\n", FileError::Incomplete { line: 2, field: "userid" }),
-            ("a,1\n,2,Adams", FileError::Incomplete { line: 2, field: "username" }),
-            ("a,1,\"Adams,Alice\nb,2", FileError::UnclosedQuote(1)),
-            ("a,1\n\u{1b}[32mb,2", FileError::ControlCharacter { line: 2, field: "username" }),
-            ("a,1.001E+03", FileError::RoundedBySpreadsheet { line: 1, field: "userid" }),
-            ("login,surname,email\na,Adams,a@x", FileError::MissingColumn { line: 1, field: "userid" }),
-            ("username,password\na,geheim", FileError::MissingColumn { line: 1, field: "userid" }),
-        ] {
-            assert_eq!(parse(text, &UserFileFormat::default()), Err(problem), "{text}");
-        }
-        for empty in ["", "\u{feff}\r\n"] {
-            assert_eq!(parse(empty, &UserFileFormat::default()), Ok(Vec::new()), "{empty:?}");
-        }
-        let columns = BTreeMap::from([("login".to_owned(), 0)]);
-        let form =
-            UserFileFormat::Csv { delimiter: None, quote: '"', skip_header: false, columns: Some(columns) };
-        assert_eq!(parse("a,1", &form), Err(FileError::UnknownField("login".to_owned())));
+    fn passwd_files_have_the_same_checks() {
+        let read = |text| read_as(text, &UserFileFormat::Passwd);
+        let text = "# comment\nalice:HASH:1001:100:Alice van Dyk,Room 1,+49 1,+49 2,a@x:/home/a:/bin/sh\nbob:x:7:7:\"B:\n";
+        assert_eq!(read(text).unwrap(), "alice,1001,van Dyk,Alice,a@x,+49 2,+49 1,HASH\nbob,7,,\"B,,,,x");
+        assert_eq!(read("a:x:1\nb:x::1:::").unwrap_err(), "line 2: missing userid");
+        assert!(read("a:pass:word:1:1:::").unwrap_err().contains("seven fields"));
+    }
+
+    #[test]
+    fn only_users_count_towards_the_limit() {
+        let users: String =
+            (0..=ROWS_MAX).flat_map(|id| ["u".to_owned(), format!("{id}:x:{id}\n")]).collect();
+        assert!(read_as(&users, &UserFileFormat::Passwd).unwrap_err().contains("use a database"));
+        assert!(read(&format!("{ALICE}\n{}", ",,\n#\n".repeat(ROWS_MAX)), &mapped("")).is_ok());
     }
 }

@@ -5,7 +5,6 @@ use std::sync::LazyLock;
 use data_encoding::{BASE32_NOPAD, Encoding, HEXLOWER};
 use zeroize::Zeroizing;
 
-use super::csv_reader::{column_name, is_spreadsheet_error, strip_apostrophe};
 use super::problem::ImportProblem;
 use crate::secret::SecretText;
 
@@ -15,6 +14,29 @@ static BASE32: LazyLock<Encoding> = LazyLock::new(|| {
     form.check_trailing_bits = false;
     form.encoding().unwrap_or(BASE32_NOPAD)
 });
+
+/// Normalizes a column name to lowercase letters and digits.
+pub(super) fn column_name(cell: &str) -> String {
+    cell.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
+/// Strips the apostrophe that makes spreadsheets treat a number as text.
+pub(super) fn strip_apostrophe(cell: &str) -> &str {
+    cell.strip_prefix('\'').filter(|rest| !rest.is_empty()).unwrap_or(cell)
+}
+
+pub(super) fn is_spreadsheet_error(cell: &str) -> bool {
+    ["#REF!", "#N/A", "#NAME?", "#VALUE!", "#DIV/0!", "#NUM!", "#NULL!"]
+        .iter()
+        .any(|error| cell.starts_with(error))
+}
+
+/// Returns true for the words with which databases and scripts export a missing value.
+pub(super) fn is_null(cell: &str) -> bool {
+    ["null", "(null)", "<null>", "\\N", "none", "nil", "nan", "n/a"]
+        .iter()
+        .any(|word| word.eq_ignore_ascii_case(cell))
+}
 
 /// Returns the token type for a name such as `HOTP` or `OATH-TOTP`.
 pub(super) fn oath_type(name: &str) -> Option<&'static str> {
@@ -84,7 +106,7 @@ pub fn normalize_seed(text: &str, is_base32: bool) -> Result<SecretText, &'stati
 }
 
 /// Returns true for a number in a spreadsheet's scientific notation, such as `3.13233E+39`.
-pub(crate) fn is_scientific_notation(text: &str) -> bool {
+pub(super) fn is_scientific_notation(text: &str) -> bool {
     let Some((number, exponent)) = text.trim().split_once(['E', 'e']) else { return false };
     number.split_once(['.', ',']).is_some_and(|(whole, part)| is_number(whole) && is_number(part))
         && exponent.strip_prefix('+').is_some_and(is_number)
@@ -121,6 +143,9 @@ fn is_number(text: &str) -> bool {
 pub(super) fn pin(cell: &str) -> Result<&str, &'static str> {
     if is_spreadsheet_error(cell) || is_scientific_notation(cell) || is_formatted_number(cell) {
         return Err("the PIN was altered by a spreadsheet; format the column as text");
+    }
+    if is_null(cell) {
+        return Err("the PIN is a placeholder such as NULL; enter a PIN or empty the cell");
     }
     Ok(strip_apostrophe(cell))
 }

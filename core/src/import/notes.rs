@@ -1,11 +1,7 @@
 //! The parts of a file that a parser ignored, and the assumptions that it made.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use super::columns::Field;
-
-const NAMES_MAX: usize = 50;
 const NAME_CHARS_MAX: usize = 60;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -31,8 +27,6 @@ pub enum ImportWarning {
     AssumedTotp,
     #[error("the file does not state the token type; assuming HOTP, with the counter in the third column")]
     AssumedHotp,
-    #[error("some rows have a time step but no token type; assuming HOTP")]
-    AssumedHotpDespiteStep,
     #[error("the file does not state the OTP length; assuming 6 digits")]
     AssumedSixDigits,
     #[error(
@@ -42,9 +36,6 @@ pub enum ImportWarning {
     NoCountersOrHashes,
     #[error("the file has no public IDs; assuming the usual 12 characters, so that an OTP has 44")]
     AssumedPublicIdLength,
-    #[error("column '{name}' was read as the {}, going by its position and values; \
-         if that is wrong, pass --column 'ignore={name}'", .field.label())]
-    ReadByPosition { name: String, field: Field },
     #[error(
         "some seeds were used before, so their counters stay ahead of the file's; if the file is right, import it \
          with --reset-counter"
@@ -60,17 +51,10 @@ impl UnlistedRows {
 }
 
 impl ImportNotes {
-    /// Returns the problem of a strict import, which accepts no guess.
-    #[must_use]
-    pub fn guessed_column(&self) -> Option<super::ImportProblem> {
-        self.warnings.iter().find_map(|warning| {
-            let ImportWarning::ReadByPosition { name, field } = warning else { return None };
-            Some(super::ImportProblem::UnreadColumn { name: name.clone(), field: *field })
-        })
-    }
+    pub(super) const NAMES_MAX: usize = 50;
 
     pub(super) fn ignore(&mut self, name: &str) {
-        if !name.is_empty() && self.ignored.len() < NAMES_MAX && !self.ignored.contains(name) {
+        if !name.is_empty() && self.ignored.len() < Self::NAMES_MAX && !self.ignored.contains(name) {
             self.ignored.insert(printable(name));
         }
     }
@@ -78,13 +62,6 @@ impl ImportNotes {
     /// Records a column that has no name, by its 0-based index.
     pub(super) fn ignore_column(&mut self, index: usize) {
         self.ignore(&format!("column {}", index + 1));
-    }
-
-    /// Records the columns from the 0-based index `first` on that have a value in this row.
-    pub(super) fn ignore_columns_from(&mut self, first: usize, cells: &[Cow<'_, str>]) {
-        for (index, _) in cells.iter().enumerate().skip(first).filter(|(_, cell)| !cell.is_empty()) {
-            self.ignore_column(index);
-        }
     }
 }
 

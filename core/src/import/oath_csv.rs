@@ -4,281 +4,130 @@
 //! `upn, serial number, secret key, time interval, manufacturer, model`. Only files with a header can contain users and
 //! PINs.
 
-use std::borrow::Cow;
-
-use super::columns::{ColumnMapping, Columns, Field};
-use super::csv_reader::{self, strip_apostrophe};
-use super::notes::ImportWarning;
-use super::unread_columns::{Suspect, UnreadColumns, shifts_time, start_time_columns};
+use super::columns::{ALGORITHM, COUNTER, DIGITS, HASH, KEY, PIN, SERIAL, STEP, TYPE, USER};
+use super::normalize::{column_name, is_spreadsheet_error, strip_apostrophe};
+use super::table::{Record, Schema, Table, TableOptions, has_digit};
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, hash_for_seed_length, normalize};
 use crate::record::TokenType;
 
 /// For HOTP tokens, the time step column holds the counter, unless it contains one of these common time steps.
 const TIME_STEPS: [u64; 3] = [0, 30, 60];
 
-const SERIAL_IS_SPREADSHEET_ERROR: &str = "the serial number column contains a spreadsheet error";
+pub(super) const SCHEMA: Schema = Schema {
+    fields: &[SERIAL, KEY, TYPE, DIGITS, STEP, HASH, ALGORITHM, COUNTER, USER, PIN],
+    required: [SERIAL, KEY],
+    order: &[SERIAL, KEY, TYPE, DIGITS, STEP, HASH],
+    is_ragged: true,
+    // Words could pass for a serial and a key in base32.
+    fits_order: |cells, _| cells.iter().any(|cell| has_digit(cell)),
+};
 
-pub(super) fn header(cells: &[Cow<'_, str>]) -> Option<Columns> {
-    Columns::from_header(cells, &ColumnMapping::default())
-}
-
-pub(super) fn has_header(text: &str) -> bool {
-    csv_reader::rows(text).any(|row| matches!(row, Ok((_, Ok(cells))) if header(&cells).is_some()))
-}
-
-/// Returns the line of a first row that has no numbers and names the serial or the key.
-pub(super) fn partial_header(text: &str) -> Option<usize> {
-    let mut rows =
-        csv_reader::rows(text).map_while(Result::ok).filter_map(|(line, cells)| Some((line, cells.ok()?)));
-    let (line, cells) = rows.find(|(_, cells)| cells.iter().filter(|cell| !cell.is_empty()).count() > 1)?;
-    let has_name =
-        cells.iter().any(|cell| matches!(Field::of_header(cell), Some(Field::Serial | Field::Key)));
-    let has_number =
-        cells.iter().take(2).any(|cell| cell.to_lowercase().replace("base32", "").contains(char::is_numeric));
-    (has_name && !has_number).then_some(line)
-}
-
-pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
-    parse_mapped(text, &ColumnMapping::default())
-}
-
-/// Parses a file. Fails if a column that probably affects the OTPs is neither known nor in `mapping`.
-pub(super) fn parse_mapped(text: &str, mapping: &ColumnMapping) -> Result<ParsedTokens, ImportError> {
-    let mut by_position = Vec::new();
-    // Each round reads one more of the three optional columns of the default layout.
-    loop {
-        let mut reader = Reader {
-            columns: Columns::without_header(),
-            parsed: ParsedTokens::with_capacity_for(text),
-            unread: UnreadColumns::default(),
-            header: None,
-        };
-        reader.read(text, mapping, &by_position)?;
-        let Some((line, header)) = reader.header else {
-            return match partial_header(text).or((!mapping.is_empty()).then_some(1)) {
-                Some(line) => Err(ImportError::new(line, ImportProblem::IncompleteHeader)),
-                None => Ok(reader.parsed),
-            };
-        };
-        match reader.unread.suspect(&reader.columns, &header) {
-            None => return Ok(reader.parsed),
-            // Existing scripts rely on files in the default layout, whatever their headers.
-            Some(suspect) if suspect.has_default_layout => by_position.push(suspect),
-            Some(Suspect { name, field, .. }) => {
-                return Err(ImportError::new(line, ImportProblem::UnreadColumn { name, field }));
-            }
-        }
-    }
-}
-
-struct Reader<'t> {
-    columns: Columns,
-    /// The header's line number and cells.
-    header: Option<(usize, Vec<Cow<'t, str>>)>,
-    unread: UnreadColumns,
-    parsed: ParsedTokens,
-}
-
-impl<'t> Reader<'t> {
-    fn read(
-        &mut self,
-        text: &'t str,
-        mapping: &ColumnMapping,
-        by_position: &[Suspect],
-    ) -> Result<(), ImportError> {
-        let mut start_times: Vec<(usize, String)> = Vec::new();
-        for row in csv_reader::rows(text) {
-            let Some((line_number, cells)) = self.parsed.cells(row?) else { continue };
-            // Parsing every row as a header would be slow, and most serials have a digit.
-            let serial = self.columns.of(Field::Serial).and_then(|index| cells.get(index));
-            let may_be_header = self.parsed.rows.is_empty()
-                || !serial.is_some_and(|serial| serial.contains(char::is_numeric));
-            let named = may_be_header.then(|| Columns::from_header(&cells, mapping));
-            let Some(mut columns) = named.flatten() else {
-                if let Some((_, name)) = start_times
-                    .iter()
-                    .find(|(index, _)| cells.get(*index).is_some_and(|cell| shifts_time(cell)))
-                {
-                    let problem = format!(
-                        "column '{name}' holds a start time other than 0, which is not supported; if it does not \
-                         affect the OTPs, pass --column 'ignore={name}'"
-                    );
-                    return Err(ImportError::new(line_number, problem));
-                }
-                self.read_row(line_number, &cells)?;
-                continue;
-            };
-            if !self.parsed.rows.is_empty() {
-                if (&columns.fields, columns.algorithm) == (&self.columns.fields, self.columns.algorithm)
-                    || self.header.as_ref().is_some_and(|(_, first)| *first == cells)
-                {
-                    continue;
-                }
-                return Err(ImportError::new(
-                    line_number,
-                    "a header must come first; remove the rows above it, or import them separately",
-                ));
-            }
-            if let Some(name) = mapping.missing_from(&cells) {
-                return Err(ImportError::new(line_number, format!("the header has no column '{name:.60}'")));
-            }
-            let notes = &mut self.parsed.notes;
-            for Suspect { index, name, field, .. } in by_position {
-                columns.fields.insert(*field, *index);
-                notes.warnings.insert(ImportWarning::ReadByPosition { name: name.clone(), field: *field });
-            }
-            for (index, name) in cells.iter().enumerate().filter(|(index, _)| !columns.is_read(*index)) {
-                if name.is_empty() { notes.ignore_column(index) } else { notes.ignore(name) }
-            }
-            start_times = start_time_columns(&columns, &cells);
-            (self.columns, self.header) = (columns, Some((line_number, cells)));
+pub fn parse(text: &str, options: &TableOptions) -> Result<ParsedTokens, ImportError> {
+    let table = Table::open(text, &SCHEMA, options)?;
+    // Microsoft's format always has base32 keys and SHA-1.
+    let is_entra = table
+        .layout
+        .header
+        .iter()
+        .any(|name| matches!(column_name(name).as_str(), "upn" | "userprincipalname"));
+    let is_base32 = is_entra || column_name(table.layout.header_of(KEY)).contains("base32");
+    let is_by_position = table.layout.header.is_empty() && !options.columns.has_fields();
+    let dialect =
+        Dialect { is_entra, is_base32, is_by_position, is_linotp: options.is_linotp && is_by_position };
+    let mut parsed = ParsedTokens::with_capacity_for(text);
+    let notes = table.read(|row| {
+        let kind = token_type(row, dialect);
+        if row.get(KEY).is_empty() {
+            parsed.skip(row.line, ImportProblem::NoKey);
+        } else if row.get(SERIAL).is_empty() {
+            parsed.skip(row.line, ImportProblem::NoSerial);
+        } else if kind == Ok("ocra2") && row.get(DIGITS).is_empty() {
+            parsed.skip(row.line, "the OCRA suite is missing from the fourth column");
+        } else {
+            let token = parse_token(row, kind, dialect);
+            parsed.add_result(token.map_err(|problem| ImportError::new(row.line, problem)))?;
         }
         Ok(())
-    }
+    })?;
+    parsed.notes.ignored = notes.ignored;
+    Ok(parsed)
+}
 
-    fn read_row(&mut self, line_number: usize, cells: &[Cow<'_, str>]) -> Result<(), ImportError> {
-        let (columns, parsed) = (&self.columns, &mut self.parsed);
-        // An unquoted comma, as in `Adams, Bob`, shifts the columns, so a PIN could be read as a user name.
-        if columns.of(Field::User).or(columns.of(Field::Pin)).is_some()
-            && cells.iter().skip(columns.count).any(|cell| !cell.is_empty())
-        {
-            parsed.record_error(ImportError::new(line_number, ImportProblem::TooManyColumns));
-            return Ok(());
-        }
-        let cell = |column: Option<usize>| {
-            column.and_then(|index| cells.get(index)).map_or("", |cell| cell.as_ref())
-        };
-        let serial = cell(columns.of(Field::Serial));
-        if csv_reader::is_spreadsheet_error(serial) {
-            parsed.record_error(ImportError::new(line_number, SERIAL_IS_SPREADSHEET_ERROR));
-            return Ok(());
-        }
-        if serial.is_empty() && !cell(columns.of(Field::Key)).is_empty() {
-            parsed.skip(line_number, ImportProblem::NoSerial);
-            return Ok(());
-        }
-        // LinOTP only treats a lone `#` as a comment, but no real serial starts with `#`.
-        if serial.is_empty() || serial.starts_with('#') {
-            return Ok(());
-        }
-        if cell(columns.of(Field::Key)).is_empty() {
-            parsed.skip(line_number, ImportProblem::NoKey);
-            return Ok(());
-        }
-        for index in (columns.count..cells.len())
-            .filter(|index| !columns.is_read(*index) && !cell(Some(*index)).is_empty())
-        {
-            parsed.notes.ignore_column(index);
-        }
-        let mut observe = |row: Option<&Row>| {
-            if columns.has_header {
-                self.unread.observe(columns, cells, row);
-            }
-        };
-        let kind = match token_type(columns, &cell) {
-            Some("ocra2") if cell(columns.of(Field::Digits)).is_empty() => {
-                observe(None);
-                parsed.skip(line_number, "the OCRA suite is missing from the fourth column");
-                return Ok(());
-            }
-            Some(kind) => kind,
-            None => {
-                // Do not echo the value: if the columns are mixed up, it may be the seed.
-                parsed.record_error(ImportError::new(line_number, ImportProblem::UnknownTokenType));
-                return Ok(());
-            }
-        };
-        let lacks_type = cell(columns.of(Field::Type)).is_empty()
-            && normalize::oath_type(cell(columns.algorithm)).is_none();
-        if kind == "hmac" && lacks_type && matches!(cell(columns.of(Field::Step)), "30" | "60") {
-            parsed.notes.warnings.insert(ImportWarning::AssumedHotpDespiteStep);
-        }
-        let row = parse_token(line_number, kind, columns, &cell);
-        observe(row.as_ref().ok());
-        parsed.add_result(row)
-    }
+#[derive(Clone, Copy)]
+struct Dialect {
+    is_entra: bool,
+    /// Whether all keys are in base32, even those that could be hexadecimal.
+    is_base32: bool,
+    is_by_position: bool,
+    is_linotp: bool,
 }
 
 /// Returns a row's token type. Without a type column, a time step and no counter mean TOTP.
-fn token_type<'c>(columns: &Columns, cell: &impl Fn(Option<usize>) -> &'c str) -> Option<&'static str> {
-    let has_only_step = match columns.of(Field::Counter) {
-        None => columns.of(Field::Step).is_some(),
-        Some(_) => cell(columns.of(Field::Counter)).is_empty() && !cell(columns.of(Field::Step)).is_empty(),
-    };
-    let default = if columns.of(Field::Type).is_none() && has_only_step { "totp" } else { "hmac" };
-    match cell(columns.of(Field::Type)) {
-        "" => normalize::oath_type(cell(columns.algorithm)).or(Some(default)),
-        name => normalize::oath_type(name)
-            .or_else(|| TokenType::find(&name.to_ascii_lowercase()).map(TokenType::name)),
+fn token_type(row: &Record<'_>, dialect: Dialect) -> Result<&'static str, ImportProblem> {
+    let (name, layout) = (row.get(TYPE), row.layout);
+    if !name.is_empty() {
+        let other = || TokenType::find(&name.to_ascii_lowercase()).map(TokenType::name);
+        // Do not echo the value: if the columns are mixed up, it may be the seed.
+        return normalize::oath_type(name).or_else(other).ok_or(ImportProblem::UnknownTokenType);
+    }
+    let has_only_step = layout.has(STEP)
+        && (!layout.has(COUNTER) || (row.get(COUNTER).is_empty() && !row.get(STEP).is_empty()));
+    match normalize::oath_type(row.get(ALGORITHM)) {
+        Some(kind) => Ok(kind),
+        None if has_only_step && !layout.has(TYPE) => Ok("totp"),
+        None if has_only_step && !dialect.is_linotp && matches!(row.get(STEP), "30" | "60") => {
+            Err("the row has a time step but no token type; enter hotp or totp".into())
+        }
+        None => Ok("hmac"),
     }
 }
 
-fn parse_token<'c>(
-    line_number: usize,
-    kind: &'static str,
-    columns: &Columns,
-    cell: &impl Fn(Option<usize>) -> &'c str,
-) -> Result<Row, ImportError> {
-    let key = cell(columns.of(Field::Key));
-    let serial = checked_serial(cell(columns.of(Field::Serial)), key)
-        .map_err(|problem| ImportError::new(line_number, problem))?;
+fn parse_token(
+    row: &Record<'_>,
+    kind: Result<&'static str, ImportProblem>,
+    dialect: Dialect,
+) -> Result<Row, ImportProblem> {
+    let [key, length, step, owner] = [KEY, DIGITS, STEP, USER].map(|field| row.get(field));
+    let (serial, kind) = (checked_serial(row.get(SERIAL), key)?, kind?);
     let mut token = Device::new(kind, serial, key);
     let is_oath = matches!(kind, "hmac" | "totp" | "ocra2");
     if is_oath {
-        token.seed = normalize::normalize_seed(key, columns.is_base32)
-            .map_err(|problem| ImportError::new(line_number, problem))?;
+        token.seed = normalize::normalize_seed(key, dialect.is_base32)?;
     }
-    let (length, step) = (cell(columns.of(Field::Digits)), cell(columns.of(Field::Step)));
     if kind == "ocra2" {
         token.ocra_suite = Some(length.into());
     } else {
-        token.otplen = Some(parse_number(line_number, ImportProblem::InvalidOtpLength, length, 6)?);
+        token.otplen = normalize::number(length, ImportProblem::InvalidOtpLength)?.or(Some(6));
     }
     if kind == "totp" {
-        token.time_step = Some(parse_number(
-            line_number,
-            ImportProblem::InvalidTimeStep,
-            normalize::strip_seconds(step),
-            30,
-        )?);
+        let seconds = normalize::strip_seconds(step);
+        token.time_step = normalize::number(seconds, ImportProblem::InvalidTimeStep)?.or(Some(30));
     }
-    let hash_name = Some(cell(columns.of(Field::Hash).or(columns.algorithm)))
-        .filter(|name| normalize::oath_type(name) != Some(kind))
-        .unwrap_or_default();
-    let hash = if hash_name.is_empty() && columns.is_entra {
-        "sha1"
-    } else if hash_name.is_empty() {
-        hash_for_seed_length(token.seed.expose().len())
-    } else {
-        let unknown = || ImportError::new(line_number, ImportProblem::UnknownHash);
+    let name = row.get(if row.layout.has(HASH) { HASH } else { ALGORITHM });
+    let hash = match if normalize::oath_type(name) == Some(kind) { "" } else { name } {
+        "" if dialect.is_entra => "sha1",
+        "" => hash_for_seed_length(token.seed.expose().len()),
         // Non-OATH tokens do not use a hash.
-        normalize::hash(hash_name).or((!is_oath).then_some("sha1")).ok_or_else(unknown)?
+        name => normalize::hash(name).or((!is_oath).then_some("sha1")).ok_or(ImportProblem::UnknownHash)?,
     };
-    token.hashlib = Some(Cow::Borrowed(hash));
-    let owner = cell(columns.of(Field::User));
-    if csv_reader::is_spreadsheet_error(owner) {
-        return Err(ImportError::new(line_number, "the user column contains a spreadsheet error"));
+    token.hashlib = Some(hash.into());
+    if is_spreadsheet_error(owner) {
+        return Err("the user column contains a spreadsheet error".into());
     }
-    let pin = normalize::pin(cell(columns.of(Field::Pin)))
-        .map_err(|problem| ImportError::new(line_number, problem))?;
-    token.set_assignment(owner, pin);
-    let counter = match cell(columns.of(Field::Counter)) {
-        "" if kind == "hmac" && !columns.has_header => {
-            step.parse().ok().filter(|step| !TIME_STEPS.contains(step))
-        }
-        "" => None,
-        counter => Some(parse_number(line_number, ImportProblem::InvalidCounter, counter, 0)?),
+    token.set_assignment(owner, normalize::pin(row.get(PIN))?);
+    let counter = if kind == "hmac" && dialect.is_by_position {
+        step.parse().ok().filter(|step| !TIME_STEPS.contains(step))
+    } else {
+        normalize::number(row.get(COUNTER), ImportProblem::InvalidCounter)?
     };
-    Ok(Row { line_number, token, counter, identity: None })
+    Ok(Row { line_number: row.line, token, counter, identity: None })
 }
 
 /// Returns the serial in a cell, unless a spreadsheet has altered it or the columns are mixed up.
 pub(super) fn checked_serial<'c>(cell: &'c str, key: &str) -> Result<&'c str, &'static str> {
     let serial = strip_apostrophe(cell);
-    if csv_reader::is_spreadsheet_error(serial) {
-        Err(SERIAL_IS_SPREADSHEET_ERROR)
-    } else if csv_reader::is_total_row(&[serial]) {
-        Err("this row looks like a spreadsheet's total, not a token")
+    if is_spreadsheet_error(serial) {
+        Err("the serial number column contains a spreadsheet error")
     } else if normalize::is_scientific_notation(serial) {
         Err("the serial number was rounded by a spreadsheet; format the column as text")
     } else if normalize::is_formatted_number(serial) {
@@ -299,21 +148,14 @@ fn looks_like_seed(text: &str) -> bool {
             && !text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-fn parse_number<T: std::str::FromStr>(
-    line_number: usize,
-    problem: ImportProblem,
-    text: &str,
-    fallback: T,
-) -> Result<T, ImportError> {
-    let number =
-        normalize::number(text, problem).map_err(|problem| ImportError::new(line_number, problem))?;
-    Ok(number.unwrap_or(fallback))
-}
-
 #[cfg(test)]
 mod tests {
     use super::super::{SkippedRow, summarize};
     use super::*;
+
+    fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
+        super::parse(text, &TableOptions::default())
+    }
 
     #[test]
     fn parses_columns_and_applies_defaults() {
@@ -378,20 +220,10 @@ mod tests {
         }
     }
 
-    #[test]
-    fn default_column_order_allows_unknown_headers() {
-        let text = "serial,key,type,digits or OCRA suite,time step (s),function\nA1,1212,totp,8,60,sha256\nA2,1212,hotp,8,120\n";
-        let rows = [
-            "2 totp A1 1212 len=8 hash=sha256 step=60 desc=imported",
-            "3 hmac A2 1212 len=8 hash=sha1 desc=imported",
-        ];
-        assert_eq!(summarize(&parse(text).unwrap()), rows);
-    }
-
     /// A file with mixed-up columns must not leak seeds in error messages.
     #[test]
     fn invalid_values_fail_row_without_being_echoed() {
-        let text = "A1,1212,GEZDGNBVGY3TQOJQ\nA2,1212,hotp,6,,md5\nA3,3.13E+39,hotp\nA4,\"12,hotp\nA5,1212,hotp,6,250\nA6,1212,hotp,6,30";
+        let text = "A1,1212,GEZDGNBVGY3TQOJQ\nA2,1212,hotp,6,,md5\nA3,3.13E+39,hotp\nA4,1212,,6,30\nA5,1212,hotp,6,250\nA6,1212,hotp,6,30";
         let parsed = parse(text).unwrap();
         let failed: Vec<String> = parsed.failures.iter().map(ToString::to_string).collect();
         assert_eq!(
@@ -400,7 +232,7 @@ mod tests {
                 "line 1: unknown token type; expected hotp, totp or ocra2",
                 "line 2: unknown hash algorithm; expected sha1, sha256 or sha512",
                 "line 3: the seed was rounded by a spreadsheet; format the column as text",
-                "line 4: unclosed quote",
+                "line 4: the row has a time step but no token type; enter hotp or totp",
             ]
         );
         let counters: Vec<Option<u64>> = parsed.rows.iter().map(|row| row.counter).collect();

@@ -1,40 +1,35 @@
 //! The CSV export of privacyIDEA's token janitor: `owner, serial, key, type, digits, time step`.
 
-use super::columns::Field;
+use super::columns::{DIGITS, Field, KEY, SERIAL, STEP, TYPE, USER};
 use super::notes::ImportWarning;
+use super::table::{Schema, Table, TableOptions};
 use super::{
-    Device, ImportError, ImportProblem, ParsedTokens, Row, csv_reader, hash_for_seed_length, normalize,
-    oath_csv,
+    Device, ImportError, ImportProblem, ParsedTokens, Row, hash_for_seed_length, normalize, oath_csv,
 };
 
 /// The owner column of an unassigned token.
 const NO_OWNER: &str = "n/a";
-const LAYOUT: [Field; 6] = [Field::User, Field::Serial, Field::Key, Field::Type, Field::Digits, Field::Step];
+const FIELDS: [Field; 6] = [USER, SERIAL, KEY, TYPE, DIGITS, STEP];
+const SCHEMA: Schema = Schema { fields: &FIELDS, order: &FIELDS, ..oath_csv::SCHEMA };
 
-pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
+pub fn parse(text: &str, options: &TableOptions) -> Result<ParsedTokens, ImportError> {
     let mut parsed = ParsedTokens::with_capacity_for(text);
     parsed.notes.warnings.insert(ImportWarning::NoCountersOrHashes);
-    for row in csv_reader::rows(text) {
-        let Some((line_number, cells)) = parsed.cells(row?) else { continue };
-        if let Some(header) = oath_csv::header(&cells) {
-            if header.contradicts(&LAYOUT, &[]) {
-                return Err(ImportError::new(line_number, ImportProblem::WrongFormat("oathcsv")));
-            }
-            continue;
+    let notes = Table::open(text, &SCHEMA, options)?.read(|row| {
+        if row.get(SERIAL).is_empty() || row.get(KEY).is_empty() {
+            parsed.skip(row.line, ImportProblem::NoSerialOrSeed);
+            return Ok(());
         }
-        if cells.iter().all(|cell| cell.is_empty()) {
-            continue;
-        }
-        let columns @ [_, serial, key, ..]: [&str; 6] =
-            std::array::from_fn(|column| cells.get(column).map_or("", |cell| cell.as_ref()));
-        if serial.is_empty() || key.is_empty() {
-            parsed.skip(line_number, ImportProblem::NoSerialOrSeed);
-            continue;
-        }
-        parsed.notes.ignore_columns_from(columns.len(), &cells);
-        let token = parse_token(columns).map_err(|problem| ImportError::new(line_number, problem));
-        parsed.add_result(token.map(|token| Row { line_number, token, counter: None, identity: None }))?;
-    }
+        let token = parse_token(FIELDS.map(|field| row.get(field)));
+        let token = token.map_err(|problem| ImportError::new(row.line, problem));
+        parsed.add_result(token.map(|token| Row {
+            line_number: row.line,
+            token,
+            counter: None,
+            identity: None,
+        }))
+    })?;
+    parsed.notes.ignored = notes.ignored;
     Ok(parsed)
 }
 

@@ -1,8 +1,7 @@
-//! Errors that prevent a token file, or one of its rows, from being imported.
+//! Errors that prevent a file, or one of its rows, from being imported.
 
 use std::borrow::Cow;
 
-use super::columns::Field;
 use crate::algo::seed::SeedError;
 use crate::decision::Refusal;
 
@@ -17,8 +16,15 @@ pub enum ImportProblem {
     NoSerialOrSeed,
     #[error("fewer than six columns")]
     TooFewColumns,
-    #[error("the row has more columns than the header")]
-    TooManyColumns,
+    #[error("a quote is not closed, or does not enclose its whole value")]
+    BrokenQuotes,
+    #[error("the columns may be separated by {0:?} or by {1:?}; pass --delimiter")]
+    AmbiguousDelimiter(char, char),
+    #[error(
+        "the row has {found} columns, but line {first_line} has {expected}; quote values that contain the delimiter, \
+         and start comments with #"
+    )]
+    Width { found: usize, expected: usize, first_line: usize },
     #[error("static passwords cannot be imported")]
     StaticPassword,
     #[error("the OTP length is not a number")]
@@ -46,16 +52,20 @@ pub enum ImportProblem {
     )]
     UnknownOwnerWithDomain { login: String, realm: String },
     #[error(
-        "column '{name}' probably holds the {}; pass --column '{}={name}' to read it, or --column \
-         'ignore={name}' (in the API: columns)",
-        .field.label(),
-        .field.name()
+        "column '{name}' is unknown; dismiss it with --column 'ignore={name}', or read it with --column \
+         'FIELD={name}', where FIELD is one of {fields}"
     )]
-    UnreadColumn { name: String, field: Field },
+    UnknownColumn { name: String, fields: String },
+    #[error("no column is named {0}; pass --column {0}=NAME")]
+    MissingColumn(&'static str),
+    /// Holds the fields in the default order.
     #[error(
-        "the header does not name both the serial and the key; pass --column serial=NAME or --column key=NAME"
+        "the row is neither a known header nor in the order {0}; add a header with such names, or pass --column \
+         FIELD=NAME or --column 'FIELD=column N'"
     )]
-    IncompleteHeader,
+    NoHeader(String),
+    #[error("the token already exists with another seed; import with --update to replace it")]
+    OtherSeed,
     #[error("the token already exists with {0}; import with --update to apply the file's values")]
     OtherParameters(String),
     #[error(

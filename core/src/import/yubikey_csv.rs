@@ -1,7 +1,9 @@
 //! Parser for the two CSV formats that Yubico's tools produce.
 
-use super::csv_reader::{self, column_name};
 use super::duplicates::DuplicateRule;
+use super::normalize::column_name;
+use super::table::TableOptions;
+use super::table::rows::{Line, Rows};
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, SerialCollision, YubikeyIdentity};
 use crate::algo::yubikey::decode_modhex;
 use crate::secret::random::Random;
@@ -10,18 +12,20 @@ use crate::secret::random::Random;
 const IGNORED_LOG_COLUMNS: &str = "date, private ID, access codes, initial counter, flags";
 
 /// Parses a file. Keys without a public ID get a random serial number.
-pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportError> {
+pub fn parse(text: &str, options: &TableOptions, random: &mut Random) -> Result<ParsedTokens, ImportError> {
     let mut parsed = ParsedTokens::with_capacity_for(text);
     parsed.duplicate_rule = DuplicateRule::LastSlotWins;
-    for row in csv_reader::rows(text) {
-        let Some((line_number, cells)) = parsed.cells(row?) else { continue };
+    for row in Rows::open(text, options)? {
+        let Line { number: line_number, cells } = row?;
         let columns: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
         let [kind, second, third, fourth, _, sixth, ..] = *columns.as_slice() else {
             parsed.skip(line_number, ImportProblem::TooFewColumns);
             continue;
         };
         if !kind.is_empty() && kind.bytes().all(|byte| byte.is_ascii_digit()) {
-            parsed.notes.ignore_columns_from(4, &cells);
+            for (index, _) in columns.iter().enumerate().skip(4).filter(|(_, cell)| !cell.is_empty()) {
+                parsed.notes.ignore_column(index);
+            }
             parse_yubico_row(&mut parsed, line_number, kind, [second, third, fourth])?;
             continue;
         }
@@ -105,7 +109,7 @@ mod tests {
     use super::*;
 
     fn read(text: &str) -> ParsedTokens {
-        parse(text, &mut Random::new(&[1; 32])).unwrap()
+        parse(text, &TableOptions::default(), &mut Random::new(&[1; 32])).unwrap()
     }
 
     /// `ecebeeej` is the modhex form of the bytes 30 31 33 38, or 808530744 in decimal.
@@ -157,7 +161,7 @@ mod tests {
     #[test]
     fn invalid_number_fails_only_its_row() {
         let text = "OATH-HOTP,d,1,cccccccc,,00,,,0,0,0,six\nOATH-HOTP,d,2,cccccccc,,00,,,0,0,0,8";
-        let parsed = parse(text, &mut Random::new(&[1; 32])).unwrap();
+        let parsed = parse(text, &TableOptions::default(), &mut Random::new(&[1; 32])).unwrap();
         let problem = parsed.failures.first().unwrap().to_string();
         assert_eq!(problem, "line 1: the OTP length in column 12 is not a number");
         assert_eq!(parsed.rows.len(), 1);

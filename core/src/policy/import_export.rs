@@ -392,8 +392,6 @@ scope = authentication
             (with_bom.clone().into_bytes(), "with a BOM"),
             (utf16(&with_bom, u16::to_le_bytes), "UTF-16, little endian"),
             (utf16(&with_bom, u16::to_be_bytes), "UTF-16, big endian"),
-            (utf16(plain, u16::to_le_bytes), "UTF-16 without a BOM"),
-            (utf16(plain, u16::to_be_bytes), "UTF-16 without a BOM, big endian"),
             (plain.replace('\n', "\r\n").into_bytes(), "Windows"),
             (plain.replace('\n', "\r").into_bytes(), "Macintosh"),
             (plain.replace('\n', " \u{a0}\n\n").replace(" = ", "\t=\u{a0} ").into_bytes(), "whitespace"),

@@ -64,6 +64,8 @@ pub enum Feature {
     Absences,
     /// No member reads the IDs of SQL users with loss.
     ExactIds,
+    /// Undo entries for the seeds that an import has replaced.
+    UndoReplacements,
 }
 
 impl Feature {
@@ -95,7 +97,7 @@ impl Feature {
             | Self::PolicyPriority
             | Self::ProxyCredentials => 6,
             Self::Proofs | Self::Blocks | Self::ResolverLinks | Self::OidcOptions | Self::OtpPrompts => 7,
-            Self::Absences | Self::ExactIds => 8,
+            Self::Absences | Self::ExactIds | Self::UndoReplacements => 8,
         }
     }
 }

@@ -15,10 +15,13 @@ pub enum UndoAction {
     /// `admin/assign` on a token that already had an owner.
     Reassign,
     SetRealms,
+    /// An import gave the token another seed. Requires format level 8.
+    Replace,
 }
 
 impl UndoAction {
-    pub const ALL: [Self; 5] = [Self::Remove, Self::Disable, Self::Unassign, Self::Reassign, Self::SetRealms];
+    pub const ALL: [Self; 6] =
+        [Self::Remove, Self::Disable, Self::Unassign, Self::Reassign, Self::SetRealms, Self::Replace];
 
     /// Returns the name used in the API.
     #[must_use]
@@ -29,12 +32,19 @@ impl UndoAction {
             Self::Unassign => "unassign",
             Self::Reassign => "reassign",
             Self::SetRealms => "set-realms",
+            Self::Replace => "replace",
         }
     }
 
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|action| action.name() == name)
+    }
+
+    /// Returns true if the entry has the whole token and its usage.
+    #[must_use]
+    pub const fn keeps_seed(self) -> bool {
+        matches!(self, Self::Remove | Self::Replace)
     }
 
     #[must_use]
@@ -74,8 +84,9 @@ pub struct UndoEntryV1 {
     pub status: UndoStatus,
     pub at: UnixMillis,
     pub expires_at: UnixMillis,
-    /// The token before the change. Only a removal keeps the seed, description and info. An invitation keeps its info.
+    /// The token before the change. Only a removal or replacement keeps the seed, description and info. An invitation
+    /// keeps its info.
     pub token: TokenV1,
-    /// The usage before a removal, or just the failures before a change of owner.
+    /// The usage before a removal or replacement, or just the failures before a change of owner.
     pub usage: UsageV1,
 }

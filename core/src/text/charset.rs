@@ -1,6 +1,8 @@
-//! Character encoding detection and decoding for requests and uploaded files.
+//! Decodes the text of requests and uploaded files.
 
-use encoding_rs::Encoding;
+use std::borrow::Cow;
+
+use encoding_rs::{Encoding, UTF_8};
 use zeroize::Zeroizing;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -10,6 +12,10 @@ pub enum EncodingError {
          encoding=windows-1252 (--encoding windows-1252) for Windows ANSI"
     )]
     NotUtf8(usize),
+    #[error(
+        "the file contains NUL characters; if it is UTF-16, pass encoding=utf-16le (--encoding utf-16le)"
+    )]
+    Nul,
     /// The content does not match the declared encoding.
     #[error("the file is not valid {0}")]
     Mismatch(&'static str),
@@ -33,57 +39,42 @@ pub fn decode_utf8_or_windows_1252(bytes: &[u8]) -> String {
     text
 }
 
-/// Decodes a file as UTF-8 or UTF-16, or else in the encoding given by `label` or the XML declaration.
+/// Decodes a file in the encoding that its byte order mark, `label` or its XML declaration names, or else as UTF-8.
 ///
-/// `label` is a WHATWG encoding label, or empty if unspecified. Other encodings are never guessed, because any file
-/// would decode as Windows-1252, possibly with the wrong characters.
+/// `label` is a WHATWG encoding label, or empty. The result has no byte order mark.
 pub fn decode_text(file: Vec<u8>, label: &str) -> Result<String, EncodingError> {
-    if let Some(text) = decode_utf16(&file) {
-        return text.ok_or(EncodingError::Mismatch("UTF-16"));
+    let mut file = Zeroizing::new(file);
+    let named = match label.trim() {
+        "" => declared_encoding(&file).unwrap_or(UTF_8),
+        label => Encoding::for_label(label.as_bytes())
+            .ok_or_else(|| EncodingError::Unknown(label.chars().take(40).collect()))?,
+    };
+    let (text, encoding, is_malformed) = named.decode(&file);
+    if is_malformed && encoding == UTF_8 {
+        let valid = file.iter().take(Encoding::utf8_valid_up_to(&file));
+        return Err(EncodingError::NotUtf8(1 + valid.filter(|byte| **byte == b'\n').count()));
+    } else if is_malformed {
+        return Err(EncodingError::Mismatch(encoding.name()));
+    } else if text.contains('\0') {
+        return Err(EncodingError::Nul);
     }
-    // Try UTF-8 regardless of the label, since text in other encodings rarely happens to be valid UTF-8.
-    let file = match String::from_utf8(file) {
-        Ok(text) => return Ok(text),
-        Err(problem) => Zeroizing::new(problem.into_bytes()),
+    let mark = match text {
+        Cow::Owned(text) => return Ok(text),
+        Cow::Borrowed(text) => file.len() - text.len(),
     };
-    let label = if label.trim().is_empty() { declared_encoding(&file) } else { Some(label.trim()) };
-    let Some(label) = label.filter(|label| !label.eq_ignore_ascii_case("utf-8")) else {
-        let valid = std::str::from_utf8(&file).map_or_else(|problem| problem.valid_up_to(), str::len);
-        let before = file.get(..valid).unwrap_or_default();
-        return Err(EncodingError::NotUtf8(1 + before.iter().filter(|byte| **byte == b'\n').count()));
-    };
-    let encoding = Encoding::for_label(label.as_bytes())
-        .ok_or_else(|| EncodingError::Unknown(label.chars().take(40).collect()))?;
-    let text = encoding.decode_without_bom_handling_and_without_replacement(&file);
-    text.map(std::borrow::Cow::into_owned).ok_or(EncodingError::Mismatch(encoding.name()))
-}
-
-/// Returns `None` if the file is not UTF-16, and `Some(None)` if it is malformed UTF-16.
-fn decode_utf16(file: &[u8]) -> Option<Option<String>> {
-    let units = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
-        let (pairs, rest) = bytes.as_chunks::<2>();
-        let units: Zeroizing<Vec<u16>> = Zeroizing::new(pairs.iter().map(|pair| unit(*pair)).collect());
-        String::from_utf16(&units).ok().filter(|_| rest.is_empty())
-    };
-    match file {
-        [0xff, 0xfe, text @ ..] => Some(units(text, u16::from_le_bytes)),
-        [0xfe, 0xff, text @ ..] => Some(units(text, u16::from_be_bytes)),
-        // Without a BOM, assume that the first character is ASCII. Its zero byte then reveals the byte order.
-        [first, 0, ..] if *first != 0 => Some(units(file, u16::from_le_bytes)),
-        [0, second, ..] if *second != 0 => Some(units(file, u16::from_be_bytes)),
-        _ => None,
-    }
+    // A file may have 256 MiB, so its memory is reused.
+    file.drain(..mark);
+    String::from_utf8(std::mem::take(&mut *file)).map_err(|_| EncodingError::Mismatch(encoding.name()))
 }
 
 /// Returns the encoding from an XML declaration (XML 1.0, section 4.3.3).
-fn declared_encoding(file: &[u8]) -> Option<&str> {
+fn declared_encoding(file: &[u8]) -> Option<&'static Encoding> {
     let start = file.strip_prefix(b"<?xml")?;
     let end = start.iter().position(|byte| *byte == b'>')?;
     let declaration = std::str::from_utf8(start.get(..end)?).ok()?;
-    let (_, value) = declaration.split_once("encoding")?;
-    let value = value.trim_start().strip_prefix('=')?.trim_start();
-    let quote = value.chars().next().filter(|quote| matches!(quote, '"' | '\''))?;
-    value.get(1..)?.split(quote).next()
+    let label = declaration.split_once("encoding")?.1.split(['"', '\'']).nth(1)?;
+    // .NET declares UTF-16 in files that it saves as UTF-8. In real UTF-16, the declaration would not be ASCII.
+    Encoding::for_label(label.as_bytes()).map(Encoding::output_encoding)
 }
 
 #[cfg(test)]
@@ -97,28 +88,25 @@ mod tests {
     }
 
     #[test]
-    fn detects_utf8_and_utf16() {
+    fn a_byte_order_mark_names_the_encoding() {
         let with_bom = format!("\u{feff}{TEXT}");
         let utf16 = |text: &str, bytes: fn(u16) -> [u8; 2]| -> Vec<u8> {
             text.encode_utf16().flat_map(bytes).collect()
         };
         for file in [
-            TEXT.as_bytes().to_vec(),
-            utf16(TEXT, u16::to_le_bytes),
-            utf16(TEXT, u16::to_be_bytes),
+            with_bom.clone().into_bytes(),
             utf16(&with_bom, u16::to_le_bytes),
             utf16(&with_bom, u16::to_be_bytes),
         ] {
-            assert_eq!(decode_text(file.clone(), "").as_deref(), Ok(TEXT));
-            assert_eq!(
-                decode_text(file, "windows-1252").as_deref(),
-                Ok(TEXT),
-                "the detected encoding takes precedence"
-            );
+            for label in ["", "windows-1252"] {
+                assert_eq!(decode_text(file.clone(), label).as_deref(), Ok(TEXT));
+            }
         }
-        assert_eq!(decode_text(with_bom.clone().into_bytes(), ""), Ok(with_bom));
+        assert_eq!(decode_text(TEXT.into(), "").as_deref(), Ok(TEXT));
+        assert_eq!(decode_text(utf16("A1", u16::to_le_bytes), ""), Err(EncodingError::Nul));
+        assert_eq!(decode_text(utf16(TEXT, u16::to_le_bytes), "utf-16le").as_deref(), Ok(TEXT));
         assert_eq!(decode_text(Vec::new(), ""), Ok(String::new()));
-        assert_eq!(decode_text(vec![0xff, 0xfe, b'a'], ""), Err(EncodingError::Mismatch("UTF-16")));
+        assert_eq!(decode_text(vec![0xff, 0xfe, b'a'], ""), Err(EncodingError::Mismatch("UTF-16LE")));
     }
 
     /// `ü` is 0xfc in Windows-1252 and 0x9f in Mac Roman, according to the Unicode Consortium's tables.
@@ -140,6 +128,7 @@ mod tests {
         for (declaration, encoding) in [
             ("version=\"1.0\" encoding=\"ISO-8859-15\"?", encoding_rs::ISO_8859_15),
             ("version='1.0' encoding = 'windows-1252' ?", encoding_rs::WINDOWS_1252),
+            ("version='1.0' encoding='utf-16'?", UTF_8),
         ] {
             let text = format!("<?xml {declaration}>\n<a>Größe</a>");
             assert_eq!(decode_text(encode(&text, encoding), ""), Ok(text));

@@ -3,8 +3,10 @@
 use proptest::prelude::*;
 use tessera_core::import::detect::read_or_suggest_format;
 use tessera_core::import::format::{Format, Options};
+use tessera_core::import::managed_users::{self, UserFileFormat};
 use tessera_core::import::pskc::KeyProtection;
-use tessera_core::import::{dpw, etoken, oath_csv, pskc, safenet};
+use tessera_core::import::table::TableOptions;
+use tessera_core::import::{dpw, etoken, keycloak, oath_csv, pskc, safenet};
 use tessera_core::secret::SecretText;
 use tessera_core::secret::random::Random;
 
@@ -14,6 +16,9 @@ fn parse_all_formats(text: &str) {
     let key = KeyProtection::Key(SecretText::from("12345678901234567890123456789012"));
     for protection in [KeyProtection::Plain, key] {
         let _ = pskc::parse(text, &protection, true);
+    }
+    for format in [UserFileFormat::Csv(TableOptions::default()), UserFileFormat::Passwd] {
+        let _ = managed_users::parse(text, &format);
     }
     for format in Format::ALL {
         let _ = read_or_suggest_format(format, text, &Options::default(), &mut Random::new(&[1; 32]));
@@ -29,6 +34,7 @@ fn file_fragment() -> impl Strategy<Value = String> {
             "\n",
             "\r\n",
             "#",
+            "\"",
             ":",
             ";",
             "=",
@@ -95,7 +101,16 @@ fn rejects_malicious_files() {
         assert!(pskc::parse(text, &KeyProtection::Plain, false).is_err());
         assert!(safenet::parse(text, "").is_err());
     }
+    let nested_element = format!("<KeyContainer>{nested}");
+    assert!(pskc::parse(&nested_element, &KeyProtection::Plain, false).is_err());
+    for start in ["", r#"{"other":"#, r#"{"users":[{"other":"#, r#"{"users":[{"credentials":[{"other":"#] {
+        for level in ["[", r#"{"a":"#] {
+            assert!(keycloak::parse(&format!("{start}{}", level.repeat(1_000_000))).is_err());
+        }
+    }
     assert!(
-        oath_csv::parse(&line).is_err() && dpw::parse(&line).is_err() && etoken::parse(&line, "").is_err()
+        oath_csv::parse(&line, &TableOptions::default()).is_err()
+            && dpw::parse(&line).is_err()
+            && etoken::parse(&line, "").is_err()
     );
 }

@@ -2,6 +2,7 @@
 
 use tessera_core::decide::tokens::import::{BatchReport, ImportBatch, ImportOutcome, Rows};
 use tessera_core::decision::Refusal;
+use tessera_core::import::ImportProblem;
 use tessera_core::import::format::Format;
 use tessera_core::import::owner_mode::OwnerMode;
 use tessera_core::record::{Key, Pin, PolicyV1, Record, TokenType};
@@ -9,7 +10,7 @@ use tessera_core::secret::Purpose;
 use tessera_core::user::{Owner, RealmName};
 
 use crate::state::TestState;
-use crate::tokens::{RFC_SEED, read_rows};
+use crate::tokens::{RFC_SEED, read_rows, read_updates};
 
 fn batch(rows: &Rows) -> ImportBatch {
     ImportBatch { rows: rows.clone(), enable: true, ..ImportBatch::default() }
@@ -74,14 +75,17 @@ fn reimport_changes_nothing() {
 }
 
 #[test]
-fn new_seed_replaces_the_token_but_a_new_type_is_rejected() {
+fn new_seed_replaces_the_token_on_request_but_a_new_type_is_rejected() {
     let mut state = TestState::with_users();
     state.run(&batch(&read_rows(Format::OathCsv, &format!("A1,{RFC_SEED}\n")))).unwrap();
     state.change_usage("A1", |usage| usage.next_counter = 7);
-    let other = read_rows(Format::OathCsv, "A1,00112233445566778899\n");
+    let (file, before) = ("A1,00112233445566778899\n", state.token("A1"));
+    let outcome = outcomes(state.run(&batch(&read_rows(Format::OathCsv, file))).unwrap()).remove(0).2;
+    assert_eq!((outcome, state.token("A1")), (ImportOutcome::Failed(ImportProblem::OtherSeed), before));
+    let other = read_updates(Format::OathCsv, file);
     assert_eq!(outcomes(state.run(&batch(&other)).unwrap())[0].2, ImportOutcome::Replaced);
     assert_eq!(state.usage("A1").next_counter, 0);
-    let totp = read_rows(Format::OathCsv, &format!("A1,{RFC_SEED},totp\n"));
+    let totp = read_updates(Format::OathCsv, &format!("A1,{RFC_SEED},totp\n"));
     assert!(matches!(outcomes(state.run(&batch(&totp)).unwrap())[0].2, ImportOutcome::Failed(_)));
     assert_eq!(state.token("A1").token_type, TokenType::Hmac);
 }
@@ -240,7 +244,7 @@ fn reprogrammed_slot_keeps_its_serial() {
     state.run(&batch(&keys(1..3))).unwrap();
     for (public_id, serial) in [("ecebeeejcccb", "UBAM808530744_1"), ("ECEBEEEJCCCD", "UBAMecebeeejcccd_1")] {
         let line = format!("Yubico OTP,d,1,{public_id},,{:032x},,,0\n", 99);
-        let reports = outcomes(state.run(&batch(&read_rows(Format::YubikeyCsv, &line))).unwrap());
+        let reports = outcomes(state.run(&batch(&read_updates(Format::YubikeyCsv, &line))).unwrap());
         assert_eq!(reports, [(1, serial.to_owned(), ImportOutcome::Replaced)]);
         assert_eq!(key_of(&state, serial), 99);
     }
@@ -259,7 +263,7 @@ fn random_pin_policy_applies_to_imports() {
     };
     state.put(Key::Policy("P".into()), Record::Policy(policy("corp").into()));
     let import = |state: &mut TestState, serial: &str, realm: Option<&str>| {
-        let rows = read_rows(Format::OathCsv, &format!("{serial},{RFC_SEED}\n"));
+        let rows = read_updates(Format::OathCsv, &format!("{serial},{RFC_SEED}\n"));
         state.run(&ImportBatch { realm: realm.map(RealmName::from), ..batch(&rows) }).unwrap();
         state.token(serial).pin.clone()
     };

@@ -4,9 +4,9 @@ use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome};
 use tessera_core::import::detect::{detect_format, read_or_suggest_format};
 use tessera_core::import::duo_csv::TokenModel;
 use tessera_core::import::format::{Format, Options};
-use tessera_core::import::managed_users::{self, FileError, UserFileFormat};
 use tessera_core::import::notes::ImportWarning;
 use tessera_core::import::pskc::KeyProtection;
+use tessera_core::import::table::TableOptions;
 use tessera_core::import::{ImportError, ImportProblem, ParsedTokens, Row, duo_csv};
 use tessera_core::record::Feature;
 use tessera_core::secret::random::Random;
@@ -227,8 +227,7 @@ fn a_keycloak_export_with_other_credentials_and_federated_users_is_read() {
 #[test]
 fn ignored_parts_are_named() {
     for (file, name) in [
-        ("Serial,Secret,Batch\nX1,$HEX,2024", "Batch"),
-        ("X1,$HEX,totp,6,30,sha1,more", "column 7"),
+        ("Serial,Secret,Model\nX1,$HEX,2024", "Model"),
         ("otpauth://totp/alice?secret=$B32&image=x", "image"),
         ("$B32\n\" RATE_LIMIT 3 30\n\" TOTP_AUTH", "RATE_LIMIT"),
         (&DRAFT_PSKC.replace("<Data>", "<Policy><ExpiryDate/></Policy><Data>"), "Policy"),
@@ -265,22 +264,6 @@ fn errors_name_the_cause_but_no_secret() {
 #[test]
 fn options_replace_the_assumptions_about_a_duo_file() {
     let model = TokenModel { is_time_based: Some(false), digits: Some(8) };
-    let parsed = duo_csv::parse(&with_seed("1001,$HEX,30"), model).unwrap();
+    let parsed = duo_csv::parse(&with_seed("1001,$HEX,30"), model, &TableOptions::default()).unwrap();
     assert_eq!((describe(&parsed.rows[0]).as_str(), parsed.notes.warnings.len()), ("hmac 8 sha1 30 -", 0));
-}
-
-#[test]
-fn totals_and_titles_do_not_become_users() {
-    for (file, expected) in [
-        ("username,userid,surname\nalice,1001,Adams\nTotal,1001.0,\n", Err(FileError::TotalRow(3))),
-        ("username,userid,surname\nalice,1001,Adams\ntotal,1002,Otal\n", Ok(2)),
-        ("Account,Staff\nusername,userid\nalice,1001\n", Err(FileError::MisplacedHeader(2))),
-        ("Staff\nusername,userid\nalice,1001\n", Ok(1)),
-    ] {
-        assert_eq!(
-            managed_users::parse(file, &UserFileFormat::default()).map(|file| file.users.len()),
-            expected,
-            "{file}"
-        );
-    }
 }

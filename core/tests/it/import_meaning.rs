@@ -1,10 +1,13 @@
 //! An import reads what the file means, or says why it cannot. The OTPs are from RFC 4226 appendix D.
 
 use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome, RowReport};
+use tessera_core::decide::undo::filter::UndoFilter;
+use tessera_core::decide::undo::restore::RestoreTokens;
 use tessera_core::import::detect::{detect_format, read_or_suggest_format};
 use tessera_core::import::format::{Format, Options};
-use tessera_core::import::managed_users::{self, FileError, UserFileFormat};
-use tessera_core::import::{ImportError, ImportProblem, ParsedTokens, assignments};
+use tessera_core::import::table::TableOptions;
+use tessera_core::import::{ImportError, ImportProblem, ParsedTokens};
+use tessera_core::record::{Feature, UndoAction};
 use tessera_core::secret::random::Random;
 
 use crate::import_formats::{describe, import, read, read_as, state, with_seed};
@@ -17,7 +20,8 @@ fn read_with(template: &str, options: &Options) -> Result<ParsedTokens, ImportEr
 }
 
 fn read_mapped(template: &str, mapping: &str) -> Result<String, String> {
-    let parsed = read_with(template, &Options { columns: mapping.parse()?, ..Options::default() });
+    let table = TableOptions { columns: mapping.parse()?, ..TableOptions::default() };
+    let parsed = read_with(template, &Options { table, ..Options::default() });
     parsed.map(|parsed| describe(&parsed.rows[0])).map_err(|error| error.to_string())
 }
 
@@ -27,62 +31,69 @@ fn import_with(state: &mut TestState, template: &str, options: &Options) -> Vec<
 }
 
 #[test]
-fn unknown_columns_that_change_nothing_are_ignored() {
-    for (header, cells, expected) in [
-        ("Type,Digits,X", "totp,6,2024", "totp 6 sha1 30 -"),
-        ("Type,X", "totp,30", "totp 6 sha1 30 -"),
-        ("Type,X", "hotp,60", "hmac 6 sha1 0 -"),
-        ("X", "6", "hmac 6 sha1 0 -"),
-        ("Period,X", "30,60", "totp 6 sha1 30 -"),
-    ] {
-        let parsed = read(&format!("Serial,Secret,{header}\nT1,$HEX,{cells}"));
-        assert_eq!(describe(&parsed.rows[0]), expected, "{header}");
-        assert_eq!(parsed.notes.ignored, ["X".to_owned()].into());
-    }
-}
-
-#[test]
-fn a_column_that_may_affect_the_otp_must_be_mapped_or_dismissed() {
-    for (header, cells, mapping, expected) in [
-        ("Typ,Zeitintervall,Stellen", "totp,60,8", "step=Zeitintervall", "totp 8 sha1 60 -"),
-        ("Type,Warranty (years)", "totp,5", "ignore=Warranty (years)", "totp 6 sha1 30 -"),
-        ("Type,X", "totp,60", "step=X", "totp 6 sha1 60 -"),
-        ("Type,Digits,X", "totp,6,120", "step=X", "totp 6 sha1 120 -"),
-        ("X", "30 s", "step=X", "totp 6 sha1 30 -"),
-        ("X", "60\nT2,$HEX,6o", "step=X", "totp 6 sha1 60 -"),
-        ("X", "60", "ignore=X", "hmac 6 sha1 0 -"),
-        ("X", "8", "digits=X", "hmac 8 sha1 0 -"),
-        ("X", "Time", "type=X", "totp 6 sha1 30 -"),
-        ("Algorithm,X", "TOTP,SHA-256", "hash=X", "totp 6 sha256 30 -"),
-        ("Start counter", "17", "counter=Start counter", "hmac 6 sha1 17 -"),
-        ("Period,Time step", "36,60", "step=Time step", "totp 6 sha1 60 -"),
-        ("Digits,Digits", "6,8", "digits=column 4", "hmac 8 sha1 0 -"),
-        ("Digits", "6,60", "step=column 4", "totp 6 sha1 60 -"),
+fn an_unknown_column_must_be_mapped_or_dismissed() {
+    for (header, cells, name, field, expected) in [
+        ("Typ,Zeitintervall,Stellen", "totp,60,8", "Zeitintervall", "step", "totp 8 sha1 60 -"),
+        ("Type,Digits,Warranty (months)", "totp,6,60", "Warranty (months)", "ignore", "totp 6 sha1 30 -"),
+        ("Counter (base 16)", "100", "Counter (base 16)", "ignore", "hmac 6 sha1 0 -"),
+        ("Time step (ms)", "60000", "Time step (ms)", "ignore", "hmac 6 sha1 0 -"),
+        ("Status", "revoked", "Status", "ignore", "hmac 6 sha1 0 -"),
+        ("Type,T0", "totp,946684800", "T0", "ignore", "totp 6 sha1 30 -"),
+        ("X", "30 s", "X", "step", "totp 6 sha1 30 -"),
+        ("X", "Time", "X", "type", "totp 6 sha1 30 -"),
+        ("Algorithm,X", "TOTP,SHA-256", "X", "hash", "totp 6 sha256 30 -"),
+        ("Start counter", "17", "Start counter", "counter", "hmac 6 sha1 17 -"),
+        ("Digits,Digits", "6,8", "column 4", "ignore", "hmac 6 sha1 0 -"),
+        ("Digits,", "6,60", "column 4", "step", "totp 6 sha1 60 -"),
     ] {
         let file = format!("Serial,Secret,{header}\nT1,$HEX,{cells}");
         let problem = read_mapped(&file, "").unwrap_err();
-        assert!(problem.contains(&format!("--column '{mapping}'")), "{problem}");
-        assert_eq!(read_mapped(&file, mapping).as_deref(), Ok(expected), "{file}");
+        assert!(problem.starts_with(&format!("line 2: column '{name}' is unknown")), "{problem}");
+        assert_eq!(read_mapped(&file, &format!("{field}={name}")).as_deref(), Ok(expected), "{file}");
     }
+    assert!(read_mapped("Serial,Secret,Notes\nT1,$HEX,", "").is_ok(), "an empty column says nothing");
 }
 
 #[test]
-fn a_column_that_is_read_by_position_is_reported() {
-    let file = "Serial,Secret,Type,Digits,X\nT1,$HEX,totp,6,60";
-    let warning = read(file).notes.warnings.first().unwrap().to_string();
-    assert!(warning.starts_with("column 'X' was read as the time step"), "{warning}");
-    assert_eq!(read_mapped(file, "").unwrap(), "totp 6 sha1 60 -");
-    assert_eq!(read_mapped(file, "ignore=x").unwrap(), "totp 6 sha1 30 -");
+fn only_linotps_clients_may_send_surplus_columns() {
+    let file = "T1,$HEX,totp,6,60,sha1,revoked";
+    assert!(read_mapped(file, "").unwrap_err().contains("ignore=column 7"));
+    assert_eq!(read_mapped(file, "ignore=column 7").unwrap(), "totp 6 sha1 60 -");
+    let table = TableOptions { is_linotp: true, ..TableOptions::default() };
+    let parsed = read_with(file, &Options { table, ..Options::default() }).unwrap();
+    assert_eq!(parsed.notes.ignored, ["column 7".to_owned()].into());
+}
+
+/// The OTP of the other seed was computed with Python's `hmac` module.
+#[test]
+fn undo_brings_back_a_replaced_seed_with_its_owner_and_counter() {
+    let mut state = state();
+    state.set_format_level(Feature::UndoReplacements.level());
+    import(&mut state, "serial,key,user,pin\nT1,$HEX,alice,one");
+    assert!(check(&mut state, "alice", "one755224"));
+    let file = format!("serial,key,user,pin\nT1,{},bob,two", "ef".repeat(20));
+    assert_eq!(import(&mut state, &file), [ImportOutcome::Failed(ImportProblem::OtherSeed)]);
+    let reports = import_with(&mut state, &file, &Options { updates: true, ..Options::default() });
+    assert_eq!(reports[0].outcome, ImportOutcome::Replaced);
+    assert!(check(&mut state, "bob", "two297272"));
+
+    let filter =
+        UndoFilter { serial: Some("T1".into()), action: Some(UndoAction::Replace), ..UndoFilter::default() };
+    let restored = state.run(&RestoreTokens { filter, ..RestoreTokens::default() }).unwrap();
+    assert_eq!(restored.tokens[0].skipped, None);
+    assert!(!check(&mut state, "alice", "one755224") && check(&mut state, "alice", "one287082"));
+    import_with(&mut state, &file, &Options { updates: true, ..Options::default() });
+    assert!(!check(&mut state, "bob", "two297272"), "the other seed's OTP stays used too");
 }
 
 #[test]
 fn a_mapping_must_fit_the_header() {
-    let file = "Device,Seed,Batch\nT1,$HEX,2024";
+    let file = "Device,Seed,Batch\nT1,$HEX,";
     assert_eq!(read_mapped(file, "serial=device").unwrap(), "hmac 6 sha1 0 -");
     for (mapping, expected) in [
         ("", "serial=NAME"),
         ("serial=Device,step=y", "no column 'y'"),
-        ("colour=Batch", "FIELD=NAME"),
+        ("colour=Batch", "unknown field"),
         ("step=Batch,ignore=Batch", "twice"),
     ] {
         assert!(read_mapped(file, mapping).unwrap_err().contains(expected), "{mapping}");
@@ -99,20 +110,6 @@ fn formats_with_a_fixed_layout_respect_a_header() {
     ] {
         assert_eq!(read_as(format, file).unwrap_err().problem, ImportProblem::WrongFormat("oathcsv"));
     }
-}
-
-#[test]
-fn user_and_assignment_lists_name_their_ignored_columns() {
-    let format = UserFileFormat::Csv { delimiter: None, quote: '"', skip_header: true, columns: None };
-    for (name, password) in [("Abteilung", ""), ("Kennwort", "Sales")] {
-        let file = managed_users::parse(&format!("a,b,c,d,e,f,g,{name}\ndan,1,,,,,,Sales"), &format).unwrap();
-        assert_eq!(file.users[0].password, password);
-        assert_eq!(file.ignored_columns == [name], password.is_empty());
-    }
-    assert_eq!(
-        assignments::parse("serial,user,Code\nA,dan,1").unwrap().1.ignored,
-        ["Code".to_owned()].into()
-    );
 }
 
 /// The SHA-256 OTP was computed with Python's `hmac` module.
@@ -173,42 +170,6 @@ fn another_owner_or_pin_fails_but_used_otps_become_invalid() {
 }
 
 #[test]
-fn a_start_time_other_than_zero_stops_the_import() {
-    for (start, is_zero) in
-        [("0", true), ("", true), ("1970-01-01T00:00:00Z", true), ("946684800", false), ("2000-01-01", false)]
-    {
-        let file = format!("serial,key,type,T0\nT1,$HEX,totp,{start}");
-        assert_eq!(read_mapped(&file, "").is_ok(), is_zero, "{start}");
-        assert_eq!(read_mapped(&file, "ignore=T0").unwrap(), "totp 6 sha1 30 -");
-    }
-}
-
-#[test]
-fn a_header_does_not_become_a_user() {
-    let parse = |text: &str, skip_header, is_mapped: bool| {
-        let columns = is_mapped.then(|| [("username".to_owned(), 0), ("userid".to_owned(), 1)].into());
-        managed_users::parse(text, &UserFileFormat::Csv { delimiter: None, quote: '"', skip_header, columns })
-    };
-    let french = "Compte,Matricule,Nom,Prenom,Courriel,Fixe,Portable,Service";
-    for header in [french, "Compte,Matricule", "Cuenta,Clave,Apellido,Nombre,Correo,Tel1,Tel2,Area"] {
-        let file = format!("{header}\ndan,1,Doe,Dan,d@example.com,,+1555,Sales");
-        for is_mapped in [false, true] {
-            assert_eq!(parse(&file, false, is_mapped), Err(FileError::UnknownHeader(1)));
-            assert_eq!(parse(&format!("Staff\n{file}"), true, is_mapped), Err(FileError::UnknownHeader(2)));
-            assert_eq!(parse(&file, true, is_mapped).unwrap().read_by_position.is_empty(), is_mapped);
-        }
-    }
-    assert_eq!(
-        parse(&format!("{french}\ndan,dd,,,,,,Sales"), false, false),
-        Err(FileError::UnknownHeader(1))
-    );
-    assert_eq!(parse("username,userid\ndan,dd", false, true).unwrap().users.len(), 1);
-    for first in ["admin,admin", "eve,ee,,,,,,secret", "eve,ee,Doe,Eve,e@example.com", "eve,u1"] {
-        assert_eq!(parse(&format!("{first}\ndan,1"), false, false).unwrap().users.len(), 2, "{first}");
-    }
-}
-
-#[test]
 fn another_spelling_of_the_owner_creates_no_duplicates() {
     let mut state = state();
     let file = "$B32\n\" TOTP_AUTH\n12345678\n23456789";
@@ -265,19 +226,9 @@ fn a_duo_list_of_yubikeys_is_recognized() {
 fn a_header_below_other_rows_is_not_read_as_a_token() {
     let part = "Serial,Seed,Period\nT2,$HEX,60";
     assert_eq!(read(&format!("Serial,Seed,Period\nT1,$HEX,30\n{part}")).rows.len(), 2);
-    for above in ["Customer,Example", "Serial,Seed,Counter\nT1,$HEX,5"] {
+    for above in ["Order,4711", "Serial,Seed,Counter\nT1,$HEX,5"] {
         assert!(
             read_mapped(&format!("{above}\n{part}"), "").unwrap_err().contains("a header must come first")
-        );
-    }
-}
-
-#[test]
-fn an_empty_type_beside_a_time_step_is_reported() {
-    for (kind, warnings) in [("", 1), ("hotp", 0), ("totp", 0)] {
-        assert_eq!(
-            read(&format!("Serial,Seed,Type,Period\nT1,$HEX,{kind},60")).notes.warnings.len(),
-            warnings
         );
     }
 }

@@ -149,6 +149,12 @@ pub(crate) fn read_rows(format: Format, text: &str) -> Rows {
     read(format, text, &Options::default(), &mut Random::new(&[1; 32])).unwrap().rows.into()
 }
 
+/// Reads rows that may replace the seeds of stored tokens.
+pub(crate) fn read_updates(format: Format, text: &str) -> Rows {
+    let options = Options { updates: true, ..Options::default() };
+    read(format, text, &options, &mut Random::new(&[1; 32])).unwrap().rows.into()
+}
+
 /// Enrolls a token and returns its pairing URL.
 #[track_caller]
 pub(crate) fn pairing_url_of(state: &mut TestState, request: &Init) -> String {

@@ -6,7 +6,9 @@ use tessera_connectors::password::{
     check_database_password, has_scheme, hash_password, is_hash, is_placeholder,
 };
 use tessera_core::decide::users::resolver::stored_users;
-use tessera_core::import::managed_users::{ManagedUser, STORED_BYTES_MAX, TooManyUsers, serialize_users};
+use tessera_core::import::managed_users::{
+    ManagedUser, STORED_BYTES_MAX, TooManyUsers, UserFileFormat, serialize_users,
+};
 use tessera_core::secret::random::{Random, alphabet, generate};
 use tessera_core::user::ResolverName;
 
@@ -51,7 +53,11 @@ pub enum PasswordFormatError {
 }
 
 /// Checks that the passwords are all hashes or all plaintext, and that the hashed user list fits the size limit.
-pub fn check_passwords(users: &[ManagedUser], is_plain: bool) -> Result<(), PasswordFormatError> {
+pub fn check_passwords(
+    users: &[ManagedUser],
+    format: &UserFileFormat,
+    is_plain: bool,
+) -> Result<(), PasswordFormatError> {
     for ManagedUser { username, password, .. } in users.iter().filter(|user| !is_placeholder(&user.password))
     {
         // A leading `!` marks a locked account.
@@ -59,7 +65,8 @@ pub fn check_passwords(users: &[ManagedUser], is_plain: bool) -> Result<(), Pass
         if is_plain && has_scheme(text) {
             return Err(PasswordFormatError::AlreadyHashed(username.clone()));
         }
-        if !is_plain && !is_hash(text) {
+        // System accounts have marks of their own in place of a hash.
+        if !is_plain && *format != UserFileFormat::Passwd && !is_hash(text) {
             return Err(PasswordFormatError::Plain(username.clone()));
         }
     }
@@ -146,8 +153,11 @@ mod tests {
         };
         let users: Vec<ManagedUser> = (0..15_000).map(user).collect();
         assert!(serialize_users(&users).is_ok());
-        assert!(matches!(check_passwords(&users, true), Err(PasswordFormatError::TooMany(_))));
-        assert!(check_passwords(&users[..10_000], true).is_ok());
+        assert!(matches!(
+            check_passwords(&users, &UserFileFormat::Passwd, true),
+            Err(PasswordFormatError::TooMany(_))
+        ));
+        assert!(check_passwords(&users[..10_000], &UserFileFormat::Passwd, true).is_ok());
     }
 
     #[test]

@@ -32,15 +32,6 @@ const BATCH_SIZE_WITH_OWNERS: usize = 50;
 const RETRY_TIMEOUT: Duration = Duration::from_secs(45);
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 
-#[derive(Debug)]
-pub struct TokenFile {
-    pub format: Format,
-    /// Secret because it contains the seeds.
-    pub text: SecretText,
-    /// Format-specific options.
-    pub options: Options,
-}
-
 /// Parsed tokens that are waiting to be imported.
 #[derive(Debug)]
 pub struct ImportJob {
@@ -114,14 +105,19 @@ pub type BatchCallback<'a> = &'a mut (dyn FnMut(Vec<RowReport>) + Send);
 
 impl Node {
     /// Parses a token file on a blocking thread, because files are large and PSKC key derivation is slow.
-    pub async fn read_tokens(&self, file: TokenFile) -> Result<ParsedTokens, ImportError> {
+    pub async fn read_tokens(
+        &self,
+        format: Format,
+        text: SecretText,
+        options: Options,
+    ) -> Result<ParsedTokens, ImportError> {
         let failed = |problem: &str| ImportError { line_number: 1, problem: problem.to_owned().into() };
         // Derive the entropy from the file's content, so that importing it again generates the same serials.
-        let entropy = run_blocking(|| self.keyring().fingerprint(file.text.expose().as_bytes()));
+        let entropy = run_blocking(|| self.keyring().fingerprint(text.expose().as_bytes()));
         let entropy = entropy.map_err(|_| failed("this node has no active cluster key"))?;
         let reading = tokio::task::spawn_blocking(move || {
             let mut random = Random::new(&entropy);
-            read_or_suggest_format(file.format, file.text.expose(), &file.options, &mut random)
+            read_or_suggest_format(format, text.expose(), &options, &mut random)
         });
         reading.await.unwrap_or_else(|_| Err(failed("the file could not be read")))
     }

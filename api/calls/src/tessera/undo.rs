@@ -28,7 +28,7 @@ struct UndoOperations<'a> {
 struct UndoOperation<'a> {
     id: &'a str,
     administrator: &'a str,
-    /// `remove`, `disable`, `unassign`, `reassign` or `set-realms`.
+    /// `remove`, `disable`, `unassign`, `reassign`, `set-realms` or `replace`.
     change: &'static str,
     tokens: u64,
     /// The first three serials.

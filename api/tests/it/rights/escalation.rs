@@ -50,7 +50,7 @@ const OWNER_ONLY: &str = "\
 /admin/block user=admin&realm=linotp_admins
 /admin/block user=anna&realm=ours
 /admin/unblock user=anna&realm=ours
-/admin/loadtokens type=oathcsv&realm=ours&overwrite=true&file=OURS,31323334353637383930313233343536
+/admin/loadtokens type=oathcsv&realm=ours&update=true&file=OURS,31323334353637383930313233343536
 /admin/totp_lookup serial=OURS&otp=111111
 /gettoken/getotp serial=OURS
 /gettoken/getmultiotp serial=OURS&count=1";

@@ -1,5 +1,5 @@
 //! `/manage/tokens/import`: token file import.
 
 pub(crate) mod handler;
-mod problems;
+pub(super) mod problems;
 mod view;

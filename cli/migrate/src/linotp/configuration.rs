@@ -23,9 +23,6 @@ const PROVIDERS: [(Channel, &str, &str); 4] = [
     (Channel::Push, "PushProvider", "push_provider"),
 ];
 
-const USER_COLUMNS: [&str; 8] =
-    ["username", "userid", "surname", "givenname", "email", "phone", "mobile", "password"];
-
 /// Joins and decrypts the values into `installation.config`. Returns the keys whose values were encrypted.
 pub(super) fn load(rows: &[Row], installation: &mut Installation, report: &mut Report) -> BTreeSet<String> {
     let rows: BTreeMap<&str, &Row> = rows.iter().map(|row| (row.text("Key"), row)).collect();
@@ -87,8 +84,9 @@ impl ImportedUsers<'_> {
             login: user.text("username").to_owned(),
             ignores_case,
         }));
-        let file: String =
-            members.map(|user| csv::line(USER_COLUMNS.map(|column| user.text(column)))).collect();
+        let line =
+            |user: &Row| csv::line([""].into_iter().chain(ManagedUsers::COLUMNS.map(|name| user.text(name))));
+        let file: String = members.map(line).collect();
         plan.add_resolver(
             name,
             ResolverDefinition::Managed(ManagedUsers { file: Secret::new(file), ignores_case }),

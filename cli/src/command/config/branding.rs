@@ -109,6 +109,5 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
 
 fn read_text(path: &Path) -> anyhow::Result<String> {
     let text = decode_text(read(path)?, "").ok();
-    let text = text.with_context(|| format!("{} is not valid UTF-8; save it as UTF-8", path.display()))?;
-    Ok(text.trim_start_matches('\u{feff}').to_owned())
+    text.with_context(|| format!("{} is not valid UTF-8; save it as UTF-8", path.display()))
 }

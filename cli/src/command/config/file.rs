@@ -110,7 +110,7 @@ fn read_text(source: impl Read) -> anyhow::Result<String> {
     let bytes = input::read_from(source, FILE_BYTES_MAX)?;
     let text = decode_text(bytes, "").map_err(|_| anyhow!("the file is neither UTF-8 nor UTF-16"))?;
     // A checkout on Windows must give the same multi-line values as one on Linux.
-    Ok(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
+    Ok(text.replace("\r\n", "\n"))
 }
 
 struct References<'a> {

@@ -13,7 +13,8 @@ pub(super) async fn import_users(
     users: &ManagedUsers,
     dry_run: bool,
 ) -> Result<ImportedUsers, ClientError> {
-    let mut parameters = vec![("resolver", resolver), ("delimiter", ",")];
+    let mapping = serde_json::Value::from_iter(ManagedUsers::COLUMNS.into_iter().zip(1..)).to_string();
+    let mut parameters = vec![("resolver", resolver), ("delimiter", ","), ("column_mapping", &mapping)];
     parameters.extend(users.ignores_case.then_some(("ignore_case", "true")));
     parameters.extend(dry_run.then_some(("dryrun", "true")));
     client.import_users(&parameters, "users.csv", users.file.expose().as_bytes()).await

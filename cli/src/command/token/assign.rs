@@ -13,6 +13,7 @@ use tessera_core::text::charset::decode_text;
 use zeroize::Zeroizing;
 
 use super::{batch_runner, changes};
+use crate::command::table_args::TableArgs;
 use crate::input;
 use crate::output::{self, Format};
 
@@ -33,9 +34,8 @@ pub(crate) struct Assign {
     /// Read serial numbers, logins and PINs from this CSV file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["serial", "pin"])]
     file: Option<PathBuf>,
-    /// File encoding if not Unicode, such as `windows-1252` (Windows ANSI)
-    #[arg(long, value_name = "ENCODING", requires = "file")]
-    encoding: Option<String>,
+    #[command(flatten)]
+    table: TableArgs,
     /// New owner's realm [default: the default realm]
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
@@ -48,7 +48,7 @@ impl Assign {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let user = |login: &str| UserRef { realm: self.realm.clone(), ..UserRef::new(login) };
         if let Some(path) = &self.file {
-            let rows = read(path, self.encoding.as_deref().unwrap_or_default())?;
+            let rows = read(path, &self.table)?;
             let total = rows.len();
             let assign_row = |row: Assignment| {
                 let (client, user) = (client.clone(), user(&row.login));
@@ -77,11 +77,12 @@ impl Assign {
     }
 }
 
-fn read(path: &Path, encoding: &str) -> anyhow::Result<Vec<Assignment>> {
+fn read(path: &Path, table: &TableArgs) -> anyhow::Result<Vec<Assignment>> {
     let content = input::read(path, FILE_BYTES_MAX)?;
     let problem = || format!("cannot parse {}", path.display());
+    let encoding = table.encoding.as_deref().unwrap_or_default();
     let text = Zeroizing::new(decode_text(content, encoding).with_context(problem)?);
-    let (rows, notes) = parse(&text).with_context(problem)?;
+    let (rows, notes) = parse(&text, &table.options()?).with_context(problem)?;
     if !notes.ignored.is_empty() {
         output::note(&format!("ignored: {}", Vec::from_iter(notes.ignored).join(", ")));
     }

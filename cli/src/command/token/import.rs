@@ -10,11 +10,11 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 use tessera_client::{Client, ClientError, ImportLine, ImportRow, PreviewedToken};
 use tessera_core::import::FILE_BYTES_MAX;
-use tessera_core::import::columns::ColumnMapping;
 use tessera_core::import::notes::UnlistedRows;
 
 use self::file_format::FileFormat;
 use super::export::line;
+use crate::command::table_args::TableArgs;
 use crate::command::{prompt, what_changed};
 use crate::exit::UsageError;
 use crate::input;
@@ -51,12 +51,12 @@ enum OwnerFormat {
 pub(crate) struct Import {
     /// Token file
     ///
-    /// A CSV file may be separated by commas, semicolons or tabs, and may have a header row and `#` comments. Seeds
+    /// A CSV file may be separated by commas, semicolons, tabs or bars, and may have a title, a header row and `#`
+    /// comments. Its fields are `serial`, `key`, `type`, `digits`, `step`, `hash`, `counter`, `user` and `pin`. Seeds
     /// may be hexadecimal or base32. If no hash is given, the seed's length determines it. The fifth column of an
     /// HOTP token is its counter, unless it is 0, 30 or 60.
     ///
-    /// Seeds may be split into groups or start with `0x`. The file must be UTF-8 or UTF-16, unless you pass
-    /// `--encoding` or an XML file declares its own.
+    /// Seeds may be split into groups or start with `0x`.
     ///
     /// Tessera rejects seeds with an odd number of hexadecimal digits, unknown hashes and types, and ambiguous start
     /// dates, because such tokens would not work. A file without tokens is an error.
@@ -81,27 +81,23 @@ pub(crate) struct Import {
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
     /// Show what would change without importing
+    ///
+    /// The exit code is 1 if any row would fail, for example because it exceeds the realm's `tokencount` policy.
     #[arg(long)]
     dry_run: bool,
-    /// Import nothing if any row fails, or if a column with an unknown header would be read by its position
-    ///
-    /// This includes rows that exceed the realm's `tokencount` policy. Without this option, the realm is filled up to
-    /// its limit and the remaining rows are reported. For LinOTP's clients, such a file is always rejected.
-    #[arg(long)]
-    strict: bool,
     /// Allow OTP lengths other than 6 and 8, and time steps other than 30 and 60 seconds [default for LinOTP's
     /// formats]
     ///
     /// This allows 4 to 10 digits and 10 to 86,400 seconds. LinOTP's formats include PSKC and OATH CSV.
     #[arg(long)]
     nonstandard: bool,
-    /// Correct the OTP length, hash, time step or OCRA suite of tokens that already have the file's seed
+    /// Replace the seed, OTP length, hash, time step or OCRA suite of existing tokens
     ///
-    /// These tokens count as replaced. They keep their owner, PIN and realms, and used OTPs stay used. Without this
-    /// option, such a row fails and names the difference. A row with another owner or PIN always fails. A higher
-    /// counter needs no option, and also counts as replaced.
+    /// Without this option, such a row fails and names the difference. `tessera undo restore` brings back a replaced
+    /// seed. A token that keeps its seed also keeps its owner, PIN and realms, and its used OTPs stay used; a row that
+    /// gives it another owner or PIN always fails. A higher counter needs no option, and also counts as replaced.
     #[arg(long)]
-    update: bool,
+    pub(super) update: bool,
     /// Store the file's counters even if the seeds were used before, which makes used OTPs valid again
     ///
     /// Use this to correct counters that were imported by mistake. A missing counter counts as 0. Each reset is
@@ -123,19 +119,8 @@ pub(crate) struct Import {
     /// `pin` column. A token that gets a new seed keeps its owner and PIN unless the file names others.
     #[arg(long, value_enum, value_name = "HOW", default_value_t = OwnerFormat::AsWritten)]
     owners: OwnerFormat,
-    /// File encoding if not Unicode, such as `windows-1252` (Windows ANSI)
-    #[arg(long, value_name = "ENCODING")]
-    encoding: Option<String>,
-    /// oathcsv: read the column NAME as FIELD, or dismiss it with `ignore=NAME`; may be repeated
-    ///
-    /// The fields are `serial`, `key`, `type`, `digits`, `step`, `hash`, `counter`, `user` and `pin`. A column without
-    /// a header is called `column N`, counting from 1.
-    ///
-    /// Columns with unknown headers are ignored and listed. If one would probably change the OTPs, for example
-    /// because it holds 30 or 60, the import stops until you map or dismiss it. The exception is a file in the default
-    /// order with only usual values in that column: it is read by position, with a warning, unless you pass `--strict`.
-    #[arg(long, value_name = "FIELD=NAME", value_parser = parse_column)]
-    column: Vec<String>,
+    #[command(flatten)]
+    table: TableArgs,
     /// pskc: pre-shared key in hexadecimal; `-` reads it from standard input
     #[arg(long, value_name = "KEY", conflicts_with = "file_password")]
     preshared_key: Option<String>,
@@ -160,12 +145,6 @@ pub(crate) struct Import {
     /// duo-csv: OTP length [default: 6, or 44 for a YubiKey]
     #[arg(long, value_name = "NUMBER")]
     digits: Option<u32>,
-}
-
-fn parse_column(text: &str) -> Result<String, String> {
-    // Commas separate the entries of a mapping, and punctuation in a name does not count.
-    let entry = text.replace(',', " ");
-    entry.parse::<ColumnMapping>().map(|_| entry)
 }
 
 /// The results received from the server so far.
@@ -258,10 +237,16 @@ impl Import {
 
     /// Returns the specified or detected format. Fails if an option was given that this format would ignore.
     fn file_format(&self, content: &[u8]) -> anyhow::Result<FileFormat> {
-        let given = self.format.or((!self.column.is_empty()).then_some(FileFormat::OathCsv));
-        let format = given.map_or_else(|| FileFormat::detect(content, self.encoding.as_deref()), Ok)?;
-        if !self.column.is_empty() && format != FileFormat::OathCsv {
-            return Err(UsageError("--column requires --format oathcsv".to_owned()).into());
+        let is_csv = !self.table.column.is_empty() || self.table.delimiter.is_some();
+        let given = self.format.or(is_csv.then_some(FileFormat::OathCsv));
+        let format = given.map_or_else(|| FileFormat::detect(content, self.table.encoding.as_deref()), Ok)?;
+        let is_table =
+            matches!(format, FileFormat::OathCsv | FileFormat::DuoCsv | FileFormat::PrivacyideaCsv);
+        if !self.table.column.is_empty() && !is_table {
+            return Err(UsageError(
+                "--column requires --format oathcsv, duo-csv or privacyidea-csv".to_owned(),
+            )
+            .into());
         }
         if self.owner.is_some() && format != FileFormat::GoogleAuthenticator {
             return Err(UsageError("--owner requires --format google-authenticator".to_owned()).into());
@@ -290,16 +275,15 @@ impl Import {
         let mut all = vec![
             ("type", name_of(file_format.to_possible_value())),
             ("owners", name_of(self.owners.to_possible_value())),
-            ("strict", flag(self.strict)),
+            ("strict", flag(false)),
             ("dryrun", flag(self.dry_run)),
             ("enable", flag(!self.disabled)),
         ];
         all.extend(self.nonstandard.then(|| ("nonstandard", flag(true))));
-        all.extend((!self.column.is_empty()).then(|| ("columns", self.column.join(","))));
+        all.extend(self.table.parameters());
         all.extend(self.update.then(|| ("update", flag(true))));
         all.extend(self.reset_counter.then(|| ("reset_counter", flag(true))));
         all.extend(self.realm.clone().map(|realm| ("realm", realm)));
-        all.extend(self.encoding.clone().map(|encoding| ("encoding", encoding)));
         all.extend(self.hashlib.clone().map(|hash| ("aladdin_hashlib", hash)));
         all.extend(self.start_date.clone().map(|date| ("startdate", date)));
         all.extend(self.owner.clone().map(|login| ("user", login)));
@@ -333,14 +317,13 @@ impl Import {
         let outcomes = ["created", "replaced", "unchanged", "failed", "skipped"];
         let counts = outcomes.map(|outcome| (outcome, progress.count(outcome)));
         if format == Format::Json {
-            let rows: Vec<_> = progress.rows.iter().map(row_json).collect();
-            let mut value = json!({ "dry_run": self.dry_run, "rows": rows });
+            let mut value = json!({ "dry_run": self.dry_run, "rows": progress.rows });
             if let Some(fields) = value.as_object_mut() {
                 fields.insert("ignored".to_owned(), json!(progress.ignored));
                 fields.insert("warnings".to_owned(), json!(progress.warnings));
                 fields.extend(counts.map(|(outcome, count)| (outcome.to_owned(), count.into())));
                 if self.dry_run {
-                    fields.insert("first".to_owned(), progress.preview.iter().map(token_json).collect());
+                    fields.insert("first".to_owned(), json!(progress.preview));
                 }
             }
             return output::json(&value);
@@ -436,27 +419,6 @@ fn token_cells(token: &PreviewedToken) -> Vec<String> {
     let otp: Vec<String> = otp.into_iter().flatten().filter(|text| !text.is_empty()).collect();
     let pin = if token.has_pin { "yes" } else { "" }.to_owned();
     vec![line.to_string(), serial.clone(), token_type.clone(), otp.join(", "), user.clone(), pin]
-}
-
-fn token_json(token: &PreviewedToken) -> serde_json::Value {
-    let PreviewedToken { line, serial, token_type, digits, hash, time_step, suite, counter, user, .. } =
-        token;
-    json!({
-        "line": line,
-        "serial": serial,
-        "type": token_type,
-        "digits": digits,
-        "hash": hash,
-        "time_step": time_step,
-        "suite": suite,
-        "counter": counter,
-        "user": user,
-        "has_pin": token.has_pin,
-    })
-}
-
-fn row_json(row: &ImportRow) -> serde_json::Value {
-    json!({ "line": row.line, "serial": row.serial, "outcome": row.outcome, "reason": row.reason })
 }
 
 fn write_report(path: &Path, rows: &[ImportRow]) -> anyhow::Result<()> {

@@ -270,7 +270,10 @@ fn to_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
     match bytes {
         [0xef, 0xbb, 0xbf, text @ ..] => Cow::Borrowed(text),
         [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, _, ..] | [_, 0, ..] => {
-            decode_text(bytes.to_vec(), "").map_or(Cow::Borrowed(bytes), |text| Cow::Owned(text.into_bytes()))
+            // A resolver has no option for its encoding. A byte order mark overrides this label.
+            let label = if bytes.starts_with(&[0]) { "utf-16be" } else { "utf-16le" };
+            decode_text(bytes.to_vec(), label)
+                .map_or(Cow::Borrowed(bytes), |text| Cow::Owned(text.into_bytes()))
         }
         _ => Cow::Borrowed(bytes),
     }

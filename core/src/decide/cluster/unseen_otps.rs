@@ -5,9 +5,7 @@ use std::sync::Arc;
 
 use crate::context::{Context, CounterRule};
 use crate::decide::login::passkey;
-use crate::record::{
-    Key, OtpSkipV1, Record, TokenType, TokenV1, UndoAction, UndoEntryV1, UsageV1, UsedOtpsV1,
-};
+use crate::record::{Key, OtpSkipV1, Record, TokenType, TokenV1, UndoEntryV1, UsageV1, UsedOtpsV1};
 use crate::token::{RestoreWindow, skipped_otps};
 
 /// Counts the tokens whose OTPs were skipped.
@@ -40,7 +38,7 @@ pub(super) fn skip(cx: &mut Context<'_>, counters: u64, applies: impl Fn(&TokenV
                     summary.unusable += 1;
                 }
             }
-            (_, Record::Undo(entry)) if entry.action == UndoAction::Remove && applies(&entry.token) => {
+            (_, Record::Undo(entry)) if entry.action.keeps_seed() && applies(&entry.token) => {
                 let mut entry = UndoEntryV1::clone(entry);
                 match skipped_otps::skip(&entry.token, &mut entry.usage, window) {
                     Ok(()) => cx.view.put(key.clone(), Record::Undo(Arc::new(entry))),

@@ -1,7 +1,8 @@
 //! `admin/loadtokens`: imports tokens from a file, one batch per transaction.
 //!
 //! Batches are idempotent: a token that already has the file's seed keeps its owner and PIN, and its counter never
-//! decreases. An interrupted import can therefore be rerun in full without making any OTP valid again.
+//! decreases. An interrupted import can therefore be rerun in full without making any OTP valid again. Another seed
+//! replaces a stored one only on request, and the undo journal keeps the old token.
 
 mod correction;
 mod existing;
@@ -15,6 +16,7 @@ use std::sync::Arc;
 
 use super::enroll::store;
 use super::enrollment_policies::{EnrollmentScope, PinStorage, random_pin, stored_pin};
+use super::undo_journal;
 use crate::algo::hotp::DIGITS;
 use crate::algo::seed::key_bytes;
 use crate::audit::AuditRowV1;
@@ -197,6 +199,11 @@ impl ImportBatch {
             reports.push(report);
         }
         used_otps::add_counters(cx, &self.rows, &mut reports)?;
+        let replaced = reports.iter().filter(|report| report.outcome == ImportOutcome::Replaced);
+        undo_journal::record_replacements(
+            cx,
+            &replaced.map(|report| report.serial.as_str().into()).collect(),
+        );
         if self.dry_run {
             cx.view.discard_writes();
         }
@@ -263,6 +270,9 @@ impl ImportBatch {
             && has_seed(cx, &serial, stored, seed)?
         {
             return existing::reimport(cx, target, row, stored, draft);
+        }
+        if stored.is_some() && !row.token.may_update {
+            return Ok(ImportOutcome::Failed(ImportProblem::OtherSeed));
         }
         let user = target.owners.for_row(row)?;
         if user.is_some() || self.realm.is_some() || draft.token.owner.is_none() {

@@ -99,8 +99,8 @@ fn supersede_removed_duplicates(cx: &mut Context<'_>, serial: &Serial, device: &
     let keys = OtpKeys::of(cx.facts.keyring, serial, device);
     for key in cx.view.index(&IndexKey::UndoOfOwner(owner)) {
         let Some(Record::Undo(entry)) = cx.view.get(&key) else { continue };
-        // Only the entry of a removal has the seed.
-        let current = cx.view.token(&entry.serial);
+        // Only the entry of a removal or replacement has the seed.
+        let current = cx.view.token(&entry.serial).filter(|_| !entry.action.keeps_seed());
         if keys.overlaps(&OtpKeys::of(
             cx.facts.keyring,
             &entry.serial,

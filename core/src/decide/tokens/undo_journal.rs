@@ -47,6 +47,15 @@ pub(crate) fn record_with_invitations(cx: &mut Context<'_>, action: UndoAction, 
     push_all(cx, &operation, action, tokens);
 }
 
+/// Keeps the tokens whose seeds an import has just replaced.
+pub(crate) fn record_replacements(cx: &mut Context<'_>, serials: &BTreeSet<Serial>) {
+    if !serials.is_empty() && cx.supports(Feature::UndoReplacements) {
+        let (operation, mut tokens) = (current_operation(cx), changed_tokens(cx, UndoAction::Replace));
+        tokens.retain(|(serial, _)| serials.contains(serial));
+        push_all(cx, &operation, UndoAction::Replace, tokens);
+    }
+}
+
 fn changed_tokens(cx: &Context<'_>, action: UndoAction) -> Vec<(Serial, Arc<TokenV1>)> {
     let changes = cx.view.token_changes().into_iter().filter_map(|TokenChange { serial, before, after }| {
         // The links of a pending enrollment are revoked for good, so the token would be useless.
@@ -189,6 +198,7 @@ fn is_change_of_kind(action: UndoAction, before: &TokenV1, after: Option<&TokenV
             before.owner.is_some() && (before.owner != after.owner || before.realms != after.realms)
         }
         UndoAction::SetRealms => before.realms != after.realms,
+        UndoAction::Replace => before.seed != after.seed,
     }
 }
 
@@ -266,7 +276,7 @@ fn push(cx: &mut Context<'_>, mut entry: UndoEntryV1) {
 }
 
 fn kept_token(action: UndoAction, token: TokenV1) -> TokenV1 {
-    if action == UndoAction::Remove {
+    if action.keeps_seed() {
         return token;
     }
     let info = if is_pending(&token) { token.info } else { TokenInfo::new() };
@@ -275,7 +285,7 @@ fn kept_token(action: UndoAction, token: TokenV1) -> TokenV1 {
 }
 
 fn kept_usage(cx: &mut Context<'_>, action: UndoAction, serial: &Serial) -> UsageV1 {
-    if action != UndoAction::Remove && !action.changes_owner() {
+    if !action.keeps_seed() && !action.changes_owner() {
         return UsageV1::default();
     }
     // The read is a precondition, so a concurrent login cannot advance the counter past this copy.
@@ -283,7 +293,7 @@ fn kept_usage(cx: &mut Context<'_>, action: UndoAction, serial: &Serial) -> Usag
         return UsageV1::default();
     };
     let mut usage = Arc::unwrap_or_clone(usage);
-    if action == UndoAction::Remove {
+    if action.keeps_seed() {
         return usage;
     }
     usage.info.retain(|key, _| is_lock_state_key(key));

@@ -9,7 +9,7 @@ use crate::context::view::TokenChange;
 use crate::decide::tokens::owner_notices::has_new_pin;
 use crate::decide::tokens::revocation::has_new_credential;
 use crate::decide::tokens::undo_journal::{entries_of, supersede};
-use crate::record::{Key, Record};
+use crate::record::{Key, Record, UndoAction};
 use crate::user::Serial;
 
 pub(crate) fn supersede_entries(cx: &mut Context<'_>) {
@@ -26,7 +26,8 @@ pub(crate) fn supersede_entries(cx: &mut Context<'_>) {
         if entries.is_empty() {
             continue;
         }
-        let keeps_pin = entries.iter().any(|entry| entry.action.changes_owner());
+        let keeps_pin =
+            entries.iter().any(|entry| entry.action.changes_owner() || entry.action == UndoAction::Replace);
         let is_relevant = before.zip(after).is_none_or(|(before, after)| {
             (&before.owner, &before.realms, before.active) != (&after.owner, &after.realms, after.active)
                 || has_new_credential(cx, &serial, &before, &after)

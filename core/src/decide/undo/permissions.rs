@@ -17,6 +17,7 @@ pub(super) struct Permissions {
     unassign: GrantedRealms,
     assign: GrantedRealms,
     set_realms: GrantedRealms,
+    import: GrantedRealms,
 }
 
 impl Permissions {
@@ -30,6 +31,7 @@ impl Permissions {
             unassign: granted_realms(cx, &[admin::UNASSIGN.name])?,
             assign: granted_realms(cx, &[admin::ASSIGN.name])?,
             set_realms: granted_realms(cx, &[admin::MANAGE_TOKEN.name])?,
+            import: granted_realms(cx, &[admin::IMPORT.name])?,
         })
     }
 
@@ -40,6 +42,7 @@ impl Permissions {
             UndoAction::Unassign => &self.unassign,
             UndoAction::Reassign => &self.assign,
             UndoAction::SetRealms => &self.set_realms,
+            UndoAction::Replace => &self.import,
         }
     }
 
@@ -74,10 +77,14 @@ impl Permissions {
         // Otherwise the permission to take access away would also give back what others have taken away.
         let opposite = match entry.action {
             UndoAction::Disable => &self.enable,
-            UndoAction::Remove | UndoAction::Unassign if kept.owner.is_some() => &self.assign,
-            UndoAction::Remove | UndoAction::Unassign | UndoAction::Reassign | UndoAction::SetRealms => {
-                granted
+            UndoAction::Remove | UndoAction::Unassign | UndoAction::Replace if kept.owner.is_some() => {
+                &self.assign
             }
+            UndoAction::Remove
+            | UndoAction::Unassign
+            | UndoAction::Reassign
+            | UndoAction::SetRealms
+            | UndoAction::Replace => granted,
         };
         [granted, if self.is_own(entry) { granted } else { opposite }]
     }

@@ -10,7 +10,6 @@ use crate::decide::stored::tokens::remove_token;
 use crate::decide::tokens::undo_journal::{entries_of, key_of};
 use crate::decision::{Stop, required};
 use crate::policy::catalogue::admin;
-use crate::record::UndoAction;
 use crate::user::Serial;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -35,7 +34,7 @@ impl Request for Purge {
         }
         // A removed token with this serial may have been in other realms than the existing one.
         let granted = granted_realms(cx, &[admin::REMOVE.name])?;
-        let removed = entries.iter().filter(|entry| entry.action == UndoAction::Remove);
+        let removed = entries.iter().filter(|entry| entry.action.keeps_seed());
         let last_state = entries.last().filter(|_| !exists);
         if !removed.chain(last_state).all(|entry| granted.covers_token(&entry.token))
             || !protected_serials(cx, &BTreeSet::from([serial.clone()]))?.is_empty()

@@ -165,7 +165,7 @@ fn undo(
     if let Some(reason) = eligibility.check(cx, entry, current.as_deref(), &restored)? {
         return Ok(Some(reason));
     }
-    if current.is_none() {
+    if entry.action.keeps_seed() {
         let usage = UsageV1 { next_counter: highest_counter(cx, entry, earlier), ..entry.usage.clone() };
         cx.view.put_usage(&entry.serial, usage);
     } else {
@@ -195,7 +195,7 @@ fn remember_use(cx: &mut Context<'_>, entry: &UndoEntryV1, holder: &Owner) {
 fn restored_token(entry: &UndoEntryV1, current: Option<&TokenV1>) -> Option<TokenV1> {
     let kept = entry.token.clone();
     let token = match (entry.action, current.cloned()) {
-        (UndoAction::Remove, None) => kept,
+        (UndoAction::Remove, None) | (UndoAction::Replace, Some(_)) => kept,
         (UndoAction::Remove, Some(_)) | (_, None) => return None,
         (UndoAction::Disable, Some(mut current)) => {
             if kept.active {
@@ -223,8 +223,7 @@ fn highest_counter(cx: &Context<'_>, entry: &UndoEntryV1, earlier: &[Arc<UndoEnt
             && other.info.get("timeStep") == entry.token.info.get("timeStep")
             && !has_new_credential(cx, &entry.serial, other, &entry.token)
     };
-    let copies =
-        earlier.iter().filter(|other| other.action == UndoAction::Remove && is_same_device(&other.token));
+    let copies = earlier.iter().filter(|other| other.action.keeps_seed() && is_same_device(&other.token));
     copies.map(|other| other.usage.next_counter).fold(entry.usage.next_counter, u64::max)
 }
 

@@ -22,7 +22,7 @@ use tessera_core::token::init::Init;
 
 use super::cases;
 use super::site::{HOTP_CODES, Site, init_request, pin_and_otp, policy_with_action};
-use crate::tokens::{RFC_SEED, read_rows, some_string};
+use crate::tokens::{RFC_SEED, read_updates, some_string};
 
 fn limit_to(site: &mut Site, realms: &str) {
     site.policy(policy_with_action("*").name("desk").scope("admin").realm(realms));
@@ -56,7 +56,8 @@ pub(super) fn undo(site: &mut Site, serial: &str) -> bool {
 }
 
 pub(super) fn import(site: &mut Site, csv: &str) -> Vec<ImportOutcome> {
-    let batch = ImportBatch { rows: read_rows(Format::OathCsv, csv), enable: true, ..ImportBatch::default() };
+    let batch =
+        ImportBatch { rows: read_updates(Format::OathCsv, csv), enable: true, ..ImportBatch::default() };
     site.state.run(&batch).unwrap().rows.into_iter().map(|row| row.outcome).collect()
 }
 

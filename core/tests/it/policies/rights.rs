@@ -20,7 +20,7 @@ use tessera_core::user::RealmName;
 
 use super::cases;
 use super::site::{Site, TestPolicy, init_request, init_request_with_type, policy_with_action};
-use crate::tokens::read_rows;
+use crate::tokens::read_updates;
 
 const SYSTEM_POLICY: TestPolicy<'static> =
     policy_with_action("*").name("S").scope("system").user("superadmin");
@@ -255,7 +255,7 @@ cases! {
         let max = UserParams { user: "max".to_owned(), realm: Some("r2".to_owned()), res_conf: None };
         let assign = Assign { serials: vec!["R1".to_owned()], user: max, pin: None };
         let import = ImportBatch {
-            rows: read_rows(Format::OathCsv, "R1,00112233445566778899"),
+            rows: read_updates(Format::OathCsv, "R1,00112233445566778899"),
             realm: Some(RealmName::from("r2")),
             enable: true,
             dry_run: true,

@@ -13,9 +13,10 @@ use tessera_api_http::error::{self, Failure};
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::token_import::{
-    Import, ImportOptions, ImportReplyFormat, ParsedFile, ReadError, Summary, decode_file, options,
-    parse_file, preview, stream_progress,
+    ImportOptions, ImportReplyFormat, ParsedFile, ReadError, decode_file, options, parse_file,
+    stream_progress, summarize,
 };
+use tessera_api_ops::undo::{OPERATION, join_operation};
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decision::Refusal;
 use tessera_core::import::format::Format;
@@ -75,7 +76,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     optional("realm", Text, "realm to import the tokens into"),
     optional("targetrealm", Text, "alias of `realm`"),
     optional("enable", Flag, "enable the tokens immediately (default: true)"),
-    optional("strict", Flag, "import nothing if any row is invalid (default: true); if sent as true, nor if a column has to be guessed"),
+    optional("strict", Flag, "import nothing if any row is invalid (default: true)"),
     optional(
         "nonstandard",
         Flag,
@@ -84,7 +85,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     optional(
         "update",
         Flag,
-        "apply the file's OTP parameters to tokens with the same seed; otherwise a row that differs fails",
+        "replace the seed or OTP parameters of existing tokens; otherwise a row that differs fails",
     ),
     optional("reset_counter", Flag, "store the counters in the file even if that makes used OTPs valid again"),
     optional("dryrun", Flag, "only report what would change"),
@@ -94,7 +95,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
         OneOf(&["as-written", "without-domain", "ignored"]),
         "whether owners are given as usernames or as `username@domain` (default: `as-written`)",
     ),
-    optional("encoding", Text, "encoding of a non-Unicode file, such as `windows-1252`"),
+    optional("encoding", Text, "encoding of a file without a byte order mark (default: `utf-8`)"),
     optional("aladdin_hashlib", OneOf(&["auto", "sha1", "sha256"]), "hash function for `aladdin-xml`"),
     optional("pskc_type", OneOf(&["plain", "key", "password"]), "how the `pskc` file is encrypted"),
     optional("pskc_password", Secret, "password for the `pskc` file"),
@@ -104,21 +105,28 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     optional("user", Text, "owner of a `google-authenticator` file"),
     optional("tokentype", OneOf(&["hotp", "totp"]), "token type for `duo-csv` (default: inferred)"),
     optional("otplen", Number, "OTP length for `duo-csv` (default: 6)"),
-    optional("columns", Text, "maps or dismisses columns of `oathcsv`, such as `step=Takt,ignore=Batch`"),
+    optional("delimiter", Text, "column delimiter of a CSV file; detected if omitted"),
+    optional(
+        "columns",
+        Text,
+        "maps or dismisses columns of a CSV file, such as `step=Takt,ignore=Batch`; if omitted, the surplus columns \
+         of a file without a header are ignored",
+    ),
     optional("transportkey", Secret, "ignored"),
-]])
+], OPERATION])
 .upload()
 .differs_from_linotp(
     "Counters in the file are imported. A row with an impossible OTP length or time step fails. \
      YubiKeys whose public IDs start alike get distinct serial numbers. An existing token is left \
-     unchanged if it has the same seed, and rejected if it is in a realm outside your permissions. A \
-     full realm is error -311 with the line number, not 413.",
+     unchanged if it has the same seed, gets another seed only with `update`, and is rejected if it is in a realm \
+     outside your permissions. A full realm is error -311 with the line number, not 413.",
 );
 
 pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let Some(permit) = call.shared.acquire_import_permit().await else {
         return Ok(Reply::busy(tessera_node::Cause::Contention));
     };
+    join_operation(&mut call)?;
     let (content, form) = take_uploaded_file(&mut call.params)?;
     let (options, text) = match read(&mut call.params, content, &form) {
         Ok(read) => read,
@@ -139,29 +147,14 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
             return Ok(rejection);
         }
     }
-    // LinOTP's clients never send the flag, and rely on the order of the columns.
-    if let Some(problem) = parsed_file.notes.guessed_column().filter(|_| strict && call.params.has("strict"))
-    {
-        return reject_import(&call, &form, invalid_file(&problem)).await;
-    }
     if strict && let Some(problem) = first_row_error(&call, &parsed_file.job, &parsed_file.failed).await? {
         return reject_import(&call, &form, problem).await;
     }
     if matches!(form, ImportReplyFormat::Lines) {
         return Ok(stream_progress(&call, parsed_file, dry_run, permit));
     }
-    let ParsedFile { job, failed, notes, .. } = parsed_file;
-    let first = if dry_run { preview::first_rows(&job.rows) } else { Vec::new() };
-    let mut summary = Summary { preview: first, failed_rows: failed, notes, ..Summary::default() };
-    let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
-    // Spawn a task so that the import continues if the request is cancelled.
-    let task = tokio::spawn(async move {
-        let end = import.run(&mut |reports| summary.add(reports)).await;
-        (summary, end)
-    });
-    let Ok((summary, end)) = task.await else { return Ok(Reply::unavailable()) };
-    match end {
-        Ok(()) => Ok(summary.reply(&form, dry_run)),
+    match summarize(&call, parsed_file, dry_run, permit).await {
+        Ok(summary) => Ok(summary.reply(&form, dry_run)),
         Err(ImportJobError::Refused(refusal)) => reject_import(&call, &form, without_code(refusal)?).await,
         Err(ImportJobError::Run(problem)) => Ok(error::reply_for_run_error(&problem)),
     }

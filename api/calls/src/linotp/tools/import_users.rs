@@ -5,18 +5,16 @@ use std::fmt::Display;
 
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::Value;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, File, Flag, OneOf, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_http::settings::BODY_BYTES_MAX;
+use tessera_api_ops::table_params::user_table_options;
 use tessera_core::decide::users::resolver::ImportUsers;
 use tessera_core::decision::Refusal;
-use tessera_core::import::managed_users::{
-    ManagedUser, ParsedUsers, UserDiff, UserFileFormat, parse, serialize_users,
-};
+use tessera_core::import::managed_users::{ManagedUser, ParsedUsers, UserDiff, UserFileFormat, parse};
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password, run_blocking};
@@ -32,12 +30,9 @@ struct ImportResponse {
     /// In a dry run, the first few users as parsed from the file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     first: Vec<BTreeMap<String, String>>,
-    /// The columns that were not imported because their headers are unknown.
+    /// The columns that have values but were dismissed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     ignored_columns: Vec<String>,
-    /// The fields that were read in the default order because the skipped header is unknown.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    read_by_position: Vec<String>,
 }
 
 const PREVIEW_USERS: usize = 5;
@@ -54,7 +49,7 @@ pub(crate) const IMPORT_USERS: Doc =
                 Flag,
                 "whether logins match in any case and with any accents (default: unchanged, or false for a new resolver)",
             ),
-            optional("encoding", Text, "encoding of a non-Unicode file, such as `windows-1252`"),
+            optional("encoding", Text, "encoding of a file without a byte order mark (default: `utf-8`)"),
             optional(
                 "passwords_in_plaintext",
                 Flag,
@@ -63,7 +58,13 @@ pub(crate) const IMPORT_USERS: Doc =
             optional("skip_header", Flag, "csv: the first line is a header"),
             optional("delimiter", Text, "csv: column delimiter; detected if omitted"),
             optional("quotechar", Text, "csv: quote character (default: double quote)"),
-            optional("column_mapping", Text, "csv: JSON object that maps fields to zero-based columns"),
+            optional("column_mapping", Text, "csv: JSON object that maps fields to zero-based columns; other columns are not read"),
+            optional(
+                "columns",
+                Text,
+                "csv: maps or dismisses columns, such as `userid=Badge,ignore=Room`; if sent, even empty, a file \
+                 without a header needs all eight columns",
+            ),
         ]])
         .upload();
 
@@ -87,7 +88,7 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
         None
     };
     let is_plain = call.params.is_set("passwords_in_plaintext");
-    let ParsedUsers { mut users, ignored_columns, read_by_position } =
+    let ParsedUsers { mut users, ignored_columns } =
         run_blocking(|| read_uploaded_users(&call.params, content, is_plain))?;
     drop(import_permit);
     let dry_run = call.params.is_set("dryrun");
@@ -99,15 +100,7 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     let ignores_case = call.params.flag("ignore_case")?;
     let differences = call.run(ImportUsers { resolver, users: users.into(), ignores_case, dry_run }).await?;
     let UserDiff { created, updated, modified, deleted } = differences;
-    Ok(reply::value(ImportResponse {
-        created,
-        updated,
-        modified,
-        deleted,
-        first,
-        ignored_columns,
-        read_by_position,
-    }))
+    Ok(reply::value(ImportResponse { created, updated, modified, deleted, first, ignored_columns }))
 }
 
 /// Parses the users and checks that they fit within the storage limit.
@@ -117,11 +110,7 @@ fn read_uploaded_users(params: &Params, content: Vec<u8>, is_plain: bool) -> Res
     let text = decode_text(content, params.text("encoding").unwrap_or_default())
         .map_err(|problem| to_refusal(&problem))?;
     let file = parse(&text, &form).map_err(|problem| to_refusal(&problem))?;
-    if is_plain || matches!(form, UserFileFormat::Csv { .. }) {
-        check_passwords(&file.users, is_plain).map_err(|problem| to_refusal(&problem))?;
-    } else {
-        serialize_users(&file.users).map_err(|problem| to_refusal(&problem))?;
-    }
+    check_passwords(&file.users, &form, is_plain).map_err(|problem| to_refusal(&problem))?;
     Ok(file)
 }
 
@@ -134,39 +123,8 @@ fn preview(user: &ManagedUser) -> BTreeMap<String, String> {
 
 fn file_format(params: &Params) -> Result<UserFileFormat, Refusal> {
     match params.non_empty("format").unwrap_or("csv") {
-        "passwd" | "password" => return Ok(UserFileFormat::Passwd),
-        "csv" => {}
-        _ => return Err(invalid_param("format", "expected csv or passwd")),
+        "passwd" | "password" => Ok(UserFileFormat::Passwd),
+        "csv" => user_table_options(params).map(UserFileFormat::Csv),
+        _ => Err(invalid_param("format", "expected csv or passwd")),
     }
-    let mut format = UserFileFormat::default();
-    if let UserFileFormat::Csv { delimiter, quote, skip_header, columns } = &mut format {
-        *delimiter = char_param(params, "delimiter")?;
-        *quote = char_param(params, "quotechar")?.unwrap_or(*quote);
-        *skip_header = params.is_set("skip_header");
-        if let Some(mapping) = params.non_empty("column_mapping") {
-            *columns = Some(parse_column_mapping(mapping)?);
-        }
-    }
-    Ok(format)
-}
-
-fn char_param(params: &Params, name: &str) -> Result<Option<char>, Refusal> {
-    let Some(text) = params.text(name).filter(|text| !text.is_empty()) else { return Ok(None) };
-    let mut characters = text.chars();
-    match (characters.next(), characters.next()) {
-        (Some(character), None) => Ok(Some(character)),
-        _ => Err(invalid_param(name, "expected a single character")),
-    }
-}
-
-/// Accepts columns as numbers or as numeric strings, which LinOTP's web interface sends.
-fn parse_column_mapping(text: &str) -> Result<BTreeMap<String, usize>, Refusal> {
-    let bad_mapping =
-        || invalid_param("column_mapping", "expected a JSON object such as {\"username\": 0, \"userid\": 1}");
-    let mapping: BTreeMap<String, Value> = serde_json::from_str(text).map_err(|_| bad_mapping())?;
-    let column = |value: &Value| match value.as_str() {
-        Some(text) => text.trim().parse().ok(),
-        None => value.as_u64().and_then(|column| usize::try_from(column).ok()),
-    };
-    mapping.into_iter().map(|(field, value)| Ok((field, column(&value).ok_or_else(bad_mapping)?))).collect()
 }

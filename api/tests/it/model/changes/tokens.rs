@@ -93,7 +93,7 @@ fn init_forward_token(draw: &mut Draw<'_>) -> Option<Change> {
 
 fn import(draw: &mut Draw<'_>) -> Option<Change> {
     let ((key, mut token), realm) = (draw.device()?, draw.realm()?);
-    let mut form = format!("type=oathcsv&file={},{},hotp,8", token.serial, draw.seed(key)?);
+    let mut form = format!("type=oathcsv&update=true&file={},{},hotp,8", token.serial, draw.seed(key)?);
     if token.owner.is_none() || draw.random.one_in(2) {
         form += &format!("&realm={realm}");
         token.realms = [realm].into();

@@ -3,24 +3,23 @@
 //! The server does not keep the file after the preview, so the page's JavaScript uploads it again for the import.
 
 use data_encoding::HEXLOWER;
-use serde_json::Value;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_api_ops::token_import::{self, ImportOptions, ParsedFile, ReadError, Summary, preview};
+use tessera_api_ops::token_import::{self, ImportOptions, ParsedFile, ReadError, Summary};
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decision::Refusal;
+use tessera_core::import::ImportProblem;
 use tessera_core::import::detect::{detect_format, unsupported_export};
 use tessera_core::import::format::Format;
-use tessera_core::import::{ImportError, ImportProblem, SkippedRow};
 use tessera_core::secret::SecretText;
 use tessera_core::user::RealmName;
-use tessera_node::{ImportJobError, Node, RunError};
+use tessera_node::{ImportJobError, Node};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::problems::file_error;
-use super::view::{Import, ImportResult, Preview, SampleToken, UploadOptions};
+use super::view::{Import, ImportResult, Preview, UploadOptions, to_u64};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
 
@@ -58,7 +57,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let result = if action == "import" && call.params.text("seen") == Some(upload.fingerprint.as_str()) {
         import(&call, parsed, permit).await
     } else {
-        preview_import(&call, parsed, &upload.fingerprint)
+        preview_import(&call, parsed, permit, &upload.fingerprint)
             .await
             .map(|preview| upload.render_page(&call, &ctx, None, Some(&preview)))
     };
@@ -103,6 +102,7 @@ impl Upload {
             user: text("user"),
             token_type: text("tokentype"),
             columns: text("columns"),
+            delimiter: text("delimiter"),
             update: text("update"),
             digits: text("otplen"),
             enable: params.text("enable") != Some("false"),
@@ -134,6 +134,7 @@ impl Upload {
             })?;
         format.name().clone_into(&mut self.choices.format);
         let mut options = token_import::options(&mut call.params, format).map_err(ReadError::into_text)?;
+        options.options.table.is_linotp = false;
         options.realm =
             Some(self.choices.realm.as_str()).filter(|realm| !realm.is_empty()).map(RealmName::normalized);
         let node = &call.shared.node;
@@ -172,7 +173,7 @@ fn fingerprint(node: &Node, text: &SecretText, options: &ImportOptions) -> Optio
         "{file} {} {} {enable} {realm} {hash} {start} {:?} {}",
         format.name(),
         owners.name(),
-        (options.model, &options.columns, options.updates, resets_counters),
+        (options.model, &options.table, options.updates, resets_counters),
         options.owner
     );
     keyring.fingerprint(all.as_bytes()).ok().map(|print| HEXLOWER.encode(&print))
@@ -202,52 +203,26 @@ fn preselected_realm(call: &Call, ctx: &AdminContext) -> String {
 }
 
 /// Returns the skipped and invalid lines, sorted by line number.
-fn skipped_lines(skipped: &[SkippedRow], failed: &[ImportError]) -> Vec<(usize, ImportProblem)> {
-    let skipped = skipped.iter().map(|skipped| (skipped.line_number, skipped.reason.clone()));
-    let mut all: Vec<_> =
-        skipped.chain(failed.iter().map(|error| (error.line_number, error.problem.clone()))).collect();
+fn skipped_lines(summary: &Summary) -> Vec<(usize, ImportProblem)> {
+    let skipped = summary.skipped.iter().map(|skipped| (skipped.line_number, skipped.reason.clone()));
+    let failed = summary.failed_rows.iter().map(|error| (error.line_number, error.problem.clone()));
+    let mut all: Vec<_> = skipped.chain(failed).collect();
     all.sort_by_key(|(line, _)| *line);
     all
-}
-
-fn to_u64(count: usize) -> u64 {
-    u64::try_from(count).unwrap_or(u64::MAX)
 }
 
 async fn preview_import(
     call: &Call,
     parsed: ParsedFile,
-    file_fingerprint: &str,
+    permit: OwnedSemaphorePermit,
+    fingerprint: &str,
 ) -> Result<Preview, ImportJobError> {
-    let ParsedFile { job, skipped, failed, has_owners, notes } = parsed;
-    let mut summary = Summary { failed_rows: failed, notes, ..Summary::default() };
-    call.shared.node.dry_run_import(&job, &call.caller, &mut |reports| summary.add(reports)).await?;
-    let Summary { imported, unchanged, replaced, failed_rows: failed, notes, .. } = summary;
-    Ok(Preview {
-        created: to_u64(imported - unchanged - replaced),
-        replaced: to_u64(replaced),
-        unchanged: to_u64(unchanged),
-        line_errors: skipped_lines(&skipped, &failed),
-        sample: preview::first_rows(&job.rows).iter().map(sample).collect(),
-        has_owners,
-        notes,
-        fingerprint: file_fingerprint.to_owned(),
-    })
-}
-
-fn sample(token: &Value) -> SampleToken {
-    let text = |name: &str| token.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();
-    let number = |name: &str| token.get(name).and_then(Value::as_u64);
-    SampleToken {
-        line: number("line").unwrap_or_default(),
-        serial: text("serial"),
-        token_type: text("type"),
-        digits: number("digits"),
-        step: number("time_step"),
-        hash: text("hash"),
-        user: text("user"),
-        has_pin: token.get("has_pin").and_then(Value::as_bool).unwrap_or_default(),
-    }
+    let (has_owners, fingerprint) = (parsed.has_owners, fingerprint.to_owned());
+    let summary = token_import::summarize(call, parsed, true, permit).await?;
+    let line_errors = skipped_lines(&summary);
+    let [created, replaced, unchanged] = [summary.created, summary.replaced, summary.unchanged].map(to_u64);
+    let Summary { preview: sample, notes, .. } = summary;
+    Ok(Preview { created, replaced, unchanged, line_errors, sample, has_owners, notes, fingerprint })
 }
 
 /// Imports the tokens. Streams one progress line per batch if requested; otherwise redirects to the result page.
@@ -259,23 +234,13 @@ async fn import(
     if call.params.text("report") == Some("lines") {
         return Ok(token_import::stream_progress(call, parsed, false, permit));
     }
-    let ParsedFile { job, skipped, failed, notes, .. } = parsed;
-    let (node, caller) = (call.shared.node.clone(), call.caller.clone());
-    let import = token_import::Import { node, job, dry_run: false, caller, permit };
-    let mut summary = Summary { failed_rows: failed, notes, ..Summary::default() };
-    // Run in a separate task so that the import continues if the request is cancelled.
-    let task = tokio::spawn(async move {
-        import.run(&mut |reports| summary.add(reports)).await?;
-        Ok::<_, ImportJobError>(summary)
-    });
-    let summary = task.await.map_err(|_| RunError::Unavailable)??;
-    let Summary { imported, unchanged, replaced, failed_rows: failed, notes, .. } = summary;
-    let rejected = skipped_lines(&skipped, &failed);
+    let summary = token_import::summarize(call, parsed, false, permit).await?;
+    let rejected = skipped_lines(&summary);
+    let Summary { created, replaced, unchanged, notes, .. } = summary;
     let lines: Vec<String> =
         rejected.iter().take(MAX_LISTED_LINES).map(|(line, _)| line.to_string()).collect();
     Ok(see_other(&format!(
-        "{PAGE}?created={}&replaced={replaced}&unchanged={unchanged}&left={}&lines={}",
-        imported - unchanged - replaced,
+        "{PAGE}?created={created}&replaced={replaced}&unchanged={unchanged}&left={}&lines={}",
         rejected.len() + notes.unlisted.total(),
         lines.join(",")
     )))

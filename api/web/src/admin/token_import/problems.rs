@@ -6,6 +6,9 @@ use tessera_api_http::say;
 use tessera_core::import::notes::{ImportNotes, ImportWarning};
 use tessera_core::import::{ImportError, ImportProblem};
 
+use crate::components::field;
+use crate::components::form::{dropdown, text};
+
 const MAX_LISTED_ERRORS: usize = 50;
 
 /// Translates a parser error, falling back to English.
@@ -18,6 +21,9 @@ fn reason(language: Language, problem: &ImportProblem) -> Markup {
         (_, ImportProblem::OtherParameters(differences), _) => html! {
             (language.say("the token already exists with ", "das Token existiert bereits mit ")) span lang="en" { (differences) }
         },
+        (Language::English, ImportProblem::OtherSeed, _) => {
+            html! { "the token already exists with another seed" }
+        }
         (Language::English, ..) => html! { (problem) },
         (.., Some(text)) => html! { (text) },
         (.., None) => html! { span lang="en" { (problem) } },
@@ -42,14 +48,22 @@ fn german_message(problem: &ImportProblem) -> Option<String> {
         ImportProblem::UnknownHash => "unbekannter Hash-Algorithmus; erwartet wird sha1, sha256 oder sha512",
         ImportProblem::SeedNotHex => "der Schlüssel besteht nicht aus Hexadezimalziffern",
         ImportProblem::SlotOverwritten => "eine spätere Zeile überschreibt denselben Slot",
-        ImportProblem::TooManyColumns => "die Zeile hat mehr Spalten als die Kopfzeile",
+        ImportProblem::BrokenQuotes => {
+            "ein Anführungszeichen ist nicht geschlossen oder steht mitten im Wert"
+        }
+        ImportProblem::OtherSeed => "das Token existiert bereits mit einem anderen Seed",
+        ImportProblem::Width { found, expected, first_line } => {
+            return Some(format!("die Zeile hat {found} Spalten, Zeile {first_line} aber {expected}"));
+        }
         ImportProblem::InvalidCounter => "der Zähler ist keine Zahl",
         ImportProblem::NoTokens => "die Datei enthält keine Token",
         ImportProblem::WrongFormat(name) => {
             return Some(format!("die Datei hat offenbar das Format {name}; wählen Sie dieses Format"));
         }
-        ImportProblem::UnreadColumn { .. }
-        | ImportProblem::IncompleteHeader
+        ImportProblem::UnknownColumn { .. }
+        | ImportProblem::MissingColumn(_)
+        | ImportProblem::NoHeader(_)
+        | ImportProblem::AmbiguousDelimiter(..)
         | ImportProblem::OtherParameters(_)
         | ImportProblem::OtherPin
         | ImportProblem::Other(_) => {
@@ -76,23 +90,49 @@ pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)],
     }
 }
 
-/// Describes an error that concerns the whole file.
-pub(super) fn file_error(language: Language, error: &ImportError) -> String {
-    if let ImportProblem::UnreadColumn { name, field } = &error.problem {
-        let field = field.name();
-        return say!(
+/// Describes an error that concerns a whole file, with the names of [`table_fields`] instead of the CLI's options.
+pub(crate) fn file_error(language: Language, error: &ImportError) -> String {
+    let problem = if let ImportProblem::UnknownColumn { name, fields } = &error.problem {
+        say!(
             language,
-            "The column “{name}” probably affects the codes. Under Columns, enter {field}={name} or ignore={name}.",
-            "Die Spalte „{name}“ beeinflusst wohl die Codes. Geben Sie unter Spalten {field}={name} oder ignore={name} ein."
-        );
-    }
-    if error.problem == ImportProblem::IncompleteHeader {
-        return language.say("The serial or key column was not found. Under Columns, enter serial=NAME, key=NAME.",
-"Seriennummer oder Schlüssel nicht gefunden. Geben Sie unter Spalten serial=NAME, key=NAME ein.").to_owned();
-    }
-    match german_message(&error.problem).filter(|_| language == Language::German) {
-        Some(problem) => format!("Zeile {}: {problem}", error.line_number),
-        None => error.to_string(),
+            "the column “{name}” is unknown. Under Columns, enter ignore={name}, or FIELD={name} with one of {fields}.",
+            "die Spalte „{name}“ ist unbekannt. Geben Sie unter Spalten ignore={name} ein, oder FELD={name} mit einem von {fields}."
+        )
+    } else if let ImportProblem::MissingColumn(field) = &error.problem {
+        say!(
+            language,
+            "no column is named {field}. Under Columns, enter {field}=NAME.",
+            "keine Spalte heißt {field}. Geben Sie unter Spalten {field}=NAME ein."
+        )
+    } else if let ImportProblem::NoHeader(order) = &error.problem {
+        say!(
+            language,
+            "the row is neither a known header nor in the order {order}. Add a header with such names.",
+            "die Zeile ist weder eine bekannte Kopfzeile noch in der Reihenfolge {order}. Ergänzen Sie eine Kopfzeile mit solchen Namen."
+        )
+    } else if matches!(error.problem, ImportProblem::AmbiguousDelimiter(..)) {
+        language
+            .say(
+                "the delimiter is ambiguous. Select one.",
+                "das Trennzeichen ist mehrdeutig. Wählen Sie eines.",
+            )
+            .to_owned()
+    } else {
+        let german = german_message(&error.problem).filter(|_| language == Language::German);
+        german.unwrap_or_else(|| error.problem.to_string())
+    };
+    say!(language, "Line {0}: {problem}", "Zeile {0}: {problem}", error.line_number)
+}
+
+/// Renders the options that settle what a CSV file leaves open.
+pub(crate) fn table_fields(language: Language, columns: &str, delimiter: &str) -> Markup {
+    let help = language
+        .say("For example: ignore=Batch, ignore=column 7", "Zum Beispiel: ignore=Charge, ignore=column 7");
+    let delimiters =
+        [("", language.say("Detect", "Erkennen")), (",", ","), (";", ";"), ("\t", "Tab"), ("|", "|")];
+    html! {
+        (field("columns", language.say("Columns", "Spalten"), help, None, &text("columns", "text", columns)))
+        (field("delimiter", language.say("Delimiter", "Trennzeichen"), "", None, &dropdown("delimiter", &delimiters, delimiter)))
     }
 }
 
@@ -106,16 +146,8 @@ pub(super) fn notes(language: Language, notes: &ImportNotes) -> Markup {
     }
 }
 
-fn warning_text(language: Language, warning: &ImportWarning) -> String {
-    let text = match warning {
-        ImportWarning::ReadByPosition { name, field } => {
-            let field = field.name();
-            return say!(
-                language,
-                "The column “{name}” is read as “{field}”. If that is wrong, enter ignore={name} under Columns.",
-                "Die Spalte „{name}“ wird als „{field}“ gelesen. Falls nicht gewollt, geben Sie unter Spalten ignore={name} ein."
-            );
-        }
+fn warning_text(language: Language, warning: &ImportWarning) -> &'static str {
+    match warning {
         ImportWarning::CountersAhead => language.say(
             "Some seeds were used before, so their counters stay ahead of the file’s. If the file is right, import it with “tessera token import --reset-counter”.",
             "Einige Schlüssel wurden schon verwendet, daher bleiben ihre Zähler höher als in der Datei. Stimmt die Datei, importieren Sie sie mit „tessera token import --reset-counter“.",
@@ -132,10 +164,6 @@ fn warning_text(language: Language, warning: &ImportWarning) -> String {
             "The third column is read as the counter of HOTP tokens.",
             "Die dritte Spalte wird als Zähler von HOTP-Token gelesen.",
         ),
-        ImportWarning::AssumedHotpDespiteStep => language.say(
-            "Rows with a time step but no token type are read as HOTP tokens.",
-            "Zeilen mit Zeitschritt, aber ohne Token-Typ werden als HOTP-Token gelesen.",
-        ),
         ImportWarning::AssumedSixDigits => language.say(
             "The file does not state the code length, so 6 digits are assumed.",
             "Die Datei nennt keine Code-Länge, daher werden 6 Ziffern angenommen.",
@@ -146,6 +174,5 @@ fn warning_text(language: Language, warning: &ImportWarning) -> String {
             "Dieser Export enthält weder Zähler noch Hash-Algorithmen, daher werden benutzte Codes wieder \
              gültig. Verwenden Sie möglichst den PSKC-Export.",
         ),
-    };
-    text.to_owned()
+    }
 }

@@ -3,10 +3,12 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_api_ops::token_import::preview::PreviewRow;
 use tessera_core::import::ImportProblem;
+use tessera_core::import::format::Format;
 use tessera_core::import::notes::ImportNotes;
 
-use super::problems::{line_errors, notes};
+use super::problems::{line_errors, notes, table_fields};
 use crate::components::form::{dropdown, text};
 use crate::components::token::TokenTypeLabel;
 use crate::components::{Icon, Note, Tone, button, field, hidden_input};
@@ -41,23 +43,11 @@ pub(crate) struct UploadOptions {
     /// The type and OTP length of the tokens in a Duo CSV file.
     pub(crate) token_type: String,
     pub(crate) digits: String,
-    /// The column mapping of an OATH CSV file.
+    /// The column mapping of a CSV file.
     pub(crate) columns: String,
-    /// `true` to correct the OTP parameters of existing tokens.
+    pub(crate) delimiter: String,
+    /// `true` to replace the seeds and OTP parameters of existing tokens.
     pub(crate) update: String,
-}
-
-#[derive(Clone, Debug, Default)]
-pub(crate) struct SampleToken {
-    pub(crate) line: u64,
-    pub(crate) serial: String,
-    pub(crate) token_type: String,
-    pub(crate) digits: Option<u64>,
-    /// Seconds between codes.
-    pub(crate) step: Option<u64>,
-    pub(crate) hash: String,
-    pub(crate) user: String,
-    pub(crate) has_pin: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -67,7 +57,7 @@ pub(crate) struct Preview {
     pub(crate) replaced: u64,
     pub(crate) unchanged: u64,
     pub(crate) line_errors: Vec<(usize, ImportProblem)>,
-    pub(crate) sample: Vec<SampleToken>,
+    pub(crate) sample: Vec<PreviewRow>,
     pub(crate) has_owners: bool,
     pub(crate) notes: ImportNotes,
     /// Fingerprint of the file and options, which ensures that the import matches the preview.
@@ -175,8 +165,18 @@ impl Import<'_> {
     }
 
     fn upload_option_fields(&self, language: Language) -> Markup {
-        let UploadOptions { format, realm, owners, enable, user, token_type, digits, columns, update } =
-            self.upload_options;
+        let UploadOptions {
+            format,
+            realm,
+            owners,
+            enable,
+            user,
+            token_type,
+            digits,
+            columns,
+            delimiter,
+            update,
+        } = self.upload_options;
         let mut formats: Vec<(&str, &str)> =
             FORMATS.iter().map(|(code, [english, german])| (*code, language.say(english, german))).collect();
         if format.is_empty() {
@@ -185,16 +185,11 @@ impl Import<'_> {
         let realms: Vec<(&str, &str)> =
             self.realms.iter().map(|(code, name)| (code.as_str(), name.as_str())).collect();
         let has_owners = self.preview.is_some_and(|preview| preview.has_owners);
-        let has_unknown_columns = self
-            .preview
-            .is_none_or(|preview| !preview.notes.ignored.is_empty() || !preview.notes.warnings.is_empty());
-        let columns_help =
-            language.say("For example: step=Takt, ignore=Batch", "Zum Beispiel: step=Takt, ignore=Charge");
-        let has_differences = self
-            .preview
-            .iter()
-            .flat_map(|preview| &preview.line_errors)
-            .any(|(_, problem)| matches!(problem, ImportProblem::OtherParameters(_)));
+        let needs_table_options = self.preview.is_none() || !columns.is_empty() || !delimiter.is_empty();
+        let has_differences =
+            self.preview.iter().flat_map(|preview| &preview.line_errors).any(|(_, problem)| {
+                matches!(problem, ImportProblem::OtherParameters(_) | ImportProblem::OtherSeed)
+            });
         let states = [
             ("true", language.say("Enabled", "Aktiviert")),
             ("false", language.say("Disabled", "Deaktiviert")),
@@ -207,8 +202,8 @@ impl Import<'_> {
                 @if format == "google-authenticator" {
                     (field("user", language.say("Owner's username", "Benutzername des Besitzers"), "", None, &text("user", "text", user)))
                 }
-                @if format == "oathcsv" && (has_unknown_columns || !columns.is_empty()) {
-                    (field("columns", language.say("Columns", "Spalten"), columns_help, None, &text("columns", "text", columns)))
+                @if needs_table_options && Format::find(format).is_none_or(Format::is_table) {
+                    (table_fields(language, columns, delimiter))
                 }
                 @if format == "duo-csv" {
                     @let unknown = ("", language.say("Not specified", "Nicht angegeben"));
@@ -218,7 +213,7 @@ impl Import<'_> {
                 @if has_differences || update == "true" {
                     (field("update", language.say("Existing tokens that differ", "Abweichende vorhandene Token"), "", None, &dropdown("update", &[
                         ("false", language.say("Keep", "Beibehalten")),
-                        ("true", language.say("Apply the file's values", "Werte der Datei übernehmen")),
+                        ("true", language.say("Replace with the file's values", "Durch die Werte der Datei ersetzen")),
                     ], update)))
                 }
                 @if has_owners {
@@ -236,7 +231,7 @@ impl Import<'_> {
     }
 }
 
-fn to_u64(length: usize) -> u64 {
+pub(super) fn to_u64(length: usize) -> u64 {
     u64::try_from(length).unwrap_or(u64::MAX)
 }
 
@@ -308,15 +303,15 @@ fn advanced_options(language: Language) -> Markup {
     }
 }
 
-fn samples(language: Language, samples: &[SampleToken]) -> Markup {
-    let codes = |sample: &SampleToken| {
-        let SampleToken { digits, step, hash, .. } = sample;
+fn samples(language: Language, samples: &[PreviewRow]) -> Markup {
+    let codes = |sample: &PreviewRow| {
+        let PreviewRow { digits, time_step: step, hash, .. } = sample;
         let digits = digits.map(|digits| say!(language, "{digits} digits", "{digits} Ziffern"));
         let step = step.map(|step| say!(language, "every {step} s", "alle {step} s"));
-        let hash = Some(hash.to_uppercase()).filter(|hash| !hash.is_empty());
+        let hash = hash.as_deref().map(str::to_uppercase);
         [digits, step, hash].into_iter().flatten().collect::<Vec<_>>().join(", ")
     };
-    let has_users = samples.iter().any(|sample| !sample.user.is_empty() || sample.has_pin);
+    let has_users = samples.iter().any(|sample| sample.user.is_some() || sample.has_pin);
     html! {
         @if !samples.is_empty() {
             section {
@@ -338,7 +333,7 @@ fn samples(language: Language, samples: &[SampleToken]) -> Markup {
                                 td { (TokenTypeLabel::new(&sample.token_type, &sample.serial).render(language)) }
                                 td { (codes(sample)) }
                                 @if has_users {
-                                    td { (sample.user) }
+                                    td { (sample.user.as_deref().unwrap_or_default()) }
                                     td { @if sample.has_pin { (language.say("yes", "ja")) } }
                                 }
                                 td.end.soft { (sample.line) }

@@ -44,6 +44,7 @@ fn action_label(language: Language, action: UndoAction) -> &'static str {
         UndoAction::Unassign => language.say("unassigned", "nicht mehr zugewiesen"),
         UndoAction::Reassign => language.say("reassigned", "neu zugewiesen"),
         UndoAction::SetRealms => language.say("moved to other realms", "in andere Realms verschoben"),
+        UndoAction::Replace => language.say("replaced by an import", "durch einen Import ersetzt"),
     }
 }
 

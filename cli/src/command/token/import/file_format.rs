@@ -3,7 +3,6 @@
 use anyhow::bail;
 use clap::ValueEnum;
 use tessera_core::import::detect::{detect_format, unsupported_export};
-use tessera_core::import::duo_csv;
 use tessera_core::secret::SecretText;
 use tessera_core::text::charset::decode_text;
 
@@ -45,16 +44,7 @@ impl FileFormat {
         match detect_format(text.expose()).and_then(|format| Self::from_str(format.name(), false).ok()) {
             // Any text with two words per line is detected as `dpw`, so do not trust this result.
             Some(Self::Dpw) => {
-                // This may really be a CSV file in which a spreadsheet has mangled every row.
-                let csv = duo_csv::parse(text.expose(), duo_csv::TokenModel::default()).unwrap_or_default();
-                match csv.failures.first() {
-                    Some(error) => {
-                        bail!("failed to detect the file format; parsing it as duo-csv failed: {error}")
-                    }
-                    None => bail!(
-                        "failed to detect the file format; pass --format (dpw if these are daily passwords)"
-                    ),
-                }
+                bail!("failed to detect the file format; pass --format (dpw if these are daily passwords)")
             }
             Some(format) => Ok(format),
             None => bail!(

@@ -2,10 +2,13 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
 use tessera_api_http::reply::Reply;
+use tessera_api_ops::table_params::table_options;
 use tessera_core::decide::users::resolver::{ImportUsers, ResolverView};
 use tessera_core::decision::Refusal;
 use tessera_core::import::managed_users::{ManagedUser, ParsedUsers, UserDiff, UserFileFormat, parse};
+use tessera_core::import::table::TableOptions;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password};
@@ -18,14 +21,10 @@ use crate::admin::resolvers::handler::extract_refusal;
 use crate::admin::resolvers::test_result::SampleUser;
 use crate::admin::resolvers::view::{ResolverType, resolver_url};
 use crate::admin::resolvers::{detail, realm_assignment};
+use crate::admin::token_import::problems::file_error;
 
 const SAMPLE_SIZE: usize = 5;
 const PASSWD_FIELDS: usize = 7;
-
-struct UserFile {
-    parsed: ParsedUsers,
-    format: UserFileFormat,
-}
 
 /// `ANY /manage/stores/new?kind=people`.
 pub(crate) async fn new(call: Call, ctx: &AdminContext, address: &str) -> Result<Reply, Failure> {
@@ -58,7 +57,7 @@ async fn handle_form(
             .await?;
     let name = stored.unwrap_or(&placement.name).trim().to_owned();
     let outcome = match call.params.text("action") {
-        Some("look") => Some(preview(call, &name).await),
+        Some("look") => Some(preview(call, ctx.language, &name).await),
         Some("import") => match import(call, ctx, &name, stored.is_none()).await {
             Ok(reply) => return Ok(FormOutcome::Done(reply)),
             Err(failure) => Some(Err(failure)),
@@ -80,6 +79,8 @@ async fn handle_form(
         is_stored: stored.is_some(),
         plaintext_passwords: call.params.is_set("passwords_in_plaintext"),
         encoding: call.params.text("encoding").unwrap_or_default(),
+        columns: call.params.text("columns").unwrap_or_default(),
+        delimiter: call.params.text("delimiter").unwrap_or_default(),
         preview: outcome.as_ref(),
         must_reselect_file: !call.page_request.is_fragment && outcome.is_some(),
         name_and_realm: &placement,
@@ -88,18 +89,11 @@ async fn handle_form(
     Ok(FormOutcome::Form(form.render(ctx.language)))
 }
 
-async fn preview(call: &Call, name: &str) -> Result<ImportPreview, Failure> {
-    let ParsedUsers { users, ignored_columns, .. } = uploaded_users(call, name, true).await?;
+async fn preview(call: &Call, language: Language, name: &str) -> Result<ImportPreview, Failure> {
+    let ParsedUsers { users, ignored_columns } = uploaded_users(call, language, name, true).await?;
     let first = users.iter().take(SAMPLE_SIZE).map(sample_user).collect();
     let passwords = users.iter().filter(|user| has_password(user)).count();
-    let request = ImportUsers {
-        resolver: ResolverName::from(name),
-        users: users.into(),
-        ignores_case: None,
-        dry_run: true,
-    };
-    let UserDiff { created, updated, modified, deleted } =
-        call.run_as_action("tools/import_users", request).await?;
+    let UserDiff { created, updated, modified, deleted } = run(call, name, users, true).await?;
     let changes = Changes {
         new: created.into_values().collect(),
         changed: modified.into_values().collect(),
@@ -116,14 +110,8 @@ async fn preview(call: &Call, name: &str) -> Result<ImportPreview, Failure> {
 
 async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Result<Reply, Failure> {
     let realm = if is_new { realm_assignment::selected_realm(call).await? } else { None };
-    let users = uploaded_users(call, name, false).await?.users;
-    let request = ImportUsers {
-        resolver: ResolverName::from(name),
-        users: users.into(),
-        ignores_case: None,
-        dry_run: false,
-    };
-    call.run_as_action("tools/import_users", request).await?;
+    let users = uploaded_users(call, ctx.language, name, false).await?.users;
+    run(call, name, users, false).await?;
     if let Some(realm) = realm
         && let Err(problem) = realm_assignment::add_to_realm(call, &realm, name).await
     {
@@ -133,14 +121,23 @@ async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Re
     Ok(Flash { action: "people", subject: name, count: 1 }.redirect_to(call, &page))
 }
 
+async fn run(call: &Call, name: &str, users: Vec<ManagedUser>, dry_run: bool) -> Result<UserDiff, Failure> {
+    let request = ImportUsers { resolver: name.into(), users: users.into(), ignores_case: None, dry_run };
+    call.run_as_action("tools/import_users", request).await
+}
+
 /// Parses the uploaded users and hashes any plain-text passwords.
-async fn uploaded_users(call: &Call, name: &str, dry_run: bool) -> Result<ParsedUsers, Failure> {
+async fn uploaded_users(
+    call: &Call,
+    language: Language,
+    name: &str,
+    dry_run: bool,
+) -> Result<ParsedUsers, Failure> {
     let to_failure = |problem: String| Failure::from(Refusal::Invalid(problem));
     let is_plaintext = call.params.is_set("passwords_in_plaintext");
-    let UserFile { parsed, format: file_format } = read(call)?;
-    if is_plaintext || file_format != UserFileFormat::Passwd {
-        check_passwords(&parsed.users, is_plaintext).map_err(|problem| to_failure(problem.to_string()))?;
-    }
+    let (parsed, file_format) = read(call, language)?;
+    check_passwords(&parsed.users, &file_format, is_plaintext)
+        .map_err(|problem| to_failure(problem.to_string()))?;
     if !is_plaintext {
         return Ok(parsed);
     }
@@ -148,15 +145,16 @@ async fn uploaded_users(call: &Call, name: &str, dry_run: bool) -> Result<Parsed
     Ok(ParsedUsers { users: result.map_err(|problem| to_failure(problem.to_string()))?, ..parsed })
 }
 
-fn read(call: &Call) -> Result<UserFile, Refusal> {
+fn read(call: &Call, language: Language) -> Result<(ParsedUsers, UserFileFormat), Refusal> {
     let content = call.params.file("file").filter(|content| !content.is_empty());
     let content = content.ok_or_else(|| Refusal::Invalid("no file was chosen, or it is empty".to_owned()))?;
     let encoding = call.params.text("encoding").unwrap_or_default();
     let text =
         decode_text(content.to_vec(), encoding).map_err(|problem| Refusal::Invalid(problem.to_string()))?;
-    let form = if is_passwd(&text) { UserFileFormat::Passwd } else { UserFileFormat::default() };
-    let parsed = parse(&text, &form).map_err(|problem| Refusal::Invalid(problem.to_string()))?;
-    Ok(UserFile { parsed, format: form })
+    let options = TableOptions { is_linotp: false, ..table_options(&call.params)? };
+    let form = if is_passwd(&text) { UserFileFormat::Passwd } else { UserFileFormat::Csv(options) };
+    let parsed = parse(&text, &form).map_err(|error| Refusal::Invalid(file_error(language, &error)))?;
+    Ok((parsed, form))
 }
 
 /// Detects the `/etc/passwd` format, where the first separator is a colon.

@@ -7,6 +7,7 @@ use tessera_core::resolver::failure::ResolverFailure;
 
 use crate::admin::resolvers::test_result::{NameAndRealm, SampleUser, render_failure, table};
 use crate::admin::resolvers::view::user_count;
+use crate::admin::token_import::problems::table_fields;
 use crate::components::field;
 use crate::components::form::{checkbox, dropdown, hidden_input};
 
@@ -39,6 +40,8 @@ pub(crate) struct Import<'a> {
     pub(crate) is_stored: bool,
     pub(crate) plaintext_passwords: bool,
     pub(crate) encoding: &'a str,
+    pub(crate) columns: &'a str,
+    pub(crate) delimiter: &'a str,
     pub(crate) preview: Option<&'a ImportPreview>,
     /// Whether the file must be selected again after a full page load.
     pub(crate) must_reselect_file: bool,
@@ -64,9 +67,10 @@ impl Import<'_> {
                 (hidden_input("csrf_token", self.csrf))
                 (field("file", language.say("Full user list", "Datei mit allen Benutzern"), columns, None, &file))
                 (checkbox("passwords_in_plaintext", "true", self.plaintext_passwords, language.say("Passwords are in plain text, not hashed", "Passwörter liegen im Klartext vor")))
-                details open[!self.encoding.is_empty()] {
+                details open[[self.encoding, self.columns, self.delimiter] != [""; 3]] {
                     summary { (language.say("Advanced options", "Erweiterte Optionen")) }
                     (field("encoding", language.say("File encoding", "Kodierung der Datei"), "", None, &dropdown("encoding", &encodings, self.encoding)))
+                    (table_fields(language, self.columns, self.delimiter))
                 }
                 (self.footer(language))
             }
@@ -82,7 +86,7 @@ impl Import<'_> {
                     Some(ImportPreview::Valid { changes, sample: first, password_count: passwords, ignored_columns }) => {
                         (changes.render(language, *passwords))
                         @if !ignored_columns.is_empty() {
-                            p { (language.say("Unknown columns are not imported: ", "Unbekannte Spalten werden nicht importiert: "))
+                            p { (language.say("Ignored columns: ", "Ignorierte Spalten: "))
                                 (ignored_columns.join(", ")) }
                         }
                         @if !first.is_empty() { (table(language, first)) }
