@@ -21,7 +21,7 @@ pub use tessera_api_calls::DoctorReport;
 pub use tessera_api_http::client_address::{InvalidNetwork, Network};
 pub use tessera_api_http::dispatch::Routes;
 pub use tessera_api_http::rate_limit::Limits;
-pub use tessera_api_http::server::{Pem, ServerState, Tls, TlsError, serve, serve_with_proxies};
+pub use tessera_api_http::server::{Pem, ServerState, Tls, TlsError, serve};
 pub use tessera_api_http::settings::{ApiSettings, BODY_BYTES_MAX};
 pub use tessera_api_radius::Radius;
 

@@ -49,4 +49,5 @@ pub use request::{Cause, RunDefect, RunError};
 pub use telemetry::metrics::NodeMetrics;
 pub use tessera_connectors::{admission, crypto_provider};
 pub use tessera_raft::concurrency::blocking::run_blocking;
+pub use tessera_raft::concurrency::connection_limit::{ConnectionLimit, Slot};
 pub use tessera_raft::replica::supervisor::supervise;

@@ -1,5 +1,6 @@
-//! Locks, queues and blocking work on the async runtime.
+//! Locks, queues, connection limits and blocking work on the async runtime.
 
 pub mod blocking;
 pub(crate) mod coalescing_queue;
+pub mod connection_limit;
 pub(crate) mod mutex;

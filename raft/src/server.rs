@@ -4,15 +4,17 @@ mod append;
 mod forward;
 
 use std::collections::BTreeMap;
+use std::future::ready;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures::{FutureExt as _, Stream, StreamExt, TryStreamExt as _};
+use futures::{FutureExt as _, Stream, StreamExt};
 use openraft::raft::{TransferLeaderRequest, VoteRequest};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
+use tokio::time::sleep;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::server::TcpIncoming;
 use tonic::transport::{CertificateDer, Server};
@@ -20,6 +22,7 @@ use tonic::{Code, Request, Response, Status, Streaming};
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::FromDer;
 
+use crate::concurrency::connection_limit::ConnectionLimit;
 use crate::concurrency::mutex::locked;
 use crate::consensus::context::NodeContext;
 use crate::consensus::election;
@@ -35,7 +38,6 @@ use crate::replica::cluster_time::wall_clock;
 use crate::replica::raft_handle::server_metrics;
 use crate::replica::state_machine::to_raft_snapshot;
 use crate::snapshot::{SnapshotFile, SnapshotReceiver};
-use crate::storage::disk::is_fd_exhaustion;
 use crate::transport::{
     CONNECTION_WINDOW, KEEP_ALIVE, MAX_MESSAGE_BYTES, STREAM_WINDOW, parse_node_name, protobuf, required,
 };
@@ -45,10 +47,10 @@ use crate::transport::{
 /// Reset streams pile up while a node is paused. With the default limit of 20, the connection would be closed, which
 /// delays catch-up. A high limit is safe because peers are authenticated.
 const MAX_RESET_STREAMS: usize = 4096;
-/// Delay after `accept` runs out of file descriptors. tonic would otherwise retry in a busy loop.
+/// Pause after a failed accept (too many open files), so that the loop does not spin.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
-/// The limit is deliberately high, so that idle connections cannot use up all handshake slots and lock out peers.
-const MAX_CONCURRENT_HANDSHAKES: usize = 65_536;
+/// Only handshakes are limited, because a connection that has completed one belongs to a member.
+const HANDSHAKES_MAX: usize = 1024;
 const CERTIFICATE_CACHE_SIZE: usize = 64;
 
 /// Shared state of the gRPC handlers.
@@ -83,16 +85,16 @@ pub(crate) async fn serve(context: Arc<NodeContext>, listener: TcpListener) {
     let store = StoreServer::from_arc(service)
         .max_decoding_message_size(MAX_MESSAGE_BYTES)
         .max_encoding_message_size(MAX_MESSAGE_BYTES);
-    let incoming = TcpIncoming::from(listener).with_nodelay(Some(true)).then(async |accepted| {
-        if accepted.as_ref().is_err_and(is_fd_exhaustion) {
-            tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
+    let limit = Arc::new(ConnectionLimit::new("cluster", HANDSHAKES_MAX, 16));
+    let handshakes = TcpIncoming::from(listener).with_nodelay(Some(true)).filter_map(move |accepted| {
+        let (limit, tls) = (limit.clone(), dialer.tls.load_full());
+        async move {
+            let Ok(tcp) = accepted else { return sleep(ACCEPT_RETRY_DELAY).map(|()| None).await };
+            let mut slot = limit.admit(tcp.peer_addr().ok()?.ip()).await;
+            Some(async move { slot.hold(tls.accept(tcp)).await? })
         }
-        accepted
     });
-    let incoming = incoming
-        .map_ok(move |tcp| dialer.tls.load_full().accept(tcp).map(Ok::<_, std::io::Error>))
-        .try_buffer_unordered(MAX_CONCURRENT_HANDSHAKES)
-        .try_filter_map(futures::future::ok);
+    let incoming = handshakes.buffer_unordered(usize::MAX).filter_map(ready).map(Ok::<_, std::io::Error>);
     if let Err(error) = server.add_service(raft).add_service(store).serve_with_incoming(incoming).await {
         tracing::error!(error = %error, "the peer listener failed");
     }

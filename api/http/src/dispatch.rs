@@ -33,7 +33,7 @@ impl Routes {
         &self,
         peer: SocketAddr,
         mut request: Request<Body>,
-    ) -> impl Future<Output = Response> + use<> {
+    ) -> impl Future<Output = Response> + Unpin + use<> {
         request.extensions_mut().insert(ConnectInfo(peer));
         self.router.clone().oneshot(request).map(|Ok(reply)| reply)
     }

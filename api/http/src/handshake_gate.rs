@@ -17,7 +17,6 @@ const WAIT_MAX: Duration = Duration::from_secs(2);
 /// A record with the fatal alert `user_canceled` (RFC 8446, section 6).
 const BUSY_ALERT: [u8; 7] = [21, 3, 3, 0, 2, 2, 90];
 
-#[derive(Clone)]
 pub(crate) struct HandshakeGate(Gate);
 
 impl HandshakeGate {

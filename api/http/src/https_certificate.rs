@@ -88,10 +88,7 @@ impl Tls {
     /// # Errors
     /// If a certificate or key cannot be read, or they do not match.
     pub fn new(public: Pem<'_>, internal: Option<(Vec<String>, Pem<'_>)>) -> Result<Self, TlsError> {
-        let internal = match internal {
-            Some((hosts, pem)) => Some((hosts, pem.key()?)),
-            None => None,
-        };
+        let internal = internal.map(|(hosts, pem)| pem.key().map(|key| (hosts, key))).transpose()?;
         let certificates = Arc::new(Certificates {
             public_certificate: RwLock::new(public.key()?),
             internal_certificate: RwLock::new(internal),

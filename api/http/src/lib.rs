@@ -11,11 +11,11 @@
 )]
 
 mod accept_queues;
+mod activity;
 pub mod admin_auth;
 pub mod auth;
 pub mod call;
 pub mod client_address;
-pub mod connection_limit;
 pub mod csrf;
 mod disabled_controllers;
 pub mod dispatch;

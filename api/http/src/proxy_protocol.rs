@@ -15,19 +15,12 @@ const LINE_BYTES_MAX: usize = 107;
 /// Size limit for the extensions that version 2 may append to the addresses. The extensions are ignored.
 const EXTENSIONS_BYTES_MAX: u16 = 4096;
 
-/// The source of a connection, according to the header.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Origin {
-    Client(SocketAddr),
-    /// The connection comes from the proxy itself, for example for a health check.
-    Proxy,
-}
-
-/// Reads the header without consuming any bytes after it.
+/// Reads the header without consuming any bytes after it. Returns `None` if the connection is the proxy's own, such
+/// as a health check.
 ///
 /// # Errors
 /// Fails on I/O errors or if the stream does not start with a valid header.
-pub async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Origin> {
+pub async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<SocketAddr>> {
     let mut header = vec![0_u8; SIGNATURE.len()];
     stream.read_exact(&mut header).await?;
     if header == SIGNATURE {
@@ -57,52 +50,44 @@ fn invalid_header_error() -> io::Error {
 }
 
 /// Parses a version 1 header, such as `PROXY TCP4 192.0.2.1 192.0.2.9 56324 443`.
-fn parse_v1(header: &[u8]) -> Option<Origin> {
+fn parse_v1(header: &[u8]) -> Option<Option<SocketAddr>> {
     let text = std::str::from_utf8(header).ok()?.strip_suffix("\r\n")?;
     let mut words = text.strip_prefix("PROXY ")?.split(' ');
     let address: IpAddr = match words.next()? {
-        "UNKNOWN" => return Some(Origin::Proxy),
+        "UNKNOWN" => return Some(None),
         "TCP4" => words.next()?.parse::<Ipv4Addr>().ok()?.into(),
         "TCP6" => words.next()?.parse::<Ipv6Addr>().ok()?.into(),
         _ => return None,
     };
     let port = words.nth(1)?.parse().ok()?;
-    Some(Origin::Client(SocketAddr::new(address, port)))
+    Some(Some(SocketAddr::new(address, port)))
 }
 
 /// Parses a version 2 header: version and command, family and transport, then the addresses and ports of both ends.
-fn parse_v2(command: u8, family: u8, addresses: &[u8]) -> Option<Origin> {
+fn parse_v2(command: u8, family: u8, addresses: &[u8]) -> Option<Option<SocketAddr>> {
+    let client = |address, ports: &[u8]| {
+        Some(Some(SocketAddr::new(address, u16::from_be_bytes(*ports.first_chunk()?))))
+    };
     match (command, family) {
-        (0x20, _) => Some(Origin::Proxy),
-        (0x21, 0x11) => {
-            let (client, rest) = addresses.split_first_chunk::<4>()?;
-            client_origin(IpAddr::from(*client), rest.get(4..8)?.get(..2)?)
-        }
-        (0x21, 0x21) => {
-            let (client, rest) = addresses.split_first_chunk::<16>()?;
-            client_origin(IpAddr::from(*client), rest.get(16..20)?.get(..2)?)
-        }
+        (0x20, _) => Some(None),
+        (0x21, 0x11) => client(IpAddr::from(*addresses.first_chunk::<4>()?), addresses.get(8..12)?),
+        (0x21, 0x21) => client(IpAddr::from(*addresses.first_chunk::<16>()?), addresses.get(32..36)?),
         _ => None,
     }
-}
-
-fn client_origin(address: IpAddr, port: &[u8]) -> Option<Origin> {
-    let port = u16::from_be_bytes(port.try_into().ok()?);
-    Some(Origin::Client(SocketAddr::new(address, port)))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    async fn parse(bytes: &[u8]) -> Option<(Origin, usize)> {
+    async fn parse(bytes: &[u8]) -> Option<(Option<SocketAddr>, usize)> {
         let mut rest = bytes;
         let origin = read(&mut rest).await.ok()?;
         Some((origin, rest.len()))
     }
 
-    fn client(text: &str) -> Origin {
-        Origin::Client(text.parse().unwrap())
+    fn client(text: &str) -> Option<SocketAddr> {
+        text.parse().map(Some).unwrap()
     }
 
     /// Uses the examples from section 2.1. Data after the header must stay unread.
@@ -114,8 +99,8 @@ mod tests {
                 Some(client("255.255.255.255:65535")),
             ),
             ("PROXY TCP6 2001:db8::7 2001:db8::1 56324 443\r\n", Some(client("[2001:db8::7]:56324"))),
-            ("PROXY UNKNOWN\r\n", Some(Origin::Proxy)),
-            ("PROXY UNKNOWN ffff::1 ffff::2 65535 65535\r\n", Some(Origin::Proxy)),
+            ("PROXY UNKNOWN\r\n", Some(None)),
+            ("PROXY UNKNOWN ffff::1 ffff::2 65535 65535\r\n", Some(None)),
             ("PROXY TCP4 192.0.2.1 192.0.2.9 56324 443\n", None),
             ("PROXY TCP4 2001:db8::7 2001:db8::1 56324 443\r\n", None),
             ("PROXY TCP4 192.0.2.1 192.0.2.9\r\n", None),
@@ -139,7 +124,7 @@ mod tests {
             (0x21, 0x11, v4.as_slice(), Some(client("192.0.2.1:56324"))),
             (0x21, 0x11, with_extension.as_slice(), Some(client("192.0.2.1:56324"))),
             (0x21, 0x21, v6.as_slice(), Some(client("[2001:db8::7]:56324"))),
-            (0x20, 0x00, [0_u8; 0].as_slice(), Some(Origin::Proxy)),
+            (0x20, 0x00, [0_u8; 0].as_slice(), Some(None)),
             (0x21, 0x11, &v4[..11], None),
             (0x21, 0x31, v4.as_slice(), None),
             (0x11, 0x11, v4.as_slice(), None),

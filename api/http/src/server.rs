@@ -8,30 +8,32 @@
 //! while.
 
 use std::convert::Infallible;
-use std::io;
 use std::net::SocketAddr;
-use std::time::Duration;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, Either, select};
-use futures::stream::{FuturesUnordered, Stream, StreamExt as _};
+use futures::stream::{FuturesUnordered, StreamExt as _};
 use http::header::{CONNECTION, HeaderValue};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
-use tessera_node::Cause;
+use tessera_node::{Cause, ConnectionLimit, Slot};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{OwnedSemaphorePermit, watch};
+use tokio::runtime::Handle;
+use tokio::sync::watch;
 use tokio::task::{JoinSet, yield_now};
+use tokio::time::{sleep, timeout};
 
 use crate::accept_queues::{AcceptQueues, STARTS_PER_ROUND};
+use crate::activity::{Activity, Phase};
 use crate::client_address::Network;
-use crate::connection_limit::{Activity, ConnectionLimit};
 use crate::dispatch::Routes;
 use crate::handshake_gate::{self, HandshakeGate};
 pub use crate::https_certificate::{Pem, Tls, TlsError};
-use crate::proxy_protocol::{self, Origin};
+use crate::proxy_protocol;
 use crate::read_delay::{DelayMeter, MeteredStream};
 use crate::reply::Unserved;
 
@@ -40,8 +42,6 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a connection may go without a complete request head. Exceeds the idle timeout of cloud load balancers (up
 /// to ten minutes). [`ConnectionLimit`] may close the connection sooner.
 const REQUEST_HEADER_TIMEOUT: Duration = Duration::from_secs(620);
-/// The default time to wait for in-flight requests at shutdown.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long the server still accepts a request on an idle connection after the listener has closed.
 const LINGER: Duration = Duration::from_millis(300);
 /// Pause after a failed accept (too many open files), so that the loop does not spin.
@@ -49,6 +49,7 @@ pub const ACCEPT_BACKOFF: Duration = Duration::from_millis(50);
 /// TLS connections are accepted faster than they start, so that they wait at the gate, which can decline them.
 const TLS_ACCEPTS_PER_ROUND: usize = 16 * STARTS_PER_ROUND;
 const CONNECTION_CLOSE: HeaderValue = HeaderValue::from_static("close");
+const CONNECTIONS_MAX: usize = 16_384;
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 
 /// The server's shutdown state.
@@ -63,17 +64,8 @@ pub enum ServerState {
 }
 
 /// Serves connections until stopped, then lets in-flight requests finish. Dropping the sender also stops the server.
-pub async fn serve(
-    listener: TcpListener,
-    tls: Option<Tls>,
-    routes: Routes,
-    serving: watch::Receiver<ServerState>,
-) {
-    serve_with_proxies(&[], DRAIN_TIMEOUT, listener, tls, routes, serving).await;
-}
-
-/// Like [`serve`], but expects a PROXY protocol header from `proxies` and takes a custom drain timeout.
-pub fn serve_with_proxies(
+/// Connections from `proxies` must start with a PROXY protocol header.
+pub fn serve(
     proxies: &[Network],
     drain_timeout: Duration,
     listener: TcpListener,
@@ -91,53 +83,34 @@ async fn run(
     listener: TcpListener,
     tls: Option<Tls>,
     routes: Routes,
-    serving: watch::Receiver<ServerState>,
+    mut serving: watch::Receiver<ServerState>,
 ) {
     let (close, closing) = watch::channel(false);
-    let (limit, gate) = (ConnectionLimit::from_rlimit(), HandshakeGate::new());
+    let limit = ConnectionLimit::new("http", CONNECTIONS_MAX, 2);
+    let accepts_per_round = if tls.is_some() { TLS_ACCEPTS_PER_ROUND } else { STARTS_PER_ROUND };
+    let (gate, state, head_timeout) = (HandshakeGate::new(), serving.clone(), REQUEST_HEADER_TIMEOUT);
+    let server = Arc::new(Server { tls, gate, routes, state, closing, head_timeout });
     let mut connections = JoinSet::new();
-    let start = |connections: &mut JoinSet<()>, (stream, peer, permit): AcceptedSocket| {
-        let (tls, routes, gate) = (tls.clone(), routes.clone(), gate.clone());
-        let control = ConnectionControl {
-            server_state: serving.clone(),
-            closing: closing.clone(),
-            limit: limit.clone(),
-            head_timeout: REQUEST_HEADER_TIMEOUT,
-        };
-        let peer = canonical_address(peer);
-        let proxied = proxies.iter().any(|network| network.contains(peer.ip()));
-        connections.spawn(async move {
-            let Some((stream, peer)) = resolve_client(stream, peer, proxied).await else { return };
-            // A client that passed the gate before it had sent its hello could start its handshake at any time.
-            if tls.is_some() && tokio::time::timeout(HANDSHAKE_TIMEOUT, stream.peek(&mut [0])).await.is_err()
-            {
-                return;
-            }
-            if tls.is_none() || gate.pass(peer.ip()).await.is_ok() {
-                // Boxed, so that a connection needs little memory while it waits.
-                Box::pin(serve_connection(stream, peer, tls, routes, control)).await;
-            } else {
-                handshake_gate::decline(&stream);
-                if let Some(shared) = routes.shared {
-                    shared.report(Unserved::Busy(Cause::Overload));
-                }
-            }
-            drop(permit);
-        });
+    let connection = |stream, peer: SocketAddr, slot| {
+        let is_proxy = proxies.iter().any(|network| network.contains(peer.ip()));
+        serve_in_slot(server.clone(), (stream, canonical_address(peer)), is_proxy, slot)
     };
-    let mut stopping = serving.clone();
-    let mut stop =
-        std::pin::pin!(async { drop(stopping.wait_for(|now| *now == ServerState::Stopped).await) });
+    let mut stop = std::pin::pin!(async { drop(serving.wait_for(|now| *now == ServerState::Stopped).await) });
     let queues = AcceptQueues::new(listener);
     let mut incoming = queues.incoming();
-    let accepts_per_round = if tls.is_some() { TLS_ACCEPTS_PER_ROUND } else { STARTS_PER_ROUND };
     for number in (1..=accepts_per_round).cycle() {
-        tokio::select! {
+        let accepted = tokio::select! {
             () = &mut stop => break,
-            accepted = accept(&mut incoming, &limit) => match accepted {
-                Some(accepted) => start(&mut connections, accepted),
-                None => tokio::time::sleep(ACCEPT_BACKOFF).await,
-            },
+            Some(accepted) = incoming.next() => accepted,
+        };
+        match accepted {
+            Ok((stream, peer)) => {
+                drop(connections.spawn(connection(stream, peer, limit.admit(peer.ip()).await)))
+            }
+            Err(error) => {
+                tracing::warn!(%error, "failed to accept a connection");
+                sleep(ACCEPT_BACKOFF).await;
+            }
         }
         while connections.try_join_next().is_some() {}
         if number == accepts_per_round {
@@ -146,43 +119,26 @@ async fn run(
     }
     drop(incoming);
     for (stream, peer) in queues.close() {
-        if let Some(permit) = limit.try_acquire() {
-            start(&mut connections, (stream, peer, permit));
-        }
+        connections.spawn(connection(stream, peer, limit.admit(peer.ip()).await));
     }
     let mut drained = std::pin::pin!(async { while connections.join_next().await.is_some() {} });
-    if tokio::time::timeout(LINGER, &mut drained).await.is_ok() {
+    if timeout(LINGER, &mut drained).await.is_ok() {
         return;
     }
     close.send_replace(true);
-    if tokio::time::timeout(drain_timeout, drained).await.is_err() {
+    if timeout(drain_timeout, drained).await.is_err() {
         tracing::warn!("drain timeout: HTTP server stopped with requests in flight");
     }
 }
 
-/// Shutdown signals and limits for a connection.
-#[derive(Clone)]
-struct ConnectionControl {
-    server_state: watch::Receiver<ServerState>,
+/// What all connections share.
+struct Server {
+    tls: Option<Tls>,
+    gate: HandshakeGate,
+    routes: Routes,
+    state: watch::Receiver<ServerState>,
     closing: watch::Receiver<bool>,
-    limit: ConnectionLimit,
     head_timeout: Duration,
-}
-
-type AcceptedSocket = (TcpStream, SocketAddr, OwnedSemaphorePermit);
-
-async fn accept(
-    incoming: &mut (impl Stream<Item = io::Result<(TcpStream, SocketAddr)>> + Unpin),
-    limit: &ConnectionLimit,
-) -> Option<AcceptedSocket> {
-    let permit = limit.acquire().await?;
-    match incoming.next().await? {
-        Ok((stream, peer)) => Some((stream, peer, permit)),
-        Err(error) => {
-            tracing::warn!(%error, "failed to accept a connection");
-            None
-        }
-    }
 }
 
 /// Converts an IPv4-mapped address to plain IPv4. A dual-stack socket reports `::ffff:192.0.2.1`, which policies and
@@ -191,70 +147,89 @@ pub fn canonical_address(peer: SocketAddr) -> SocketAddr {
     SocketAddr::new(peer.ip().to_canonical(), peer.port())
 }
 
-/// Determines the client address from the socket or the PROXY header.
-async fn resolve_client(
-    mut stream: TcpStream,
-    peer: SocketAddr,
-    proxied: bool,
-) -> Option<(TcpStream, SocketAddr)> {
-    if !proxied {
-        return Some((stream, peer));
+async fn serve_in_slot(
+    server: Arc<Server>,
+    (mut stream, mut peer): (TcpStream, SocketAddr),
+    is_proxy: bool,
+    mut slot: Slot,
+) -> Option<()> {
+    if is_proxy {
+        let client = slot.hold(timeout(HANDSHAKE_TIMEOUT, proxy_protocol::read(&mut stream))).await?.ok()?;
+        let client =
+            client.inspect_err(|error| tracing::debug!(%error, %peer, "failed to read the PROXY header"));
+        peer = client.ok()?.map_or(peer, canonical_address);
+        slot.reassign(peer.ip());
     }
-    match tokio::time::timeout(HANDSHAKE_TIMEOUT, proxy_protocol::read(&mut stream)).await {
-        Ok(Ok(Origin::Client(client))) => Some((stream, canonical_address(client))),
-        Ok(Ok(Origin::Proxy)) => Some((stream, peer)),
-        Ok(Err(error)) => {
-            tracing::debug!(%error, %peer, "failed to read the PROXY header, closing the connection");
-            None
-        }
-        Err(_) => None,
+    slot.hold(serve_after_gate(&server, stream, peer)).await
+}
+
+async fn serve_after_gate(server: &Server, stream: TcpStream, peer: SocketAddr) {
+    // A client that passed the gate before it had sent its hello could start its handshake at any time.
+    if server.tls.is_some() && timeout(HANDSHAKE_TIMEOUT, stream.peek(&mut [0])).await.is_err() {
+        return;
+    }
+    if server.tls.is_none() || server.gate.pass(peer.ip()).await.is_ok() {
+        // Boxed, so that a connection needs little memory while it waits.
+        return Box::pin(serve_connection(server, stream, peer)).await;
+    }
+    handshake_gate::decline(&stream);
+    if let Some(shared) = &server.routes.shared {
+        shared.report(Unserved::Busy(Cause::Overload));
     }
 }
 
-async fn serve_connection(
-    stream: TcpStream,
-    peer: SocketAddr,
-    tls: Option<Tls>,
-    routes: Routes,
-    control: ConnectionControl,
-) {
+async fn serve_connection(server: &Server, stream: TcpStream, peer: SocketAddr) {
     // Disable Nagle's algorithm: replies are small and written in one go.
     if stream.set_nodelay(true).is_err() {
         return;
     }
     let meter = &DelayMeter::default();
     let stream = MeteredStream { stream, meter };
-    match tls {
-        None => serve_http(stream, meter, peer, routes, control).await,
-        Some(tls) => match tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.acceptor.accept(stream)).await {
-            Ok(Ok(stream)) => serve_http(stream, meter, peer, routes, control).await,
+    match &server.tls {
+        None => serve_http(server, stream, meter, peer).await,
+        Some(tls) => match timeout(HANDSHAKE_TIMEOUT, tls.acceptor.accept(stream)).await {
+            Ok(Ok(stream)) => serve_http(server, stream, meter, peer).await,
             Ok(Err(error)) => tracing::debug!(%error, "TLS handshake failed"),
             Err(_) => tracing::debug!("TLS handshake timed out"),
         },
     }
 }
 
-async fn serve_http<S>(
-    stream: S,
-    meter: &DelayMeter,
-    peer: SocketAddr,
-    routes: Routes,
-    control: ConnectionControl,
-) where
+/// A request that outlives its connection. Otherwise a password that has reached a slow directory would be neither
+/// audited nor counted as a guess.
+struct InFlight<F: Future<Output: Send> + Send + Unpin + 'static>(Option<F>);
+
+impl<F: Future<Output: Send> + Send + Unpin> InFlight<F> {
+    async fn finish(&mut self) -> Option<F::Output> {
+        let output = self.0.as_mut()?.await;
+        self.0.take().map(|_| output)
+    }
+}
+
+impl<F: Future<Output: Send> + Send + Unpin> Drop for InFlight<F> {
+    fn drop(&mut self) {
+        // A request that has panicked must not be polled again.
+        if let Some(request) = self.0.take().filter(|_| !std::thread::panicking()) {
+            drop(Handle::try_current().map(|runtime| runtime.spawn(request)));
+        }
+    }
+}
+
+async fn serve_http<S>(server: &Server, stream: S, meter: &DelayMeter, peer: SocketAddr)
+where
     S: AsyncRead + AsyncWrite + Unpin + Send,
 {
-    let ConnectionControl { server_state: serving, mut closing, limit, head_timeout } = control;
-    let activity = Activity::new();
-    let (activity, serving) = (&activity, &serving);
+    let (Server { routes, state, head_timeout, .. }, mut closing) = (server, server.closing.clone());
+    let activity = &Activity(Phase::New(Instant::now()).into());
     let service = service_fn(|mut request: http::Request<Incoming>| {
         request.extensions_mut().insert(meter.get());
-        activity.request_started();
-        let reply = routes.handle(peer, request.map(axum::body::Body::new));
+        activity.set(Phase::InRequest);
+        let mut request = InFlight(Some(routes.handle(peer, request.map(axum::body::Body::new))));
         async move {
-            let mut reply = reply.await;
-            activity.request_ended();
+            let mut reply = request.finish().await.unwrap_or_default();
+            activity.set(Phase::Idle(Instant::now()));
             meter.reset();
-            if *serving.borrow() != ServerState::Normal {
+            if *state.borrow() != ServerState::Normal {
                 reply.headers_mut().insert(CONNECTION, CONNECTION_CLOSE);
             }
             Ok::<_, Infallible>(reply)
@@ -266,9 +241,9 @@ async fn serve_http<S>(
         // Disable hyper's timeout, which would start a new timer for each request. The timer below is shared across
         // requests.
         .header_read_timeout(None)
+        .max_header_size(HEAD_BYTES_MAX)
         .max_buf_size(HEAD_BYTES_MAX)
-        // Finish a request whose client hangs up. Otherwise a password that has reached a slow directory would be
-        // neither audited nor counted as a guess.
+        // Finish a request whose client hangs up.
         .half_close(true)
         // Send headers and body in one write. `pipeline_flush` also does that, but drops replies to malformed requests.
         .writev(false);
@@ -277,10 +252,8 @@ async fn serve_http<S>(
     let mut shutdown = FuturesUnordered::from_iter([async {
         tokio::select! {
             _ = closing.wait_for(|close| *close) => true,
-            // Shut down gracefully if the connection has served a request, because it may still be sending its last
-            // reply.
-            () = limit.wait_for_eviction(activity) => activity.was_used(),
-            () = activity.wait_until_idle_for(head_timeout) => activity.was_used(),
+            // Shut down gracefully if the connection has served a request, because it may still be sending its last reply.
+            was_used = activity.wait_until_idle_for(*head_timeout) => was_used,
         }
     }]);
     let result = match select(connection.as_mut(), shutdown.next()).await {
@@ -302,22 +275,21 @@ mod tests {
 
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, duplex};
     use tokio::task::JoinHandle;
-    use tokio::time::{sleep, timeout};
 
     use super::*;
 
     const LIMIT: Duration = Duration::from_millis(200);
 
     async fn send(request: &str, routes: axum::Router) -> (DuplexStream, JoinHandle<()>) {
-        let (mut client, stream) = duplex(4096);
+        let (mut client, stream) = duplex(2 * HEAD_BYTES_MAX);
         client.write_all(request.as_bytes()).await.unwrap();
         let server = tokio::spawn(async move {
             let (_serve, server_state) = watch::channel(ServerState::Normal);
             let (_close, closing) = watch::channel(false);
-            let limit = ConnectionLimit::from_rlimit();
-            let control = ConnectionControl { server_state, closing, limit, head_timeout: LIMIT };
-            serve_http(stream, &DelayMeter::default(), ([127, 0, 0, 1], 1).into(), routes.into(), control)
-                .await;
+            let (gate, routes) = (HandshakeGate::new(), routes.into());
+            let server =
+                Server { tls: None, gate, routes, state: server_state, closing, head_timeout: LIMIT };
+            serve_http(&server, stream, &DelayMeter::default(), ([127, 0, 0, 1], 1).into()).await;
         });
         (client, server)
     }
@@ -333,6 +305,36 @@ mod tests {
         drop(client);
         server.await.unwrap();
         assert!(IS_FINISHED.load(Ordering::Relaxed));
+    }
+
+    #[tokio::test]
+    async fn a_request_is_finished_although_its_connection_makes_room() {
+        let (events, mut received) = tokio::sync::mpsc::channel(1);
+        // The second event fits only after the test has taken the first, and so on.
+        let routes = axum::Router::new().fallback(async move || {
+            for event in 0..4 {
+                events.send(event).await.unwrap();
+            }
+        });
+        let (_client, server) = send("GET / HTTP/1.1\r\nHost: a\r\n\r\n", routes).await;
+        assert_eq!(received.recv().await, Some(0));
+        server.abort();
+        server.await.unwrap_err();
+        for event in 1..4 {
+            assert_eq!(received.recv().await, Some(event));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_request_head_can_have_64_kib() {
+        for (size, status) in [(65_536, "404"), (65_537, "431"), (70_000, "431")] {
+            let head = |filler: &str| format!("GET / HTTP/1.1\r\nConnection: close\r\nX: {filler}\r\n\r\n");
+            let (mut client, _server) =
+                send(&head(&"x".repeat(size - head("").len())), axum::Router::new()).await;
+            let mut read = String::new();
+            client.read_to_string(&mut read).await.unwrap();
+            assert_eq!(read.split(' ').nth(1), Some(status), "{size}");
+        }
     }
 
     /// Reads until the server closes the connection. The handler takes longer than the timeout for reading the request

@@ -12,9 +12,10 @@ use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::server::{ACCEPT_BACKOFF, canonical_address};
 use tessera_core::algo::radius::{HEADER_LEN, PACKET_MAX};
 use tessera_core::configuration::radius_client::{RadiusClientEntry, clients_for_address};
+use tessera_node::ConnectionLimit;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
@@ -33,7 +34,7 @@ const KEEPALIVE: Duration = Duration::from_secs(60);
 
 /// Accepts and serves TLS connections forever.
 pub(crate) async fn serve(server: &Arc<Server>, (listener, acceptor): (TcpListener, TlsAcceptor)) {
-    let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let limit = ConnectionLimit::new("radius", CONNECTIONS_MAX, 8);
     loop {
         let Ok((stream, peer)) = listener.accept().await else {
             sleep(ACCEPT_BACKOFF).await;
@@ -48,17 +49,14 @@ pub(crate) async fn serve(server: &Arc<Server>, (listener, acceptor): (TcpListen
             server.record_drop(DropReason::UnknownClient, peer);
             continue;
         }
-        let Ok(permit) = permits.clone().try_acquire_owned() else {
-            server.record_drop(DropReason::Busy, peer);
-            continue;
-        };
-        tokio::spawn(async move {
+        let mut slot = limit.admit(peer.ip()).await;
+        let connection = Box::pin(async move {
             match handshake(&acceptor, stream).await {
                 Some((stream, certificate)) => serve_connection(&server, stream, peer, &certificate).await,
                 None => server.record_drop(DropReason::Handshake, peer),
             }
-            drop(permit);
         });
+        tokio::spawn(async move { slot.hold(connection).await });
     }
 }
 

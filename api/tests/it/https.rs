@@ -2,13 +2,14 @@
 
 use std::process::{Command, Output, Stdio};
 
-use tessera_api::{Pem, ServerState, Tls, serve};
+use tessera_api::{Pem, ServerState, Tls};
 use tessera_node::certificates::{self, IssuedCertificate};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::server::{OTPS, Server};
 use crate::tools::require_program;
+use crate::transport::serve;
 
 /// Runs a program with empty stdin.
 async fn run(program: &'static str, arguments: Vec<String>) -> Output {

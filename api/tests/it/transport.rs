@@ -11,7 +11,7 @@ use axum::extract::ConnectInfo;
 use axum::routing::get;
 use http::header::{ALLOW, CONTENT_TYPE};
 use http::{Method, Request, StatusCode};
-use tessera_api::{BODY_BYTES_MAX, ServerState, serve, serve_with_proxies};
+use tessera_api::{BODY_BYTES_MAX, Routes, ServerState, Tls};
 use tessera_test_ports::free_ports;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -20,6 +20,15 @@ use tokio::task::JoinHandle;
 
 use crate::clock::PausedClock;
 use crate::server::{Server, request};
+
+pub(crate) async fn serve(
+    listener: TcpListener,
+    tls: Option<Tls>,
+    routes: Routes,
+    state: watch::Receiver<ServerState>,
+) {
+    tessera_api::serve(&[], Duration::from_secs(10), listener, tls, routes, state).await;
+}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn other_methods_and_paths_get_an_html_page() {
@@ -218,7 +227,7 @@ async fn shutdown_waits_up_to_the_drain_timeout() {
         let (phase, phases) = watch::channel(ServerState::Normal);
         let router = Router::new().route("/", slow).into();
         let serving = tokio::spawn(async move {
-            serve_with_proxies(&[], drain_timeout, listener, None, router, phases).await;
+            tessera_api::serve(&[], drain_timeout, listener, None, router, phases).await;
         });
         let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").await.unwrap();

@@ -241,7 +241,7 @@ async fn serve(config: NodeConfig, file: PathBuf, stop_with_parent: bool) -> any
     let mut listeners = JoinSet::new();
     listeners.spawn(radius.serve(shutdown_grace, phase_rx.clone()));
     listeners.spawn(async move {
-        tessera_api::serve_with_proxies(&proxies, shutdown_grace, listener, https, router, phase_rx).await;
+        tessera_api::serve(&proxies, shutdown_grace, listener, https, router, phase_rx).await;
     });
     tokio::spawn(systemd::report_state(node.clone()));
     let drain_on_leave = async {

@@ -11,13 +11,14 @@ use tokio::sync::Semaphore;
 use tokio::time::{sleep, sleep_until};
 
 use super::*;
+use tessera_core::context::login_origin::Source;
 
 const WAIT: Duration = Duration::from_millis(2500);
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
 const LOAD_SECONDS: u32 = 20;
 
-const fn address(number: u32) -> IpAddr {
-    IpAddr::V4(Ipv4Addr::from_bits(number))
+const fn address(number: u32) -> Source {
+    Source::new(IpAddr::V4(Ipv4Addr::from_bits(number)))
 }
 
 const fn client(number: u32) -> Sender {

@@ -1,14 +1,12 @@
 //! On whose behalf work waits at a gate, and for how long.
 
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use tessera_core::context::login_origin::Source;
 use tessera_core::decision::facts::Caller;
 use tokio::time::Instant;
-
-/// One host can use any address in its IPv6 /64.
-const IPV6_NETWORK_MASK: u128 = u128::MAX << 64;
 
 /// Those who get equal shares of a busy resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -16,19 +14,19 @@ pub enum Sender {
     /// The node's own jobs.
     Node,
     /// A signed-in administrator, or an API key.
-    Administrator(IpAddr),
-    Client(IpAddr),
+    Administrator(Source),
+    Client(Source),
     /// An administrator's sign-in, which must not queue behind the logins that share its proxy.
-    SignIn(IpAddr),
+    SignIn(Source),
     /// A client's request that has passed the same gate before.
-    Started(IpAddr),
+    Started(Source),
 }
 
 impl Sender {
     #[must_use]
     pub fn of(caller: &Caller) -> Self {
         // An address that the client reports in a parameter could differ for each request.
-        let address = caller.connection.or_else(|| caller.client.parse().ok()).map(host_of);
+        let address = caller.connection.or_else(|| caller.client.parse().ok()).map(Source::new);
         match (address, &caller.administrator) {
             (None, _) => Self::Node,
             (Some(address), Some(_)) => Self::Administrator(address),
@@ -37,8 +35,8 @@ impl Sender {
     }
 
     #[must_use]
-    pub fn client(address: IpAddr) -> Self {
-        Self::Client(host_of(address))
+    pub const fn client(address: IpAddr) -> Self {
+        Self::Client(Source::new(address))
     }
 
     pub(crate) const fn signing_in(self) -> Self {
@@ -52,13 +50,6 @@ impl Sender {
 
     pub(super) const fn is_privileged(self) -> bool {
         matches!(self, Self::Node | Self::Administrator(_) | Self::Started(_))
-    }
-}
-
-fn host_of(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() & IPV6_NETWORK_MASK).into(),
-        address @ IpAddr::V4(_) => address,
     }
 }
 

@@ -116,12 +116,13 @@ impl fmt::Display for LoginNetwork {
     }
 }
 
-/// The unit of blocking: an IPv4 address or an IPv6 /64, in which one host can use any address.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Source(IpAddr);
+/// The unit of blocking and of fair shares: an IPv4 address or an IPv6 /64, in which one host can use any address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Source(IpAddr);
 
 impl Source {
-    pub(crate) const fn new(address: IpAddr) -> Self {
+    #[must_use]
+    pub const fn new(address: IpAddr) -> Self {
         Self(match address.to_canonical() {
             IpAddr::V6(address) => IpAddr::V6(Ipv6Addr::from_bits(address.to_bits() >> 64 << 64)),
             address @ IpAddr::V4(_) => address,
