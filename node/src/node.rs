@@ -39,7 +39,7 @@ pub use self::error::{Fatal, NotReady, StartError};
 use self::key_loader::KeyLoader;
 use self::mail_pacer::MailPacer;
 pub use self::pinned_list::PinnedList;
-use crate::announcements::certificate_expiry::Certificates;
+use crate::announcements::certificate_expiry::{self, Certificates};
 use crate::announcements::disk_and_clock::NodeHealth;
 use crate::announcements::faults::Faults;
 use crate::announcements::member_names::MemberNames;
@@ -102,7 +102,8 @@ impl Node {
         let node_keys = NodeKeys::new(cluster_keys);
         let tls = certificates::load(&config.cluster.tls, &config.cluster.id, config.node.id)?;
         let metrics = NodeMetrics::new()?;
-        report_certificate_expiry(&tls, &metrics);
+        metrics.certificate_days_left.set(tls.days_left);
+        certificate_expiry::log_warnings(tls.expiry);
         // If this fails, opening the store reports the error.
         let _ = secret_file::create_private_dir(&config.node.data_dir);
         restrict_data_dir_permissions(&config.node.data_dir);
@@ -497,11 +498,6 @@ fn restrict_data_dir_permissions(dir: &Path) {
             tracing::warn!(folder = %dir_name, %error, "the data directory is accessible to other users and could not be restricted: run chmod 700 on it");
         }
     }
-}
-
-fn report_certificate_expiry(tls: &NodeTls, metrics: &NodeMetrics) {
-    metrics.certificate_days_left.set(tls.days_left);
-    crate::announcements::certificate_expiry::log_warnings(tls.expiry);
 }
 
 pub(crate) fn store_config(config: &NodeConfig, tls: &NodeTls) -> StoreConfig {

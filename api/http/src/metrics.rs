@@ -5,6 +5,7 @@ mod login_stats;
 mod radius_drops;
 mod unserved;
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use prometheus::{
@@ -68,21 +69,21 @@ impl Drop for InFlight {
     }
 }
 
-/// Cached handles to one endpoint's metrics.
+/// One endpoint's metrics. Most endpoints are never called, so its series appear with its first request.
 pub struct EndpointMetrics {
     pub path: &'static str,
-    ok: IntCounter,
-    rejected: IntCounter,
-    refused: IntCounter,
-    unavailable: IntCounter,
-    duration: Histogram,
+    families: (IntCounterVec, HistogramVec),
+    series: OnceLock<([IntCounter; 4], Histogram)>,
 }
 
 impl Metrics {
     /// Creates the metrics in a new registry.
     pub fn new() -> Result<Self, prometheus::Error> {
         let requests = IntCounterVec::new(
-            Opts::new("tessera_api_requests_total", "Requests served, by endpoint and result."),
+            Opts::new(
+                "tessera_api_requests_total",
+                "Requests served, by endpoint and result. An endpoint appears with its first request.",
+            ),
             &["endpoint", "result"],
         )?;
         let duration = HistogramVec::new(
@@ -138,28 +139,32 @@ impl Metrics {
     }
 
     pub fn endpoint(&self, path: &'static str) -> EndpointMetrics {
-        let counter = |result| self.requests.with_label_values(&[path, result]);
         EndpointMetrics {
             path,
-            ok: counter("ok"),
-            rejected: counter("rejected"),
-            refused: counter("refused"),
-            unavailable: counter("unavailable"),
-            duration: self.duration.with_label_values(&[path]),
+            families: (self.requests.clone(), self.duration.clone()),
+            series: OnceLock::new(),
         }
     }
 }
 
 impl EndpointMetrics {
     pub fn observe(&self, outcome: ReplyOutcome, duration: Duration) {
+        let ([ok, rejected, refused, unavailable], histogram) = self.series.get_or_init(|| {
+            let (requests, durations) = &self.families;
+            let counter = |result| requests.with_label_values(&[self.path, result]);
+            (
+                ["ok", "rejected", "refused", "unavailable"].map(counter),
+                durations.with_label_values(&[self.path]),
+            )
+        });
         match outcome {
-            ReplyOutcome::Ok => &self.ok,
-            ReplyOutcome::Rejected => &self.rejected,
-            ReplyOutcome::Refused => &self.refused,
-            ReplyOutcome::Unavailable => &self.unavailable,
+            ReplyOutcome::Ok => ok,
+            ReplyOutcome::Rejected => rejected,
+            ReplyOutcome::Refused => refused,
+            ReplyOutcome::Unavailable => unavailable,
         }
         .inc();
-        self.duration.observe(duration.as_secs_f64());
+        histogram.observe(duration.as_secs_f64());
     }
 }
 
@@ -172,13 +177,16 @@ mod tests {
     #[test]
     fn requests_are_counted_by_endpoint_and_result() {
         let metrics = Metrics::new().unwrap();
-        let endpoint = metrics.endpoint("/validate/check");
+        let (endpoint, _unused) = (metrics.endpoint("/validate/check"), metrics.endpoint("/admin/show"));
         endpoint.observe(ReplyOutcome::Rejected, Duration::from_millis(1));
         endpoint.observe(ReplyOutcome::Ok, Duration::from_millis(1));
         endpoint.observe(ReplyOutcome::Ok, Duration::from_millis(1));
         let mut text = String::new();
         TextEncoder::new().encode_utf8(&metrics.registry.gather(), &mut text).unwrap();
+        assert!(!text.contains("/admin/show"), "{text}");
         for line in [
+            // An alert sees the first 503 only if the series was 0 before.
+            "tessera_api_requests_total{endpoint=\"/validate/check\",result=\"unavailable\"} 0",
             "tessera_api_requests_total{endpoint=\"/validate/check\",result=\"ok\"} 2",
             "tessera_api_requests_total{endpoint=\"/validate/check\",result=\"rejected\"} 1",
             "tessera_api_request_duration_seconds_count{endpoint=\"/validate/check\"} 3",

@@ -184,6 +184,7 @@ async fn metrics_do_not_distinguish_failed_logins() {
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=1234").await;
     server.post("/validate/check", "user=alice&pass=0").await;
+    server.get("/metrics").await;
     let logins = [
         "user=alice&pass=1234000000",
         "user=alice&pass=4321000000",
