@@ -36,12 +36,13 @@ pub(super) fn open(dir: &Path, is_corrupt: bool) -> Result<RowReader, AuditLogEr
         tail => Some(tail?),
     };
     let intact_tail = tail.filter(|_| !is_corrupt);
-    let copied = match intact_tail {
+    let (action, fill): (_, Fill) = match intact_tail {
         Some(_) if !should_compact(&opened)? => return Ok(opened),
-        Some(_) => write_copy(dir, &opened, copy_live_rows),
-        None => write_copy(dir, &opened, copy_readable_rows),
+        Some(_) => ("compacting", copy_live_rows),
+        None => ("repairing", copy_readable_rows),
     };
-    if let Err(error) = copied {
+    tracing::info!(path = %dir.display(), "{action} the audit log, which can take minutes");
+    if let Err(error) = write_copy(dir, &opened, fill) {
         tracing::warn!(error = %format_with_source(&error), "failed to rewrite the audit log");
         remove(&compaction_paths(dir).0)?;
         return if tail.is_some() { Ok(opened) } else { start_empty(dir, &error) };
@@ -209,12 +210,10 @@ fn rename(from: &Path, to: &Path) -> Result<(), AuditLogError> {
     }
 }
 
+type Fill = fn(&RowReader, &Database) -> Result<(), AuditLogError>;
+
 /// Creates the new database, fills it and syncs it.
-fn write_copy(
-    dir: &Path,
-    source: &RowReader,
-    fill: fn(&RowReader, &Database) -> Result<(), AuditLogError>,
-) -> Result<(), AuditLogError> {
+fn write_copy(dir: &Path, source: &RowReader, fill: Fill) -> Result<(), AuditLogError> {
     let size = source.size_on_disk()?;
     if DiskSpace::for_path(dir).is_ok_and(|space| space.free_bytes < size) {
         return Err(io_error("copy", dir)(io::ErrorKind::StorageFull.into()).into());
