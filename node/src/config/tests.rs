@@ -306,3 +306,13 @@ fn every_key_is_read() {
         assert!(!problems.iter().any(|problem| problem.contains("unknown key")), "{key}: {problems:?}");
     }
 }
+
+#[test]
+fn deep_nesting_is_a_problem_and_no_crash() {
+    let value = format!("{}1{}", format!("{{ {} = ", ["a"; 78].join(".")).repeat(78), " }".repeat(78));
+    assert_eq!(
+        parse(&format!("{MINIMAL_CONFIG}deep = {value}"), &[]).unwrap_err(),
+        ["line 16: http.deep: unknown key"]
+    );
+    assert!(parse(MINIMAL_CONFIG, &[("TESSERA_MEMBERS", &value)]).is_err());
+}

@@ -12,6 +12,9 @@ use tessera_core::secret::SecretText;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+/// No key needs more. The parser limits brackets and dotted keys separately, which allows thousands of levels.
+const DEPTH_MAX: usize = 8;
+
 /// The type used to parse a key's environment variable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ValueType {
@@ -212,15 +215,12 @@ impl<'a> Reader<'a> {
     fn add_document(&mut self, text: &str, document: &DeTable<'_>) {
         for (name, value) in document {
             let section = name.get_ref().as_ref();
-            match with_location(text, value) {
+            match convert(value, &|offset| Origin::Line(line_of(text, offset)), 0) {
                 LocatedValue { value: Value::Table(keys), .. } => {
-                    for (key, value) in keys {
-                        self.entries.insert(format!("{section}.{key}"), value);
-                    }
+                    self.entries
+                        .extend(keys.into_iter().map(|(key, value)| (format!("{section}.{key}"), value)));
                 }
-                other => {
-                    self.entries.insert(section.to_owned(), other);
-                }
+                other => drop(self.entries.insert(section.to_owned(), other)),
             }
         }
     }
@@ -338,49 +338,29 @@ fn from_environment(kind: ValueType, text: String, origin: &Origin) -> Value {
                 |part: &str| LocatedValue { value: Value::Text(part.to_owned()), origin: origin.clone() };
             Value::List(parts.map(item).collect())
         }
-        ValueType::Toml => match DeValue::parse(&text) {
-            Ok(value) => with_origin(convert("", value.get_ref()), origin),
-            Err(_) => Value::Other,
-        },
-    }
-}
-
-/// Sets the origin of all nested values to the environment variable they came from, because line numbers are
-/// meaningless for an environment variable.
-fn with_origin(value: Value, origin: &Origin) -> Value {
-    let moved = |inner: LocatedValue| LocatedValue {
-        value: with_origin(inner.value, origin),
-        origin: origin.clone(),
-    };
-    match value {
-        Value::List(items) => Value::List(items.into_iter().map(moved).collect()),
-        Value::Table(keys) => {
-            Value::Table(keys.into_iter().map(|(key, inner)| (key, moved(inner))).collect())
+        ValueType::Toml => {
+            DeValue::parse(&text).map_or(Value::Other, |value| convert(&value, &|_| origin.clone(), 0).value)
         }
-        other @ (Value::Text(_) | Value::Number(_) | Value::Bool(_) | Value::Other) => other,
     }
 }
 
-fn with_location(text: &str, value: &Spanned<DeValue<'_>>) -> LocatedValue {
-    let origin = Origin::Line(line_of(text, value.span().start));
-    LocatedValue { value: convert(text, value.get_ref()), origin }
-}
-
-fn convert(text: &str, value: &DeValue<'_>) -> Value {
-    match value {
+/// `locate` returns the origin of the value at a byte offset.
+fn convert(spanned: &Spanned<DeValue<'_>>, locate: &dyn Fn(usize) -> Origin, depth: usize) -> LocatedValue {
+    let nested = |inner| convert(inner, locate, depth + 1);
+    let value = match spanned.get_ref() {
+        _ if depth > DEPTH_MAX => Value::Other,
         DeValue::String(string) => Value::Text(string.as_ref().to_owned()),
         DeValue::Integer(integer) => {
             i64::from_str_radix(integer.as_str(), integer.radix()).map_or(Value::Other, Value::Number)
         }
         DeValue::Boolean(switch) => Value::Bool(*switch),
-        DeValue::Array(items) => Value::List(items.iter().map(|item| with_location(text, item)).collect()),
+        DeValue::Array(items) => Value::List(items.iter().map(nested).collect()),
         DeValue::Table(keys) => Value::Table(
-            keys.iter()
-                .map(|(key, value)| (key.get_ref().as_ref().to_owned(), with_location(text, value)))
-                .collect(),
+            keys.iter().map(|(key, value)| (key.get_ref().as_ref().to_owned(), nested(value))).collect(),
         ),
         DeValue::Float(_) | DeValue::Datetime(_) => Value::Other,
-    }
+    };
+    LocatedValue { value, origin: locate(spanned.span().start) }
 }
 
 fn line_of(text: &str, offset: usize) -> usize {

@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::Args;
-use serde_json::{Map, Value};
+use serde_json::{Map, Number, Value};
 use tessera_client::Client;
 use tessera_core::decide::system::policy::SIGN_IN_WARNING;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::user_input::trim_secret_line;
+use toml::de::{DeTable, DeValue};
 
 use super::changes::{ChangeFlags, print_report};
 use crate::command::prompt;
@@ -19,6 +20,9 @@ use crate::output::{self, Format};
 
 /// Twice the server's limit, to allow for UTF-16.
 const FILE_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// The parser limits brackets and dotted keys separately, which allows thousands of levels.
+const DEPTH_MAX: usize = 64;
 
 const HEADER: &str = r#"# Tessera configuration. Apply it with `tessera config apply FILE`.
 #
@@ -122,48 +126,53 @@ struct References<'a> {
 /// Converts a file to JSON. Relative references start at `directory`.
 fn parse(text: &str, directory: &Path) -> anyhow::Result<Value> {
     // The error's `Display` quotes the line, which may contain a secret.
-    let sections: toml::Table = toml::from_str(text).map_err(|error| {
+    let sections = DeTable::parse(text).map_err(|error| {
         let offset = error.span().map_or(0, |span| span.start);
         let line = 1 + text.bytes().take(offset).filter(|byte| *byte == b'\n').count();
         anyhow!("line {line}: {}", error.message())
     })?;
     let mut references = References { directory, bytes: 0 };
-    let convert = |(section, items): (String, toml::Value)| {
-        let toml::Value::Table(items) = items else {
-            bail!("{section}: expected a section such as [settings]")
-        };
-        table_to_json(items, &section, &mut references).map(|items| (section, items))
-    };
-    sections.into_iter().map(convert).collect()
+    let sections = sections.get_ref().iter().map(|(section, items)| {
+        let items = items.get_ref().as_table();
+        let items = items.with_context(|| format!("{section}: expected a section such as [settings]"))?;
+        Ok((section.to_string(), table_to_json(items, section.get_ref(), &mut references)?))
+    });
+    sections.collect()
 }
 
-fn table_to_json(table: toml::Table, path: &str, references: &mut References<'_>) -> anyhow::Result<Value> {
-    let convert =
-        |(name, value)| to_json(value, &format!("{path}.{name}"), references).map(|value| (name, value));
-    table.into_iter().map(convert).collect()
+fn table_to_json(table: &DeTable<'_>, path: &str, references: &mut References<'_>) -> anyhow::Result<Value> {
+    let members = table.iter().map(|(name, value)| {
+        Ok((name.to_string(), to_json(value.get_ref(), &format!("{path}.{name}"), references)?))
+    });
+    members.collect()
 }
 
-fn to_json(value: toml::Value, path: &str, references: &mut References<'_>) -> anyhow::Result<Value> {
+fn to_json(value: &DeValue<'_>, path: &str, references: &mut References<'_>) -> anyhow::Result<Value> {
+    ensure!(path.matches('.').count() < DEPTH_MAX, "{path}: nested more than {DEPTH_MAX} levels deep");
     Ok(match value {
-        toml::Value::String(text) => text.into(),
-        toml::Value::Integer(number) => number.into(),
-        toml::Value::Float(number) if number.is_finite() => number.into(),
-        toml::Value::Float(_) => bail!("{path}: expected a finite number"),
-        toml::Value::Boolean(flag) => flag.into(),
-        toml::Value::Datetime(time) => time.to_string().into(),
-        toml::Value::Array(elements) => elements
-            .into_iter()
-            .map(|element| to_json(element, path, references))
-            .collect::<Result<_, _>>()?,
-        toml::Value::Table(table) if table.keys().any(|name| is_reference_key(name)) => {
-            resolve(&table, references).with_context(|| path.to_owned())?.into()
+        DeValue::String(text) => text.as_ref().into(),
+        DeValue::Integer(number) => {
+            i64::from_str_radix(number.as_str(), number.radix()).with_context(|| path.to_owned())?.into()
         }
-        toml::Value::Table(table) => table_to_json(table, path, references)?,
+        DeValue::Float(number) => {
+            let number = number.as_str().parse().ok().and_then(Number::from_f64);
+            number.with_context(|| format!("{path}: expected a finite number"))?.into()
+        }
+        DeValue::Boolean(flag) => (*flag).into(),
+        DeValue::Datetime(time) => time.to_string().into(),
+        DeValue::Array(elements) => elements
+            .iter()
+            .map(|element| to_json(element.get_ref(), path, references))
+            .collect::<Result<_, _>>()?,
+        DeValue::Table(table) if table.keys().any(|name| is_reference_key(name.get_ref())) => {
+            resolve(table, references).with_context(|| path.to_owned())?.into()
+        }
+        DeValue::Table(table) => table_to_json(table, path, references)?,
     })
 }
 
-fn resolve(reference: &toml::Table, references: &mut References<'_>) -> anyhow::Result<String> {
-    let source = |key| reference.get(key).and_then(toml::Value::as_str).filter(|_| reference.len() == 1);
+fn resolve(reference: &DeTable<'_>, references: &mut References<'_>) -> anyhow::Result<String> {
+    let source = |key: &str| reference.get(key)?.get_ref().as_str().filter(|_| reference.len() == 1);
     let (name, text) = if let Some(file) = source("from_file") {
         let path = references.directory.join(file);
         (file, read_file(&path).with_context(|| format!("failed to read {}", path.display()))?)
@@ -190,4 +199,29 @@ fn resolve(reference: &toml::Table, references: &mut References<'_>) -> anyhow::
     references.bytes += value.len();
     ensure!(references.bytes <= FILE_BYTES_MAX, "the referenced values are larger than 4 MiB in total");
     Ok(value.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn setting(value: &str) -> anyhow::Result<Value> {
+        parse(&format!("[settings]\nx = {value}"), Path::new("")).map(|file| file["settings"]["x"].clone())
+    }
+
+    #[test]
+    fn values_keep_their_meaning() {
+        let values =
+            setting(r#"[-1_000, +7, 0xff, 1_0.5e1, true, 1979-05-27, "a\tb", { a.b = 'c' }]"#).unwrap();
+        assert_eq!(values.to_string(), r#"[-1000,7,255,105.0,true,"1979-05-27","a\tb",{"a":{"b":"c"}}]"#);
+        for number in ["nan", "-inf", "1e999", "9223372036854775808"] {
+            assert!(setting(number).is_err(), "{number}");
+        }
+    }
+
+    #[test]
+    fn deep_nesting_is_an_error_and_no_crash() {
+        let value = format!("{}1{}", format!("{{ {} = ", ["a"; 78].join(".")).repeat(78), " }".repeat(78));
+        assert!(setting(&value).unwrap_err().to_string().ends_with("nested more than 64 levels deep"));
+    }
 }
