@@ -4,8 +4,10 @@ mod table;
 
 use std::collections::BTreeSet;
 use std::io::{IsTerminal as _, Write as _};
+use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
+use clap::builder::{PathBufValueParser, TypedValueParser};
 use serde::Serialize;
 use serde_json::Value;
 use tessera_core::text::ascii_json::escape_non_ascii;
@@ -46,6 +48,12 @@ fn sanitize(text: &str) -> String {
         }
     }
     escaped
+}
+
+/// Parses the name of a file to write. Other arguments take `-` for a stream, so it must not become a file here.
+pub(crate) fn file() -> impl TypedValueParser<Value = PathBuf> {
+    let error = "expected a file name, because `-` does not stand for standard output here";
+    PathBufValueParser::new().try_map(move |path| if path.as_os_str() == "-" { Err(error) } else { Ok(path) })
 }
 
 /// Prints one line to standard output.

@@ -110,8 +110,19 @@ fn archive_error(path: &Path) -> impl Fn(ArchiveError) -> BackupError {
 #[derive(Debug)]
 pub struct BackupWriter {
     path: PathBuf,
-    temp_path: PathBuf,
+    temp: PartFile,
     encryptor: Encryptor<BufWriter<File>>,
+}
+
+/// The name of an unfinished backup, which is removed however the writing ends.
+#[derive(Debug)]
+struct PartFile(PathBuf);
+
+impl Drop for PartFile {
+    fn drop(&mut self) {
+        // If removal fails, the `.part` suffix still marks the file as incomplete.
+        let _ = std::fs::remove_file(&self.0);
+    }
 }
 
 impl BackupWriter {
@@ -130,16 +141,10 @@ impl BackupWriter {
         if path.exists() {
             return Err(io_error("write", path)(io::ErrorKind::AlreadyExists.into()));
         }
-        let mut temp_path = path.as_os_str().to_owned();
-        temp_path.push(".part");
-        let temp_path = PathBuf::from(temp_path);
-        let out = secret_file::create_private_file(&temp_path).map_err(io_error("write", &temp_path))?;
-        let result = Encryptor::begin(BufWriter::new(out), secret).map_err(container_error(&temp_path));
-        let sealer = result.inspect_err(|_| {
-            // Ignore a failed cleanup, because the original error is the one to report.
-            let _ = std::fs::remove_file(&temp_path);
-        })?;
-        let mut writer = Self { path: path.to_owned(), temp_path, encryptor: sealer };
+        let temp = PartFile(path.with_added_extension("part"));
+        let out = secret_file::create_private_file(&temp.0).map_err(io_error("write", &temp.0))?;
+        let encryptor = Encryptor::begin(BufWriter::new(out), secret).map_err(container_error(&temp.0))?;
+        let mut writer = Self { path: path.to_owned(), temp, encryptor };
         let length = u32::try_from(keys.len()).unwrap_or(u32::MAX);
         writer.push(&length.to_le_bytes())?;
         writer.push(keys.as_bytes())?;
@@ -148,43 +153,29 @@ impl BackupWriter {
 
     /// Appends a chunk of the archive.
     pub fn push(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
-        self.encryptor.write_all(bytes).map_err(io_error("write", &self.temp_path))
+        self.encryptor.write_all(bytes).map_err(io_error("write", &self.temp.0))
     }
 
     pub(crate) fn write_archive(&mut self, state: &State, header: &ArchiveHeader) -> Result<(), BackupError> {
-        backup_archive::write(state, header, &mut self.encryptor).map_err(archive_error(&self.temp_path))
+        backup_archive::write(state, header, &mut self.encryptor).map_err(archive_error(&self.temp.0))
     }
 
     /// Finishes the file, verifies it by reading it back from disk, and moves it to its final path.
     pub fn finish(self, secret: &BackupSecret) -> Result<BackupContents, BackupError> {
-        let Self { path, temp_path, encryptor: sealer } = self;
-        let finished = || {
-            let out = sealer.finish().map_err(container_error(&temp_path))?;
-            let file = out.into_inner().map_err(|error| io_error("write", &temp_path)(error.into_error()))?;
-            file.sync_all().map_err(io_error("write", &temp_path))?;
-            let content = inspect(&temp_path, secret, None)?;
-            if content.included_keys.is_some() {
-                content.require_keys()?;
-            }
-            persist(&temp_path, &path).map_err(io_error("write", &path))?;
-            Ok(content)
-        };
-        let result = finished();
-        // Best effort: always remove the temporary file.
-        let _ = std::fs::remove_file(&temp_path);
-        if result.is_ok()
-            && let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty())
-        {
-            let sync_result = File::open(dir).and_then(|dir| dir.sync_all());
-            sync_result.map_err(io_error("sync", dir))?;
+        let Self { path, temp, encryptor } = self;
+        let out = encryptor.finish().map_err(container_error(&temp.0))?;
+        let file = out.into_inner().map_err(|error| io_error("write", &temp.0)(error.into_error()))?;
+        file.sync_all().map_err(io_error("write", &temp.0))?;
+        let content = inspect(&temp.0, secret, None)?;
+        if content.included_keys.is_some() {
+            content.require_keys()?;
         }
-        result
-    }
-
-    /// Discards the incomplete backup.
-    pub fn discard(self) {
-        // If removal fails, the `.part` suffix still marks the file as incomplete.
-        let _ = std::fs::remove_file(&self.temp_path);
+        persist(&temp.0, &path).map_err(io_error("write", &path))?;
+        drop(temp);
+        if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
+            File::open(dir).and_then(|dir| dir.sync_all()).map_err(io_error("sync", dir))?;
+        }
+        Ok(content)
     }
 }
 

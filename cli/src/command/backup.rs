@@ -102,6 +102,7 @@ pub(crate) enum Backup {
 #[derive(Args, Debug)]
 pub(crate) struct NewKey {
     /// Key file to create; must not exist
+    #[arg(value_parser = output::file())]
     file: PathBuf,
 }
 
@@ -123,6 +124,7 @@ pub(crate) struct SecretOptions {
 #[derive(Args, Debug)]
 pub(crate) struct Create {
     /// Output file, which must not exist, or a directory in which to create a timestamped file
+    #[arg(value_parser = output::file())]
     file: PathBuf,
     /// Keep only the newest N good backups of this cluster; requires a directory
     ///
@@ -248,23 +250,10 @@ impl Create {
             return self.read_stopped_node(config, &file, &secret, connection.format());
         }
         let mut writer = BackupWriter::create(&file, &secret, self.include_cluster_key.as_deref())?;
-        let admin = match connection.connect().await {
-            Ok(admin) => admin,
-            Err(error) => {
-                writer.discard();
-                return Err(error);
-            }
-        };
-        let transfer = async {
-            let mut download = admin.client.backup().await?;
-            while let Some(chunk) = download.next().await? {
-                writer.push(&chunk)?;
-            }
-            anyhow::Ok(())
-        };
-        if let Err(error) = transfer.await {
-            writer.discard();
-            return Err(error);
+        let admin = connection.connect().await?;
+        let mut download = admin.client.backup().await?;
+        while let Some(chunk) = download.next().await? {
+            writer.push(&chunk)?;
         }
         let content = writer.finish(&secret)?;
         show(connection.format(), &file, &content)?;
@@ -290,10 +279,7 @@ impl Create {
         let config = NodeConfig::load(config, std::env::vars())?;
         let node = StoppedNode::open(&config)?;
         let mut writer = BackupWriter::create(file, secret, self.include_cluster_key.as_deref())?;
-        if let Err(error) = node.write_backup(&mut writer) {
-            writer.discard();
-            return Err(error.into());
-        }
+        node.write_backup(&mut writer)?;
         let content = writer.finish(secret)?;
         show(format, file, &content)?;
         output::note(&format!(

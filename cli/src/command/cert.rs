@@ -40,10 +40,10 @@ pub(crate) struct Ca {
     #[arg(long, value_name = "UUID")]
     cluster_id: uuid::Uuid,
     /// Output file for the CA certificate; copy it to every node
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = output::file())]
     out: PathBuf,
     /// Output file for the CA's private key; do not copy it to the nodes
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = output::file())]
     key_out: PathBuf,
 }
 
@@ -65,10 +65,10 @@ pub(crate) struct NodeCertificate {
     #[arg(long, value_name = "FILE")]
     ca_key: PathBuf,
     /// Output file for the certificate
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = output::file())]
     out: PathBuf,
     /// Output file for the private key
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = output::file())]
     key_out: PathBuf,
 }
 

@@ -153,6 +153,7 @@ pub(crate) struct Delete {
 #[derive(Args, Debug)]
 pub(crate) struct Export {
     /// Output file [default: standard output]
+    #[arg(value_parser = output::file())]
     file: Option<PathBuf>,
     /// Include inactive policies
     #[arg(long)]

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::Instant;
 
 use crate::dev_cluster::{DevCluster, enroll, for_each_token, serial, try_login};
+use crate::support::{stderr, tessera};
 
 /// Runs `work` and prints how long it took.
 #[expect(clippy::print_stdout, reason = "the test prints its measurements")]
@@ -29,6 +30,23 @@ pub(crate) fn empty_cluster(temp: &Path, name: &str, nodes: u16, key_source: &De
     }
     fs::copy(key_source.path("cluster.key"), env.path("cluster.key")).unwrap();
     env
+}
+
+#[test]
+fn a_dash_never_becomes_a_file() {
+    let temp = tempfile::tempdir().unwrap();
+    for command in [
+        "backup create - --backup-key key",
+        "backup new-key -",
+        "key new -",
+        "audit export -",
+        "token export -o -",
+    ] {
+        let arguments: Vec<_> = command.split(' ').collect();
+        let output = tessera(&arguments).current_dir(&temp).output().unwrap();
+        assert!(!output.status.success() && stderr(&output).contains("expected a file name"), "{command}");
+    }
+    assert_eq!(fs::read_dir(&temp).unwrap().count(), 0);
 }
 
 #[test]

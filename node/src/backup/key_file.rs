@@ -2,16 +2,16 @@
 //!
 //! The file has two lines: `tessera-backup-key 1` and 64 hexadecimal digits. Store it separately from the backups.
 
-use std::fmt::Write as _;
 use std::path::Path;
 
+use data_encoding::HEXLOWER;
 use tessera_core::secret::constant_time_eq;
 use zeroize::Zeroizing;
 
 use super::container::BackupKey;
 use crate::keys::entropy::{self, NoEntropy};
-use crate::keys::from_hex;
 use crate::keys::secret_file::{self, FileError};
+use crate::keys::{from_hex, significant_lines};
 
 const FIRST_LINE: &str = "tessera-backup-key 1";
 const FILE_BYTES_MAX: u64 = 4096;
@@ -35,8 +35,7 @@ impl BackupKey {
     pub fn load(path: &Path) -> Result<Self, BackupKeyError> {
         let content = secret_file::read_secret(path, FILE_BYTES_MAX)?;
         let key = std::str::from_utf8(&content).ok().and_then(|text| {
-            let mut lines =
-                text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+            let mut lines = significant_lines(text).map(|(_, line)| line);
             let (first, key, rest) = (lines.next()?, lines.next()?, lines.next());
             (first == FIRST_LINE && rest.is_none()).then(|| from_hex(key))?
         });
@@ -59,10 +58,7 @@ impl BackupKey {
         text.push_str("# This key is needed to decrypt your backups. Store it separately from them.\n");
         text.push_str(FIRST_LINE);
         text.push('\n');
-        for byte in self.0.iter() {
-            // Writing to a string cannot fail.
-            let _ = write!(text, "{byte:02x}");
-        }
+        HEXLOWER.encode_append(&*self.0, &mut text);
         text.push('\n');
         Ok(secret_file::create_secret_file(path, text.as_bytes())?)
     }
@@ -86,6 +82,15 @@ mod tests {
         assert!(BackupKey::create(&path).is_err(), "an existing key must never be overwritten");
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o644)).unwrap();
         assert!(matches!(BackupKey::load(&path), Err(BackupKeyError::File(_))));
+    }
+
+    #[test]
+    fn a_file_that_was_saved_on_windows_loads() {
+        let dir = tempfile::tempdir().unwrap();
+        let (path, text) =
+            (dir.path().join("key"), format!("\u{feff}# key\r\n{FIRST_LINE}\r\n{}\r\n", "ab".repeat(32)));
+        secret_file::create_secret_file(&path, text.as_bytes()).unwrap();
+        assert_eq!(*BackupKey::load(&path).unwrap().0, [0xab; 32]);
     }
 
     #[test]

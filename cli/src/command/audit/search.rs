@@ -285,6 +285,7 @@ fn row(record: &AuditRecord) -> [String; 9] {
 #[derive(Args, Debug)]
 pub(crate) struct Export {
     /// Output file; must not exist
+    #[arg(value_parser = output::file())]
     pub(super) file: PathBuf,
     /// Write CSV for spreadsheets; a CSV export cannot be verified
     #[arg(long)]

@@ -20,6 +20,7 @@ pub(crate) enum FileCommand {
         this file.")]
     New {
         /// Cluster key file
+        #[arg(value_parser = output::file())]
         file: PathBuf,
         /// Wrap the key file with the `[key_wrap]` settings in this file
         #[arg(long, value_name = "FILE")]

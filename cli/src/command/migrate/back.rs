@@ -18,7 +18,7 @@ pub(crate) struct Back {
     #[command(flatten)]
     source: Source,
     /// File for the SQL statements, which you then run on the old database
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = output::file())]
     sql: PathBuf,
 }
 

@@ -32,7 +32,7 @@ pub(crate) struct Transfer {
     #[arg(long, value_name = "ITEM", value_delimiter = ',')]
     accept: Vec<Acceptance>,
     /// File for the full report
-    #[arg(long, value_name = "FILE", default_value = "migration-report.csv")]
+    #[arg(long, value_name = "FILE", default_value = "migration-report.csv", value_parser = output::file())]
     report: PathBuf,
 }
 
@@ -43,7 +43,7 @@ pub(crate) struct Run {
     /// Export the old audit log to this CSV file, and record its SHA-256 in Tessera's audit log
     ///
     /// If the configuration file names the log's public key, the key is copied to `FILE.pem`.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = output::file())]
     audit: Option<PathBuf>,
     /// Do not test the resolvers, list their users or look up the owners of the tokens
     #[arg(long)]

@@ -37,7 +37,7 @@ const HEADER: [&str; 16] = [
 #[derive(Args, Debug)]
 pub(crate) struct Export {
     /// Output file; must not exist [default: standard output]
-    #[arg(long, short, value_name = "FILE")]
+    #[arg(long, short, value_name = "FILE", value_parser = output::file())]
     output: Option<PathBuf>,
     /// Filter by realm
     #[arg(long, value_name = "REALM")]

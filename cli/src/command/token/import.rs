@@ -110,7 +110,7 @@ pub(crate) struct Import {
     /// Write the result for each row to this CSV file
     ///
     /// Of the rows that cannot be parsed, it lists the first 1,000 skipped and the first 1,000 failed ones.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = output::file())]
     report: Option<PathBuf>,
     /// How to interpret user names in the file; tokens are assigned to these users with the file's PINs
     ///
