@@ -156,3 +156,25 @@ test("an administrator whose first step is no longer valid starts over", async (
   await owner.page.keyboard.press("Enter");
   await owner.expectText("Your sign-in has expired");
 });
+
+test("autofill is not restarted while the browser's dialog has the focus", async () => {
+  const { page } = await openPage(await createContext(browser));
+  await page.clock.install();
+  await page.addInitScript(() => {
+    window.requests = [];
+    PublicKeyCredential.isConditionalMediationAvailable = async () => true;
+    navigator.credentials.get = (options) => new Promise(() => window.requests.push(options));
+    document.hasFocus = () => false;
+  });
+  await page.goto(site + WIKI);
+  await page.waitForFunction(() => window.requests.length === 1);
+  const first = await page.locator("[name=transaction]").inputValue();
+  await page.clock.fastForward("01:00");
+  await page.waitForFunction((old) => document.querySelector("[name=transaction]").value !== old, first);
+  assert.deepEqual(await page.evaluate(() => window.requests.map(({ signal }) => signal.aborted)), [false]);
+  await page.evaluate(() => {
+    document.hasFocus = () => true;
+    dispatchEvent(new Event("focus"));
+  });
+  await page.waitForFunction(() => window.requests.length === 2);
+});

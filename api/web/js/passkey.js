@@ -58,9 +58,11 @@ async function requestCredential(form, mediation) {
   for (const problem of problems) problem.hidden = true;
   try {
     const { passkey, sign = "" } = form.dataset;
-    const publicKey = decodeOptions(passkey || sign);
+    const [publicKey, transaction] = [decodeOptions(passkey || sign), form.transaction?.value];
     const credential = await (passkey ? navigator.credentials.create({ signal, publicKey }) : navigator.credentials.get({ signal, mediation, publicKey }));
     form[passkey ? "attestationResponse" : "otp"].value = encodeCredential(/** @type {PublicKeyCredential} */ (credential));
+    // The form may have got a newer challenge meanwhile.
+    if (transaction) form.transaction.value = transaction;
     // The sign-in dialog sends its forms itself.
     if (form.dispatchEvent(new Event("signed", { bubbles: true, cancelable: true }))) form.submit();
   } catch (error) {
@@ -75,17 +77,22 @@ void (async () => {
   const form = document.querySelector("form[data-at-once], form[data-anybody]");
   if (!(form instanceof HTMLFormElement)) return;
   if (form.matches("[data-at-once]")) return requestCredential(form);
-  /** @type {boolean} */
-  let isPressed;
+  let [isPressed, isStale] = [false, false];
+  const offer = async () => (await window.PublicKeyCredential?.isConditionalMediationAvailable?.()) && void requestCredential(form, "conditional");
+  // A new request closes the browser's dialog, such as a phone's QR code. While that is open, the page has no focus.
+  const renew = () => {
+    if (!isStale || isPressed || !document.hasFocus()) return;
+    isStale = false;
+    void offer();
+  };
   form.addEventListener("submit", () => (isPressed = true));
-  for (;;) {
-    if (await window.PublicKeyCredential?.isConditionalMediationAvailable?.()) void requestCredential(form, "conditional");
-    // A challenge is valid for two minutes.
-    do {
-      isPressed = false;
-      await new Promise((resolve) => setTimeout(resolve, 60 * 1000));
-    } while (isPressed);
+  addEventListener("focus", () => setTimeout(renew, 1000));
+  // A challenge is valid for two minutes.
+  setInterval(async () => {
     const fresh = (await fetchPage(formUrl(form).href).catch(() => undefined))?.querySelector("form[data-anybody]");
-    if (fresh instanceof HTMLFormElement) [form.dataset.sign, form.transaction.value] = [fresh.dataset.sign, fresh.transaction.value];
-  }
+    if (fresh instanceof HTMLFormElement) [form.dataset.sign, form.transaction.value, isStale] = [fresh.dataset.sign, fresh.transaction.value, true];
+    renew();
+    isPressed = false;
+  }, 60 * 1000);
+  return offer();
 })();

@@ -407,6 +407,7 @@ fn failure_hint(code: Option<&str>) -> &'static str {
         Some(FailureReason::WrongPassword) => {
             ": the password was wrong, or an OTP that was typed into the same field"
         }
+        Some(FailureReason::PasskeyRejected) => ": the passkey failed a check, which the audit log names",
         Some(FailureReason::UnfamiliarNetwork) => ": the token was locked for unfamiliar networks",
         Some(FailureReason::SourceBlocked) => ": its address was blocked; see `tessera protection list`",
         Some(FailureReason::AccountLocked) => ": the account was locked in the directory",

@@ -136,6 +136,8 @@ reasons! {
     PasskeyNeedsPassword = "passkey_needs_password", "the passkey has not been used with the password yet";
     UserBlocked = "user_blocked", "the user is blocked";
     TokenSuspended = "token_suspended", "the token is suspended because its owner has left";
+    /// The row's `info` has the cause, such as the origin or the signature counter.
+    PasskeyRejected = "passkey_rejected", "the response of the passkey was rejected";
 }
 
 impl FailureReason {

@@ -7,6 +7,7 @@ use sha2::{Digest as _, Sha256};
 
 const FLAG_USER_PRESENT: u8 = 0x01;
 const FLAG_USER_VERIFIED: u8 = 0x04;
+const FLAG_BACKUP_ELIGIBLE: u8 = 0x08;
 /// The flag for attested credential data.
 const FLAG_ATTESTED_DATA: u8 = 0x40;
 
@@ -18,6 +19,8 @@ pub(crate) struct Authenticator {
     pub(crate) counter: u32,
     /// Whether the authenticator performs user verification.
     pub(crate) verifies_user: bool,
+    /// Whether the passkey declares that it may be synced.
+    pub(crate) is_synced: bool,
     /// The origin of the requesting page.
     pub(crate) origin: String,
     pub(crate) user_handle: Option<String>,
@@ -48,6 +51,7 @@ impl Authenticator {
             id: vec![number; 20],
             counter: 1,
             verifies_user: true,
+            is_synced: false,
             origin,
             user_handle: None,
             prefix: "",
@@ -64,7 +68,9 @@ impl Authenticator {
     fn data(&self, rp_id: &Value, flags: u8) -> Vec<u8> {
         let verified = if self.verifies_user { FLAG_USER_VERIFIED } else { 0 };
         let mut data = Sha256::digest(rp_id.as_str().unwrap()).to_vec();
-        data.push(FLAG_USER_PRESENT | verified | flags);
+        data.push(
+            FLAG_USER_PRESENT | verified | flags | if self.is_synced { FLAG_BACKUP_ELIGIBLE } else { 0 },
+        );
         data.extend(self.counter.to_be_bytes());
         data
     }

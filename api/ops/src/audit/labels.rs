@@ -83,6 +83,7 @@ pub const fn reason_label(language: Language, reason: FailureReason) -> &'static
         R::MessageNotSent => ("Failed to send the code", "Code konnte nicht gesendet werden"),
         R::PushNotConfirmed => ("Not confirmed on the phone", "Nicht am Handy bestätigt"),
         R::PushWrongButton => ("Wrong choice on the phone", "Falsche Auswahl am Handy"),
+        R::PasskeyRejected => ("Passkey rejected", "Passkey abgelehnt"),
         R::PasskeyMalformed => ("Invalid passkey response", "Ungültige Passkey-Antwort"),
         R::PasskeyUnknown => ("Unknown passkey", "Passkey ist unbekannt"),
         R::PasskeyNeedsPassword => ("Passkey needs the password once", "Passkey braucht einmal das Passwort"),

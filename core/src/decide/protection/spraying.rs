@@ -24,10 +24,11 @@ const SOURCES_PER_BUCKET: usize = 8;
 const BLOCKS_MAX: usize = 10_000;
 
 /// Failures that guessing a name or a password can cause.
-const GUESSES: [FailureReason; 17] = [
+const GUESSES: [FailureReason; 18] = [
     FailureReason::WrongOtp,
     FailureReason::WrongPin,
     FailureReason::WrongPassword,
+    FailureReason::PasskeyRejected,
     FailureReason::UnknownUser,
     FailureReason::UserHasNoToken,
     FailureReason::TokenLocked,

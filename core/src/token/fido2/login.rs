@@ -193,7 +193,7 @@ pub(super) fn verify(
     };
     let (client_data, data) = (&answer.client_data, &answer.authenticator_data);
     match expected.verify_assertion(&stored.key()?, client_data, data, &answer.signature) {
-        Ok(report) => Ok(compare_counters(attempt, answered, report)),
+        Ok(report) => Ok(compare_counters(attempt, answered, &stored, report)),
         Err(error) => rejected(&error.to_string()),
     }
 }
@@ -201,16 +201,19 @@ pub(super) fn verify(
 /// Checks that the signature counter increases.
 ///
 /// A stale counter indicates a cloned authenticator, unless responses arrived out of order or the authenticator has
-/// stopped counting, as password managers do.
+/// stopped counting. A synced passkey is copied by design, so its counter means nothing. Only the registration can
+/// declare that, or a clone could exempt itself.
 fn compare_counters(
     attempt: &Attempt<'_>,
     answered: AnsweredChallenge<'_>,
+    stored: &StoredCredential,
     report: AuthenticatorStatus,
 ) -> Verification {
     let (known, counter) = (counter(attempt.usage), u64::from(report.counter));
-    if known > 0 && counter <= known {
+    if known > 0 && counter <= known && !stored.backup_eligible {
         let last = token_info::text(&attempt.usage.info, LAST_AUTH_AT).unwrap_or_default();
-        let was_cloned = counter > 0 && *format_timestamp(answered.issued_at) > *last;
+        let was_cloned =
+            counter > 0 && !report.may_be_backed_up && *format_timestamp(answered.issued_at) > *last;
         let suffix = if was_cloned { ": the passkey was cloned, so the token is disabled" } else { "" };
         let reason = format!("the passkey's counter went from {known} to {counter}{suffix}");
         return Verification::Rejected { reason, is_cloned: was_cloned };
@@ -223,5 +226,5 @@ fn compare_counters(
         ("backed_up", flag(report.is_backed_up)),
     ];
     let updates = updates.map(|(key, value)| InfoUpdate { key, value }).into();
-    Verification::Accepted(Proof { info_updates: updates, ..Proof::with_counter(counter) })
+    Verification::Accepted(Proof { info_updates: updates, ..Proof::with_counter(counter.max(known)) })
 }

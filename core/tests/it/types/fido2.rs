@@ -1,6 +1,7 @@
 //! `fido2`: two-step registration, login challenges and clone detection.
 
 use serde_json::Value;
+use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyVerdict};
 use tessera_core::decision::Refusal;
@@ -133,6 +134,27 @@ fn clone_detection_tolerates_reordered_responses() {
     assert!(!log_in(&mut state, &mut device));
     assert!(!state.token("F1").active);
     assert!(state.last_audit().info.contains("was cloned"), "{:?}", state.last_audit().info);
+}
+
+#[test]
+fn only_a_passkey_that_was_registered_as_synced_may_repeat_its_counter() {
+    for (was_synced, counter) in [(true, 7), (true, 3), (true, 0), (false, 7), (false, 0)] {
+        let (mut state, mut device) = (state(), Authenticator::new(1));
+        device.is_synced = was_synced;
+        register(&mut state, "F1", &mut device);
+        (device.is_synced, device.counter) = (true, 7);
+        assert!(log_in(&mut state, &mut device));
+        (state.now, device.counter) = (state.now.plus_seconds(5), counter);
+        let (transaction, options) = challenge(&mut state);
+        let signed = device.get(&options);
+        assert_eq!(answer_is_accepted(&mut state, &transaction, &signed), was_synced, "{counter}");
+        assert_eq!(
+            state.last_audit().failure_reason(),
+            (!was_synced).then_some(FailureReason::PasskeyRejected)
+        );
+        assert!(!answer_is_accepted(&mut state, &transaction, &signed), "a replay");
+        assert!(state.token("F1").active);
+    }
 }
 
 #[test]

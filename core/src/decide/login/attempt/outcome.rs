@@ -22,6 +22,7 @@ use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, FirstFactor, Key, Record, TokenV1};
+use crate::token::fido2::Assertion;
 
 impl TokenChecker<'_> {
     pub(super) fn combine_results(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
@@ -211,6 +212,7 @@ impl TokenChecker<'_> {
             return Ok(Verdict { token, ..Verdict::default() });
         }
         let reason = match (pin_matched, self.pin_check.mode()) {
+            _ if Assertion::read(self.login.submitted.expose()).is_some() => FailureReason::PasskeyRejected,
             (true, _) => FailureReason::WrongOtp,
             (false, OtpPinMode::Password) => password_failure(cx, self.login.auth.user),
             (false, _) => FailureReason::WrongPin,
