@@ -159,9 +159,12 @@ pub fn local_redirect(address: &str) -> Option<&str> {
     under_prefix("/manage/", address)
 }
 
+/// An address ends up in a `Location` header, and then in a request's head, which can have 64 KiB.
+const ADDRESS_BYTES_MAX: usize = 60 * 1024;
+
 fn under_prefix<'a>(prefix: &str, address: &'a str) -> Option<&'a str> {
     let is_own = address.starts_with(prefix) && address.bytes().all(|byte| byte.is_ascii_graphic());
-    (is_own && !address.contains('\\')).then_some(address)
+    (is_own && address.len() <= ADDRESS_BYTES_MAX && !address.contains('\\')).then_some(address)
 }
 
 #[cfg(test)]
@@ -170,6 +173,7 @@ mod tests {
 
     #[test]
     fn only_local_redirects_are_allowed() {
+        assert_eq!(local_redirect(&format!("/manage/{}", "x".repeat(900_000))), None);
         for (address, expected) in [
             ("/manage/tokens?q=a%20b", true),
             ("/manage/", true),

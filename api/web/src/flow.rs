@@ -72,7 +72,9 @@ impl Flow {
         match self {
             Self::Portal => format!("/selfservice/{page}"),
             Self::Oidc(request) => oidc_url(page, request),
-            Self::Setup(request) => format!("{SETUP_PREFIX}{page}?{}", request.params.query()),
+            Self::Setup(request) => {
+                format!("{SETUP_PREFIX}{page}?{}", request.params.query().unwrap_or_default())
+            }
             Self::Admin { .. } => "/manage/login".to_owned(),
         }
     }
@@ -113,7 +115,7 @@ impl Flow {
 }
 
 pub(crate) fn oidc_url(page: &str, request: &BrowserRequest) -> String {
-    format!("/oidc/{page}?{}", request.params.query())
+    format!("/oidc/{page}?{}", request.params.query().unwrap_or_default())
 }
 
 /// Appends an encoded query to an address that may already have one.

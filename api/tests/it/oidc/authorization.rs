@@ -1,6 +1,6 @@
 //! The parameters of the authorization request (Core, section 3.1.2).
 
-use super::browser::{ISSUER, PASSWORD_FIELD, encode, parse};
+use super::browser::{ANSWER_FIELD, ISSUER, PASSWORD_FIELD, encode, parse};
 use super::client::STATE;
 use super::site::{PASSWORD, Site, run_cases};
 use crate::cases::cases;
@@ -16,6 +16,8 @@ cases! {
     prompt_none_shows_no_page,
     a_required_sign_in_cannot_be_skipped,
     a_hint_at_another_user_yields_no_code,
+    no_parameter_makes_a_huge_redirect,
+    an_outdated_tab_says_so_and_keeps_the_code,
 }
 
 #[track_caller]
@@ -126,4 +128,30 @@ async fn a_hint_at_another_user_yields_no_code(site: &Site<'_>) {
     let url = site.wiki.url(&format!("id_token_hint={}", other.id_token));
     assert_error(&browser.open(&format!("{url}&prompt=none")).await, "login_required", "another user");
     site.attempt(&url, "alice").await.assert_no_code("another user signs in");
+}
+
+async fn no_parameter_makes_a_huge_redirect(site: &Site<'_>) {
+    for name in ["state", "id_token_hint", "request", "request_uri", "registration"] {
+        let url = site.wiki.url(&format!("{name}={}", "x".repeat(900_000)));
+        let body = url.split_once('?').map(|(_, query)| query);
+        for path in ["/oidc/authorize", "/oidc/login", "/oidc/confirm", "/oidc/logout"] {
+            let reply = site.browser().send(path, body).await;
+            assert!(reply.header("location").len() + reply.text().len() < 65_536, "{name} at {path}");
+            assert!(
+                reply.status == 400
+                    || path == "/oidc/confirm"
+                    || (path, name != "state") == ("/oidc/logout", true),
+                "{name} at {path}"
+            );
+        }
+    }
+}
+
+async fn an_outdated_tab_says_so_and_keeps_the_code(site: &Site<'_>) {
+    let (mut browser, url, otp) = (site.browser(), site.wiki.url(""), format!("otp={}", site.otp()));
+    let first = browser.enter_password(&url, "alice", PASSWORD).await.form(ANSWER_FIELD);
+    browser.enter_password(&url, "alice", PASSWORD).await;
+    let page = browser.submit(&first, &otp).await;
+    assert!(page.text().contains("in another tab"), "{}", page.summary());
+    browser.submit(&page.form(ANSWER_FIELD), &otp).await.code();
 }

@@ -123,6 +123,7 @@ async fn an_application_chooses_its_claims(site: &Site<'_>) {
 async fn unknown_parameters_and_form_post_are_accepted(site: &Site<'_>) {
     let (mut browser, _) = site.sign_in("alice").await;
     let page = browser.open(&site.wiki.url("response_mode=form_post")).await;
+    assert_eq!(page.headers.get_all("referrer-policy").iter().collect::<Vec<_>>(), ["strict-origin"]);
     let form = page.form(&format!("action=\"{}\"", site.wiki.redirect_uri()));
     let fields = parse(&form.fields);
     let code = fields.iter().find(|(name, _)| name.as_str() == "code").unwrap().1.clone();

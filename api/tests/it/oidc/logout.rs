@@ -18,6 +18,7 @@ cases! {
     an_invalid_request_neither_redirects_nor_signs_out,
     another_user_ends_the_previous_session,
     a_hint_ends_its_session_without_the_cookie,
+    a_desktop_app_may_return_to_any_loopback_port,
 }
 
 async fn logout_ends_everything_of_this_browser(site: &Site<'_>) {
@@ -118,4 +119,15 @@ async fn a_hint_ends_its_session_without_the_cookie(site: &Site<'_>) {
     assert!(!first.are_valid(site.node()).await && elsewhere.are_valid(site.node()).await);
     site.node().post("/oidc/logout", &format!("id_token_hint={}", elsewhere.id_token)).await;
     assert!(!elsewhere.are_valid(site.node()).await);
+}
+
+/// RFC 8252 section 7.3.
+async fn a_desktop_app_may_return_to_any_loopback_port(site: &Site<'_>) {
+    let uri = "http://127.0.0.1:51004/bye";
+    for (id, is_public) in [("desktop", true), ("server", false)] {
+        site.add(id, &format!("public={is_public}&logout_uris=http://127.0.0.1/bye")).await;
+        let reply =
+            site.browser().open(&format!("/oidc/logout?client_id={id}&post_logout_redirect_uri={uri}")).await;
+        assert_eq!(reply.header("location") == uri, is_public, "{}", reply.summary());
+    }
 }

@@ -87,10 +87,25 @@ async fn a_refresh_repeats_the_checks(site: &Site<'_>) {
 }
 
 async fn a_replayed_code_revokes_its_refresh_token(site: &Site<'_>) {
-    let (shop, (mut browser, _)) =
-        (site.add("shop", "refresh_tokens=true").await, site.sign_in("alice").await);
-    let code = browser.open(&shop.url("")).await.code();
-    let tokens = next(site, &shop, &shop.tokens(site.node(), &code).await).await;
-    shop.redeem(site.node(), &code, "").await.assert_token_error("invalid_grant", "a used code");
-    assert_rejected(site, &shop, &tokens, "issued for that code").await;
+    let (mut browser, _) = site.sign_in("alice").await;
+    for (id, is_public) in [("shop", false), ("app", true)] {
+        let client =
+            site.add(id, &format!("refresh_tokens=true&token_lifetime=300&public={is_public}")).await;
+        for age in [0, 400] {
+            let code = browser.open(&client.url("")).await.code();
+            let mut tokens = client.tokens(site.node(), &code).await;
+            if is_public {
+                client
+                    .redeem(site.node(), &code, "code_verifier")
+                    .await
+                    .assert_token_error("invalid_grant", id);
+            }
+            tokens = next(site, &client, &tokens).await;
+            site.age_sessions(age).await;
+            // This saves the session, which forgets what has expired.
+            browser.open(&site.wiki.url("")).await.code();
+            client.redeem(site.node(), &code, "").await.assert_token_error("invalid_grant", "a used code");
+            assert_rejected(site, &client, &tokens, &format!("{id} after {age} s")).await;
+        }
+    }
 }

@@ -18,13 +18,12 @@ use crate::selfservice::layout::Viewer;
 pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
     let request = read_request(&call).await?;
     let (address, is_post) = (oidc_url("logout", &request), call.page_request.is_post);
-    if is_post && call.user_session().is_none() {
+    let is_confirmed = is_post && call.user_session().is_some();
+    let is_redirected = is_post && !is_confirmed && request.params.query().is_some();
+    let reply = match call.run(OidcSignOut { request, is_confirmed }).await? {
         // A client's POST has neither the cookie nor the CSRF token. A browser follows the redirect with its cookie, but
-        // a server may not.
-        let _shown_after_redirect = call.run(OidcSignOut { request, is_confirmed: false }).await?;
-        return Ok(see_other(&address));
-    }
-    let reply = match call.run(OidcSignOut { request, is_confirmed: is_post }).await? {
+        // a server may not, so the request has already run.
+        _ if is_redirected => return Ok(see_other(&address)),
         Err(error) => return leave(&call, Exit::Page(error)).await,
         Ok(SignOutStep::Confirm { login }) => {
             let csrf = &call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();

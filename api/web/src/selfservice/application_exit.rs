@@ -1,6 +1,7 @@
 //! Leaves a step of an application's sign-in: for the next one, or for the client.
 
-use http::StatusCode;
+use http::header::REFERRER_POLICY;
+use http::{HeaderValue, StatusCode};
 use maud::html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -20,7 +21,10 @@ pub(crate) async fn leave(call: &Call, exit: Exit) -> Result<Reply, Failure> {
     match exit {
         Exit::Redirect(location) => Ok(see_other(location.expose())),
         Exit::Form { address, fields } => {
-            public_page(call, &|viewer, _| response_form(viewer, &address, &fields)).await
+            let mut page = public_page(call, &|viewer, _| response_form(viewer, &address, &fields)).await?;
+            // With `same-origin`, the client would get `Origin: null`.
+            page.headers.insert(REFERRER_POLICY, HeaderValue::from_static("strict-origin"));
+            Ok(page)
         }
         Exit::Page(error) => {
             let page = public_page(call, &|viewer, info| invalid_request(viewer, error, info)).await?;

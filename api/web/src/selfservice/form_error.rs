@@ -21,6 +21,7 @@ pub(crate) enum FormError {
     Restricted(AccountRestriction),
     Outage,
     SignInExpired,
+    OutdatedForm,
     WrongCode,
     WrongPinOrCode,
     NothingSelected,
@@ -127,6 +128,10 @@ const fn text(error: &FormError) -> (&'static str, &'static str) {
         FormError::SignInExpired => (
             "Your sign-in has expired. Start again.",
             "Ihre Anmeldung ist abgelaufen. Beginnen Sie von vorn.",
+        ),
+        FormError::OutdatedForm => (
+            "This page was out of date, for example after a sign-in in another tab. Try again.",
+            "Diese Seite war veraltet, etwa nach einer Anmeldung in einem anderen Tab. Versuchen Sie es erneut.",
         ),
         FormError::Restricted(restriction) => restriction_text(*restriction),
         FormError::WrongCode => (

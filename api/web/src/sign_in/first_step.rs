@@ -40,7 +40,7 @@ type Attempt = Result<Reply, FormError>;
 pub(crate) async fn authorize(call: Call) -> Result<Reply, Failure> {
     let request = read_request(&call).await?;
     let flow = Flow::Oidc(request.clone());
-    if call.page_request.is_post {
+    if call.page_request.is_post && request.params.query().is_some() {
         // A browser sends the cookie with another site's GET, but not with its POST.
         return Ok(see_other(&flow.url("authorize")));
     }

@@ -47,7 +47,8 @@ pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
 /// Shows the page, or runs the action that one of its forms has sent.
 pub(super) async fn run(call: &mut Call, flow: &Flow) -> Result<Reply, Failure> {
     if !call.page_request.is_post {
-        return page(call, flow, None, None).await;
+        return page(call, flow, None, call.params.is_set("outdated").then_some(FormError::OutdatedForm))
+            .await;
     }
     let portal = PortalContext::load(call, flow, SessionStage::Password).await?;
     let chosen =
@@ -55,7 +56,9 @@ pub(super) async fn run(call: &mut Call, flow: &Flow) -> Result<Reply, Failure> 
     let chosen = match (flow, chosen.transpose()) {
         // The form is forged or out of date, for example because another tab has started a new sign-in.
         (Flow::Oidc(_), found) if found.is_err() || call.user_session().is_none() => {
-            return Ok(see_other(&flow.url("confirm")).outcome(ReplyOutcome::Refused));
+            return Ok(
+                see_other(&with_query(&flow.url("confirm"), "outdated=true")).outcome(ReplyOutcome::Refused)
+            );
         }
         (_, found) => found?,
     };

@@ -4,7 +4,7 @@
 
 use super::issue::{self, Client, Issuance, TokenClient, TokenError};
 use super::refresh;
-use super::session::{OidcSession, hash};
+use super::session::{OidcSession, hash, is_live};
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::record::AuthorizationV1;
@@ -45,7 +45,7 @@ impl RedeemCode {
         let position = session.record.authorizations.iter().position(|found| {
             constant_time_eq(&found.code_hash, &code_hash)
                 && (&found.application, found.instance) == (&application.name, client.instance)
-                && cx.facts.now < found.expires_at
+                && is_live(cx, found, &session.refresh_grants)
         })?;
         let authorization = session.record.authorizations.remove(position);
         Some((session, authorization))
@@ -61,7 +61,7 @@ impl RedeemCode {
         let mismatch = self.mismatch(&authorization);
         // Anyone can name a public client, so there a leaked code alone must not end the user's access.
         if authorization.access_token_hash.is_some() && (!client.1.is_public || mismatch.is_none()) {
-            let reason = "the code was already used, so its access token is revoked";
+            let reason = "the code was already used, so its tokens are revoked";
             return Ok(Err(issue::revoke(cx, session, &authorization.code_hash, reason)));
         }
         if let Some(reason) = mismatch {

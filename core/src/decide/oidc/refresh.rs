@@ -109,13 +109,15 @@ impl Refresh {
         };
         let (access_token, successor) = (derive(&session.id), derive(self.family()));
         (grant.token_hash, grant.last_rotation) = (hash(successor.expose()), Some(rotation));
+        // A public client's replay of the code counts only if it matches these.
+        let previous = session.record.authorizations.iter().find(|found| found.code_hash == grant.code_hash);
         let authorization = AuthorizationV1 {
             application: grant.application.clone(),
             instance: grant.instance,
             scopes: grant.scopes,
             code_hash: grant.code_hash,
-            redirect_uri_hash: [0; 32],
-            code_challenge: None,
+            redirect_uri_hash: previous.map_or([0; 32], |found| found.redirect_uri_hash),
+            code_challenge: previous.and_then(|found| found.code_challenge),
             nonce: None,
             access_token_hash: None,
             expires_at: now,

@@ -40,6 +40,9 @@ const PARAMETERS: [(&str, usize); 18] = [
     ("registration", usize::MAX),
 ];
 
+/// The limit of all parameters together. Every step repeats them in its address, and a request's head can have 64 KiB.
+const QUERY_BYTES_MAX: usize = 48 * 1024;
+
 const FORM_POST: &str = "form_post";
 
 /// A request's parameters, including repeated ones.
@@ -59,11 +62,12 @@ impl Params {
         self.0.iter().find(|(key, value)| key == name && !value.is_empty()).map(|(_, value)| value.as_str())
     }
 
-    /// Encodes the protocol's parameters, for the address of the next step.
+    /// Encodes the protocol's parameters, for the address of the next step. Returns `None` if they are too long.
     #[must_use]
-    pub fn query(&self) -> String {
+    pub fn query(&self) -> Option<String> {
         let known = self.0.iter().filter(|(key, _)| PARAMETERS.iter().any(|(name, _)| key == name));
-        encode(known.map(|(name, value)| (name.as_str(), value.as_str())))
+        let query = encode(known.map(|(name, value)| (name.as_str(), value.as_str())));
+        (query.len() <= QUERY_BYTES_MAX).then_some(query)
     }
 
     /// Returns the names of the parameters that are repeated or too long.
@@ -140,7 +144,9 @@ impl BrowserRequest {
     /// Validates an authorization request, and makes its client the login's application.
     pub(super) fn validate(&self, cx: &mut Context<'_>) -> Result<ValidRequest<'_>, Exit> {
         let (params, configuration) = (&self.params, cx.view.configuration());
-        if params.malformed().any(|name| matches!(name, "client_id" | "redirect_uri" | "state")) {
+        if params.query().is_none()
+            || params.malformed().any(|name| matches!(name, "client_id" | "redirect_uri" | "state"))
+        {
             return Err(Exit::Page(RequestError::Malformed));
         }
         let application = params.get("client_id").and_then(|id| configuration.oidc_application(id));
@@ -149,7 +155,7 @@ impl BrowserRequest {
             .ok_or(Exit::Page(RequestError::UnknownClient))?;
         let redirect_uri = params
             .get("redirect_uri")
-            .filter(|uri| is_registered(client, uri))
+            .filter(|uri| is_registered(client, &client.redirect_uris, uri))
             .ok_or(Exit::Page(RequestError::RedirectUri))?;
         if !application.record.enabled {
             return Err(Exit::Page(RequestError::Disabled));
@@ -258,10 +264,9 @@ impl ValidRequest<'_> {
 }
 
 /// Compares exactly, except that a native program may listen on any port (RFC 8252 section 7.3).
-fn is_registered(client: &OidcClientV1, uri: &str) -> bool {
+pub(super) fn is_registered(client: &OidcClientV1, registered: &[Box<str>], uri: &str) -> bool {
     let loopback = without_loopback_port(uri).filter(|_| client.is_public);
-    client
-        .redirect_uris
+    registered
         .iter()
         .any(|known| **known == *uri || (loopback.is_some() && without_loopback_port(known) == loopback))
 }
@@ -297,6 +302,7 @@ mod tests {
             ["http://127.0.0.1:80/cb", "http://[::1]/cb", "http://localhost/cb", "https://a.example/cb"];
         let confidential =
             OidcClientV1 { redirect_uris: uris.map(Box::from).to_vec(), ..OidcClientV1::default() };
+        let is_registered = |client: &OidcClientV1, uri| is_registered(client, &client.redirect_uris, uri);
         let public = OidcClientV1 { is_public: true, ..confidential.clone() };
         assert!(uris.iter().all(|uri| is_registered(&confidential, uri)));
         for uri in [

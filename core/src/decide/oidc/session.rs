@@ -16,7 +16,9 @@ use crate::decide::login::grant::{self, Evidence};
 use crate::decide::stored::session_check::{self, StoredSession};
 use crate::decide::stored::sessions;
 use crate::decision::{Refusal, Stop};
-use crate::record::{Key, OidcSessionV1, ProofV1, ProvenFactor, RefreshGrantV1, UserSession};
+use crate::record::{
+    AuthorizationV1, Key, OidcSessionV1, ProofV1, ProvenFactor, RefreshGrantV1, UserSession,
+};
 use crate::secret::SecretText;
 use crate::text::base64url;
 use crate::user::ApplicationName;
@@ -129,13 +131,19 @@ impl OidcSession {
     }
 
     pub(super) fn save(mut self, cx: &mut Context<'_>) {
-        self.record.authorizations.retain(|authorization| cx.facts.now < authorization.expires_at);
+        self.record.authorizations.retain(|authorization| is_live(cx, authorization, &self.refresh_grants));
         trim(&mut self.record.authorizations, |authorization| &authorization.application);
         trim(&mut self.refresh_grants, |grant| &grant.application);
         let key = Key::Session(self.id);
         let session = (UserSession::Oidc(Arc::new(self.record)), sessions::proof(cx, &key));
         sessions::put_with_grants(cx, key, session, self.refresh_grants);
     }
+}
+
+/// A used code is remembered for as long as a replay has something to revoke.
+pub(super) fn is_live(cx: &Context<'_>, authorization: &AuthorizationV1, grants: &[RefreshGrantV1]) -> bool {
+    cx.facts.now < authorization.expires_at
+        || grants.iter().any(|grant| grant.code_hash == authorization.code_hash)
 }
 
 /// The application that has the most loses its oldest, so that one in a redirect loop harms no other.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::request::{BrowserRequest, RequestError, with_query};
+use super::request::{BrowserRequest, RequestError, is_registered, with_query};
 use super::session;
 use crate::audit::account::account_of;
 use crate::configuration::application::LoginClient;
@@ -104,7 +104,7 @@ impl OidcSignOut {
         cx.login.set_client(application.cloned().map(LoginClient::Application));
         let Some(uri) = params.get("post_logout_redirect_uri") else { return Ok(None) };
         let client = application.and_then(|found| found.oidc()).ok_or(RequestError::UnknownClient)?;
-        if client.logout_uris.iter().all(|known| **known != *uri) {
+        if !is_registered(client, &client.logout_uris, uri) {
             return Err(RequestError::RedirectUri);
         }
         Ok(Some(with_query(uri, params.get("state").map(|state| ("state", state)))))
