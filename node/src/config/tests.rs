@@ -312,7 +312,12 @@ fn deep_nesting_is_a_problem_and_no_crash() {
     let value = format!("{}1{}", format!("{{ {} = ", ["a"; 78].join(".")).repeat(78), " }".repeat(78));
     assert_eq!(
         parse(&format!("{MINIMAL_CONFIG}deep = {value}"), &[]).unwrap_err(),
-        ["line 16: http.deep: unknown key"]
+        ["line 16: nested too deeply"]
     );
     assert!(parse(MINIMAL_CONFIG, &[("TESSERA_MEMBERS", &value)]).is_err());
+    let deepest = format!("{}1{}", format!("{{ {} = ", ["a"; 78].join(".")).repeat(8), " }".repeat(8));
+    assert_eq!(
+        parse(&format!("{MINIMAL_CONFIG}deep = {deepest}"), &[]).unwrap_err(),
+        ["line 16: http.deep: unknown key"]
+    );
 }

@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use tessera_core::secret::SecretText;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
+use toml_parser::lexer::TokenKind::{LeftCurlyBracket, RightCurlyBracket};
 
 /// No key needs more. The parser limits brackets and dotted keys separately, which allows thousands of levels.
 const DEPTH_MAX: usize = 8;
@@ -200,6 +201,10 @@ impl<'a> Reader<'a> {
     pub(super) fn new(text: &str, dir: &'a Path) -> Self {
         let mut reader =
             Self { base_dir: dir, entries: BTreeMap::new(), origins: BTreeMap::new(), problems: Vec::new() };
+        if let Some(offset) = find_deep_nesting(text) {
+            reader.report(Origin::Line(line_of(text, offset)), "", "nested too deeply".to_owned());
+            return reader;
+        }
         let (document, errors) = DeTable::parse_recoverable(text);
         for error in errors {
             let line = error.span().map_or(1, |span| line_of(text, span.start));
@@ -338,10 +343,22 @@ fn from_environment(kind: ValueType, text: String, origin: &Origin) -> Value {
                 |part: &str| LocatedValue { value: Value::Text(part.to_owned()), origin: origin.clone() };
             Value::List(parts.map(item).collect())
         }
+        ValueType::Toml if find_deep_nesting(&text).is_some() => Value::Other,
         ValueType::Toml => {
             DeValue::parse(&text).map_or(Value::Other, |value| convert(&value, &|_| origin.clone(), 0).value)
         }
     }
+}
+
+/// Runs before the parser, because even dropping a deep tree overflows the stack.
+fn find_deep_nesting(text: &str) -> Option<usize> {
+    let mut open = 0_usize;
+    let token = toml_parser::Source::new(text).lex().find(|token| {
+        open += usize::from(token.kind() == LeftCurlyBracket);
+        open = open.saturating_sub(usize::from(token.kind() == RightCurlyBracket));
+        open > DEPTH_MAX
+    });
+    Some(token?.span().start())
 }
 
 /// `locate` returns the origin of the value at a byte offset.

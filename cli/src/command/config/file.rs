@@ -131,6 +131,8 @@ fn parse(text: &str, directory: &Path) -> anyhow::Result<Value> {
         let line = 1 + text.bytes().take(offset).filter(|byte| *byte == b'\n').count();
         anyhow!("line {line}: {}", error.message())
     })?;
+    // Dropping a deep tree would overflow the stack, and the command ends soon.
+    let sections = std::mem::ManuallyDrop::new(sections);
     let mut references = References { directory, bytes: 0 };
     let sections = sections.get_ref().iter().map(|(section, items)| {
         let items = items.get_ref().as_table();
