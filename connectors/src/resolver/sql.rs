@@ -24,7 +24,7 @@ use self::queries::{BATCH_SIZE, LIST_ROWS_MAX, Table};
 use super::definition::Definition;
 use super::failed_servers::FailedServers;
 use super::{Inspection, ResolverError, ResolverFuture, UserIdResolver};
-use crate::password::{HashSource, HashSurvey, is_placeholder};
+use crate::password::{HashSource, HashSurvey};
 
 /// Looks up users on demand, without keeping a copy of the table.
 #[derive(Debug)]
@@ -71,15 +71,11 @@ impl SqlResolver {
             users.first().filter(|first| users.iter().all(|user| user.user_id == first.user_id))
         {
             let holders = self.holders(lookup, std::slice::from_ref(&user.user_id)).await?;
-            let holders: Vec<_> = holders.into_values().flatten().collect();
-            let Some(own) = holders.iter().find(|holder| holder.login == user.login) else {
-                return Err(DatabaseError::invalid(format!(
-                    "the ID of {} does not find that user",
-                    user.login
-                )));
-            };
-            let is_one = self.are_one_user(lookup, &holders).await?;
-            users = if is_one { vec![rows::unite(own.clone(), &holders)] } else { holders };
+            if holders.iter().all(|holder| holder.login != user.login) {
+                let problem = format!("the ID of {} does not find that user", user.login);
+                return Err(DatabaseError::invalid(problem));
+            }
+            users = holders;
         }
         if users.len() > 1 {
             tracing::warn!(
@@ -92,71 +88,38 @@ impl SqlResolver {
     }
 
     /// Returns an entry for each login that has one of the IDs.
-    async fn holders(
-        &self,
-        lookup: &Lookup,
-        ids: &[UserId],
-    ) -> Result<BTreeMap<UserId, Vec<UserEntry>>, DatabaseError> {
+    async fn holders(&self, lookup: &Lookup, ids: &[UserId]) -> Result<Vec<UserEntry>, DatabaseError> {
         let (table, rows) = self.database.look_up(lookup, |table| Some(table.select_by_ids(ids))).await?;
-        let mut holders = BTreeMap::<_, Vec<_>>::new();
+        let mut holders = rows::users(&table, rows)?;
         // The database may ignore differences such as case, so check that the ID matches exactly.
-        for user in rows::users(&table, rows)?.into_iter().filter(|user| ids.contains(&user.user_id)) {
-            holders.entry(user.user_id.clone()).or_default().push(user);
-        }
+        holders.retain(|user| ids.contains(&user.user_id));
         Ok(holders)
     }
 
-    /// Returns true if an ID has one login, or several whose common password shows that they are aliases.
-    async fn are_one_user(&self, lookup: &Lookup, holders: &[UserEntry]) -> Result<bool, DatabaseError> {
-        let [first, _, ..] = holders else { return Ok(true) };
-        Ok(is_common_password(&self.hashes(lookup, &first.user_id).await?))
-    }
-
     async fn find_users(&self, uids: &[UserId]) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
-        let mut users = Vec::with_capacity(uids.len());
+        let mut users = BTreeMap::new();
         for batch in uids.chunks(BATCH_SIZE) {
-            let lookup = &self.database.start_lookup().await?;
-            for (id, holders) in self.holders(lookup, batch).await? {
-                if !self.are_one_user(lookup, &holders).await? {
-                    let logins: Vec<_> = holders.iter().take(2).map(|holder| holder.login.as_str()).collect();
+            for user in self.holders(&self.database.start_lookup().await?, batch).await? {
+                let (id, login) = (user.user_id.clone(), user.login.clone());
+                if let Some(other) =
+                    users.insert(id.clone(), Arc::new(user)).filter(|other| other.login != login)
+                {
                     return Err(DatabaseError::invalid(format!(
-                        "{} share the ID {id}",
-                        logins.join(" and ")
+                        "{} and {login} share the ID {id}",
+                        other.login
                     )));
                 }
-                let first = holders.iter().min_by_key(|holder| &holder.login);
-                users.extend(first.map(|first| Arc::new(rows::unite(first.clone(), &holders))));
             }
         }
-        Ok(users)
+        Ok(users.into_values().collect())
     }
 
-    /// Returns the distinct password hashes in the rows of an ID.
-    async fn hashes(&self, lookup: &Lookup, uid: &UserId) -> Result<BTreeSet<String>, DatabaseError> {
+    /// Returns the user's password hash. Of several, any might be an old one or another user's, so none counts.
+    async fn hash(&self, uid: &UserId) -> Result<SecretText, DatabaseError> {
+        let lookup = &self.database.start_lookup().await?;
         let (_, rows) = self.database.look_up(lookup, |table| table.select_password(uid)).await?;
-        Ok(rows::hashes(&rows).remove(uid).unwrap_or_default())
-    }
-
-    /// Keeps only the first login of a user who has aliases.
-    async fn without_aliases(
-        &self,
-        table: &Table,
-        mut users: Vec<UserEntry>,
-    ) -> Result<Vec<UserEntry>, DatabaseError> {
-        let mut first = BTreeMap::new();
-        for user in &users {
-            let login = first.entry(user.user_id.clone()).or_insert_with(|| user.login.clone());
-            *login = user.login.clone().min(login.clone());
-        }
-        if let Some(statement) = table.select_all_passwords().filter(|_| first.len() < users.len()) {
-            let (_, rows) = self.database.list(|_| statement.clone()).await?;
-            let hashes = if rows.len() < LIST_ROWS_MAX { rows::hashes(&rows) } else { BTreeMap::new() };
-            users.retain(|user| {
-                first.get(&user.user_id) == Some(&user.login)
-                    || !hashes.get(&user.user_id).is_some_and(is_common_password)
-            });
-        }
-        Ok(users)
+        let mut hashes = rows::hashes(&rows, uid);
+        Ok(SecretText::new(hashes.pop_first().filter(|_| hashes.is_empty()).unwrap_or_default()))
     }
 
     /// Searches for users. The `Limit` parameter is ignored for listings, which must be complete.
@@ -179,10 +142,6 @@ impl SqlResolver {
             users.truncate(limit.min(users.len().saturating_sub(1)));
             tracing::info!(resolver.name = %self.database.config.name, limit, "search results truncated");
         }
-        // A token may have been used under any alias.
-        if terms.iter().all(|term| term.field != HAS_FORMER_ID) {
-            users = self.without_aliases(&table, users).await?;
-        }
         Ok(users.into_iter().map(Arc::new).collect())
     }
 
@@ -190,8 +149,7 @@ impl SqlResolver {
         let (table, rows) =
             self.database.query_now(|table| table.select_matching(&[], LIST_ROWS_MAX)).await?;
         let has_more = rows.len() > LIST_ROWS_MAX;
-        let users = self.without_aliases(&table, rows::users(&table, rows)?).await?;
-        let users: Vec<_> = users.into_iter().map(Arc::new).collect();
+        let users: Vec<_> = rows::users(&table, rows)?.into_iter().map(Arc::new).collect();
         let mut warnings = Vec::new();
         if !table.missing_columns.is_empty() {
             warnings.push(table.missing_columns.clone());
@@ -238,11 +196,6 @@ impl SqlResolver {
     }
 }
 
-/// Returns true if all rows of an ID have the same password, and that is a real one.
-fn is_common_password(hashes: &BTreeSet<String>) -> bool {
-    hashes.len() == 1 && !hashes.iter().any(|hash| is_placeholder(hash))
-}
-
 impl UserIdResolver for SqlResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         self.run(self.lookup_login(login).map_ok(|users| users.into_iter().map(Arc::new).collect()))
@@ -261,12 +214,7 @@ impl UserIdResolver for SqlResolver {
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
-        self.run(async move {
-            let mut hashes = self.hashes(&self.database.start_lookup().await?, uid).await?;
-            hashes.remove("");
-            // Of several hashes, any might be an old one or another user's.
-            Ok(SecretText::new(hashes.pop_first().filter(|_| hashes.is_empty()).unwrap_or_default()))
-        })
+        self.run(self.hash(uid))
     }
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, (Vec<Arc<UserEntry>>, bool)> {

@@ -196,23 +196,17 @@ async fn arbitrary_users_are_read_without_loss(database: &Database, kinds: &[&st
     }
 }
 
-async fn logins_share_an_id_only_as_aliases(database: &Database) {
+async fn logins_that_share_an_id_are_ambiguous(database: &Database) {
     database
         .run(&format!(
             "CREATE TABLE sharing (id INTEGER, login VARCHAR(20), hash VARCHAR(99), teams VARCHAR(20));
-             INSERT INTO sharing VALUES (1, 'anna@example.com', '{HASH}', 'mail'), (1, 'anna', '{HASH}', 'staff'),
+             INSERT INTO sharing VALUES (1, 'anna', '{HASH}', 'staff'), (1, 'anna@example.com', '{HASH}', 'mail'),
                  (2, 'ben', '{HASH}', ''), (2, 'carl', 'other', ''), (3, 'dora', NULL, ''), (3, 'emil', NULL, ''),
                  (4, 'fay', '*', ''), (4, 'gus', '*', ''), (5, 'hans', '{HASH}', ''), (5, 'hans', 'other', '');"
         ))
         .await;
     let resolver = database.resolver("sharing", &[]);
-    for login in ["anna", "anna@example.com"] {
-        let anna = resolver.by_login(login).await.unwrap().unwrap();
-        assert_eq!((&*anna.login, groups(&anna)), (login, vec!["mail", "staff"]));
-        assert_eq!(resolver.accepts(login, "password").await, Ok(true));
-    }
-    assert_eq!(resolver.find_by_id("1").await.unwrap().unwrap().login, "anna");
-    let strangers = ["ben", "carl", "dora", "emil", "fay", "gus"];
+    let strangers = ["anna", "anna@example.com", "ben", "carl", "dora", "emil", "fay", "gus"];
     for login in strangers {
         assert_fails(resolver.by_login(login).await, "2 users");
     }
@@ -220,10 +214,7 @@ async fn logins_share_an_id_only_as_aliases(database: &Database) {
     for id in ["2", "5"] {
         assert_eq!(resolver.accepts_id(id, "password").await, Ok(false));
     }
-    assert_eq!(resolver.search(&[]).await.unwrap(), [&["anna"], &strangers[..], &["hans"]].concat());
-    let without_passwords =
-        database.resolver("sharing", &[("Map", r#"{"userid": "id", "username": "login"}"#)]);
-    assert_fails(without_passwords.by_login("anna").await, "2 users");
+    assert_eq!(resolver.search(&[]).await.unwrap(), [&strangers[..], &["hans"]].concat());
 }
 
 async fn rows_are_united(database: &Database) {
@@ -294,7 +285,7 @@ async fn postgresql() {
         "FLOAT4",
     ];
     arbitrary_users_are_read_without_loss(&database, &kinds).await;
-    logins_share_an_id_only_as_aliases(&database).await;
+    logins_that_share_an_id_are_ambiguous(&database).await;
     rows_are_united(&database).await;
     unrepresentable_values_match_nothing(&database.resolver("latin", &[("Database", "latin")])).await;
     for (resolver, problem) in [
@@ -329,7 +320,7 @@ async fn mariadb() {
         "DOUBLE",
     ];
     arbitrary_users_are_read_without_loss(&database, &kinds).await;
-    logins_share_an_id_only_as_aliases(&database).await;
+    logins_that_share_an_id_are_ambiguous(&database).await;
     rows_are_united(&database).await;
     database
         .run("CREATE TABLE latin (id VARCHAR(9), login VARCHAR(9)) CHARSET latin1; INSERT INTO latin VALUES ('ü', 'müller');
@@ -363,6 +354,6 @@ async fn sqlite() {
         "",
     ];
     arbitrary_users_are_read_without_loss(&database, &kinds).await;
-    logins_share_an_id_only_as_aliases(&database).await;
+    logins_that_share_an_id_are_ambiguous(&database).await;
     rows_are_united(&database).await;
 }

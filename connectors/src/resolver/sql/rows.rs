@@ -22,13 +22,13 @@ fn user_id(bytes: &[u8]) -> UserId {
     str::from_utf8(bytes).map_or_else(|_| HEXLOWER.encode(bytes).into(), UserId::from)
 }
 
-/// Returns the distinct password hashes of each ID, from rows that start with these two.
-pub(super) fn hashes(rows: &[Row]) -> BTreeMap<UserId, BTreeSet<String>> {
-    let mut hashes = BTreeMap::<_, BTreeSet<_>>::new();
-    for [id, hash] in rows.iter().filter_map(|row| row.first_chunk()) {
-        hashes.entry(user_id(id)).or_default().insert(String::from_utf8_lossy(hash).into_owned());
-    }
-    hashes
+/// Returns the distinct password hashes of an ID, from rows that start with these two.
+pub(super) fn hashes(rows: &[Row], wanted: &UserId) -> BTreeSet<String> {
+    let own = rows
+        .iter()
+        .filter_map(|row| row.first_chunk())
+        .filter(|[id, hash]| user_id(id) == *wanted && !hash.is_empty());
+    own.map(|[_, hash]| String::from_utf8_lossy(hash).into_owned()).collect()
 }
 
 /// Returns one entry for each pair of ID and login, in the order of the rows.
@@ -46,7 +46,7 @@ pub(super) fn users(table: &Table, rows: Vec<Row>) -> Result<Vec<UserEntry>, Dat
 }
 
 /// Gives `user` the groups, values and restrictions of all the `parts`, whatever their order.
-pub(super) fn unite(mut user: UserEntry, parts: &[UserEntry]) -> UserEntry {
+fn unite(mut user: UserEntry, parts: &[UserEntry]) -> UserEntry {
     for (field, value) in user.attributes.iter_mut().filter(|(field, _)| *field != USERNAME) {
         let all: BTreeSet<_> = parts.iter().filter_map(|part| part.values(field)).flatten().collect();
         if let Some(first) = all.iter().find(|text| !text.is_empty()).filter(|_| all.len() > 1) {
