@@ -24,7 +24,6 @@ from harness.wait import wait_for
 pytestmark = pytest.mark.artefacts
 # The format level of each release, by its directory in `TARGET`. Keep one below `NEW_LEVEL`, so that a rise is tested.
 OLD_LEVELS, NEW_LEVEL = {"released": 6, "level-5": 5}, 8
-NO_STEPS = "no upgrade awaits review"
 # In seconds. The pause keeps the replays within a user's rate limit, and the timeout is the manual's.
 PAUSE, CLIENT_TIMEOUT = 1, 15
 USERS_PER_PROTOCOL = 9
@@ -127,7 +126,7 @@ def examine_with_new_client(host):
     files.unpack(files.CLIENT, host.home)
     host.run("sudo cat /etc/tessera/ca.pem >ca.pem")
     host.run(f"./tessera login --url https://{host.name}:7480 --ca ca.pem --user admin --password -", PASSWORD)
-    return host.run("./tessera doctor --upgrade")
+    return host.run("./tessera cluster status")
 
 
 @pytest.fixture(scope="module")
@@ -153,7 +152,7 @@ def test_upgrade_fails_no_login(hosts, release):
     create_cluster(*hosts, create=CREATE_WITH_OTHER_CLIENTS.replace(" --admin olga", ""))
     users = enroll_users(hosts)
     key = re.search(r"tsk[.][!-~]+", first.tessera("admin api-key create metrics --scope monitoring"))[0]
-    assert ("BEFORE THE UPGRADE" if has_steps else NO_STEPS) in examine_with_new_client(first)
+    assert "leader" in examine_with_new_client(first)
     first.tessera("backup enable")
     with logging_in(users) as wait_for_logins:
         wait_for_logins()
@@ -174,8 +173,7 @@ def test_upgrade_fails_no_login(hosts, release):
     assert {node["version"] for node in nodes} == {first.run("./tessera --version").split()[1]}
     assert [host.service("NRestarts") for host in hosts] == ["0"] * 3
     first.run("systemctl is-active tessera-backup.timer; sudo systemctl start tessera-backup")
-    assert ("AFTER THE UPGRADE" if has_steps else NO_STEPS) in first.tessera("doctor --upgrade")
-    assert ("doctor --upgrade" in first.attempt("sudo tessera doctor").stdout) == has_steps
+    assert ("upgrade_steps" in first.attempt("sudo tessera doctor").stdout) == has_steps
     first.tessera(f"config set upgrade.reviewed_level {NEW_LEVEL}")
     report = first.attempt("sudo tessera doctor").stdout
-    assert report and "doctor --upgrade" not in report
+    assert report and "upgrade_steps" not in report

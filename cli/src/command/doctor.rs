@@ -1,14 +1,7 @@
 //! `tessera doctor`: report problems in the configuration and the cluster, each with a fix.
 
-mod catalogue;
-mod condition;
-mod inventory;
-#[cfg(test)]
-mod reference;
-mod upgrade;
-
 use clap::Args;
-use tessera_client::{ClientError, Finding, Severity};
+use tessera_client::{Finding, Severity};
 
 use super::connection::Connection;
 use crate::exit::CheckFailed;
@@ -22,34 +15,14 @@ use crate::output::{self, Format};
     checked, not those of proxies.\n\n\
     With --json, prints the report of `/system/doctor`: `ok`, and `findings` with the fields `code`, `severity`, \
     `object`, `names`, `message`, `fix` and `command` (which may be null).\n\n\
-    With --upgrade, lists the steps for upgrading the cluster to this program's version instead, and exits with 0. \
-    This works before, during and after the upgrade.\n\n\
-    Examples:\n  tessera doctor\n  tessera doctor --json\n  tessera doctor --upgrade"
+    Examples:\n  tessera doctor\n  tessera doctor --json"
 )]
-pub(crate) struct Doctor {
-    /// List the upgrade steps that apply to this cluster
-    #[arg(long)]
-    upgrade: bool,
-    /// Version that the upgrade starts from; detected if omitted
-    #[arg(long, value_name = "VERSION", requires = "upgrade")]
-    from: Option<catalogue::Release>,
-    /// Also print the full text of the steps that you must check yourself
-    #[arg(long, requires = "upgrade")]
-    full: bool,
-}
+pub(crate) struct Doctor {}
 
 impl Doctor {
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
         let admin = connection.connect().await?;
-        if self.upgrade {
-            Box::pin(upgrade::report(&admin.client, self.from, self.full, connection.format())).await?;
-            return admin.finish();
-        }
-        let report = admin.client.doctor().await.inspect_err(|error| {
-            if matches!(error, ClientError::Status { code: 404 }) {
-                output::note("if the cluster runs an older version, use `tessera doctor --upgrade`");
-            }
-        })?;
+        let report = admin.client.doctor().await?;
         match connection.format() {
             Format::Json => output::json(&report)?,
             Format::Text => print_report(&report.findings),

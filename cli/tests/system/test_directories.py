@@ -96,7 +96,8 @@ def test_group_arrays_in_postgresql_keep_their_first_and_last_names(cluster, tmp
     statements = f"""
         CREATE TABLE users (id serial, username text, password text, teams text[]);
         INSERT INTO users (username, password, teams) VALUES
-            ('alice', '{hashed("secret")}', ARRAY['vpn-full', 'staff', 'vpn-Sales, EMEA']), ('bob', '{hashed("other")}', NULL);"""
+            ('alice', '{hashed("secret")}', ARRAY['vpn-full', 'staff', 'vpn-Sales, EMEA']),
+            ('bob', '{hashed("other")}', NULL);"""
     with postgresql(tmp_path, statements) as options:
         vpn = Vpn(cluster, "pg", "127.0.2.2", {"pg": [*options, "--table=users", "--map=groups=teams"]}, ["alice", "bob"])
         for port in PORTS:

@@ -118,7 +118,9 @@ def test_silent_connections_to_the_other_ports_stop_nothing(office, host):
         silent_connections(stack, ("otp1.example.com", 2083), 100)
         first.process.expect("connection limit reached.*radius")
         request = Request("radsec", "alice", office.password_of("alice"))
-        with tls.wrap_socket(socket.create_connection(("otp1.example.com", 2083)), server_hostname="otp1.example.com") as gateway:
+        with tls.wrap_socket(
+            socket.create_connection(("otp1.example.com", 2083)), server_hostname="otp1.example.com"
+        ) as gateway:
             gateway.sendall(request.bytes)
             assert request.read(gateway.recv(4096))[0] == ACCEPT
         # More than the node has files.

@@ -76,7 +76,7 @@ def test_stored_cluster_opens_upgrades_and_restarts(data, servers):
         wait_for(f"the repairs {later}", lambda: not list(differences(later, view(admin, "history" in later))))
         admin.post("/admin/init", type="hmac", serial="NEW", otpkey=SEED)
         if data.release == "0.1.0":
-            archive.check_upgrade_steps(cluster, "0.1.0", "token-realms", "forwarded-logins", "relayed-challenges")
+            archive.check_upgrade_reminder(cluster, 1)
         archive.check_consistency(cluster)
         upgraded = view(admin, "history" in data.view)
         cluster.stop()
@@ -98,7 +98,7 @@ def test_backup_is_complete_and_starts_a_new_cluster(data, servers, name):
             api_key["invalidated"] = True
         check_state(cluster.start(), servers, data.view_without(NOT_IN_BACKUPS), logins)
         if (data.release, name) == ("0.1.0", "key"):
-            assert cluster.json("doctor", "--upgrade")["from"] == "0.1.0"
+            assert archive.unreviewed_level(cluster) == 1
         cluster.stop()
 
 

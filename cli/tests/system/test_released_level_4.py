@@ -11,7 +11,7 @@ from harness.wait import TIMEOUT
 from released.archive import (
     FROZEN,
     check_consistency,
-    check_upgrade_steps,
+    check_upgrade_reminder,
     restored_cluster,
     stored_cluster,
     unpack,
@@ -142,7 +142,7 @@ def test_stored_cluster_opens_upgrades_and_restarts(expected, tmp_path):
         check_open_challenges(client, expected)
         check_sessions_and_links(cluster, expected)
         check_logins(admin, cluster.nodes[1], expected)
-        check_upgrade_steps(cluster, "0.2.0-level4", "pairing-urls", "passkey-origins", "globalprotect-address")
+        check_upgrade_reminder(cluster, 4)
         check_consistency(cluster)
         cluster.stop()
 

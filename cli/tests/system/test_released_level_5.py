@@ -12,7 +12,7 @@ from harness.cluster import Cluster, Node
 from harness.radius import ACCEPT, REJECT
 from harness.wait import wait_for
 from released import clients
-from released.archive import FROZEN, check_consistency, check_upgrade_steps, restored_cluster, unpack, wait_for_upgrade
+from released.archive import FROZEN, check_consistency, check_upgrade_reminder, restored_cluster, unpack, wait_for_upgrade
 from released.clients import ABROAD, BLOCKED, HOME, WATCHED, Browser, code, error_of, log_in, radius, use_token
 from released.configuration import ADMIN_PASSWORD
 from released.services import LDAP_PASSWORD, Services
@@ -166,7 +166,7 @@ def test_stored_cluster_opens_upgrades_and_grows(expected, services, tmp_path):
         assert tokens(Client(node.url, key=expected["key"], ca=node.ca)).keys() == {"token T-SINA", "token T-SVEN"}
         fourth = join_fourth_node(cluster)
         assert [log_in(fourth, "frank", "p" + code(counter)) for counter in (2, 3)] == [False, True]
-        check_upgrade_steps(cluster, "0.2.0-level5", "syslog-framing", "ldap-account-states")
+        check_upgrade_reminder(cluster, 5)
         check_consistency(cluster)
         cluster.stop()
 

@@ -10,7 +10,7 @@ from harness.cluster import Cluster, Node
 from harness.otp import hotp
 from harness.radius import ACCEPT, REJECT
 from it.phones import sha, text_of
-from released.archive import FROZEN, unpack, wait_for_upgrade
+from released.archive import FROZEN, unpack, unreviewed_level, wait_for_upgrade
 from released.clients import ORIGIN, Browser, error_of, log_in, radius
 from released.configuration import ADMIN_PASSWORD
 from released.oidc import RelyingParty, verified
@@ -192,7 +192,7 @@ def test_stored_node_opens_serves_its_clients_and_grows(cluster, expected):
     check_trust_and_used_otps(admin, node)
     check_authorization_requests(node, expected)
     check_logout_requests(cluster, expected)
-    assert cluster.json("doctor", "--upgrade")["from"] == "0.3.0"
+    assert unreviewed_level(cluster) == 6
 
     start_node(cluster, "second", "join", f"127.0.0.1:{HTTP}", "--token", expected["setup token"])
     cluster.tessera("cluster", "compare")

@@ -7,6 +7,13 @@ from released.listings import NOT_COVERED, breaks, without_fields
 from released.names import is_hidden_alias
 
 pytestmark = pytest.mark.deploy
+# The starts of the lines for which CHANGELOG.md has an upgrade step.
+REMOVED = (
+    "cli tessera doctor --from",
+    "cli tessera doctor --full",
+    "cli tessera doctor --upgrade",
+    "cli tessera token import --strict",
+)
 
 
 @pytest.fixture(scope="module")
@@ -19,8 +26,12 @@ def fields(directory):
     return current_lines("fields.txt", directory)
 
 
+def is_announced(line):
+    return line.startswith(REMOVED)
+
+
 def test_no_name_is_gone(names):
-    if report := breaks("names.txt", names, is_hidden_alias):
+    if report := breaks("names.txt", names, lambda line: is_announced(line) or is_hidden_alias(line)):
         pytest.fail(report)
 
 
@@ -31,7 +42,7 @@ def test_only_accepted_names_count_as_aliases():
 
 
 def test_no_reply_field_is_gone_or_has_another_type(fields):
-    if report := breaks("fields.txt", fields):
+    if report := breaks("fields.txt", fields, is_announced):
         pytest.fail(report)
 
 

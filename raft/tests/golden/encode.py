@@ -606,7 +606,9 @@ FILES = {
         "duplicate": variant(2, COMMITTED),
         "unknown_session": variant(3),
     },
-    "undo_action": {name: variant(n) for n, name in enumerate(["remove", "disable", "unassign", "reassign", "set-realms", "replace"])},
+    "undo_action": {
+        name: variant(n) for n, name in enumerate(["remove", "disable", "unassign", "reassign", "set-realms", "replace"])
+    },
     "undo_status": {name: variant(n) for n, name in enumerate(["restorable", "owner_blocked", "superseded"])},
     "command": COMMANDS,
     "command_reply": {

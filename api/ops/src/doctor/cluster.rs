@@ -32,10 +32,10 @@ pub(crate) fn describe_upgrade(language: Language, from_level: u32) -> Descripti
         ),
         fix: say!(
             language,
-            "Follow the steps that the command below lists. Then end this warning with `{confirm}`.",
-            "Folgen Sie den Schritten, die der Befehl unten auflistet. Beenden Sie diese Warnung dann mit `{confirm}`."
+            "Follow the upgrade steps in CHANGELOG.md. Then end this warning with the command below.",
+            "Folgen Sie den Schritten in CHANGELOG.md. Beenden Sie diese Warnung dann mit dem Befehl unten."
         ),
-        command: Some("tessera doctor --upgrade".to_owned()),
+        command: Some(confirm),
     }
 }
 

@@ -85,10 +85,14 @@ def check_consistency(cluster):
     cluster.tessera("audit", "verify")
 
 
-def check_upgrade_steps(cluster, version, *applicable):
-    """Checks that the doctor detects the starting version and these steps, and stops once they are reviewed."""
-    report = cluster.json("doctor", "--upgrade")
-    assert report["from"] == version
-    assert {step["id"] for step in report["steps"] if step["status"] == "applies"} >= set(applicable)
-    cluster.tessera("config", "set", "upgrade.reviewed_level", report["format_level"])
-    assert cluster.json("doctor", "--upgrade")["from"] is None
+def unreviewed_level(cluster):
+    """Returns the format level whose upgrade steps the doctor reminds of, if any."""
+    findings = json.loads(cluster.attempt("doctor", "--json").stdout)["findings"]
+    return next((int(finding["names"][0]) for finding in findings if finding["code"] == "upgrade_steps"), None)
+
+
+def check_upgrade_reminder(cluster, level):
+    """Checks that the doctor names the starting level, and stops once the steps are reviewed."""
+    assert unreviewed_level(cluster) == level
+    cluster.tessera("config", "set", "upgrade.reviewed_level", cluster.json("cluster", "status")["format_level"])
+    assert unreviewed_level(cluster) is None
