@@ -12,7 +12,6 @@ pub(crate) mod reach;
 mod system_wide;
 pub(crate) mod token_effects;
 pub mod token_selection;
-mod upgrade_warnings;
 
 use std::collections::BTreeSet;
 
@@ -36,7 +35,6 @@ pub(crate) use protected_accounts::{
 };
 pub use system_wide::{Permission, Right};
 pub(crate) use system_wide::{has_cluster_right, require};
-pub use upgrade_warnings::lost_access_warnings;
 
 /// Actions that reveal or test a token's secrets, or affect its owner's sessions or limits. They may leave the token
 /// unchanged, so [`escalation`] does not catch them.

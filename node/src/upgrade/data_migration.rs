@@ -6,14 +6,12 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
-use tessera_core::configuration::Configuration;
 use tessera_core::decide::cluster::data_migration;
 use tessera_core::decide::cluster::data_migration::{
     AlignKeyCounters, CompleteMigration, EXACT_IDS_MIGRATION, FindDamagedIds, FixTokenRealms,
-    KEY_COUNTERS_MIGRATION, RIGHTS_MIGRATION, RealmEvidence, RealmFixCounts, ReportLostRights, SealUrls,
-    TOKEN_REALMS_MIGRATION, URL_PASSWORDS_MIGRATION,
+    KEY_COUNTERS_MIGRATION, RealmEvidence, RealmFixCounts, SealUrls, TOKEN_REALMS_MIGRATION,
+    URL_PASSWORDS_MIGRATION,
 };
-use tessera_core::decide::rights::lost_access_warnings;
 use tessera_core::record::{Feature, ResolverKind};
 use tessera_core::user::ResolverSpec;
 use tokio::task::{JoinError, spawn_blocking};
@@ -46,9 +44,7 @@ enum MigrationError {
 
 /// Runs pending migrations, and finishes when none are left.
 #[derive(Default)]
-pub(crate) struct DataMigration {
-    has_warned: bool,
-}
+pub(crate) struct DataMigration;
 
 impl LeaderJob for DataMigration {
     fn interval(&self) -> Duration {
@@ -70,21 +66,6 @@ impl LeaderJob for DataMigration {
         })
     }
 
-    fn observe(&mut self, node: &Node) {
-        let state = node.store().view();
-        // Warn without waiting for the other nodes to be upgraded, because this node already enforces the new
-        // permissions.
-        if !self.has_warned
-            && !data_migration::is_migration_done(&*state, RIGHTS_MIGRATION)
-            && node.readiness().is_ok()
-        {
-            for sentence in lost_access_warnings(&Configuration::load(&*state).policies) {
-                tracing::warn!("{sentence}");
-            }
-            self.has_warned = true;
-        }
-    }
-
     fn is_finished(&self, node: &Node) -> bool {
         let state = node.store().view();
         data_migration::ALL.into_iter().all(|name| data_migration::is_migration_done(&*state, name))
@@ -93,9 +74,6 @@ impl LeaderJob for DataMigration {
 
 async fn migrate(node: &Node) -> Result<(), MigrationError> {
     let is_due = |name| !data_migration::is_migration_done(&*node.store().view(), name);
-    if is_due(RIGHTS_MIGRATION) {
-        node.run_internal("upgrade", ReportLostRights).await??;
-    }
     if is_due(URL_PASSWORDS_MIGRATION) {
         seal_urls(node).await?;
     }

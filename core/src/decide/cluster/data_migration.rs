@@ -16,10 +16,8 @@ pub use token_realms::{
     multi_realm_tokens,
 };
 
-use crate::audit::AuditRowV1;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
-use crate::decide::rights::lost_access_warnings;
 use crate::decide::system::policy::seal;
 use crate::decision::Stop;
 use crate::record::{IndexKey, Key, PolicyV1, Record, TokenType, UpgradesV1};
@@ -31,16 +29,8 @@ pub const TOKEN_REALMS_MIGRATION: &str = "token-realms";
 /// The migration that encrypts passwords in URLs.
 pub const URL_PASSWORDS_MIGRATION: &str = "url-passwords";
 
-/// The migration that reports, once, which operations now require a permission.
-pub const RIGHTS_MIGRATION: &str = "rights";
-
-pub const ALL: [&str; 5] = [
-    TOKEN_REALMS_MIGRATION,
-    URL_PASSWORDS_MIGRATION,
-    RIGHTS_MIGRATION,
-    KEY_COUNTERS_MIGRATION,
-    EXACT_IDS_MIGRATION,
-];
+pub const ALL: [&str; 4] =
+    [TOKEN_REALMS_MIGRATION, URL_PASSWORDS_MIGRATION, KEY_COUNTERS_MIGRATION, EXACT_IDS_MIGRATION];
 
 #[must_use]
 pub fn is_migration_done(state: &dyn StateRead, name: &str) -> bool {
@@ -133,25 +123,6 @@ pub fn records_with_urls(state: &dyn StateRead) -> Vec<Key> {
     keys
 }
 
-/// Writes a one-time notice to the audit log that lists the operations that now require a permission, and how to grant
-/// it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ReportLostRights;
-
-impl Request for ReportLostRights {
-    type Reply = ();
-    const AUDITED: bool = false;
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if mark_migration_complete(cx, RIGHTS_MIGRATION) {
-            let messages = lost_access_warnings(&cx.view.configuration().policies);
-            let row = |text: String| AuditRowV1 { action_detail: text.into(), ..AuditRowV1::default() };
-            cx.rows.extend(messages.into_iter().map(row));
-        }
-        Ok(())
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -159,18 +130,6 @@ mod tests {
     use crate::decide::test_state::TestState;
     use crate::record::Feature;
     use crate::record::InfoValue;
-
-    #[test]
-    fn newly_required_permissions_are_reported_once() {
-        let mut state = TestState::with_users();
-        add_policy(&mut state, "helpdesk", "admin", "enable", "corp");
-        state.run(&ReportLostRights).unwrap();
-        let row = state.last_audit();
-        assert!(!row.success && row.action_detail.contains("tessera policy set"), "{row:?}");
-        let rows = state.audit.len();
-        state.run(&ReportLostRights).unwrap();
-        assert_eq!(state.audit.len(), rows);
-    }
 
     #[test]
     fn passwords_in_urls_are_sealed_once() {
