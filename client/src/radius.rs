@@ -116,7 +116,7 @@ impl Client {
         self.set_radius_client_with(name, change, &RadiusClientOptions::default()).await
     }
 
-    /// Like [`Self::set_radius_client`], with options. Check [`RadiusClients::supports_options`] first.
+    /// Like [`Self::set_radius_client`], with options.
     pub async fn set_radius_client_with(
         &self,
         name: &str,

@@ -159,12 +159,6 @@ impl ClientOptions {
             record_accounting,
         } = self;
         let secret = secret_file.as_deref().map(read_shared_secret).transpose()?;
-        if nas_identifier.is_some() || record_accounting.is_some() {
-            anyhow::ensure!(
-                client.radius_clients().await?.supports_options,
-                "--nas-identifier and --record-accounting can be used once all nodes run this version"
-            );
-        }
         let mut options = RadiusClientOptions::default();
         options.nas_identifier = nas_identifier;
         options.record_accounting = record_accounting;

@@ -154,9 +154,6 @@ impl WhyArgs {
         let password_problem = result.get("password_problem").and_then(Value::as_str);
         let networks = Networks::deserialize(result).context("invalid reply to /admin/why")?;
         let applications = Applications::deserialize(result).context("invalid reply to /admin/why")?;
-        if self.app.is_some() && applications.application.is_none() {
-            anyhow::bail!("the server does not support --app; upgrade it");
-        }
         let has_former_factor = result.get("former_factor").is_some();
         let unknown = result.get("last_login_unknown");
         match format {

@@ -48,7 +48,7 @@ impl<'a> SourceNote<'a> {
 
     /// The values of `info` that [`Self::application_filter`] selects.
     #[must_use]
-    pub fn application_patterns(name: &str) -> [Pattern; 3] {
+    fn application_patterns(name: &str) -> [Pattern; 3] {
         ["", ",*", ";*"].map(|rest| Pattern::glob(&[APPLICATION, name, rest].concat()))
     }
 

@@ -90,24 +90,15 @@ impl Set {
             client.set_application(&name, &change),
         )
         .await?;
-        if change.otp_prompt.is_some_and(|wanted| wanted != saved.application.otp_prompt) {
-            output::note("warning: the server ignored --otp-prompt; upgrade it");
-        }
-        if let Some(oidc) = &saved.application.oidc {
-            // An earlier server ignores these parameters.
-            let is_applied = change.refresh_tokens.is_none_or(|wanted| wanted == oidc.refresh_tokens)
-                && change.token_lifetime.is_none_or(|wanted| wanted == oidc.token_lifetime)
-                && change.claim_email.is_none_or(|wanted| wanted == oidc.claim_email)
-                && change.claim_groups.is_none_or(|wanted| wanted == ["*"] || oidc.claim_groups.is_some());
-            if !is_applied {
-                output::note("warning: the server ignored the options for claims and tokens; upgrade it");
-            }
-            if saved.created && oidc.claim_email && !oidc.email_verified {
-                output::note(
-                    "warning: the application gets email addresses that nobody vouches for, and may link accounts by them; \
-                     set --claim-email false, or --email-verified true if users cannot change theirs",
-                );
-            }
+        if let Some(oidc) = &saved.application.oidc
+            && saved.created
+            && oidc.claim_email
+            && !oidc.email_verified
+        {
+            output::note(
+                "warning: the application gets email addresses that nobody vouches for, and may link accounts by them; \
+                 set --claim-email false, or --email-verified true if users cannot change theirs",
+            );
         }
         print_saved(format, &saved)
     }

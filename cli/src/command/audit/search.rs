@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 use tessera_client::{AuditQuery, AuditRecord, Client, ClientError, Download};
 use tessera_core::audit::GenericAuditRow;
 use tessera_core::audit::login_method::LoginMethod;
-use tessera_core::audit::source::SourceNote;
 
 use crate::command::timestamp::{Timestamp, format_to_the_minute};
 use crate::output::{self, Format};
@@ -168,15 +167,6 @@ impl Search {
             page_size: self.limit.max(1),
         };
         let found = client.audit_log(&query).await.inspect_err(note_if_unavailable)?;
-        // An earlier server ignores the parameter.
-        let is_filtered =
-            self.filters.method.is_none() || found.page_records.iter().all(|record| method(record).is_some());
-        anyhow::ensure!(is_filtered, "the server does not support --method; upgrade it");
-        let is_filtered = self
-            .app
-            .as_ref()
-            .is_none_or(|name| found.page_records.iter().all(|record| is_at_application(&record.info, name)));
-        anyhow::ensure!(is_filtered, "the server does not support --app; upgrade it");
         if format == Format::Json {
             let records: Vec<Value> = found.page_records.iter().map(to_json_with_reason).collect();
             return output::json(&json!({ "totalRecords": found.total_records, "pageRecords": records }));
@@ -197,11 +187,6 @@ impl Search {
         output::note(&format!("{} of {} rows", found.page_records.len(), found.total_records));
         Ok(())
     }
-}
-
-/// Repeats the server's filter, so that only a server that ignored it returns other rows.
-fn is_at_application(info: &str, name: &str) -> bool {
-    SourceNote::application_patterns(name).iter().any(|pattern| pattern.matches(info))
 }
 
 /// A 503 reply has no body, and the usual hint names only a lost quorum or overload.
@@ -356,16 +341,6 @@ mod tests {
             assert_eq!(time_pattern(text).as_deref(), Ok(pattern));
         }
         assert!(time_pattern("last week").is_err());
-    }
-
-    #[test]
-    fn rows_of_other_applications_reveal_a_server_that_ignored_the_filter() {
-        for (pattern, is_match) in [("vpn", true), ("VPN", true), ("v*", true), ("vp", false), ("ssh", false)]
-        {
-            assert_eq!(is_at_application("application vpn", pattern), is_match, "{pattern}");
-        }
-        assert!(!is_at_application("", "*"));
-        assert!(is_at_application("application vpn, gateway vpn", "v*y*"), "the server returns this row");
     }
 
     #[test]
