@@ -99,7 +99,9 @@ def test_group_arrays_in_postgresql_keep_their_first_and_last_names(cluster, tmp
             ('alice', '{hashed("secret")}', ARRAY['vpn-full', 'staff', 'vpn-Sales, EMEA']),
             ('bob', '{hashed("other")}', NULL);"""
     with postgresql(tmp_path, statements) as options:
-        vpn = Vpn(cluster, "pg", "127.0.2.2", {"pg": [*options, "--table=users", "--map=groups=teams"]}, ["alice", "bob"])
+        vpn = Vpn(
+            cluster, "postgres", "127.0.2.2", {"postgres": [*options, "--table=users", "--map=groups=teams"]}, ["alice", "bob"]
+        )
         for port in PORTS:
             assert vpn.log_in(port, "alice", "secret") == ["vpn-Sales, EMEA", "vpn-full"]
             assert vpn.log_in(port, "bob", "other") == []
