@@ -25,7 +25,10 @@ pub(crate) struct PeerTls {
 }
 
 impl PeerTls {
-    #[expect(deprecated, reason = "uses the provider that opening the store installs, which tonic needs anyway")]
+    #[expect(
+        deprecated,
+        reason = "uses the provider that opening the store installs, which tonic needs anyway"
+    )]
     pub(crate) fn new(tls: &NodeTls) -> Result<Self, BoxError> {
         let mut roots = RootCertStore::empty();
         for ca in CertificateDer::pem_slice_iter(&tls.ca_pem) {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use tessera_core::decide::challenge::ChallengeReply;
+use tessera_core::decide::directory::absences::LookUpNames;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::system::policy::SetPolicy;
@@ -101,6 +102,13 @@ pub(super) struct Site {
 }
 
 impl Site {
+    /// Records which of `res1` and `res2` lack the name, as the leader does for token owners.
+    pub(crate) fn look_up_everywhere(&mut self, name: &str) -> &mut Self {
+        let resolvers = ["res1", "res2"].map(TestState::spec).to_vec();
+        assert!(self.state.run(&LookUpNames { resolvers, names: vec![name.to_owned()] }).unwrap());
+        self
+    }
+
     pub(super) fn new() -> Self {
         let mut state = TestState::new();
         state.add_realm("r1", &["res1"]);

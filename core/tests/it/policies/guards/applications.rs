@@ -95,6 +95,7 @@ fn membership_is_unknown_while_the_groups_resolver_is_down() {
     let mut site = site();
     application(&mut site, "vpn", |vpn| (vpn.realm, vpn.groups) = ("r12".into(), vec![group("vpn")]));
     assert_reason(site.check("max", "x", false), Reason::NotInGroup);
+    site.look_up_everywhere("max");
     site.state.unavailable_resolvers.insert(TestState::spec("res1"));
     assert_reason(site.check("max", "x", false), Reason::GroupsUnavailable);
 }

@@ -328,6 +328,7 @@ fn name_stays_ambiguous_while_the_namesakes_resolver_is_down() {
         site.enroll(login, PIN, login, "r2");
         site.state.change_token(login, |token| token.realms = vec!["r12".into()]);
     }
+    site.look_up_everywhere("hans").look_up_everywhere("max");
     site.state.unavailable_resolvers.insert(TestState::spec("res1"));
     site.check("hans@r12", &pin_and_otp(0), false).check("max@r12", &pin_and_otp(0), true);
 }
