@@ -6,6 +6,7 @@ mod world;
 use std::collections::BTreeSet;
 
 use tessera_core::record::{FORMAT_LEVEL, Key, Record};
+use tessera_core::state::StateRead as _;
 
 use self::world::{Probe, STEPS, WAYS, Way, World, probes};
 use crate::state::TestState;
@@ -15,7 +16,12 @@ const VERDICTS: &str = include_str!("people/verdicts.txt");
 /// Returns true if the new rules may reject a login that 0.3.0 admitted.
 fn may_be_stricter(world: &World, probe: Probe) -> bool {
     match probe.way {
-        Way::Token => false,
+        // A resolver that is down may have the name, unless it has said otherwise before.
+        Way::Token => matches!(
+            world.state.record(&Key::Realm(probe.realm.into())).map(|slot| slot.record),
+            Some(Record::Realm(realm))
+                if realm.resolvers.iter().any(|spec| world.state.unavailable_resolvers.contains(spec))
+        ),
         // An ID in a resolver that is down no longer proves who owns a token.
         Way::PortalToken if !world.state.unavailable_resolvers.is_empty() => true,
         // Links between resolvers last until an operator ends them.

@@ -146,7 +146,8 @@ mod tests {
             ("5", Some(5)),
             ("60", Some(4)),
             ("6", Some(6)),
-            ("7", None),
+            ("7", Some(7)),
+            ("8", None),
         ] {
             state.set(REVIEWED_LEVEL_KEY, reviewed);
             assert_eq!(unreviewed(&state), expected, "{reviewed}");

@@ -1,8 +1,10 @@
 use super::*;
 use crate::context::Request;
+use crate::decide::directory::absences::LookUpNames;
 use crate::decide::fixtures::{add_token, owner_of, state_with_admins};
 use crate::decide::test_state::TestState;
 use crate::decision::facts::{Answer, Question};
+use crate::record::FORMAT_LEVEL;
 
 /// Identifies a user and lists their tokens and realms.
 struct Probe(UserParams);
@@ -51,6 +53,15 @@ fn check(state: &mut TestState, params: UserParams, expected: &str) {
     let debug = format!("{params:?}");
     let (identified, ..) = state.run(&Probe(params)).unwrap();
     assert_eq!(format_resolution(&identified), expected, "{debug}");
+}
+
+/// Records which resolvers do not have alice, so that their outage does not lock her out.
+fn look_up_alice(state: &mut TestState, resolvers: &[&str]) {
+    state.set_format_level(FORMAT_LEVEL);
+    let resolvers = resolvers.iter().map(|name| TestState::spec(name)).collect();
+    assert!(state.run(&LookUpNames { resolvers, names: vec!["alice".to_owned()] }).unwrap());
+    state.questions.clear();
+    state.max_concurrent_questions = 0;
 }
 
 #[test]
@@ -186,6 +197,7 @@ fn duplicate_login_in_one_resolver_is_ambiguous_in_the_whole_realm() {
 fn resolvers_are_queried_concurrently() {
     let mut state = TestState::with_users();
     state.add_realm("all", &["staff", "guests", "others"]);
+    look_up_alice(&mut state, &["staff", "guests", "others"]);
     state.unavailable_resolvers.extend(["guests", "others"].map(TestState::spec));
     check(&mut state, params("alice", "all", ""), "alice@all#u1");
     assert_eq!((state.questions.len(), state.max_concurrent_questions), (3, 3));
@@ -218,6 +230,7 @@ fn same_id_in_two_resolvers_is_one_user_and_the_last_resolver_wins() {
 fn unavailable_resolver_is_skipped_and_audited() {
     let mut state = TestState::with_users();
     state.add_realm("both", &["guests", "staff"]);
+    look_up_alice(&mut state, &["guests", "staff"]);
     state.unavailable_resolvers.insert(TestState::spec("guests"));
     check(&mut state, params("alice", "both", ""), "alice@both#u1");
     let detail = "Failed to connect to:useridresolver.PasswdIdResolver.IdResolver.guests, ";
