@@ -136,7 +136,7 @@ impl DirectoryGates {
         };
         let result = entrance.observe(call()).await;
         match result {
-            Err(error) if directory.is_busy(kind) => {
+            Err(error) if directory.is_busy(kind) && may_come_from_load(error.failure_cause()) => {
                 if *error.failure_cause() == FailureCause::NoResponse {
                     permit.back_off();
                 }
@@ -210,6 +210,11 @@ impl DirectoryGates {
         all.insert(resolver.spec.clone(), Arc::clone(&directory));
         directory
     }
+}
+
+/// A closed port or a missing table is an outage even in a crowd, so that the realm's other resolvers carry on.
+const fn may_come_from_load(cause: &FailureCause) -> bool {
+    matches!(cause, FailureCause::NoResponse | FailureCause::TlsFailed | FailureCause::Other)
 }
 
 fn is_recent(event: Option<Instant>) -> bool {

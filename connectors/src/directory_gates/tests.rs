@@ -43,6 +43,13 @@ async fn a_crowded_directory_is_busy_until_it_has_answered_nothing_for_a_while()
     assert_eq!(crowd(true).await, ("answered", "busy", false));
     assert_eq!(crowd(false).await, ("busy", "busy", false));
     assert!(gates.is_busy(&ldap, CallKind::Lookup) && !gates.is_busy(&ldap, CallKind::PasswordCheck));
+    for cause in [FailureCause::ConnectionRefused, FailureCause::TableNotFound] {
+        let source = Arc::new(ResolverFailure::other("gone"));
+        let call =
+            async { Err::<(), _>(ResolverError::Unavailable { resolver: String::new(), cause, source }) };
+        let result = gates.call(&ldap, CallKind::Lookup, &ticket(1000), || Box::pin(call)).await;
+        assert!(matches!(result, Ok(Err(_))), "no crowd causes this");
+    }
     sleep(RECENT).await;
     assert_eq!(crowd(false).await, ("outage", "outage", true));
     let draft = resolver(ResolverKind::Ldap, &[("LDAPURI".into(), "ldap://other".into())].into());
