@@ -7,6 +7,7 @@ use super::owner_names::{OwnerIds, OwnerName, OwnerNames};
 use super::status::TokenGroup;
 use crate::context::Context;
 use crate::decide::directory::known_logins::last_known_login;
+use crate::decide::person::departure::has_unknown_owner;
 use crate::decide::person::factor::awaits_setup;
 use crate::decide::usage::lockout;
 use crate::decide::usage::lockout::Lock;
@@ -268,7 +269,9 @@ fn row_user(cx: &Context<'_>, listed: &PageToken, name: OwnerName<'_>, user_fiel
         },
         (Some(_), OwnerName::Gone) => RowUser {
             is_unavailable: false,
-            former_username: last_known_login(cx, &listed.serial),
+            // The last login under a damaged ID may have been another user's.
+            former_username: last_known_login(cx, &listed.serial)
+                .filter(|_| !has_unknown_owner(cx.view.untracked_state(), &listed.serial)),
             username: NO_USER_INFO.to_owned(),
             user_id: NO_USER_INFO.to_owned(),
             description: String::new(),
