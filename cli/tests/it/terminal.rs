@@ -241,7 +241,7 @@ fn assigns_from_csv(operator: &Operator<'_>, temp: &Path) {
     }
     let file = temp.join("owners.csv");
     let assign = ["token", "assign", "--file", file.to_str().unwrap()];
-    std::fs::write(&file, "serial,login,pin\nL1,alice\nL2,bob,99\n").unwrap();
+    std::fs::write(&file, "serial,login,pin\nL1,alice,\nL2,bob,99\n").unwrap();
     assert_eq!(operator.run_ok(&assign), "2 tokens assigned\n");
     assert_eq!(operator.serials(&["--owner", "alice"]), ["L1", "O1"]);
     std::fs::write(&file, "L1,alice\nL3,alice\n").unwrap();

@@ -10,8 +10,9 @@ use super::{AddDirectory, set_policy};
 use crate::server::{Server, wait_until};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_login_costs_one_request_and_a_page_of_tokens_a_few() {
-    for (kind, per_page) in [(Entra, 7), (Scim, 4)] {
+async fn a_login_costs_one_or_two_requests_and_a_page_of_tokens_a_few() {
+    // A SCIM server also has to confirm that the ID belongs to the login.
+    for (kind, per_page, per_login) in [(Entra, 7, 1), (Scim, 4, 2)] {
         let (server, directory) =
             (Server::start().await, Directory::with_users(0..450, Duration::ZERO).await);
         let parameters = directory::parameters(&directory.server.url);
@@ -24,7 +25,7 @@ async fn a_login_costs_one_request_and_a_page_of_tokens_a_few() {
         assert_eq!(admin.get("/admin/show").await.value()["resultset"]["tokens"], 100);
         assert_eq!(requests(), per_page, "{kind:?}");
         assert_eq!(server.post("/validate/check", "user=u0@corp&pass=pin755224").await.value(), true);
-        assert_eq!(requests(), per_page + 1, "{kind:?}");
+        assert_eq!(requests(), per_page + per_login, "{kind:?}");
     }
 }
 

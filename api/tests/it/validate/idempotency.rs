@@ -8,7 +8,8 @@ use tokio::net::{TcpListener, TcpStream};
 use crate::server::{OTPS, Server, TestResponse, form_request};
 
 pub(super) async fn send(server: &Server, path: &str, key: &str, form: &str) -> TestResponse {
-    let request = form_request(path).header("Idempotency-Key", key).body(Body::from(form.to_owned()));
+    let request =
+        form_request(path).header("Idempotency-Key", key.as_bytes()).body(Body::from(form.to_owned()));
     server.send(request.unwrap()).await
 }
 

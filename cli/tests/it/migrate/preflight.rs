@@ -41,7 +41,7 @@ async fn hashes_are_verified_or_named() {
     let members = finding(&output, "resolver", "members");
     assert_eq!(members["outcome"], "partial");
     let effect = members["affects"].as_array().unwrap().last().unwrap();
-    assert_eq!((&effect["direction"], &effect["users"]), (&json!("may_reject"), &json!(["yves", "plain"])));
+    assert_eq!((&effect["direction"], &effect["users"]), (&json!("may_reject"), &json!(["plain", "yves"])));
 
     migration.run();
     // The hash is mentioned, but is not the obstacle, as long as logins do not need the password.
