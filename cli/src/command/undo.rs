@@ -38,7 +38,8 @@ pub(crate) enum Undo {
     ///
     /// The command explains each token that it skips, and then exits with 1. In JSON, the code `changed` means that
     /// the token has since been reported lost, enabled, handed out, enrolled or imported again, or got a PIN after
-    /// losing its owner. For `later_change`, undo the later operation first.
+    /// losing its owner. A replaced seed still comes back after a loss or a new PIN. For `later_change`, undo the later
+    /// operation first.
     ///
     /// A token stays disabled if an earlier operation had disabled it (`already_disabled`), or if all of its owner's
     /// tokens were later disabled or removed (`owner_blocked`).

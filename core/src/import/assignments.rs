@@ -1,5 +1,7 @@
 //! Token assignment lists: `serial, login, PIN`, or named columns in any order.
 
+use std::collections::BTreeSet;
+
 use super::columns::{PIN, SERIAL, USER};
 use super::normalize::{self, strip_apostrophe};
 use super::notes::ImportNotes;
@@ -28,10 +30,14 @@ pub struct Assignment {
 /// it unclear which users got a token.
 pub fn parse(text: &str, options: &TableOptions) -> Result<(Vec<Assignment>, ImportNotes), ImportError> {
     let mut all: Vec<Assignment> = Vec::new();
+    let mut serials = BTreeSet::new();
     let notes = Table::open(text, &SCHEMA, options)?.read(|row| {
         let (serial, login) = (strip_apostrophe(row.get(SERIAL)), row.get(USER));
         if serial.is_empty() || login.is_empty() {
             return Err(ImportError::new(row.line, "expected a serial number, a login and an optional PIN"));
+        }
+        if !serials.insert(serial.to_owned()) {
+            return Err(ImportError::new(row.line, "duplicate serial number"));
         }
         if all.len() >= TOKENS_MAX {
             return Err(ImportError::new(
@@ -84,6 +90,9 @@ mod tests {
             ("A1,alice\n,bob\n", "line 2: expected a serial number"),
             ("Serial number;Employee;Department\nA1;alice;7\n", "line 1: no column is named user"),
             ("serial,user,Code\nA1,dan,1", "line 2: column 'Code' is unknown"),
+            ("#serial,user,department\nA1,bob,Sales", "line 2: column 'department' is unknown"),
+            ("A1,bob,\"12\nA2,bob,34\"", "line 1: a value contains a line break"),
+            ("A1,bob\nA1,alice", "line 2: duplicate serial"),
             ("serial,login\n", "line 1: the list contains no tokens"),
             ("A1,\"alice\nA2,bob", "line 1: a quote is not closed"),
             ("A1,alice,1234.0\n", "line 1: the PIN was altered by a spreadsheet"),

@@ -186,6 +186,8 @@ mod tests {
     fn detects_format_from_content() {
         let (key, base32) = ("3132333435363738393031323334353637383930", "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ");
         for (text, expected) in [
+            (format!("# serial, seed, type, otplen\nFT1, {key}, hotp, 6\n"), Some(Format::OathCsv)),
+            (format!("# serial, key\n1, {key}\n"), detect_format(&format!("1, {key}\n"))),
             (format!("# serial, key\nFT1, {key}, hotp, 6\nFT2, {key}, totp, 8, 30, sha1\n"), Some(Format::OathCsv)),
             (format!("upn;serial number;secret key;time interval\na@b.c;1;{base32};30\n"), Some(Format::OathCsv)),
             (

@@ -12,6 +12,7 @@ use super::columns::Field;
 use super::normalize::{is_null, is_scientific_notation, is_spreadsheet_error};
 use super::table::rows::Rows;
 use super::table::{Schema, Table, TableOptions};
+use crate::decide::directory::NAME_BYTES_MAX;
 
 /// The resolver parameter that holds the users.
 pub const USERS: &str = "Users";
@@ -121,6 +122,13 @@ pub fn parse(text: &str, format: &UserFileFormat) -> Result<ParsedUsers, ImportE
     let (mut ids, mut logins) = (BTreeSet::new(), BTreeSet::new());
     let mut add = |line: usize, values: [&str; 8]| {
         let user = checked_user(values).map_err(|problem| ImportError::new(line, problem))?;
+        // The last part of a passwd comment is free text.
+        if *format != UserFileFormat::Passwd && is_shifted(&user) {
+            return Err(ImportError::new(
+                line,
+                "the email column holds no address; look for an unquoted delimiter",
+            ));
+        }
         for (seen, field, value) in
             [(&mut ids, USERID, &user.userid), (&mut logins, USERNAME, &user.username)]
         {
@@ -165,7 +173,12 @@ fn fits_order(cells: &[String], options: &TableOptions) -> bool {
     let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let is_swapped = is_number(username) && !userid.is_empty() && !userid.contains(char::is_numeric);
     (options.is_linotp || (cells.len() >= FIELDS.len() && !is_swapped))
-        && (email.is_empty() || email.contains('@') || is_null(email))
+        && (email.is_empty() || email.contains('@') || email == "-" || is_null(email))
+}
+
+/// A row with an unquoted delimiter still has the right width if its last value is omitted.
+fn is_shifted(ManagedUser { email, phone, mobile, .. }: &ManagedUser) -> bool {
+    !email.contains('@') && (!email.is_empty() || phone.contains('@') || mobile.contains('@'))
 }
 
 /// The GECOS field has LinOTP's order: full name, room, mobile, phone, e-mail.
@@ -184,7 +197,7 @@ fn checked_user(mut values: [&str; 8]) -> Result<ManagedUser, String> {
         let is_required = matches!(name, "username" | "userid");
         // Null and Nan are also the names of people.
         let is_name = matches!(name, "username" | "userid" | "surname" | "givenname");
-        if matches!(*value, "NULL" | "\\N") || (!is_name && is_null(value)) {
+        if matches!(*value, "NULL" | "\\N") || (!is_name && (*value == "-" || is_null(value))) {
             *value = "";
         }
         if is_required && value.is_empty() {
@@ -198,6 +211,11 @@ fn checked_user(mut values: [&str; 8]) -> Result<ManagedUser, String> {
         }
     }
     let [username, userid, surname, givenname, email, phone, mobile, password] = values.map(str::to_owned);
+    if !username.contains(char::is_alphanumeric) || username.len() > NAME_BYTES_MAX {
+        return Err(format!("the username must have a letter or digit, and at most {NAME_BYTES_MAX} bytes"));
+    } else if userid.replace(|c: char| c.is_ascii_digit(), "0") == "0000-00-00" {
+        return Err("the userid is a date; remove the line if it is a footer".to_owned());
+    }
     Ok(ManagedUser { userid, username, surname, givenname, email, phone, mobile, password })
 }
 
@@ -278,8 +296,20 @@ mod tests {
                 "{text:?}"
             );
         }
-        let quoted = read("nan,1,\"Null, \"\"Jr.\"\"\",\"two\nlines\",,,,", &mapped(""));
-        assert_eq!(quoted.as_deref(), Ok("nan,1,Null, \"Jr.\",two\nlines,,,,"));
+        let quoted = read("nan,1,\"Null, \"\"Jr.\"\"\",Nan,-,-,-,-", &mapped(""));
+        assert_eq!(quoted.as_deref(), Ok("nan,1,Null, \"Jr.\",Nan,,,,"));
+        let notes = "username,userid,notes\nalice,1,\"Room 1, left\nBerlin, Germany\"";
+        assert_eq!(read(notes, &mapped("ignore=notes")).as_deref(), Ok("alice,1,,,,,,"));
+        for header in
+            ["#username,userid,givenname,surname", "Staff\n\"# username\", userid, givenname, surname\n# x"]
+        {
+            let text = format!("{header}\nalice,1,Alice,Adams");
+            assert_eq!(read(&text, &mapped("")).as_deref(), Ok("alice,1,Adams,Alice,,,,"), "{text}");
+        }
+        assert_eq!(
+            read("#surname,id,login\nAdams,1,alice", &mapped("")).as_deref(),
+            Ok("alice,1,Adams,,,,,")
+        );
         assert_eq!(read("\r\n", &mapped("")).as_deref(), Ok(""));
     }
 
@@ -290,6 +320,16 @@ mod tests {
             (format!("{HEADER}\nbob,2,Baker, Jr.,Bob,b@x,21,22,"), "line 2: the row has 9 columns"),
             (format!("{ALICE}\nbob,2,Baker,Bob,b@x,21,secret"), "line 2: the row has 7 columns"),
             (format!("{ALICE}\n2 rows exported,2027-01-05"), "line 2: the row has 2 columns"),
+            (format!("{HEADER}\nbob,2,Baker, Jr.,Bob,b@x,,+1556"), "line 2: the email column holds no"),
+            (format!("{ALICE}\nbob,2,Baker, Jr.,,b@x,,+1556"), "line 2: the email column holds no"),
+            (
+                format!("{HEADER}\na,1,\"A,A,,,,secret\nb,2,B\",B,,,,"),
+                "line 2: a value contains a line break",
+            ),
+            (format!("{HEADER}\na,1,,,,,,\"secret\nb,2,,,,,,x\""), "line 2: a value contains a line break"),
+            ("username,userid\n--------,------".to_owned(), "line 2: the username must have"),
+            (format!("username,userid\n{},1", "a".repeat(513)), "line 2: the username must have"),
+            ("username,userid\na,1\n2 rows exported,2027-01-05".to_owned(), "line 3: the userid is a date"),
             (format!("bob\n{ALICE}"), "line 1: the row has 1 columns"),
             ("bob,2,Baker, Jr.,Bob,b@x,21,22,secret".to_owned(), "line 1: the row is neither"),
             (

@@ -198,6 +198,30 @@ mod tests {
     }
 
     #[test]
+    fn a_commented_header_is_read_but_a_legend_is_not() {
+        for (text, row) in [
+            (
+                "# serial,key,type,digits,counter\nA1,1212,hotp,6,30",
+                "2 hmac A1 1212 len=6 hash=sha1 count=30",
+            ),
+            ("#serial,key,type,step,digits\nA1,1212,totp,60,8", "2 totp A1 1212 len=8 hash=sha1 step=60"),
+            ("# serial, seed, type, [otplen], [timestep]\nA1,1212", "2 hmac A1 1212 len=6 hash=sha1"),
+            ("# serial, key, [hotp,totp], [6,8]\nA1,1212,hotp,8", "2 hmac A1 1212 len=8 hash=sha1"),
+        ] {
+            assert_eq!(summarize(&parse(text).unwrap()), [format!("{row} desc=imported")], "{text}");
+        }
+    }
+
+    #[test]
+    fn stray_quotes_in_a_dismissed_column_do_not_swallow_rows() {
+        for text in ["serial,key,model\nA1,12,\"c\nA2,12,c 2\"", "serial,model,key\nA1,\"c,12\nA2,c 2\",12"] {
+            assert!(
+                parse(text).unwrap_err().to_string().starts_with("line 2: a value contains a line break")
+            );
+        }
+    }
+
+    #[test]
     fn reads_user_and_pin_columns() {
         let text = "serial,key,type,digits,PIN,Login\nA1,1212,hotp,6,0815,alice\nA2,1212,hotp,6,,\nA3,1212,totp,6,'007,\n";
         let rows = [

@@ -11,7 +11,7 @@ use self::rows::{Line, Rows};
 use super::columns::{ColumnMapping, Field, column_label};
 use super::normalize::column_name;
 use super::notes::ImportNotes;
-use super::{ImportError, ImportProblem};
+use super::{ImportError, ImportProblem, numbered_lines};
 
 /// The columns of files for Microsoft Entra that say nothing about a token's OTPs or state.
 const DESCRIPTIVE_HEADERS: [&str; 2] = ["manufacturer", "model"];
@@ -63,6 +63,18 @@ impl Record<'_> {
     /// Returns a field's value, which is empty if the file lacks the column.
     pub(super) fn get(&self, field: Field) -> &str {
         self.layout.index_of(field).and_then(|index| self.cells.get(index)).map_or("", String::as_str)
+    }
+
+    /// Two stray quotes make one value of the rows between them. Only a dismissed column may have several lines, unless
+    /// they hold the cells of another row.
+    fn has_swallowed_rows(&self, delimiter: char) -> bool {
+        self.cells.iter().enumerate().any(|(index, cell)| {
+            cell.split_once(['\r', '\n']).is_some_and(|(_, below)| {
+                self.layout.is_read(index)
+                    || (below.split(['\r', '\n']).any(|line| line.matches(delimiter).count() >= index)
+                        && cell.split(delimiter).count() >= self.cells.len())
+            })
+        })
     }
 }
 
@@ -140,6 +152,15 @@ impl<'t> Table<'t> {
         let (mut rows, mapping) = (Rows::open(text, options)?, &options.columns);
         let is_title = |row: &Line| row.cells.iter().filter(|cell| !cell.is_empty()).count() == 1;
         let first = rows.find(|row| !row.as_ref().is_ok_and(is_title)).transpose()?;
+        let comment = first
+            .as_ref()
+            .filter(|row| !is_header(schema, &row.cells, mapping))
+            .and_then(|row| commented_header(text, row.number, rows.delimiter, schema, options));
+        if let Some(header) = &comment {
+            rows = Rows::open(text, options)?;
+            rows.skip_through(header.number);
+        }
+        let first = comment.or(first);
         let (line, cells) = first.as_ref().map_or((1, &[][..]), |row| (row.number, row.cells.as_slice()));
         let fail = |problem| ImportError::new(line, problem);
         let has_header = options.has_header || mapping.has_names() || is_header(schema, cells, mapping);
@@ -177,7 +198,7 @@ impl<'t> Table<'t> {
         mut visit: impl FnMut(&Record<'_>) -> Result<(), ImportError>,
     ) -> Result<ImportNotes, ImportError> {
         let Self { layout, schema, rows, width } = self;
-        let mut ignored = BTreeSet::new();
+        let (mut ignored, delimiter) = (BTreeSet::new(), rows.delimiter);
         for row in rows {
             let Line { number: line, cells } = row?;
             let record = Record { line, layout: &layout, cells: &cells };
@@ -193,6 +214,9 @@ impl<'t> Table<'t> {
                     line,
                     "a header must come first; remove the rows above it, or import them separately",
                 ));
+            }
+            if record.has_swallowed_rows(delimiter) {
+                return Err(ImportError::new(line, "a value contains a line break; look for a stray quote"));
             }
             // Even an empty surplus cell counts, because an unquoted delimiter shifts the values after it.
             if let Some((first_line, expected)) = width.filter(|(_, expected)| *expected != cells.len()) {
@@ -218,6 +242,35 @@ impl<'t> Table<'t> {
         }
         Ok(notes)
     }
+}
+
+/// Returns the last comment above line `end` that names the required fields. LinOTP's files have a legend instead, which
+/// repeats the default order or has optional columns in brackets, and which says nothing about the width of the rows.
+fn commented_header(
+    text: &str,
+    end: usize,
+    delimiter: char,
+    schema: &Schema,
+    options: &TableOptions,
+) -> Option<Line> {
+    let is_margin = |c: char| c == '#' || c == char::from(options.quote()) || c.is_whitespace();
+    let is_legend = |cells: &[String]| {
+        cells.iter().any(|cell| cell.starts_with('['))
+            || (cells.len() <= schema.order.len()
+                && cells
+                    .iter()
+                    .zip(schema.order)
+                    .all(|(cell, field)| cell.is_empty() || field.has_name(cell)))
+    };
+    let above = numbered_lines(text).map_while(Result::ok).take_while(|(number, _)| *number < end);
+    above
+        .map(|(number, line)| {
+            let cells = line.split(delimiter).map(|cell| cell.trim_matches(is_margin).to_owned());
+            Line { number, cells: cells.collect::<Vec<_>>().into() }
+        })
+        .filter(|row| schema.required.iter().all(|field| row.cells.iter().any(|cell| field.has_name(cell))))
+        .filter(|row| options.has_header || !schema.is_ragged || !is_legend(&row.cells))
+        .last()
 }
 
 /// Returns true if a row names both required fields, or one of them where a record would have a number.

@@ -88,8 +88,7 @@ fn quoted(value: &str) -> String {
 pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
     // A file without any LF uses classic Mac line endings.
     let line_end = if file.contains('\n') { '\n' } else { '\r' };
-    let mut reader =
-        Reader { rest: file.trim_start_matches('\u{feff}'), line: 0, line_end, takes_hash_signs: false };
+    let mut reader = Reader { rest: file.trim_start_matches('\u{feff}'), line: 0, line_end, key: "" };
     let mut sections: Vec<(String, BTreeMap<&str, String>)> = Vec::new();
     while let Some(line) = reader.next_line() {
         let text = line.trim();
@@ -109,7 +108,7 @@ pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
         };
         let key = key.trim();
         let line = reader.line;
-        reader.takes_hash_signs = ["user", "action"].iter().any(|name| name.eq_ignore_ascii_case(key));
+        reader.key = key;
         let value = reader.value(value.trim())?;
         let Some((_, keys)) = sections.last_mut() else { return Err(ImportError::NoSection(line)) };
         let known = KEYS.iter().find(|known| known.eq_ignore_ascii_case(key));
@@ -159,8 +158,8 @@ struct Reader<'a> {
     rest: &'a str,
     line: usize,
     line_end: char,
-    /// Whether the current value can have a `#` after a space, as in `alice, #department == sales`.
-    takes_hash_signs: bool,
+    /// The key of the current value.
+    key: &'a str,
 }
 
 impl<'a> Reader<'a> {
@@ -237,16 +236,21 @@ impl<'a> Reader<'a> {
 
     /// Strips a trailing comment from an unquoted value.
     fn strip_comment<'t>(&self, text: &'t str) -> Result<&'t str, ImportError> {
+        // These values can have a `#` after a space, as in `alice, #department == sales`.
+        let takes_hash_signs = ["user", "action"].iter().any(|name| name.eq_ignore_ascii_case(self.key));
         let mut before_signs = text.match_indices('#').filter_map(|(at, _)| text.get(..at));
         match before_signs.find(|before| before.is_empty() || before.ends_with(char::is_whitespace)) {
-            Some(_) if self.takes_hash_signs => Err(ImportError::UnquotedHashSign(self.line)),
+            Some(_) if takes_hash_signs => Err(ImportError::UnquotedHashSign(self.line)),
             before => Ok(before.unwrap_or(text).trim()),
         }
     }
 
     fn expect_line_end(&self, rest: &str, value: String) -> Result<String, ImportError> {
         let rest = rest.trim();
-        if rest.is_empty() || rest.starts_with('#') {
+        if rest.starts_with('#') && self.key.eq_ignore_ascii_case("user") {
+            // This may be a condition, without which the policy would apply to more users.
+            Err(ImportError::UnquotedHashSign(self.line))
+        } else if rest.is_empty() || rest.starts_with('#') {
             Ok(value)
         } else {
             Err(ImportError::InvalidQuoting(self.line))
@@ -342,6 +346,7 @@ scope = authentication
     fn a_comment_takes_nothing_from_a_value() {
         for line in [
             "user = *@office #email == alice@example.com",
+            "user = \"*@office\" #email == alice@example.com",
             "User = alice, #department == sales",
             "user = alice,\t#department == sales",
             "user = \"alice\", #department == sales",

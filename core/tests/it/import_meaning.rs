@@ -1,13 +1,16 @@
 //! An import reads what the file means, or says why it cannot. The OTPs are from RFC 4226 appendix D.
 
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome, RowReport};
+use tessera_core::decide::tokens::lost_device::ReportLost;
+use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
 use tessera_core::decide::undo::filter::UndoFilter;
 use tessera_core::decide::undo::restore::RestoreTokens;
 use tessera_core::import::detect::{detect_format, read_or_suggest_format};
 use tessera_core::import::format::{Format, Options};
 use tessera_core::import::table::TableOptions;
 use tessera_core::import::{ImportError, ImportProblem, ParsedTokens};
-use tessera_core::record::{Feature, UndoAction};
+use tessera_core::record::{Feature, Pin, UndoAction};
 use tessera_core::secret::random::Random;
 
 use crate::import_formats::{describe, import, read, read_as, state, with_seed};
@@ -84,6 +87,47 @@ fn undo_brings_back_a_replaced_seed_with_its_owner_and_counter() {
     assert!(!check(&mut state, "alice", "one755224") && check(&mut state, "alice", "one287082"));
     import_with(&mut state, &file, &Options { updates: true, ..Options::default() });
     assert!(!check(&mut state, "bob", "two297272"), "the other seed's OTP stays used too");
+}
+
+fn replace_seed(state: &mut TestState, seed: &str, user: &str) {
+    let file = format!("serial,key,user\nT1,{seed},{user}");
+    let reports = import_with(state, &file, &Options { updates: true, ..Options::default() });
+    assert_eq!(reports[0].outcome, ImportOutcome::Replaced);
+}
+
+#[test]
+fn a_new_seed_keeps_the_block_and_the_pin_only_for_the_same_owner() {
+    let mut state = state();
+    import(&mut state, "serial,key,user,pin\nT1,$HEX,alice,one");
+    state.run(&ReportLost { serial: "T1".into(), also: Vec::new() }).unwrap();
+    replace_seed(&mut state, &"ef".repeat(20), "");
+    replace_seed(&mut state, "$HEX", "alice");
+    assert!(!check(&mut state, "alice", "one755224") && state.token("T1").pin != Pin::Unset);
+    replace_seed(&mut state, &"ef".repeat(20), "bob");
+    assert!(!check(&mut state, "bob", "one297272") && check(&mut state, "bob", "297272"));
+}
+
+#[test]
+fn undo_brings_back_a_replaced_seed_but_keeps_a_later_pin_or_loss() {
+    for is_lost in [false, true] {
+        let mut state = state();
+        state.set_format_level(Feature::UndoReplacements.level());
+        import(&mut state, "serial,key,user,pin\nT1,$HEX,alice,one");
+        assert!(check(&mut state, "alice", "one755224"));
+        replace_seed(&mut state, &"ef".repeat(20), "");
+        let changes = vec![TokenProperty::Pin("two".into())];
+        state.run(&SetProperties { selection: Selection::serial("T1"), changes }).unwrap();
+        if is_lost {
+            state.run(&ReportLost { serial: "T1".into(), also: Vec::new() }).unwrap();
+        }
+        let filter = UndoFilter { serial: Some("T1".into()), ..UndoFilter::default() };
+        let restored = state.run(&RestoreTokens { filter, ..RestoreTokens::default() }).unwrap();
+        assert_eq!(restored.tokens[0].skipped, None);
+        let token = state.token("T1");
+        assert_eq!((token.active, token.info.contains_key("reported_lost")), (!is_lost, is_lost));
+        assert!(!check(&mut state, "alice", "two755224") && !check(&mut state, "alice", "one287082"));
+        assert_eq!(check(&mut state, "alice", "two287082"), !is_lost);
+    }
 }
 
 #[test]

@@ -275,6 +275,9 @@ impl ImportBatch {
             return Ok(ImportOutcome::Failed(ImportProblem::OtherSeed));
         }
         let user = target.owners.for_row(row)?;
+        if let Some(stored) = &stored {
+            existing::carry_over(stored, user, &mut draft.token);
+        }
         if user.is_some() || self.realm.is_some() || draft.token.owner.is_none() {
             draft.token.realms =
                 user.map(|user| &user.realm).or(target.realm.as_ref()).into_iter().cloned().collect();
@@ -306,8 +309,7 @@ impl ImportBatch {
 /// Sets a random PIN if a policy requires it, as LinOTP does, or else the PIN from the file. Without a PIN, anyone who
 /// finds the device can log in.
 ///
-/// If the token already has a PIN or an owner, the PIN changes only if the file contains one, or if the token gets a
-/// new owner and a policy requires a random PIN.
+/// If the token already has a PIN or an owner, a random PIN is set only for a new owner.
 fn set_pin(
     cx: &mut Context<'_>,
     policy_scope: &EnrollmentScope,

@@ -80,12 +80,12 @@ pub(crate) fn revoke(cx: &mut Context<'_>, lost: &Serial) -> Result<(), Stop> {
     let routes = Vec::from_iter(routes);
     revoke_inactive(cx, &routes)?;
     for serial in &routes {
-        undo_journal::supersede(cx, serial);
         change_token(cx, serial, |token| {
             token.active = false;
             // The mark also stops forward tokens that are enabled, restored or created later.
             token.info.insert(LOST.into(), InfoValue::Integer(1));
         });
+        undo_journal::supersede_except_seeds(cx, serial, false);
     }
     let others: Vec<&str> = routes.iter().filter(|serial| *serial != lost).map(Serial::as_str).collect();
     if !others.is_empty() {
@@ -101,11 +101,8 @@ fn supersede_removed_duplicates(cx: &mut Context<'_>, serial: &Serial, device: &
         let Some(Record::Undo(entry)) = cx.view.get(&key) else { continue };
         // Only the entry of a removal or replacement has the seed.
         let current = cx.view.token(&entry.serial).filter(|_| !entry.action.keeps_seed());
-        if keys.overlaps(&OtpKeys::of(
-            cx.facts.keyring,
-            &entry.serial,
-            current.as_deref().unwrap_or(&entry.token),
-        )) {
+        let kept = current.as_deref().unwrap_or(&entry.token);
+        if entry.serial != *serial && keys.overlaps(&OtpKeys::of(cx.facts.keyring, &entry.serial, kept)) {
             undo_journal::supersede(cx, &entry.serial);
         }
     }

@@ -8,6 +8,7 @@ use super::pending::{is_pending, open_invitation};
 use crate::context::Context;
 use crate::context::view::TokenChange;
 use crate::decide::usage::lockout::is_lock_state_key;
+use crate::record::token_info::LOST;
 use crate::record::{
     Feature, IndexKey, InfoValue, Key, OperationV1, Pin, Record, TokenInfo, TokenV1, UndoAction, UndoEntryV1,
     UndoStatus, UsageV1,
@@ -98,6 +99,31 @@ pub(crate) fn supersede(cx: &mut Context<'_>, serial: &Serial) {
     if let Some(newest) = entries_of(cx, serial).pop().filter(|entry| entry.status != UndoStatus::Superseded)
     {
         put(cx, UndoEntryV1 { status: UndoStatus::Superseded, ..Arc::unwrap_or_clone(newest) });
+    }
+}
+
+/// Like [`supersede`], after a token got another state or PIN. A replaced seed has no other copy, so it stays
+/// restorable, with the token's block and its owner's new PIN.
+pub(crate) fn supersede_except_seeds(cx: &mut Context<'_>, serial: &Serial, has_new_pin: bool) {
+    let Some(token) = cx.view.token(serial) else { return };
+    let mut entries = entries_of(cx, serial);
+    while let Some(entry) = entries.pop().filter(|entry| entry.status != UndoStatus::Superseded) {
+        let mut entry = Arc::unwrap_or_clone(entry);
+        if entry.action == UndoAction::Replace {
+            entry.token.active &= token.active;
+            entry.token.info.extend(token.info.get(LOST).map(|mark| (LOST.into(), mark.clone())));
+            if has_new_pin && entry.token.owner == token.owner {
+                entry.token.pin = token.pin.clone();
+            }
+            put(cx, entry);
+        } else if entry.action == UndoAction::Disable
+            && entries.iter().any(|earlier| earlier.action == UndoAction::Replace)
+        {
+            // If it were superseded, it would block the replacement before it.
+            cx.view.delete(key_of(&entry));
+        } else {
+            return put(cx, UndoEntryV1 { status: UndoStatus::Superseded, ..entry });
+        }
     }
 }
 

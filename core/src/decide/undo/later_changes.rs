@@ -8,7 +8,7 @@ use crate::context::Context;
 use crate::context::view::TokenChange;
 use crate::decide::tokens::owner_notices::has_new_pin;
 use crate::decide::tokens::revocation::has_new_credential;
-use crate::decide::tokens::undo_journal::{entries_of, supersede};
+use crate::decide::tokens::undo_journal::{entries_of, supersede, supersede_except_seeds};
 use crate::record::{Key, Record, UndoAction};
 use crate::user::Serial;
 
@@ -28,13 +28,16 @@ pub(crate) fn supersede_entries(cx: &mut Context<'_>) {
         }
         let keeps_pin =
             entries.iter().any(|entry| entry.action.changes_owner() || entry.action == UndoAction::Replace);
-        let is_relevant = before.zip(after).is_none_or(|(before, after)| {
-            (&before.owner, &before.realms, before.active) != (&after.owner, &after.realms, after.active)
-                || has_new_credential(cx, &serial, &before, &after)
-                || (keeps_pin && has_new_pin(cx, &serial, &before, &after))
-        });
-        if is_relevant {
+        let Some((before, after)) = before.zip(after).filter(|(before, after)| {
+            (&before.owner, &before.realms) == (&after.owner, &after.realms)
+                && !has_new_credential(cx, &serial, before, after)
+        }) else {
             supersede(cx, &serial);
+            continue;
+        };
+        let is_new_pin = keeps_pin && has_new_pin(cx, &serial, &before, &after);
+        if is_new_pin || before.active != after.active {
+            supersede_except_seeds(cx, &serial, is_new_pin);
         }
     }
 }

@@ -25,7 +25,7 @@ pub(in crate::import) struct Line {
 pub(in crate::import) struct Rows<'t> {
     rest: &'t str,
     number: usize,
-    delimiter: char,
+    pub(super) delimiter: char,
     quote: Option<char>,
     reader: Reader<Cursor<&'t [u8]>>,
     record: StringRecord,
@@ -60,6 +60,11 @@ impl<'t> Rows<'t> {
             record: StringRecord::new(),
             ambiguous_comment_width: None,
         }
+    }
+
+    /// Continues below a line that has been read without an error before.
+    pub(super) fn skip_through(&mut self, line: usize) {
+        while self.number <= line && !self.rest.is_empty() && self.read().is_ok() {}
     }
 
     /// Consumes a blank line or a comment, or else the next row.

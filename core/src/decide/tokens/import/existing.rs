@@ -1,9 +1,9 @@
-//! Handles a row whose token already has its seed.
+//! Handles a row whose token already exists.
 
 use super::correction::Correction;
 use super::{ImportOutcome, ImportTarget, used_otps};
 use crate::context::{Context, CounterRule};
-use crate::decide::directory::user::UserParams;
+use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::rights::granted_realms;
 use crate::decide::tokens::enroll::store;
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, random_pin};
@@ -14,6 +14,19 @@ use crate::record::{Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, constant_time_eq};
 use crate::token::{TokenDraft, tan};
 use crate::user::Serial;
+
+/// A new seed does not lift the block on an owner's token, and a new owner does not inherit the former owner's PIN.
+pub(super) fn carry_over(stored: &TokenV1, user: Option<&KnownUser>, replacement: &mut TokenV1) {
+    if !is_other_owner(stored, user) {
+        replacement.active &= stored.active;
+    } else if stored.owner.is_some() {
+        replacement.pin = Pin::Unset;
+    }
+}
+
+fn is_other_owner(stored: &TokenV1, user: Option<&KnownUser>) -> bool {
+    user.is_some_and(|user| user.owners().all(|owner| stored.owner.as_ref() != Some(owner)))
+}
 
 /// A correction needs the operator's consent, because the file may be the outdated side.
 pub(super) fn reimport(
@@ -93,7 +106,7 @@ fn assignment_conflict(
         )))
     };
     let user = target.owners.for_row(row)?;
-    if user.is_some_and(|user| user.owners().all(|owner| stored.owner.as_ref() != Some(owner))) {
+    if is_other_owner(stored, user) {
         return Ok(conflict(if stored.owner.is_some() { "another owner" } else { "no owner" }));
     }
     let Some(pin) = row.token.enrollment().pin else { return Ok(None) };
