@@ -101,7 +101,7 @@ impl Layout {
             match Field::named(schema.fields, name) {
                 Some(field) => layout.fill(field, index),
                 None if DESCRIPTIVE_HEADERS.contains(&column_name(name).as_str()) => {
-                    layout.dismissed.push(index)
+                    layout.dismissed.push(index);
                 }
                 None => {}
             }
