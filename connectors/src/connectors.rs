@@ -255,10 +255,7 @@ impl Connectors {
                 self.open(resolver, keyring, true, &mut PendingLoad::default()).await?;
                 Answer::Loaded
             }
-            Question::TestResolver { resolver } => {
-                let opened = self.resolver(resolver, keyring).await?;
-                Answer::ResolverTested(prove(resolver.spec.resolver().as_str(), &*opened).await?)
-            }
+            Question::TestResolver { resolver } => self.test(resolver, keyring).await?,
             Question::TestProvider { channel, provider, content } => Answer::ProviderTested(
                 self.messenger.test(*channel, provider, content.as_deref(), keyring).await,
             ),
@@ -286,6 +283,11 @@ impl Connectors {
                 Answer::Verdict(subscription_signature::verify(public_key, message.as_bytes(), signature)?)
             }
         })
+    }
+
+    async fn test(&self, resolver: &ResolverRef, keyring: &Keyring) -> Result<Answer, ConnectorError> {
+        let opened = self.resolver(resolver, keyring).await?;
+        Ok(Answer::ResolverTested(prove(resolver.spec.resolver().as_str(), &*opened).await?))
     }
 
     async fn user_groups(

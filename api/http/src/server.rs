@@ -105,7 +105,7 @@ async fn run(
         };
         match accepted {
             Ok((stream, peer)) => {
-                drop(connections.spawn(connection(stream, peer, limit.admit(peer.ip()).await)))
+                drop(connections.spawn(connection(stream, peer, limit.admit(peer.ip()).await)));
             }
             Err(error) => {
                 tracing::warn!(%error, "failed to accept a connection");

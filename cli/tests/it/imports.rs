@@ -210,7 +210,7 @@ fn token_import_replaces_a_seed_on_request(files: &ImportFixture<'_>) {
     assert!(files.import(&file, "token", &[]).0.contains("1 failed"));
     let (output, notes) = files.import(&file, "token", &["--update"]);
     assert!(output.contains("1 replaced"), "{output} {notes}");
-    let operation = notes.split_once("tessera undo restore ").expect(&notes).1.trim();
+    let operation = notes.split_once("tessera undo restore ").unwrap().1.trim();
     files.operator.run_ok(&["undo", "restore", operation, "--yes"]);
     files.operator.run_ok(&["token", "check", "--serial", "R1", "755224"]);
 }

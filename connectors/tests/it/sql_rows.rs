@@ -182,7 +182,8 @@ async fn arbitrary_users_are_read_without_loss(database: &Database, kinds: &[&st
         let damaged = search(&resolver, &[(HAS_FORMER_ID, "*")]).await;
         for (expected, login, names) in users {
             let case = format!("{kind}, {form}: {login:?} {expected:?}");
-            let user = resolver.by_login(&login).await.expect(&case).expect(&case);
+            let found = resolver.by_login(&login).await;
+            let Ok(Some(user)) = found else { panic!("{case}: {found:?}") };
             assert_eq!(
                 (&user.login, groups(&user)),
                 (&login, names.iter().map(String::as_str).collect()),
@@ -238,7 +239,7 @@ async fn rows_are_united(database: &Database) {
     for field in ["groups", "searchTerm"] {
         assert_eq!(search(&resolver, &[(field, "susp*")]).await, std::slice::from_ref(&ben));
     }
-    assert_eq!(search(&resolver, &[("username", "*")]).await[1..], [ben], "the limit counts users");
+    assert_eq!(search(&resolver, &[("username", "*")]).await.split_off(1), [ben], "the limit counts users");
 
     let odd = database.resolver("odd", &[]);
     for login in ["array", "cut", "nested"] {

@@ -245,6 +245,7 @@ mod tests {
     /// Sample strings in ascending order, covering common prefixes and the lowest and highest code points.
     const SAMPLES: [&str; 8] = ["", "\0", "\0a", "a", "a\0", "ab", "b", "\u{10ffff}"];
 
+    #[expect(clippy::too_many_lines, reason = "one line per kind of key")]
     fn keys() -> Vec<Key> {
         let text: [fn(&str) -> Key; 21] = [
             |text| Key::Token(text.into()),

@@ -192,7 +192,7 @@ impl Table {
                     table.invalid_lines.push(InvalidLine::new(number, error, line, !whole.ends_with(&[end])));
                 }
                 Err(_) => {
-                    table.invalid_lines.iter_mut().take(1).for_each(|first| first.hides_any_user = true)
+                    table.invalid_lines.iter_mut().take(1).for_each(|first| first.hides_any_user = true);
                 }
             }
         }

@@ -72,13 +72,13 @@ fn read_request(stream: &mut TcpStream) -> Option<(Vec<u8>, u8)> {
         let mut bytes = vec![0; count];
         stream.read_exact(&mut bytes).ok().map(|()| bytes)
     };
-    let length = match usize::from(read(2)?[1]) {
+    let length = match usize::from(*read(2)?.get(1)?) {
         short @ ..0x80 => short,
         long => read(long - 0x80)?.iter().fold(0, |length, byte| length * 256 + usize::from(*byte)),
     };
     let body = read(length)?;
-    let (id, operation) = body.split_at(2 + usize::from(body[1]));
-    Some((id.to_vec(), operation[0]))
+    let (id, operation) = body.split_at(2 + usize::from(*body.get(1)?));
+    Some((id.to_vec(), *operation.first()?))
 }
 
 /// Starts a server that accepts binds and ends each search with `code`, as a proxy does whose backend has gone.

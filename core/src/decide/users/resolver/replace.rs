@@ -218,9 +218,11 @@ fn switch_roles(
 ) -> Result<(), Stop> {
     let (configuration, resolver) = (cx.view.configuration(), name_of(translator.to).to_owned());
     for (old, account) in configuration.policies.roles() {
+        if old.holder.directory() != Some(name_of(translator.from)) {
+            continue;
+        }
         let subject = format!("role {} of {}", old.role.name(), old.holder);
         let holder = match &old.holder {
-            holder if holder.directory() != Some(name_of(translator.from)) => continue,
             Holder::User { login, .. } => Holder::User { resolver: resolver.clone(), login: login.clone() },
             Holder::Group { resolver: from, group, id: Some(id) } => {
                 let group = GroupV1 {
