@@ -68,23 +68,12 @@ pub struct ApplicationOidc {
     #[serde(default)]
     pub refresh_tokens: bool,
     /// How long ID tokens and access tokens last, in seconds.
-    #[serde(default = "released_token_lifetime")]
     pub token_lifetime: u32,
     /// The only groups that the `groups` claim can name. `None` for all.
     #[serde(default)]
     pub claim_groups: Option<Vec<String>>,
     /// Whether the email address is sent.
-    #[serde(default = "released_claim_email")]
     pub claim_email: bool,
-}
-
-// Earlier servers omit these settings.
-const fn released_token_lifetime() -> u32 {
-    3600
-}
-
-const fn released_claim_email() -> bool {
-    true
 }
 
 /// A policy that can apply in addition to an application's rules.

@@ -11,8 +11,6 @@ use crate::lenient;
 
 /// The header that names the cause if a node could not serve a request, such as `no_quorum`.
 pub const CAUSE_HEADER: &str = "tessera-error-cause";
-/// How a server that is too old to send `detail.reason` asks for an OTP.
-const LEGACY_OTP_REQUEST: &str = "The OTP of your token is needed, too: parameter otp";
 
 /// How errors and warnings reach the caller.
 #[derive(Clone, Copy, Debug, Default)]
@@ -34,8 +32,7 @@ impl Reporting {
     fn rejected_login(self, detail: Option<&Value>) -> ClientError {
         let field = |name: &str| detail?.get(name).map(lenient::to_string);
         let message = field("message").unwrap_or_default();
-        let needs_otp =
-            field("reason").map_or(message == LEGACY_OTP_REQUEST, |reason| reason == "otp_required");
+        let needs_otp = field("reason").is_some_and(|reason| reason == "otp_required");
         if needs_otp && self.detailed_errors {
             ClientError::OtpRequired { message }
         } else {

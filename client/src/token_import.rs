@@ -89,10 +89,6 @@ struct RawUnlisted {
     failed: usize,
 }
 
-/// Error messages that count as transient if the server is too old to send a `stop_code`.
-const LEGACY_TRANSIENT_ERRORS: [&str; 3] =
-    ["the cluster is not available", "the outcome of the request is not known", "the node is busy"];
-
 impl ImportLine {
     /// Parses one line of the report, which may contain further events after the first.
     fn parse(path: &str, line: &[u8]) -> Result<(Self, Vec<Self>), ClientError> {
@@ -114,7 +110,7 @@ impl ImportLine {
             RawLine { done: Some(true), .. } => Self::Done { error: None },
             RawLine { done: Some(false), error, stop_code, .. } => {
                 let error = error.unwrap_or_else(|| "unknown".to_owned());
-                if stop_code.is_some() || LEGACY_TRANSIENT_ERRORS.contains(&error.as_str()) {
+                if stop_code.is_some() {
                     return Ok((Self::Retryable, vec![Self::Done { error: Some(error) }]));
                 }
                 Self::Done { error: Some(error) }
@@ -199,7 +195,7 @@ mod tests {
     fn only_transient_errors_are_retryable() {
         for (line, expected) in [
             (r#"{"done": false, "error": "any text", "stop_code": "busy"}"#, true),
-            (r#"{"done": false, "error": "the node is busy"}"#, true),
+            (r#"{"done": false, "error": "the node is busy"}"#, false),
             (r#"{"done": false, "error": "unknown realm x"}"#, false),
         ] {
             let (first, _) = ImportLine::parse("/", line.as_bytes()).unwrap();

@@ -56,11 +56,6 @@ impl SelfEnrollment {
                 .await?;
         }
         let status = client.self_enrollment().await?;
-        if matches!(self, Self::InviteOnly { .. }) && status.portal != Some(true) {
-            anyhow::bail!(
-                "self-enrollment is off, but the server is too old to open the portal this way; upgrade it"
-            );
-        }
         if matches!(format, Format::Json) {
             output::json(&status)?;
             return Ok(());

@@ -146,7 +146,6 @@ impl WhyArgs {
         let result = reply.pointer("/result/value").unwrap_or(&Value::Null);
         let diagnosis = Diagnosis::deserialize(result).context("invalid reply to /admin/why")?;
         let code = result.pointer("/last_login/reason").and_then(Value::as_str);
-        let code = code.or_else(|| code_from_detail(&diagnosis));
         let notes = LoginNotes {
             code,
             is_uncertain: result.pointer("/last_login/uncertain") == Some(&Value::Bool(true)),
@@ -230,12 +229,6 @@ fn print_former_factor(linked_resolver: Option<&str>) {
              their earlier account (not a namesake's) and run `tessera token remove --owner` in the token's realm",
         ),
     }
-}
-
-/// Derives the last login's reason code for older servers, which send only the detail message.
-fn code_from_detail(diagnosis: &Diagnosis) -> Option<&'static str> {
-    let login = diagnosis.last_login.as_ref().filter(|login| login.result == "rejected")?;
-    FailureReason::from_detail(&login.detail).map(FailureReason::code)
 }
 
 fn value(

@@ -49,8 +49,13 @@ fn the_summary_suggests_a_remedy() {
             last_login: (!result.is_empty()).then_some(login),
             ..Diagnosis::default()
         };
-        let text =
-            summary(&diagnosis, LoginNotes { code: code_from_detail(&diagnosis), is_uncertain: false });
+        let text = summary(
+            &diagnosis,
+            LoginNotes {
+                code: FailureReason::from_detail(detail).map(FailureReason::code),
+                is_uncertain: false,
+            },
+        );
         assert!(text.contains(expected), "{text}");
     }
 }
