@@ -20,7 +20,6 @@ key again.";
 
 /// The modhex alphabet, which YubiKey devices use so that their output does not depend on the keyboard layout.
 const MODHEX: &str = "cbdefghijklnrtuv";
-const BASE32: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 /// Maximum length of the public ID, in modhex characters.
 const PREFIX_MAX: usize = 32;
 
@@ -155,7 +154,7 @@ impl ProgramYubikeys {
     fn plan_oath(&self, key: u32) -> anyhow::Result<Plan> {
         let (slot, digits) = (self.slot.to_string(), self.digits.to_string());
         let seed = random::<20>()?;
-        let secret = base32(&*seed);
+        let secret = data_encoding::BASE32.encode(&*seed);
         let mut token = InitRequest {
             otplen: Some(self.digits.into()),
             otpkey: Some(Secret::new(hex(&*seed))),
@@ -239,25 +238,9 @@ fn is_valid_prefix(text: &str) -> bool {
     text.len().is_multiple_of(2) && text.len() <= PREFIX_MAX && text.chars().all(|c| MODHEX.contains(c))
 }
 
-/// Encodes `bytes` as Base32 (RFC 4648 section 6). Supports only input lengths that need no padding.
-fn base32(bytes: &[u8]) -> String {
-    let bits = |offset: usize| {
-        let pair = [offset / 8, offset / 8 + 1].map(|at| bytes.get(at).copied().unwrap_or_default());
-        u8::try_from(u16::from_be_bytes(pair) << (offset % 8) >> 11).unwrap_or_default()
-    };
-    let indices: Vec<u8> = (0..bytes.len() * 8).step_by(5).map(bits).collect();
-    to_alphabet(&indices, BASE32)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    /// The input is the test key from RFC 4226.
-    #[test]
-    fn seeds_are_written_in_base32() {
-        assert_eq!(base32(b"12345678901234567890"), "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ");
-    }
 
     #[test]
     fn the_prefix_encodes_the_serial_number() {
