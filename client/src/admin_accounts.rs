@@ -84,12 +84,7 @@ impl Client {
         self.post("/admins/remove", &[("username", login)]).await.map(|_| ())
     }
 
-    /// Lists the API keys (`/admins/keys`).
-    pub async fn list_api_keys(&self) -> Result<Vec<ApiKey>, ClientError> {
-        self.get("/admins/keys", &[]).await?.into_value()
-    }
-
-    /// Like [`Self::list_api_keys`], but also reports the keys that a restore has ended.
+    /// Lists the API keys, including those that a restore has ended (`/admins/keys`).
     pub async fn list_api_key_statuses(&self) -> Result<Vec<ApiKeyStatus>, ClientError> {
         self.get("/admins/keys", &[]).await?.into_value()
     }

@@ -13,7 +13,7 @@ use crate::transport::{Access, Request};
 
 const STATUS: &str = "/cluster/status";
 
-/// One node's response to `/healthz` or `/readyz`.
+/// One node's response to `/readyz`.
 #[derive(Debug)]
 pub struct NodeHealth {
     /// The base URL of the node.
@@ -237,11 +237,6 @@ impl Client {
 }
 
 impl Client {
-    /// Checks the liveness of every node.
-    pub async fn healthz(&self) -> Vec<NodeHealth> {
-        self.probe("/healthz").await
-    }
-
     /// Checks whether each node is ready to serve requests.
     pub async fn readyz(&self) -> Vec<NodeHealth> {
         self.probe("/readyz").await
@@ -252,16 +247,7 @@ impl Client {
     /// # Errors
     /// Fails on a transport error, if the client is not logged in, or if the server is LinOTP (status 404).
     pub async fn cluster_status(&self) -> Result<ClusterStatus, ClientError> {
-        Ok(self.cluster_status_and_warnings().await?.0)
-    }
-
-    /// Like [`Self::cluster_status`], but also returns warnings about issues such as low disk space or clock
-    /// skew.
-    ///
-    /// # Errors
-    /// Same as [`Self::cluster_status`].
-    pub async fn cluster_status_and_warnings(&self) -> Result<(ClusterStatus, Vec<String>), ClientError> {
-        self.cluster_report().await.map(|report| (report.status, report.warnings))
+        Ok(self.cluster_report().await?.status)
     }
 
     /// Like [`Self::cluster_status`], but also returns the warnings and the zone of each node.

@@ -106,14 +106,7 @@ impl Client {
 
     /// Verifies the audit log on the node at `url`, starting at row `from`. Each call covers a few thousand
     /// rows. The URL must belong to the same cluster, because the session cookie is sent to it.
-    ///
-    /// # Errors
-    /// Same as [`Self::compare_states`].
-    pub async fn verify_history(&self, url: &str, from: u64) -> Result<HistoryCheck, ClientError> {
-        self.query_audit_chain(url, "from", from).await
-    }
-
-    /// Like [`Self::verify_history`], but returns the log's recorded gaps separately instead of as a fault.
+    /// The log's recorded gaps are returned separately, and are no fault.
     ///
     /// # Errors
     /// Same as [`Self::compare_states`].

@@ -224,15 +224,8 @@ pub struct ExplainedPolicy {
 impl Client {
     /// Explains, for each policy that sets the action, whether it applies to a request
     /// (`/system/explainPolicy`, Tessera only).
-    pub async fn explain_policy(
-        &self,
-        question: &PolicyQuestion,
-    ) -> Result<Vec<ExplainedPolicy>, ClientError> {
-        Ok(self.explain_logins(question).await?.0)
-    }
-
-    /// Like [`Self::explain_policy`], and also returns what the user's logins would lead to, if the scope affects
-    /// logins and the caller may see the user's tokens.
+    /// Also returns what the user's logins would lead to, if the scope affects logins and the caller may see the user's
+    /// tokens.
     pub async fn explain_logins(
         &self,
         question: &PolicyQuestion,

@@ -151,17 +151,7 @@ impl Client {
     }
 
     /// Simulates a login through a RADIUS client (`/system/testRadiusClient`). This consumes the OTP.
-    pub async fn test_radius_client(
-        &self,
-        name: &str,
-        user: &str,
-        pass: &Secret,
-        state: Option<&str>,
-    ) -> Result<RadiusTrial, ClientError> {
-        self.test_radius_client_as(name, None, user, pass, state).await
-    }
-
-    /// Like [`Self::test_radius_client`], but also sets the NAS-Identifier that policies are matched against.
+    /// Policies are matched against `nas_identifier`.
     pub async fn test_radius_client_as(
         &self,
         name: &str,

@@ -219,18 +219,7 @@ impl Client {
             pass: Some(pass.to_owned()),
             ..CheckRequest::default()
         };
-        self.check_status_of(&request.answering(transaction_id)).await
-    }
-
-    /// Like [`Client::check_status`], but also sends the realm and resolver. Pass the request that triggered
-    /// the challenge, with the transaction id added.
-    ///
-    /// # Errors
-    /// Transport errors and malformed replies.
-    pub async fn check_status_of(
-        &self,
-        request: &CheckRequest,
-    ) -> Result<BTreeMap<String, TransactionStatus>, ClientError> {
+        let request = request.answering(transaction_id);
         let path = "/validate/check_status";
         let raw = self.validate(path, &request.parameters(), request.idempotency_key.as_deref()).await?;
         parse_transactions(&Reply::parse(path, &raw)?)
