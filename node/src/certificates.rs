@@ -27,6 +27,9 @@ use zeroize::Zeroizing;
 
 use crate::keys::secret_file;
 
+/// FreeRADIUS accepts only this curve by default, whereas rcgen's own default changes.
+const KEY_ALGORITHM: &rcgen::SignatureAlgorithm = &rcgen::PKCS_ECDSA_P256_SHA256;
+
 /// Certificates are backdated to allow for clock skew on freshly installed machines.
 const BACKDATE_BY: Duration = Duration::DAY;
 const CA_VALIDITY: Duration = Duration::days(3650);
@@ -132,7 +135,7 @@ fn certificate_params(validity: Duration, common_name: String) -> CertificatePar
 
 /// Creates the CA for a new cluster (ECDSA P-256).
 pub fn new_ca(cluster_id: &str) -> Result<IssuedCertificate, IssueError> {
-    let key = KeyPair::generate()?;
+    let key = KeyPair::generate_for(KEY_ALGORITHM)?;
     let mut params = certificate_params(CA_VALIDITY, format!("Tessera cluster {cluster_id}"));
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
@@ -173,7 +176,7 @@ pub(crate) fn new_node_with_lifetime(
             Err(_) => dns_san(host)?,
         });
     }
-    let key = KeyPair::generate()?;
+    let key = KeyPair::generate_for(KEY_ALGORITHM)?;
     Ok(IssuedCertificate::new(&params.signed_by(&key, &issuer)?, &key))
 }
 
