@@ -46,7 +46,7 @@ FILES = {
         f'[{scope}]\nscope = {scope}\naction = "{action}"\nrealm = office\nuser = *\n' for scope, action in POLICIES.items()
     ),
     "fewer-users": clients.passwd("alice bob carol"),
-    "tokens.csv": "".join(f"{serial},{serial * 40}\n" for serial in "BCD"),
+    "tokens.csv": "".join(f"{serial},{serial * 39}1\n" for serial in "BCD"),
     "settings.json": '{"settings": {"DefaultSyncWindow": "600"}}',
     "admins.json": json.dumps([{"username": "zoltan", "password": {"crypt": {"hash": clients.PASSWORD_HASH, "pepper": ""}}}]),
     "policies.json": '[{"name": "moved", "scope": "enrollment", "action": "maxtoken=9", "realm": "cloud", "active": true}]',
