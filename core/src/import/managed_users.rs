@@ -11,7 +11,7 @@ use super::ImportError;
 use super::columns::Field;
 use super::normalize::{is_null, is_scientific_notation, is_spreadsheet_error};
 use super::table::rows::Rows;
-use super::table::{Schema, Table, TableOptions};
+use super::table::{Schema, Table, TableOptions, has_digit};
 use crate::decide::directory::NAME_BYTES_MAX;
 
 /// The resolver parameter that holds the users.
@@ -124,10 +124,8 @@ pub fn parse(text: &str, format: &UserFileFormat) -> Result<ParsedUsers, ImportE
         let user = checked_user(values).map_err(|problem| ImportError::new(line, problem))?;
         // The last part of a passwd comment is free text.
         if *format != UserFileFormat::Passwd && is_shifted(&user) {
-            return Err(ImportError::new(
-                line,
-                "the email column holds no address; look for an unquoted delimiter",
-            ));
+            let problem = "an email address or phone number is misplaced; look for an unquoted delimiter";
+            return Err(ImportError::new(line, problem));
         }
         for (seen, field, value) in
             [(&mut ids, USERID, &user.userid), (&mut logins, USERNAME, &user.username)]
@@ -176,9 +174,12 @@ fn fits_order(cells: &[String], options: &TableOptions) -> bool {
         && (email.is_empty() || email.contains('@') || email == "-" || is_null(email))
 }
 
-/// A row with an unquoted delimiter still has the right width if its last value is omitted.
-fn is_shifted(ManagedUser { email, phone, mobile, .. }: &ManagedUser) -> bool {
-    !email.contains('@') && (!email.is_empty() || phone.contains('@') || mobile.contains('@'))
+/// A row with an unquoted delimiter still has the right width if its last value is omitted, but its values are misplaced.
+fn is_shifted(ManagedUser { email, phone, mobile, password, .. }: &ManagedUser) -> bool {
+    let is_no_number =
+        |text: &String| text.contains('@') || !(text.is_empty() || password.is_empty() || has_digit(text));
+    let is_number = password.starts_with('+') && !password.contains(char::is_alphabetic);
+    !(email.is_empty() || email.contains('@')) || is_no_number(phone) || is_no_number(mobile) || is_number
 }
 
 /// The GECOS field has LinOTP's order: full name, room, mobile, phone, e-mail.
@@ -320,8 +321,17 @@ mod tests {
             (format!("{HEADER}\nbob,2,Baker, Jr.,Bob,b@x,21,22,"), "line 2: the row has 9 columns"),
             (format!("{ALICE}\nbob,2,Baker,Bob,b@x,21,secret"), "line 2: the row has 7 columns"),
             (format!("{ALICE}\n2 rows exported,2027-01-05"), "line 2: the row has 2 columns"),
-            (format!("{HEADER}\nbob,2,Baker, Jr.,Bob,b@x,,+1556"), "line 2: the email column holds no"),
-            (format!("{ALICE}\nbob,2,Baker, Jr.,,b@x,,+1556"), "line 2: the email column holds no"),
+            (format!("{HEADER}\nbob,2,Baker, Jr.,Bob,b@x,,+1556"), "line 2: an email address or phone"),
+            (format!("{HEADER}\nbob,2,Baker,Bob,b@x,bob@y,,01556"), "line 2: an email address or phone"),
+            (
+                format!("{HEADER}\nbob,2,Baker,Bob,b@x,+1500, ext 2,+1556"),
+                "line 2: an email address or phone",
+            ),
+            (
+                "username,userid,surname,mobile,password\nb,2,B, Jr.,01556".to_owned(),
+                "line 2: an email address",
+            ),
+            (format!("{ALICE}\nbob,2,Baker, Jr.,,b@x,,+1556"), "line 2: an email address or phone"),
             (
                 format!("{HEADER}\na,1,\"A,A,,,,secret\nb,2,B\",B,,,,"),
                 "line 2: a value contains a line break",

@@ -96,7 +96,7 @@ fn replace_seed(state: &mut TestState, seed: &str, user: &str) {
 }
 
 #[test]
-fn a_new_seed_keeps_the_block_and_the_pin_only_for_the_same_owner() {
+fn a_new_seed_never_enables_a_token_and_keeps_the_pin_only_for_the_same_owner() {
     let mut state = state();
     import(&mut state, "serial,key,user,pin\nT1,$HEX,alice,one");
     state.run(&ReportLost { serial: "T1".into(), also: Vec::new() }).unwrap();
@@ -104,7 +104,9 @@ fn a_new_seed_keeps_the_block_and_the_pin_only_for_the_same_owner() {
     replace_seed(&mut state, "$HEX", "alice");
     assert!(!check(&mut state, "alice", "one755224") && state.token("T1").pin != Pin::Unset);
     replace_seed(&mut state, &"ef".repeat(20), "bob");
-    assert!(!check(&mut state, "bob", "one297272") && check(&mut state, "bob", "297272"));
+    assert!(!check(&mut state, "bob", "297272") && state.token("T1").pin == Pin::Unset);
+    replace_seed(&mut state, "$HEX", "alice");
+    assert!(!state.token("T1").active);
 }
 
 #[test]

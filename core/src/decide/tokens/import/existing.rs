@@ -15,11 +15,10 @@ use crate::secret::{Purpose, constant_time_eq};
 use crate::token::{TokenDraft, tan};
 use crate::user::Serial;
 
-/// A new seed does not lift the block on an owner's token, and a new owner does not inherit the former owner's PIN.
+/// An import never enables a token, because its seed may be that of a lost device. A new owner does not inherit the PIN.
 pub(super) fn carry_over(stored: &TokenV1, user: Option<&KnownUser>, replacement: &mut TokenV1) {
-    if !is_other_owner(stored, user) {
-        replacement.active &= stored.active;
-    } else if stored.owner.is_some() {
+    replacement.active &= stored.active;
+    if stored.owner.is_some() && is_other_owner(stored, user) {
         replacement.pin = Pin::Unset;
     }
 }
