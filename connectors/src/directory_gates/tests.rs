@@ -43,6 +43,18 @@ async fn a_crowded_directory_is_busy_until_it_has_answered_nothing_for_a_while()
     assert_eq!(crowd(true).await, ("answered", "busy", false));
     assert_eq!(crowd(false).await, ("busy", "busy", false));
     assert!(gates.is_busy(&ldap, CallKind::Lookup) && !gates.is_busy(&ldap, CallKind::PasswordCheck));
+    sleep(RECENT).await;
+    assert_eq!(crowd(false).await, ("outage", "outage", true));
+    let draft = resolver(ResolverKind::Ldap, &[("LDAPURI".into(), "ldap://other".into())].into());
+    assert_eq!(gates.last_outage(&draft), None);
+    assert_eq!((look_up(&gates, &ldap, true).await, gates.last_outage(&ldap)), ("answered", None));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_closed_port_or_missing_table_is_an_outage_even_in_a_crowd() {
+    let (gates, ldap) = (DirectoryGates::default(), ldap());
+    join_all((0..10).map(|_| look_up(&gates, &ldap, true))).await;
+    assert!(gates.is_busy(&ldap, CallKind::Lookup));
     for cause in [FailureCause::ConnectionRefused, FailureCause::TableNotFound] {
         let source = Arc::new(ResolverFailure::other("gone"));
         let call =
@@ -50,11 +62,6 @@ async fn a_crowded_directory_is_busy_until_it_has_answered_nothing_for_a_while()
         let result = gates.call(&ldap, CallKind::Lookup, &ticket(1000), || Box::pin(call)).await;
         assert!(matches!(result, Ok(Err(_))), "no crowd causes this");
     }
-    sleep(RECENT).await;
-    assert_eq!(crowd(false).await, ("outage", "outage", true));
-    let draft = resolver(ResolverKind::Ldap, &[("LDAPURI".into(), "ldap://other".into())].into());
-    assert_eq!(gates.last_outage(&draft), None);
-    assert_eq!((look_up(&gates, &ldap, true).await, gates.last_outage(&ldap)), ("answered", None));
 }
 
 /// The server runs one search at a time, and also finishes those that nobody waits for. A node without a crowd of its own
