@@ -154,6 +154,31 @@ async fn a_user_whose_path_a_proxy_rejects_is_not_gone() {
 }
 
 #[tokio::test]
+async fn after_a_404_of_a_proxy_a_failed_search_is_no_absence() {
+    let _clock = Clock::stop();
+    for (id, status, is_gone) in [
+        ("u2", "400 Bad Request", true),
+        ("u2", "501 Not Implemented", true),
+        ("u2/x", "400 Bad Request", false),
+        ("u2", "403 Forbidden", false),
+        ("u2", "500 Internal Server Error", false),
+        ("u2", OK, false),
+    ] {
+        let server = JsonServer::start(move |request| match request.url.path() {
+            path if path.starts_with("/Users/u2") => ("404 Not Found", json!("<html>")),
+            _ if request.param("filter").contains("u2") => (status, json!({})),
+            _ => careless(request),
+        })
+        .await;
+        assert_eq!(
+            scim(&server.url, &[]).find_by_id(id).await.ok(),
+            is_gone.then_some(None),
+            "{id} {status}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn an_id_that_would_be_rounded_is_rejected() {
     let page = r#"{"totalResults": 1, "Resources": [{"id": 123456789012345678901, "userName": "a"}]}"#;
     let (_clock, server) = (Clock::stop(), overriding("/Users", (OK, json!(page))).await);

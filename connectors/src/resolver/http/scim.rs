@@ -23,7 +23,7 @@ use self::filter::{equals, equals_any, ignored_filter, random_id, values_per_fil
 use self::groups::{Group, GroupSearch, MEMBER, WITHOUT_MEMBERS};
 use self::server::{Query, Server, total_results};
 use super::attributes::{AttributeMap, attribute, items, required, text};
-use super::client::{HttpClient, Result};
+use super::client::{HttpClient, Reply, Result};
 use super::directory::{Directory, Groups, LISTED_MAX, Listed, User, within_limit};
 use crate::password::PasswordVerdict;
 use crate::resolver::definition::{Definition, DefinitionError};
@@ -89,6 +89,17 @@ impl Scim {
         }
         resources.iter().map(|user| required(user, "id")).collect()
     }
+
+    async fn search(&self, ids: &[String], deadline: Instant) -> Result<Reply> {
+        let parameters = &[("filter", &*equals_any("id", ids))];
+        self.server.first_page(Query { endpoint: "Users", parameters, limit: ids.len(), deadline }).await
+    }
+
+    fn users_of(&self, reply: Reply) -> Result<Vec<User>> {
+        let page = reply.into_json()?;
+        total_results(&page)?;
+        items(&page, "Resources").iter().map(|user| parse_user(&self.attributes, user)).collect()
+    }
 }
 
 impl Directory for Scim {
@@ -109,10 +120,13 @@ impl Directory for Scim {
         if !attribute(&reply.body, "schemas").is_null() {
             return Ok(None);
         }
-        // This is no SCIM error, and proxies reject some paths, such as those with an escaped slash. Not every server can
-        // search by ID, so a failure is left to `confirm_absence`.
-        let found = self.search_by_ids(&[id.to_owned()], deadline).await.unwrap_or_default();
-        Ok(found.into_iter().find(|user| user.entry.user_id.as_str() == id))
+        // This is no SCIM error, and proxies reject some paths, such as those with an escaped slash.
+        let reply = self.search(&[id.to_owned()], deadline).await?;
+        // Not every server can search by ID. For an ordinary path, `confirm_absence` is then enough.
+        if matches!(reply.status, 400 | 501) && id.chars().all(|c| c.is_ascii_alphanumeric() || c == '-') {
+            return Ok(None);
+        }
+        Ok(self.users_of(reply)?.into_iter().find(|user| user.entry.user_id.as_str() == id))
     }
 
     /// A wrong URL also yields 404, so the same request must work for a user who exists.
@@ -128,11 +142,7 @@ impl Directory for Scim {
     }
 
     async fn search_by_ids(&self, ids: &[String], deadline: Instant) -> Result<Vec<User>> {
-        let filter = equals_any("id", ids);
-        let query =
-            Query { endpoint: "Users", parameters: &[("filter", &filter)], limit: ids.len(), deadline };
-        let page = self.server.first_page(query).await?.into_json()?;
-        items(&page, "Resources").iter().map(|user| parse_user(&self.attributes, user)).collect()
+        self.users_of(self.search(ids, deadline).await?)
     }
 
     async fn list(&self, limit: usize, deadline: Instant) -> Result<Listed<User>> {
