@@ -7,13 +7,12 @@ use std::collections::BTreeSet;
 
 use super::sessions;
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, UserParams, identify_user, resolver_ref};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, resolver_ref};
 use crate::decide::person::account_status::account_status_allows;
 use crate::decision::availability::Availability;
 use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};
-use crate::record::Feature;
-use crate::record::{Key, SessionStage, SessionV1};
+use crate::record::{Feature, Key, SessionStage, SessionV1};
 use crate::secret::{PinHash, SecretText};
 use crate::user::Owner;
 
@@ -115,11 +114,14 @@ fn find_user(cx: &mut Context<'_>, record: &SessionV1) -> Result<Option<KnownUse
     let params =
         UserParams { user: record.login.to_string(), realm: Some(record.realm.to_string()), res_conf: None };
     let owns_session = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
-    let found = match identify_user(cx, &params)?.into_known_user() {
-        Ok(found) if found.as_ref().is_none_or(owns_session) => found,
+    let found = match identify_user(cx, &params)? {
+        // The silent resolver may have disabled the same person.
+        UserResolution::Unavailable(..) => return Err(outage()),
+        UserResolution::NoUser | UserResolution::Unknown(_) => None,
+        UserResolution::Known(user) if owns_session(&user) => Some(user),
         // The login name alone can be ambiguous if the realm contains two Windows domains. The user specified the
         // domain when signing in, so repeat the lookup in the session's resolver.
-        Ok(_) | Err(_) => {
+        UserResolution::Known(_) | UserResolution::Ambiguous(_) => {
             let res_conf = Some(record.owner.resolver.resolver().to_string());
             identify_user(cx, &UserParams { res_conf, ..params })?.into_known_user().ok().flatten()
         }

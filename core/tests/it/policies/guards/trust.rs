@@ -333,6 +333,26 @@ fn name_stays_ambiguous_while_the_namesakes_resolver_is_down() {
     site.check("hans@r12", &pin_and_otp(0), false).check("max@r12", &pin_and_otp(0), true);
 }
 
+/// The silent resolver may be the one that has disabled him.
+#[test]
+fn session_waits_while_another_resolver_of_the_person_is_down() {
+    let mut site = site();
+    site.add_user("res2", "hans", &[]);
+    remove(&mut site, "H1");
+    site.allow(RECOMMENDED_POLICY);
+    site.policy(policy_with_action("passOnNoToken"));
+    let (session, _) = site.start_sign_in(SessionKind::Portal, "hans@r12", "", false).unwrap();
+    let act = |site: &mut Site| {
+        site.run_action(&session, ChangeToken { serial: Some("X".to_owned()), change: Change::Disable })
+    };
+    let usual = act(&mut site);
+    assert!(!matches!(usual, Err(Refusal::NoSession | Refusal::Unavailable(_))), "{usual:?}");
+    site.state.unavailable_resolvers.insert(TestState::spec("res2"));
+    assert!(matches!(act(&mut site), Err(Refusal::Unavailable(_))));
+    site.state.unavailable_resolvers.clear();
+    assert_eq!(act(&mut site), usual);
+}
+
 #[test]
 fn password_session_ends_when_the_user_gets_a_factor() {
     let mut site = site();
