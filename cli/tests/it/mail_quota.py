@@ -107,7 +107,7 @@ def finish_through_backup(post):
 
 
 def rollout():
-    start_site(["malformed", *(f"unknown{number}@example.org" for number in range(4))])
+    start_site(["mal formed@example.org", *(f"unknown{number}@example.org" for number in range(4))])
     post, logins, notices = Mailbox("post", BUDGET, latency=0.002), 0, 0
     tessera(INVITE)
     while len(post.invited()) < USERS:

@@ -124,7 +124,7 @@ pub fn parse(text: &str, format: &UserFileFormat) -> Result<ParsedUsers, ImportE
         let user = checked_user(values).map_err(|problem| ImportError::new(line, problem))?;
         // The last part of a passwd comment is free text.
         if *format != UserFileFormat::Passwd && is_shifted(&user) {
-            let problem = "an email address or phone number is misplaced; look for an unquoted delimiter";
+            let problem = "an email address or phone number is invalid, or a delimiter is unquoted";
             return Err(ImportError::new(line, problem));
         }
         for (seen, field, value) in
