@@ -13,7 +13,7 @@ pub struct Header {
     /// 16 bytes drawn when the cluster was made; empty as long as the sender does not belong to one.
     #[prost(bytes = "bytes", tag = "4")]
     pub genesis: ::prost::bytes::Bytes,
-    /// The format level the sender supports; 0 stands for 1.
+    /// The format level the sender supports.
     #[prost(uint32, tag = "20")]
     pub level: u32,
     /// The format level of the cluster, as far as the sender knows.
@@ -119,7 +119,7 @@ pub struct AppendReply {
     /// The receiver's wall clock, in milliseconds since 1970; 0 when it does not tell.
     #[prost(uint64, tag = "4")]
     pub wall_clock: u64,
-    /// Whether the receiver has `Replicate`.
+    /// Always true. Nodes of the previous release use `Replicate` only if it is set.
     #[prost(bool, tag = "5")]
     pub takes_streams: bool,
     /// How long the receiver's last write to its log took, in microseconds; 0 when it does not tell.
@@ -356,7 +356,7 @@ pub mod history_rows {
 pub struct NodeStatusRequest {
     #[prost(message, optional, tag = "1")]
     pub header: ::core::option::Option<Header>,
-    /// The address that the sender advertises; empty in earlier versions.
+    /// The address that the sender advertises.
     #[prost(string, tag = "2")]
     pub raft_addr: ::prost::alloc::string::String,
 }
@@ -641,7 +641,7 @@ pub mod raft_client {
                 .insert(GrpcMethod::new("tessera.raft.v1.Raft", "Append"));
             self.inner.unary(req, path, codec).await
         }
-        /// The same for many requests, answered in order. Only for nodes that have said `takes_streams`.
+        /// The same for many requests, answered in order.
         pub async fn replicate(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::AppendRequest>,
@@ -761,7 +761,7 @@ pub mod raft_server {
             >
             + std::marker::Send
             + 'static;
-        /// The same for many requests, answered in order. Only for nodes that have said `takes_streams`.
+        /// The same for many requests, answered in order.
         async fn replicate(
             &self,
             request: tonic::Request<tonic::Streaming<super::AppendRequest>>,

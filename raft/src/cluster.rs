@@ -34,7 +34,6 @@ use crate::consensus::context::NodeContext;
 use crate::consensus::divergence_check;
 use crate::consensus::membership::MembershipManager;
 use crate::diagnostics::error_chain::root_cause;
-use crate::format::format_level::FIRST_LEVEL;
 use crate::format::type_config::NodeId;
 use crate::integrity::member_assessment::Assessment;
 use crate::proto;
@@ -496,7 +495,7 @@ fn node_status(
         quarantined: reply.quarantined,
         behind: assessment.is_behind(id),
         rolled_back: assessment.was_rolled_back(id),
-        supported_level: if reachable { reply.level.max(FIRST_LEVEL) } else { 0 },
+        supported_level: reply.level,
         raft_addr: member.raft_addr,
         api_url: member.api_url,
         announcement: reply.announcement,

@@ -13,7 +13,7 @@
 //!
 //! * **Batching** (`replica/batcher.rs`). Each entry costs every node an fsync, so one fills while another is in
 //!   flight. Between sites the round trip dominates, so up to 32 are in flight and election timeouts grow
-//!   (`replica/round_trip.rs`). From format level 7, entries of 512 bytes to 128 KiB are compressed with LZ4
+//!   (`replica/round_trip.rs`). Entries of 512 bytes to 128 KiB are compressed with LZ4
 //!   (`format/batch.rs`).
 //! * **Commit notifications get no reply**, or travel with the next entry (`transport/pipeline.rs`). Acknowledgements
 //!   confirm reads, so the transport never makes one up.
@@ -27,11 +27,8 @@
 //! * **Readiness is measured in the transport and log** (`replica/readiness.rs`). A follower learns its lag from
 //!   heartbeats, which overtake entries that wait for its disk, and from its peers' status, which overtakes entries on
 //!   a slow link.
-//!
-//! Two rules serve releases that use openraft 0.9:
-//!
-//! * **A node's own vote is never stored as committed** (`storage/log_store.rs`). After a downgrade, it would resume
-//!   its term and reuse log IDs.
+//! * **A node's own vote is never stored as committed** (`storage/log_store.rs`). A restarted leader would
+//!   otherwise resume its term and reuse log IDs.
 //! * **Non-voters receive a membership change only after its commit.** If it reached only the voter it removes, that
 //!   node could neither vote nor campaign. For the same reason, a leader transfers leadership before its removal.
 

@@ -370,7 +370,7 @@ impl Index {
             return None;
         }
         let mut segment: Segment = codec::decode_plain(&zstd::decode_all(packed).ok()?).ok()?;
-        // Files from before format level 6 lack the accounts, as do their rows. Rebuilding them would stall a search.
+        // A stored file may lack the column of accounts, as its rows then do. Rebuilding them would stall a search.
         if TEXT_COLUMNS.get(segment.columns.len()) == Some(&Column::Account) {
             let rows = vec![0; segment.times.len()];
             segment.columns.push(TextColumn { rows, text: String::new(), ends: vec![0] });

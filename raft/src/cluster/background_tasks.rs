@@ -112,8 +112,7 @@ async fn clock_loop(context: Arc<NodeContext>, no_rewind_until: Instant) {
     }
 }
 
-/// Rewinds the state's time if it is in the future. This can happen if an older version trusted the leader's clock,
-/// or if a majority of the clocks were wrong.
+/// Rewinds the state's time if it is in the future. This can happen if a majority of the clocks were wrong.
 async fn rewind_state_time(context: &NodeContext, no_rewind_until: Instant) {
     let (time, state_time) = (context.clock.now(), StateRead::time(&*context.published_state.state()));
     if Instant::now() < no_rewind_until

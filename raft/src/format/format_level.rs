@@ -1,7 +1,7 @@
 //! Format levels, which let nodes of different versions interoperate during a rolling upgrade.
 //!
 //! Every storage or wire format change has a level, and a node supports all levels up to its own. The cluster's active
-//! level is replicated. It starts at 1 and is raised by a transaction once every member supports a higher one. No node
+//! level is replicated. It is raised by a transaction once every member supports a higher one. No node
 //! writes data above the active level. A node stops if it encounters an unsupported level, and incompatible peers are
 //! detected on their first message.
 
@@ -20,7 +20,7 @@ pub(crate) const TIME_REWIND_LEVEL: u32 = 3;
 /// The format level that introduced compressed log entries.
 pub(crate) const COMPRESSION_LEVEL: u32 = 7;
 
-/// The initial level of every cluster.
+/// The level of a state that has no level record.
 pub const FIRST_LEVEL: u32 = 1;
 
 /// Returns the error message for a cluster level that this node does not support.
@@ -38,7 +38,7 @@ pub(crate) fn check_peer(
     supported: u32,
     active: u32,
 ) -> Result<(), Status> {
-    let level = header.level.max(FIRST_LEVEL);
+    let level = header.level;
     if level < active {
         let version = &header.version;
         return Err(Status::failed_precondition(format!(

@@ -132,7 +132,7 @@ async fn fetch_from(
     }
 }
 
-/// See [`crate::cluster::Store::find_lost_rows`]. The answers of nodes below format level 6 are not reliable.
+/// See [`crate::cluster::Store::find_lost_rows`].
 pub(crate) async fn find_lost_rows(context: Arc<NodeContext>) -> Result<Option<LostRows>, AuditLogError> {
     let Some(missing) = first_missing(&context).await? else { return Ok(None) };
     let (first, last) = (*missing.start(), missing.end().saturating_add(1));

@@ -142,7 +142,7 @@ impl LockedDir {
     fn switch_files(&self, audit_log: AuditLog) -> Result<(), RestoreError> {
         let old = self.path.join(UNFINISHED_RECOVERY);
         let new = old.join(NEW_DIR);
-        // The identity leaves first and arrives last, which also keeps earlier versions from starting.
+        // The identity leaves first and arrives last, so that no node can start on a mix of both sets of files.
         if exists(&new.join(IDENTITY_FILE))? {
             self.move_aside(IDENTITY_FILE, &old)?;
             append_rows(&audit_log, &new.join(ROWS_FILE))?;

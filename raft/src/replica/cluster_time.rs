@@ -192,7 +192,7 @@ impl Clock {
         self.mark_synced();
     }
 
-    /// Records a peer's wall clock. Older versions do not report it and send 0.
+    /// Records a peer's wall clock. 0 is an unset field, which must not pull the median back to 1970.
     pub(crate) fn record_wall_clock(&self, member: NodeId, sent_at: i64, received_at: i64, remote_ms: u64) {
         if remote_ms != 0 && received_at.saturating_sub(sent_at) <= ROUND_TRIP_MAX_MS {
             self.sync_state().wall_clocks.insert(member, ClockReading::new(sent_at, received_at, remote_ms));

@@ -4,9 +4,8 @@
 //! is independent of openraft's types, which may change between releases.
 //!
 //! The leader replicates entries while writing them, so after a crash its followers may have an entry that the leader
-//! itself lacks. If the leader resumed its term, as earlier versions would, it would reuse that log ID. A node's
-//! vote for itself is therefore never stored as committed, which forces a new election regardless of which version
-//! opens the log.
+//! itself lacks. If the leader resumed its term, it would reuse that log ID. A node's vote for itself is
+//! therefore never stored as committed, which forces a new election.
 
 #[cfg(test)]
 pub(crate) mod memory;

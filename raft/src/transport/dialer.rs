@@ -64,11 +64,8 @@ impl Dialer {
         &self.own_address
     }
 
-    /// Ignores an empty address, which earlier versions send.
     pub(crate) fn record_advertised(&self, node: NodeId, address: String) {
-        if !address.is_empty() {
-            locked(&self.advertised).insert(node, address);
-        }
+        locked(&self.advertised).insert(node, address);
     }
 
     /// A peer that has moved does not call from its old address again, but a clone and its original take turns.

@@ -60,16 +60,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
         }
         let Self { peers, log } = self.clone();
         let (address, channels) = (node.raft_addr.clone(), channels.ok());
-        Connection {
-            target,
-            address,
-            peers,
-            log,
-            channels,
-            is_for_heartbeats: false,
-            takes_streams: false,
-            acknowledged: None,
-        }
+        Connection { target, address, peers, log, channels, is_for_heartbeats: false, acknowledged: None }
     }
 
     async fn new_heartbeat_client(&mut self, target: NodeId, node: &Member) -> Connection {
@@ -86,8 +77,6 @@ pub(crate) struct Connection {
     /// `None` when the address is invalid.
     channels: Option<PeerChannels>,
     is_for_heartbeats: bool,
-    /// Whether the peer offered streams in its last reply.
-    takes_streams: bool,
     /// The last entry that the peer has acknowledged on this connection.
     acknowledged: Option<LogId>,
 }
@@ -138,7 +127,6 @@ impl Connection {
         )
         .map_err(|status| self.unreachable_error(&status))?;
         self.peers.observe(self.target, sent, reply);
-        self.takes_streams = reply.takes_streams;
         self.check_for_rollback(&result);
         if let Err(AppendError::HigherVote(higher)) = result {
             return Ok(Err(AppendError::HigherVote(disown_vote(vote, higher))));
@@ -200,7 +188,7 @@ impl Session<'_> {
             }
             let Some((_, pipeline)) = &mut self.pipeline else {
                 let result = connection.append_entries(request, self.option.clone()).await?;
-                self.may_stream = connection.takes_streams;
+                self.may_stream = true;
                 return Ok(Some(result));
             };
             let peers = &connection.peers;
@@ -213,7 +201,7 @@ impl Session<'_> {
 /// voter. Returns true in that case.
 ///
 /// If only the voter being removed received the entry, it would have the longest log and refuse to vote for the others.
-/// But earlier versions would not campaign either (Ongaro, "Consensus: Bridging Theory and Practice", 4.2.2). The entry
+/// But as a non-voter, it would not campaign either (Ongaro, "Consensus: Bridging Theory and Practice", 4.2.2). The entry
 /// can be committed without the target, which receives it afterwards.
 pub(crate) fn withhold_membership(
     log: &LogReader,
@@ -237,9 +225,9 @@ pub(crate) fn withhold_membership(
 
 /// Returns the vote to give openraft when a peer has answered a request that carried `sent` with `received`.
 ///
-/// A peer can hold a vote for this node from a term that this node does not know: its data directory was rolled back, or
-/// an earlier version requested the vote ahead of an election. openraft adopts such a vote but does not step down for it.
-/// A vote of that term for no node makes it a follower.
+/// A peer can hold a vote for this node from a term that this node does not know, because its data directory was
+/// rolled back. openraft adopts such a vote but does not step down for it. A vote of that term for no node makes it a
+/// follower.
 pub(crate) fn disown_vote(sent: Vote, received: Vote) -> Vote {
     const NO_NODE: NodeId = 0;
     let (own, other) = (sent.leader_id, received.leader_id);

@@ -19,9 +19,10 @@ fn now() -> u64 {
     u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis()).unwrap()
 }
 
-/// Up to format level 2, the leader trusted its own clock, so a fast clock left the state's time in the future.
+/// A backup from a cluster with fast clocks leaves the state's time in the future. The leader rewinds it only once the
+/// format level allows that command.
 #[tokio::test(flavor = "multi_thread")]
-async fn future_state_time_is_rewound_after_upgrade() {
+async fn future_state_time_is_rewound() {
     let first = TestCluster::bootstrap(1, |_| {}).await;
     let state = first.get(1).barrier().await.unwrap();
     let header =
@@ -41,12 +42,12 @@ async fn future_state_time_is_rewound_after_upgrade() {
     let store = nodes.start(1).await;
     nodes.leader().await;
     assert_committed(store.commit(set("a", 2)).await);
-    assert!(store.now().0 > now() + DAY / 2, "the time must stay ahead before the upgrade");
+    assert!(store.now().0 > now() + DAY / 2, "the time must stay ahead below that level");
     assert!(store.time_ahead_ms() > DAY / 2);
     drop(store);
     nodes.kill(1).await;
 
-    let upgraded_at = now();
+    let restarted_at = now();
     let mut config = nodes.config(1);
     config.format_level = FORMAT_LEVEL;
     let store = nodes.start_with(1, config).await;
@@ -54,7 +55,7 @@ async fn future_state_time_is_rewound_after_upgrade() {
     assert_committed(store.commit(raise_format_level(&store.view(), FORMAT_LEVEL)).await);
     wait_until("the state's time is rewound", || store.time_ahead_ms() == 0).await;
     let time = StateRead::time(&*store.view()).0;
-    assert!((upgraded_at - 60_000..now() + 60_000).contains(&time), "{time}");
+    assert!((restarted_at - 60_000..now() + 60_000).contains(&time), "{time}");
     wait_until("time has passed", || store.now().0 > time).await;
     assert_committed(store.commit(set("a", 3)).await);
     assert!(StateRead::time(&*store.view()).0 > time, "time must advance after the rewind");
