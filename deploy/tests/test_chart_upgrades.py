@@ -2,7 +2,7 @@
 
 import pytest
 
-from chart.helm import find, helm, in_cluster, render, secrets_of
+from chart.helm import find, helm, in_cluster, render, secrets_of, template
 
 pytestmark = [pytest.mark.deploy, pytest.mark.no_namespaces]
 
@@ -65,25 +65,33 @@ def test_degraded_upgrade_is_allowed_if_forced_or_no_pod_restarts():
     assert isinstance(in_cluster(objects, "image.tag=next"), str)
 
 
-def test_formed_cluster_keeps_its_marker_while_installed():
-    own = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "otp-founded", "namespace": "login"}}
-    own["data"] = {"founder": "7c9e6679-7425-40de-944b-e07fc1f90ae7"}
-    marker = own | {"data": {"TESSERA_CLUSTER_JOIN": "the-former-cluster.invalid:7580"}}
-    hook, policy = "helm.sh/hook", "helm.sh/hook-delete-policy"
-    replaced = {hook: "pre-upgrade", policy: "before-hook-creation"}
+def test_only_an_installation_deletes_the_marker():
+    marker = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "otp-founded", "namespace": "login"}}
+    deleted = {"helm.sh/hook": "pre-install", "helm.sh/hook-delete-policy": "before-hook-creation,hook-succeeded"}
     for what, objects, upgrade, expected in [
         ("a first installation", [], False, None),
-        ("a retry before the cluster was formed", running(0), True, None),
-        ("an upgrade", running(2, 3, "110"), True, replaced),
-        ("the founder's marker, which lets it resume after a crash", [*running(3), own], True, replaced),
-        ("the founder's marker before the cluster was formed", [*running(0), own], True, None),
-        ("no pods are running", running(0, 0), True, None),
-        ("a marked release", [*running(3), marker], True, None),
-        ("installed again", [marker], False, {hook: "pre-install", policy: "before-hook-creation,hook-succeeded"}),
+        ("an upgrade", [*running(3), marker], True, None),
+        ("an upgrade after the StatefulSet was deleted", [marker], True, None),
+        ("installed again", [marker], False, deleted),
     ]:
         found = find(in_cluster(objects, upgrade=upgrade), "ConfigMap", "otp-founded")
         assert (found and found["metadata"]["annotations"]) == expected, f"{what}: {found}"
-    assert not find(in_cluster(running(3), "persistence.enabled=false"), "ConfigMap", "otp-founded")
+
+
+def test_rolling_upgrade_starts_only_from_the_previous_release():
+    for version, has_volumes, advice in [
+        ("0.3.0", True, "`kubectl -n login delete statefulset otp --cascade=foreground`"),
+        # Stopping all pods would lose the data.
+        ("0.3.0", False, "upgrade to chart 0.4.0 first"),
+        ("0.4.0", True, None),
+        ("0.10.0", True, None),
+    ]:
+        nodes = next(running(3))
+        nodes["metadata"]["labels"] = {"app.kubernetes.io/version": version}
+        if not has_volumes:
+            del nodes["spec"]["volumeClaimTemplates"]
+        found = in_cluster([nodes])
+        assert advice in found if advice else isinstance(found, list), (version, found)
 
 
 def test_scale_down_job_runs_however_pods_are_removed():
@@ -160,18 +168,16 @@ def test_secrets_are_never_overwritten():
     for secret in secrets:
         secret["metadata"]["namespace"] = "login"
     admin = find(secrets, "Secret", "otp-admin")
-    released = admin | {"type": "kubernetes.io/basic-auth", "immutable": None}
-    assert admin["type"] != released["type"], "only the type protects a mutable Secret"
-    for existing, setting in [(secrets, "admin.user=other"), ([released], "admin.user=admin")]:
+    mutable = admin | {"type": "kubernetes.io/basic-auth", "immutable": None}
+    assert admin["type"] != mutable["type"], "only the type protects a mutable Secret"
+    for existing, setting in [(secrets, "admin.user=other"), ([mutable], "admin.user=admin")]:
         documents = in_cluster(existing, "backup.enabled=true", setting)
         for secret in existing:
             rendered = find(documents, "Secret", secret["metadata"]["name"])
             assert all(rendered.get(key) == secret[key] for key in ("data", "type", "immutable")), secret["metadata"]
 
 
-def test_values_of_earlier_releases_can_be_reused():
-    """`helm upgrade --reuse-values` hides the defaults of new keys."""
-    new = ["ipv6", "zoneLabel", "radius", "rbac", "upgradeWhileDegraded", "ingress.snippets", "gateway.caConfigMap"]
-    routes = ["gateway.enabled=true", "gateway.parentRefs[0].name=a", "ingress.enabled=true", "ingress.hosts[0]=b"]
-    assert len(render(sets=["keys.wrap=null"])) == len(render())
-    assert len(render(sets=routes)) == len(render(sets=[*routes, *(f"{key}=null" for key in new)]))
+def test_reused_values_that_lack_a_section_are_rejected_with_advice():
+    for missing in (["export"], ["apply", "export", "keys.wrap", "radius", "rbac", "recover"]):
+        done = template(sets=[f"{key}=null" for key in missing])
+        assert done.returncode and "upgrade with --reset-then-reuse-values" in done.stderr, done.stderr

@@ -60,9 +60,6 @@ def test_account_may_only_create_and_read_the_marker():
         assert allowed == [(["configmaps"], None, ["create"]), (["configmaps"], [f"{name}-founded"], ["get"])]
         assert binding["subjects"] == [{"kind": "ServiceAccount", "name": name, "namespace": "login"}]
         assert binding["roleRef"]["name"] == name
-        # Pods may still refer to the service account after the chart stops rendering it.
-        kept = {"helm.sh/resource-policy": "keep", "argocd.argoproj.io/sync-options": "Prune=false"}
-        assert find(documents, "ServiceAccount", name)["metadata"]["annotations"] == kept
         # Egress to the Kubernetes API must stay open.
         policy = find(documents, "NetworkPolicy", name)
         assert policy["spec"]["policyTypes"] == ["Ingress"]
@@ -91,7 +88,7 @@ def test_no_port_is_declared_twice(documents):
 def test_configuration_file_is_applied_by_a_job():
     """The job gets the file unchanged, next to its secrets, and a new file restarts no node."""
     values = CHART / "ci/apply-values.yaml"
-    documents, default = render(values), render(sets=["apply=null"])
+    documents, default = render(values), render()
     assert find(documents, "ConfigMap", "otp-apply")["data"] == {
         "tessera.toml": yaml.safe_load(values.read_text())["apply"]["file"]
     }

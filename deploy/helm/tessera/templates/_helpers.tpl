@@ -99,14 +99,14 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- if and (eq $values.http.tls.mode "off") (not $values.ingress.enabled) (not $values.gateway.enabled) -}}
 {{- $_ := set $own "session" (dict "cookie_secure" false) -}}
 {{- end -}}
-{{- with ($values.keys.wrap).settings -}}
+{{- with $values.keys.wrap.settings -}}
 {{- $_ := set $own "key_wrap" (merge (deepCopy .) (ternary (dict "pkcs11_state_dir" "/tmp") dict (hasKey . "pkcs11_module"))) -}}
 {{- end -}}
 {{- if $values.ipv6 -}}
 {{- $_ := set $own.http "listen" "[::]:7480" -}}
 {{- $_ := set $own.cluster "listen" "[::]:7580" -}}
 {{- end -}}
-{{- if ($values.radius).enabled -}}
+{{- if $values.radius.enabled -}}
 {{- $_ := set $own "radius" (dict "listen" ":1812") -}}
 {{- with $values.radius.clientCaFile -}}
 {{- $_ := required "radius.clientCaFile must be the name of an entry in files" (get $values.files .) -}}

@@ -1,6 +1,6 @@
 {{/* The `env`, `volumeMounts` and `volumes` that give a container access to the HSM. Empty unless the key is wrapped. */}}
 {{- define "tessera.keyWrap" -}}
-{{- $wrap := default dict .Values.keys.wrap -}}
+{{- $wrap := .Values.keys.wrap -}}
 {{- if $wrap.settings -}}
 {{- $_ := required "keys.wrap needs keys.existingSecret, because the chart can only generate a plain key" .Values.keys.existingSecret -}}
 env: {{ toJson $wrap.env }}

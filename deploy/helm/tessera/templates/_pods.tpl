@@ -6,10 +6,9 @@
 {{- $mounted := or (eq $tls.mode "secret") (eq $tls.mode "certManager") -}}
 {{- $restore := .Values.restore -}}
 {{- $wrap := include "tessera.keyWrap" . | fromYaml -}}
-{{- /* New keys are missing after `helm upgrade --reuse-values`. */ -}}
-{{- $recover := default dict .Values.recover -}}
+{{- $recover := .Values.recover -}}
 {{- $readsData := or $restore.file $recover.pod -}}
-{{- $account := and .Values.persistence.enabled (dig "create" true (default dict .Values.rbac)) -}}
+{{- $account := and .Values.persistence.enabled .Values.rbac.create -}}
 {{- $hosts := list $name (printf "%s.%s" $name .Release.Namespace) (printf "%s.%s.svc" $name .Release.Namespace) (printf "%s.%s" $name (include "tessera.domain" .)) "localhost" "127.0.0.1" -}}
 metadata:
   labels:
@@ -102,7 +101,7 @@ spec:
         {{- end }}
         {{- with $recover.pod }}
         - --recover={{ . }}
-        - --advance-counters={{ dig "advanceCounters" 10 $recover }}
+        - --advance-counters={{ $recover.advanceCounters }}
         {{- end }}
       # The marker's contents, as a fallback if the Kubernetes API is unavailable; see founded.yaml.
       envFrom: [{ configMapRef: { name: {{ $name }}-founded, optional: true } }]
@@ -178,7 +177,7 @@ spec:
       ports:
         - { name: clients, containerPort: 7480 }
         - { name: cluster, containerPort: 7580 }
-        {{- if (.Values.radius).enabled }}
+        {{- if .Values.radius.enabled }}
         - { name: radius, containerPort: 1812, protocol: UDP }
         - { name: radsec, containerPort: 2083 }
         {{- end }}

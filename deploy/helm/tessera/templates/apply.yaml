@@ -1,5 +1,5 @@
-{{- /* Applies a configuration file. `apply` is missing after `helm upgrade --reuse-values` from an older chart. */ -}}
-{{- $apply := default dict .Values.apply -}}
+{{- /* Applies a configuration file. */ -}}
+{{- $apply := .Values.apply -}}
 {{- $name := printf "%s-apply" (include "tessera.name" .) -}}
 {{- if $apply.file }}
 apiVersion: v1

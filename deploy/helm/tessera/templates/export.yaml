@@ -1,5 +1,5 @@
 {{- /* Reads a stopped pod's volume, so it needs neither a quorum nor an administrator. */ -}}
-{{- with (.Values.export).pod }}
+{{- with .Values.export.pod }}
 {{- if not $.Values.backup.enabled }}{{ fail "export.pod requires backup.enabled, whose key and volume it uses" }}{{ end }}
 {{- $pod := . }}
 {{- $name := include "tessera.name" $ }}

@@ -27,7 +27,7 @@ spec:
               {{- include "tessera.selector" $ | nindent 14 }}
         {{- toYaml . | nindent 8 }}
       {{- end }}
-    {{- if (.Values.radius).enabled }}
+    {{- if .Values.radius.enabled }}
     - ports: [{ port: 1812, protocol: UDP }, { port: 2083 }]
       {{- with .Values.radius.sourceRanges }}
       from:

@@ -4,7 +4,7 @@
 {{- if and $restore.file (gt (int .Values.replicas) 1) }}{{ fail "restore.file requires replicas=1; scale up after the restore" }}{{ end -}}
 {{- if and $restore.file (not (and $restore.claim $restore.keySecret)) }}{{ fail "restore.file requires both restore.claim and restore.keySecret" }}{{ end -}}
 {{- if and (eq $tls.mode "secret") (not $tls.secretName) }}{{ fail "http.tls.secretName is required when http.tls.mode is secret; set it to the Secret with the certificate" }}{{ end -}}
-{{- with (.Values.recover).pod -}}
+{{- with .Values.recover.pod -}}
 {{- $names := list -}}
 {{- range until (int $.Values.replicas) }}{{ $names = append $names (printf "%s-%d" $name .) }}{{ end -}}
 {{- if not (has . $names) }}{{ fail (printf "recover.pod must be one of %s" (join ", " $names)) }}{{ end -}}

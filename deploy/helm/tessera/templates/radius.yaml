@@ -1,4 +1,4 @@
-{{- if (.Values.radius).enabled }}
+{{- if .Values.radius.enabled }}
 {{- $type := .Values.radius.type | default "LoadBalancer" }}
 apiVersion: v1
 kind: Service

@@ -44,10 +44,7 @@ data:
 {{- end }}
 {{- if not .Values.admin.existingSecret }}
 {{- $name := include "tessera.adminSecret" . }}
-{{- /*
-Chart 0.2.0 created a mutable Secret of type basic-auth. It stays mutable, or a rollback would fail. A generated password
-cannot overwrite it either, because that comes with a different type, and a Secret's type cannot change.
-*/}}
+{{- /* An existing Secret keeps its type, which cannot change. A mutable one stays mutable, or a rollback would fail. */}}
 {{- $secret := lookup "v1" "Secret" .Release.Namespace $name | default (dict "type" "Opaque" "immutable" true) }}
 {{- $user := b64enc .Values.admin.user }}
 ---
