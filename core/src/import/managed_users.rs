@@ -11,7 +11,7 @@ use super::ImportError;
 use super::columns::Field;
 use super::normalize::{is_null, is_scientific_notation, is_spreadsheet_error};
 use super::table::rows::Rows;
-use super::table::{Schema, Table, TableOptions, has_digit};
+use super::table::{Record, Schema, Table, TableOptions, has_digit};
 use crate::decide::directory::NAME_BYTES_MAX;
 
 /// The resolver parameter that holds the users.
@@ -120,13 +120,8 @@ pub struct ParsedUsers {
 pub fn parse(text: &str, format: &UserFileFormat) -> Result<ParsedUsers, ImportError> {
     let mut parsed = ParsedUsers::default();
     let (mut ids, mut logins) = (BTreeSet::new(), BTreeSet::new());
-    let mut add = |line: usize, values: [&str; 8]| {
-        let user = checked_user(values).map_err(|problem| ImportError::new(line, problem))?;
-        // The last part of a passwd comment is free text.
-        if *format != UserFileFormat::Passwd && is_shifted(&user) {
-            let problem = "an email address or phone number is invalid, or a delimiter is unquoted";
-            return Err(ImportError::new(line, problem));
-        }
+    let mut add = |line: usize, user: Result<ManagedUser, String>| {
+        let user = user.map_err(|problem| ImportError::new(line, problem))?;
         for (seen, field, value) in
             [(&mut ids, USERID, &user.userid), (&mut logins, USERNAME, &user.username)]
         {
@@ -145,7 +140,7 @@ pub fn parse(text: &str, format: &UserFileFormat) -> Result<ParsedUsers, ImportE
     match format {
         UserFileFormat::Csv(options) => {
             let table = Table::open(text, &SCHEMA, options)?;
-            let notes = table.read(|row| add(row.line, FIELDS.map(|field| row.get(field))))?;
+            let notes = table.read(|row| add(row.line, unshifted_user(row)))?;
             parsed.ignored_columns.extend(notes.ignored);
         }
         UserFileFormat::Passwd => {
@@ -154,7 +149,7 @@ pub fn parse(text: &str, format: &UserFileFormat) -> Result<ParsedUsers, ImportE
                 if row.cells.len() > PASSWD_FIELDS {
                     return Err(ImportError::new(row.number, "a passwd line has at most seven fields"));
                 }
-                add(row.number, passwd_values(&row.cells))?;
+                add(row.number, checked_user(passwd_values(&row.cells)))?;
             }
         }
     }
@@ -174,12 +169,37 @@ fn fits_order(cells: &[String], options: &TableOptions) -> bool {
         && (email.is_empty() || email.contains('@') || email == "-" || is_null(email))
 }
 
-/// A row with an unquoted delimiter still has the right width if its last value is omitted, but its values are misplaced.
-fn is_shifted(ManagedUser { email, phone, mobile, password, .. }: &ManagedUser) -> bool {
-    let is_no_number =
-        |text: &String| text.contains('@') || !(text.is_empty() || password.is_empty() || has_digit(text));
-    let is_number = password.starts_with('+') && !password.contains(char::is_alphabetic);
-    !(email.is_empty() || email.contains('@')) || is_no_number(phone) || is_no_number(mobile) || is_number
+/// A row with an unquoted delimiter still has the right width if it omits an empty last column. So addresses and phone
+/// numbers must be in their own columns, which hold nothing else, and a password must not follow a comma of prose.
+fn unshifted_user(row: &Record<'_>) -> Result<ManagedUser, String> {
+    let user = checked_user(FIELDS.map(|field| row.get(field)))?;
+    let [.., email, phone, mobile, _] = FIELDS;
+    let (password, has) = (user.password.as_str(), |field| row.layout.has(field));
+    let is_no_number = |text: &str| text.contains('@') || !(text.is_empty() || has_digit(text));
+    let problem = if !(user.email.is_empty() || user.email.contains('@')) {
+        "the email has no @"
+    } else if is_no_number(&user.phone) || is_no_number(&user.mobile) {
+        "the phone or mobile is no number"
+    } else if (has(email) && is_address(password)) || ((has(phone) || has(mobile)) && is_number(password)) {
+        "the password is an email address or phone number"
+    } else if row.has_prose_comma && !password.is_empty() && !password.starts_with(['$', '{']) {
+        "a space follows only some commas"
+    } else {
+        return Ok(user);
+    };
+    Err(format!("{problem}; correct that, or quote the value whose delimiter has shifted the columns"))
+}
+
+fn is_address(text: &str) -> bool {
+    let domain = text.split_once('@').and_then(|(_, host)| host.rsplit_once('.'));
+    domain.is_some_and(|(_, top)| top.len() > 1 && top.bytes().all(|byte| byte.is_ascii_alphabetic()))
+}
+
+/// Plain digits are a common initial password, so they count only with a trunk prefix.
+fn is_number(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_digit() || b"+ -/()".contains(&byte))
+        && (text.starts_with('+')
+            || (text.len() >= 7 && (text.starts_with('0') || text.contains([' ', '-']))))
 }
 
 /// The GECOS field has LinOTP's order: full name, room, mobile, phone, e-mail.
@@ -315,23 +335,31 @@ mod tests {
     }
 
     #[test]
+    fn ordinary_passwords_are_no_sign_of_a_shift() {
+        for password in ["12345678", "0815", "P@ssw0rd.1", "correct horse", "$6$a$b"] {
+            for delimiter in [",", ", "] {
+                let row = ["bob", "2", "Baker", "", "b@x.org", "030 1", "", password];
+                assert_eq!(read(&row.join(delimiter), &mapped("")), Ok(row.join(",")));
+            }
+        }
+    }
+
+    #[test]
     fn a_slip_stops_the_import_for_every_client() {
         for (text, problem) in [
             (format!("{ALICE}\nbob,2,Baker, Jr.,Bob,b@x,21,22,secret"), "line 2: the row has 9 columns"),
             (format!("{HEADER}\nbob,2,Baker, Jr.,Bob,b@x,21,22,"), "line 2: the row has 9 columns"),
             (format!("{ALICE}\nbob,2,Baker,Bob,b@x,21,secret"), "line 2: the row has 7 columns"),
             (format!("{ALICE}\n2 rows exported,2027-01-05"), "line 2: the row has 2 columns"),
-            (format!("{HEADER}\nbob,2,Baker, Jr.,Bob,b@x,,+1556"), "line 2: an email address or phone"),
-            (format!("{HEADER}\nbob,2,Baker,Bob,b@x,bob@y,,01556"), "line 2: an email address or phone"),
-            (
-                format!("{HEADER}\nbob,2,Baker,Bob,b@x,+1500, ext 2,+1556"),
-                "line 2: an email address or phone",
-            ),
-            (
-                "username,userid,surname,mobile,password\nb,2,B, Jr.,01556".to_owned(),
-                "line 2: an email address",
-            ),
-            (format!("{ALICE}\nbob,2,Baker, Jr.,,b@x,,+1556"), "line 2: an email address or phone"),
+            (format!("{HEADER}\nbob,2,Baker, Jr.,Bob,b@x,,+1556"), "line 2: the email has no @"),
+            (format!("{HEADER}\nbob,2,Baker,Bob,b@x,bob@y,,01556"), "line 2: the phone or mobile is no"),
+            (format!("{ALICE}\nbob,2,Baker, Jr.,,b@x,,+1556"), "line 2: the phone or mobile is no"),
+            ("username,userid,surname,phone,mobile\nb,2,B, Jr.,+1556".to_owned(), "line 2: the phone or"),
+            (format!("{HEADER}\nbob,2,Baker,Bob,b@x,+1500, ext 2,+1556"), "line 2: the password is an"),
+            (format!("{HEADER}\nbob,2,Baker,Bob,b@x,030 1,030 2,0171 555"), "line 2: the password is an"),
+            ("bob,2,Baker,Jr.,,,030123,0171555".to_owned(), "line 1: the password is an"),
+            ("username,userid,email,password\nb,2,b@x.org,c@x.org".to_owned(), "line 2: the password is an"),
+            ("username,userid,surname,givenname,password\nb,2,B, Jr.,Bob".to_owned(), "line 2: a space"),
             (
                 format!("{HEADER}\na,1,\"A,A,,,,secret\nb,2,B\",B,,,,"),
                 "line 2: a value contains a line break",

@@ -56,6 +56,7 @@ pub(super) struct Schema {
 pub(super) struct Record<'r> {
     pub(super) line: usize,
     pub(super) layout: &'r Layout,
+    pub(super) has_prose_comma: bool,
     cells: &'r [String],
 }
 
@@ -200,8 +201,8 @@ impl<'t> Table<'t> {
         let Self { layout, schema, rows, width } = self;
         let (mut ignored, delimiter) = (BTreeSet::new(), rows.delimiter);
         for row in rows {
-            let Line { number: line, cells } = row?;
-            let record = Record { line, layout: &layout, cells: &cells };
+            let Line { number: line, cells, has_prose_comma } = row?;
+            let record = Record { line, layout: &layout, cells: &cells, has_prose_comma };
             if *cells == layout.header {
                 continue;
             }
@@ -266,7 +267,7 @@ fn commented_header(
     above
         .map(|(number, line)| {
             let cells = line.split(delimiter).map(|cell| cell.trim_matches(is_margin).to_owned());
-            Line { number, cells: cells.collect::<Vec<_>>().into() }
+            Line { number, cells: cells.collect::<Vec<_>>().into(), has_prose_comma: false }
         })
         .filter(|row| schema.required.iter().all(|field| row.cells.iter().any(|cell| field.has_name(cell))))
         .filter(|row| options.has_header || !schema.is_ragged || !is_legend(&row.cells))

@@ -16,7 +16,7 @@ pub fn parse(text: &str, options: &TableOptions, random: &mut Random) -> Result<
     let mut parsed = ParsedTokens::with_capacity_for(text);
     parsed.duplicate_rule = DuplicateRule::LastSlotWins;
     for row in Rows::open(text, options)? {
-        let Line { number: line_number, cells } = row?;
+        let Line { number: line_number, cells, .. } = row?;
         let columns: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
         let [kind, second, third, fourth, _, sixth, ..] = *columns.as_slice() else {
             parsed.skip(line_number, ImportProblem::TooFewColumns);

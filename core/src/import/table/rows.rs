@@ -20,6 +20,8 @@ pub(in crate::import) struct Line {
     /// The line on which the row starts, counting from 1.
     pub(in crate::import) number: usize,
     pub(in crate::import) cells: Zeroizing<Vec<String>>,
+    /// Whether a space follows some commas but not all, as in `bob,Baker, Jr.`.
+    pub(in crate::import) has_prose_comma: bool,
 }
 
 pub(in crate::import) struct Rows<'t> {
@@ -127,6 +129,12 @@ impl<'t> Rows<'t> {
         Some(cells)
     }
 
+    fn has_prose_comma(&self) -> bool {
+        let mut values = self.record.iter().skip(1).filter(|cell| !cell.trim().is_empty());
+        let first = values.next().map(|cell| cell.starts_with(' '));
+        self.delimiter == ',' && values.any(|cell| Some(cell.starts_with(' ')) != first)
+    }
+
     /// Consumes `length` bytes and counts their line breaks, which may be LF, CRLF or CR.
     fn advance(&mut self, length: usize) {
         let (read, rest) = self.rest.split_at_checked(length).unwrap_or((self.rest, ""));
@@ -146,7 +154,10 @@ impl Iterator for Rows<'_> {
             let number = self.number;
             match self.read() {
                 Ok(cells) if cells.iter().all(String::is_empty) => {}
-                Ok(cells) => return Some(Ok(Line { number, cells: Zeroizing::new(cells) })),
+                Ok(cells) => {
+                    let has_prose_comma = self.has_prose_comma();
+                    return Some(Ok(Line { number, cells: Zeroizing::new(cells), has_prose_comma }));
+                }
                 Err(problem) => {
                     self.rest = "";
                     return Some(Err(ImportError::new(number, problem)));
