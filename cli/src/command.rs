@@ -12,7 +12,6 @@
 //! 6. Scripts read standard output: append new table columns, and print new messages to standard error.
 
 mod admin;
-mod aliases;
 mod app;
 mod audit;
 #[cfg(feature = "server")]
@@ -209,7 +208,7 @@ enum Command {
 pub(crate) fn parse_args() -> Cli {
     let command = groups::apply(help::hide_global_options(Cli::command()));
     #[cfg(feature = "server")]
-    let matches = aliases::apply(command).get_matches();
+    let matches = command.get_matches();
     #[cfg(not(feature = "server"))]
     let matches = server_only::get_matches(command);
     Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())

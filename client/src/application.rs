@@ -25,7 +25,6 @@ pub struct Application {
     /// `password`, `pin` or `application`.
     pub first_factor: String,
     /// Whether the first factor alone gets a challenge for the OTP.
-    #[serde(default)]
     pub otp_prompt: bool,
     /// The allowed token types. `None` means every second factor that the connection supports.
     pub methods: Option<Vec<String>>,
@@ -40,7 +39,6 @@ pub struct Application {
     /// Its keys, oldest first.
     pub keys: Vec<ApplicationKey>,
     /// The active policies that can restrict or forward its logins.
-    #[serde(default)]
     pub policies: Vec<ApplicationPolicy>,
     /// `None` for the other types.
     pub oidc: Option<ApplicationOidc>,
@@ -65,12 +63,10 @@ pub struct ApplicationOidc {
     /// Whether email addresses are reported as verified.
     pub email_verified: bool,
     /// Whether the application gets refresh tokens.
-    #[serde(default)]
     pub refresh_tokens: bool,
     /// How long ID tokens and access tokens last, in seconds.
     pub token_lifetime: u32,
     /// The only groups that the `groups` claim can name. `None` for all.
-    #[serde(default)]
     pub claim_groups: Option<Vec<String>>,
     /// Whether the email address is sent.
     pub claim_email: bool,
@@ -128,7 +124,6 @@ pub struct ApplicationStatus {
     /// `None` if its users could not be counted.
     pub enrollment: Option<ApplicationEnrollment>,
     /// Problems with its settings.
-    #[serde(default)]
     pub warnings: Vec<String>,
     /// Newest first. `None` in a list, or if the audit log could not be read.
     pub recent_logins: Option<Vec<ApplicationLogin>>,

@@ -83,7 +83,6 @@ pub struct SavedApplication {
     #[serde(default, deserialize_with = "plain::deserialize_optional")]
     pub secret: Option<Secret>,
     /// Problems with the new settings.
-    #[serde(default)]
     pub warnings: Vec<String>,
     /// The effect on recent logins, in a dry run.
     pub impact: Option<Impact>,

@@ -1,17 +1,12 @@
 //! Cluster health, status and membership (Tessera only).
 
-use std::collections::BTreeMap;
-
 use serde::Deserialize;
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
-use crate::reply;
 use crate::secret::{Secret, plain};
 use crate::transport::{Access, Request};
-
-const STATUS: &str = "/cluster/status";
 
 /// One node's response to `/readyz`.
 #[derive(Debug)]
@@ -28,107 +23,93 @@ pub struct NodeHealth {
 
 /// The reply to `/cluster/status`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[serde(default)]
 pub struct ClusterStatus {
     /// The id of the responding node.
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer")]
     pub node: Option<i64>,
     /// The id of the leader, if known.
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer")]
     pub leader: Option<i64>,
     /// How many more voters can fail without losing quorum; `None` if quorum is already lost.
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer")]
     pub tolerates: Option<i64>,
     /// Initial nodes of the cluster that have not joined yet.
-    #[serde(default)]
     pub expected: Vec<u64>,
     /// Nodes that have a join token and have not joined yet.
-    #[serde(default)]
     pub invited: Vec<u64>,
     /// All nodes known to the responding node.
-    #[serde(default)]
     pub nodes: Vec<NodeStatus>,
     /// The data format version that the cluster currently writes.
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer")]
     pub format_level: Option<i64>,
-}
-
-/// The cluster status plus warnings and zones. Unlike [`ClusterStatus`], this type may gain fields in future versions.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-#[non_exhaustive]
-pub struct ClusterReport {
-    /// The members and the leader.
-    pub status: ClusterStatus,
     /// Issues such as low disk space, clock skew, or a zone with a majority of the voters.
     pub warnings: Vec<String>,
-    /// The zone of each reachable node, keyed by [`NodeStatus::id`]. Nodes without a zone are omitted.
-    pub zones: BTreeMap<String, String>,
 }
 
 /// One cluster node, as seen by the responding node.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[serde(default)]
 pub struct NodeStatus {
     /// Node id.
-    #[serde(default, deserialize_with = "lenient::string")]
+    #[serde(deserialize_with = "lenient::string")]
     pub id: String,
     /// `leader`, `follower`, `learner`, ...
-    #[serde(default, deserialize_with = "lenient::string")]
+    #[serde(deserialize_with = "lenient::string")]
     pub role: String,
     /// Whether the node is a voter.
-    #[serde(default, deserialize_with = "lenient::flag")]
+    #[serde(deserialize_with = "lenient::flag")]
     pub voter: bool,
     /// `settled`, `joining` or `leaving`.
-    #[serde(default, deserialize_with = "lenient::string")]
+    #[serde(deserialize_with = "lenient::string")]
     pub condition: String,
     /// The reason why a leaving node cannot be removed yet.
-    #[serde(default, deserialize_with = "lenient::string")]
+    #[serde(deserialize_with = "lenient::string")]
     pub hindrance: String,
     /// The `host:port` at which other nodes reach this node.
-    #[serde(default, deserialize_with = "lenient::string")]
+    #[serde(deserialize_with = "lenient::string")]
     pub raft_addr: String,
     /// Base URL of the node's web API.
-    #[serde(default, deserialize_with = "lenient::string")]
+    #[serde(deserialize_with = "lenient::string")]
     pub api_url: String,
     /// Raft term.
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer")]
     pub term: Option<i64>,
     /// Index of the last log entry.
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer")]
     pub last: Option<i64>,
     /// Index of the last applied log entry.
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer")]
     pub applied: Option<i64>,
     /// Index of the last snapshot.
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer")]
     pub snapshot: Option<i64>,
     /// Number of log entries by which the node trails the leader.
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer")]
     pub lag: Option<i64>,
     /// The node's software version.
-    #[serde(default, deserialize_with = "lenient::string")]
+    #[serde(deserialize_with = "lenient::string")]
     pub version: String,
     /// True if the node responds.
-    #[serde(default, deserialize_with = "lenient::flag")]
+    #[serde(deserialize_with = "lenient::flag")]
     pub reachable: bool,
     /// The highest format level that the node supports.
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer")]
     pub supported_level: Option<i64>,
     /// Log index of the latest checkpoint for which the node has a digest.
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer")]
     pub checkpoint: Option<i64>,
     /// Nodes whose state differed from this node's in the last comparison. Any entry indicates a serious
     /// problem.
-    #[serde(default)]
     pub diverged_from: Vec<u64>,
-    /// Fields unknown to this client version.
-    #[serde(flatten)]
-    pub extra: BTreeMap<String, serde_json::Value>,
-}
-
-impl NodeStatus {
-    /// Returns the node's name. Older servers report none.
-    pub fn name(&self) -> Option<&str> {
-        self.extra.get("name")?.as_str()
-    }
+    /// Whether the node is quarantined, or differs from another and no majority confirms its state.
+    pub diverged: bool,
+    /// Whether the node is out of service, because its state differed from the majority's.
+    pub quarantined: bool,
+    /// The node's name.
+    pub name: String,
+    /// The node's zone, if it has one and is reachable.
+    pub zone: Option<String>,
 }
 
 /// The node id and single-use token that a new node uses to join the cluster.
@@ -162,8 +143,6 @@ struct TransferReply {
 #[derive(Deserialize)]
 struct LeaveReply {
     node: u64,
-    #[serde(default)]
-    begun: bool,
 }
 
 /// Membership changes. These calls need an administrator session and return once the change has started; use
@@ -204,14 +183,12 @@ impl Client {
         Ok(reply.node)
     }
 
-    /// Like [`Client::cluster_leave`], but the node remains a member until it receives SIGTERM. Returns false if the node
-    /// runs an older version and has started to leave immediately.
+    /// Like [`Client::cluster_leave`], but the node remains a member until it receives SIGTERM.
     ///
     /// # Errors
     /// Same as [`Client::cluster_remove`].
-    pub async fn cluster_leave_on_stop(&self) -> Result<bool, ClientError> {
-        let reply: LeaveReply = self.post("/cluster/leave", &[("on_stop", "true")]).await?.into_value()?;
-        Ok(!reply.begun)
+    pub async fn cluster_leave_on_stop(&self) -> Result<(), ClientError> {
+        self.post("/cluster/leave", &[("on_stop", "true")]).await.map(drop)
     }
 
     /// Transfers leadership to a member (`/cluster/transfer`) and waits for the transfer to complete. Returns the
@@ -247,29 +224,7 @@ impl Client {
     /// # Errors
     /// Fails on a transport error, if the client is not logged in, or if the server is LinOTP (status 404).
     pub async fn cluster_status(&self) -> Result<ClusterStatus, ClientError> {
-        Ok(self.cluster_report().await?.status)
-    }
-
-    /// Like [`Self::cluster_status`], but also returns the warnings and the zone of each node.
-    ///
-    /// # Errors
-    /// Same as [`Self::cluster_status`].
-    pub async fn cluster_report(&self) -> Result<ClusterReport, ClientError> {
-        let raw = self.transport().send(&Request::get(STATUS, &[])).await?;
-        let mut body = reply::parse_untyped_json(STATUS, &raw)?;
-        if let Some(enveloped) = body.pointer_mut("/result/value") {
-            body = enveloped.take();
-        }
-        let warnings = body.get("warnings").and_then(serde_json::Value::as_array);
-        let messages = warnings.into_iter().flatten().filter_map(|message| message.as_str());
-        let warnings = messages.map(str::to_owned).collect();
-        let nodes = body.get("nodes").and_then(serde_json::Value::as_array).into_iter().flatten();
-        let zones = nodes
-            .filter_map(|node| Some((node.get("id")?.to_string(), node.get("zone")?.as_str()?.to_owned())))
-            .collect();
-        let status = serde_json::from_value(body)
-            .map_err(|_| ClientError::bad_reply(STATUS, "failed to parse the cluster status"))?;
-        Ok(ClusterReport { status, warnings, zones })
+        self.get("/cluster/status", &[]).await?.into_value()
     }
 
     async fn probe(&self, path: &str) -> Vec<NodeHealth> {

@@ -13,13 +13,10 @@ pub struct KeyStatus {
     #[serde(default, deserialize_with = "lenient::optional_integer")]
     pub current: Option<i64>,
     /// Number of secrets that have not yet been re-encrypted with the current key.
-    #[serde(default)]
     pub stale: u64,
     /// All keys that a node holds or that stored data depends on.
-    #[serde(default)]
     pub keys: Vec<KeyState>,
     /// The nodes and the keys they hold.
-    #[serde(default)]
     pub nodes: Vec<KeyHolder>,
 }
 
@@ -27,22 +24,16 @@ pub struct KeyStatus {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 pub struct KeyState {
     /// The key id.
-    #[serde(default)]
     pub id: u64,
     /// The key check value in hex; empty if no responding node holds the key.
-    #[serde(default)]
     pub check: String,
     /// Number of secrets sealed with this key.
-    #[serde(default)]
     pub sealed: u64,
     /// Number of PIN hashes created with this key.
-    #[serde(default)]
     pub pins: u64,
     /// Whether the derived PIN key is stored in the cluster. If so, PINs can be verified without this cluster key.
-    #[serde(default)]
     pub pin_key_stored: bool,
     /// Whether any stored data depends on this key.
-    #[serde(default)]
     pub needed: bool,
 }
 
@@ -50,13 +41,10 @@ pub struct KeyState {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 pub struct KeyHolder {
     /// Node id.
-    #[serde(default)]
     pub id: u64,
     /// Whether the node responded.
-    #[serde(default)]
     pub reachable: bool,
     /// Ids of the keys that the node holds.
-    #[serde(default)]
     pub keys: Vec<u64>,
 }
 
@@ -64,10 +52,8 @@ pub struct KeyHolder {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
 pub struct KeySwitch {
     /// The id of the previous key.
-    #[serde(default)]
     pub from: u64,
     /// The id of the new current key.
-    #[serde(default)]
     pub to: u64,
 }
 

@@ -86,8 +86,8 @@ pub struct ConfigFieldDiff {
 pub struct ConfigReport {
     /// If set, nothing was stored.
     pub dry_run: bool,
-    /// The version after the request, or `None` until all nodes support the history.
-    pub version: Option<u64>,
+    /// The version after the request.
+    pub version: u64,
     /// Empty if nothing changes.
     pub items: Vec<ConfigItemDiff>,
     /// Consequences that `items` does not show.

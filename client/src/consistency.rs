@@ -64,10 +64,8 @@ pub struct HistoryCheck {
     /// The last row that passed verification.
     pub verified: ChainPlace,
     /// Number of valid signatures among the rows just verified.
-    #[serde(default)]
     pub signatures: u64,
     /// The last row covered by a signature verified in this call, or 0 if none was verified.
-    #[serde(default)]
     pub signed: u64,
     /// The problem found after the last verified row, if any.
     pub fault: Option<ChainFault>,
@@ -79,9 +77,7 @@ pub struct HistoryCheck {
 struct CheckWithGaps {
     #[serde(flatten)]
     check: HistoryCheck,
-    #[serde(default)]
     gaps: Vec<AuditGap>,
-    #[serde(default)]
     fault_is_gap: bool,
 }
 

@@ -25,15 +25,12 @@ pub struct Finding {
     /// How urgently the finding needs attention.
     pub severity: Severity,
     /// The kind of object affected, such as `policy` or `node`.
-    #[serde(default)]
     pub object: String,
     /// The names of the affected objects; may be empty.
-    #[serde(default)]
     pub names: Vec<String>,
     /// A description of the problem.
     pub message: String,
     /// The recommended fix.
-    #[serde(default)]
     pub fix: String,
     /// A command that applies the fix, if there is one.
     pub command: Option<String>,

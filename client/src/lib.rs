@@ -98,7 +98,7 @@ pub use backup::Download;
 pub use block::UserBlock;
 pub use builder::ClientBuilder;
 pub use client::{Client, Method};
-pub use cluster::{ClusterReport, ClusterStatus, JoinToken, NodeHealth, NodeStatus, SnapshotBegun};
+pub use cluster::{ClusterStatus, JoinToken, NodeHealth, NodeStatus, SnapshotBegun};
 pub use cluster_keys::{KeyHolder, KeyState, KeyStatus, KeySwitch};
 pub use config_history::{
     ConfigChange, ConfigChangeOptions, ConfigDiff, ConfigFieldDiff, ConfigHistory, ConfigItemDiff,
@@ -119,9 +119,7 @@ pub use next_otps::DueOtp;
 pub use policy::{ExplainedPolicy, Policy, PolicyAnswer, PolicyFilter, PolicyQuestion};
 pub use protection::{BlockedSource, BlockedSources};
 pub use provider::{NewProvider, Provider, ProviderType};
-pub use radius::{
-    DroppedPacket, RadiusClient, RadiusClientChange, RadiusClientOptions, RadiusClients, RadiusTrial,
-};
+pub use radius::{DroppedPacket, RadiusClient, RadiusClientChange, RadiusClients, RadiusTrial};
 pub use realm::Realm;
 pub use replace_resolver::{ReplaceMode, ResolverReplacement, RuleDifference, UnmatchedGroup, UnmatchedUser};
 pub use resolver::{Resolver, ResolverCheck, ResolverDetail, ResolverReport, passwd_resolver_spec};

@@ -21,10 +21,8 @@ pub struct RadiusClient {
     /// Whether requests without a Message-Authenticator are accepted.
     pub allow_unsigned: bool,
     /// The NAS-Identifier that the client's requests must have.
-    #[serde(default)]
     pub nas_identifier: Option<String>,
     /// Whether the start and end of sessions are written to the audit log.
-    #[serde(default)]
     pub record_accounting: bool,
 }
 
@@ -50,9 +48,6 @@ pub struct RadiusClients {
     pub listening: Vec<String>,
     /// Recently dropped packets.
     pub dropped: Vec<DroppedPacket>,
-    /// Whether the node understands [`RadiusClientOptions`]. Older nodes ignore them.
-    #[serde(default)]
-    pub supports_options: bool,
 }
 
 /// Changes to a RADIUS client. Fields set to `None` are left unchanged.
@@ -71,12 +66,6 @@ pub struct RadiusClientChange {
     pub realm: Option<String>,
     /// Whether requests without a Message-Authenticator are accepted.
     pub allow_unsigned: Option<bool>,
-}
-
-/// Further changes to a RADIUS client. Fields set to `None` are left unchanged.
-#[derive(Debug, Clone, Default)]
-#[non_exhaustive]
-pub struct RadiusClientOptions {
     /// The NAS-Identifier that the client's requests must contain. If empty, any identifier is accepted.
     pub nas_identifier: Option<String>,
     /// Whether the start and end of sessions are written to the audit log.
@@ -113,16 +102,6 @@ impl Client {
         name: &str,
         change: &RadiusClientChange,
     ) -> Result<Option<Secret>, ClientError> {
-        self.set_radius_client_with(name, change, &RadiusClientOptions::default()).await
-    }
-
-    /// Like [`Self::set_radius_client`], with options.
-    pub async fn set_radius_client_with(
-        &self,
-        name: &str,
-        change: &RadiusClientChange,
-        options: &RadiusClientOptions,
-    ) -> Result<Option<Secret>, ClientError> {
         let bool_param = |is_set: bool| if is_set { "true" } else { "false" };
         let optional = [
             ("name", Some(name)),
@@ -132,8 +111,8 @@ impl Client {
             ("certificate", change.certificate.as_deref()),
             ("realm", change.realm.as_deref()),
             ("allow_unsigned", change.allow_unsigned.map(bool_param)),
-            ("nas_identifier", options.nas_identifier.as_deref()),
-            ("record_accounting", options.record_accounting.map(bool_param)),
+            ("nas_identifier", change.nas_identifier.as_deref()),
+            ("record_accounting", change.record_accounting.map(bool_param)),
         ];
         let parameters: Vec<_> =
             optional.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();

@@ -75,7 +75,7 @@ pub struct ResolverReport {
     pub check: ResolverCheck,
     /// A code for the cause of a failure, such as `connection_refused`.
     pub cause: Option<String>,
-    /// The number of users whose password hash cannot be verified. LinOTP and older Tessera servers report none.
+    /// The number of users whose password hash cannot be verified. LinOTP reports none.
     pub unverifiable_passwords: u64,
     /// The logins of up to 1,000 of those users.
     pub unverifiable_logins: Vec<String>,
@@ -151,16 +151,7 @@ impl Client {
     /// # Errors
     /// Transport and API errors; -311 if there is no such resolver.
     pub async fn test_resolver(&self, name: &str) -> Result<ResolverCheck, ClientError> {
-        Ok(self.test_resolver_with_cause(name).await?.0)
-    }
-
-    /// Like [`Self::test_resolver`], but also returns a code for the cause of a failure, such as `connection_refused`.
-    /// LinOTP and older Tessera servers do not send this code.
-    pub async fn test_resolver_with_cause(
-        &self,
-        name: &str,
-    ) -> Result<(ResolverCheck, Option<String>), ClientError> {
-        self.resolver_report(name).await.map(|report| (report.check, report.cause))
+        Ok(self.resolver_report(name).await?.check)
     }
 
     /// Like [`Self::test_resolver`], with all findings.
@@ -168,20 +159,8 @@ impl Client {
         self.run_resolver_test("/admin/testresolver", &[("name", name)]).await
     }
 
-    /// Like [`Self::test_resolver_with_cause`], for the arguments of [`Self::set_resolver`]. Saves nothing
+    /// Like [`Self::resolver_report`], for the arguments of [`Self::set_resolver`]. Saves nothing
     /// (`/system/testResolverDraft`).
-    pub async fn test_resolver_draft(
-        &self,
-        name: &str,
-        kind: &str,
-        previous_name: Option<&str>,
-        parameters: &[(&str, &str)],
-    ) -> Result<(ResolverCheck, Option<String>), ClientError> {
-        let report = self.resolver_draft_report(name, kind, previous_name, parameters).await?;
-        Ok((report.check, report.cause))
-    }
-
-    /// Like [`Self::test_resolver_draft`], with all findings.
     pub async fn resolver_draft_report(
         &self,
         name: &str,

@@ -66,7 +66,7 @@ pub struct RoleAssignment {
     /// The user, group or API key that has the role.
     #[serde(flatten)]
     pub holder: RoleHolder,
-    /// The [name](Role::name) of the role, or `custom` for permissions that predate roles.
+    /// The [name](Role::name) of the role, or `custom` for permissions from handwritten policies.
     pub role: String,
     /// The realms that the role is limited to. Empty for all realms.
     pub realms: Vec<String>,
@@ -74,8 +74,8 @@ pub struct RoleAssignment {
     pub modified: bool,
     /// Other policies that grant permissions to the same holder.
     pub other_policies: Vec<String>,
-    /// `present`, `renamed`, `gone` or `unknown`. Older servers report none.
-    pub holder_status: Option<String>,
+    /// `present`, `renamed`, `gone` or `unknown`.
+    pub holder_status: String,
     /// The current login of a renamed user.
     pub renamed_to: Option<String>,
 }
@@ -96,7 +96,7 @@ fn realm_list(realms: &[&str]) -> String {
 }
 
 impl Client {
-    /// Creates a local administrator with a role (`/admins/roles/add`). An empty list of realms means all realms.
+    /// Creates a local administrator with a role (`/admins/add`). An empty list of realms means all realms.
     pub async fn add_admin_with_role(
         &self,
         login: &str,
@@ -111,8 +111,7 @@ impl Client {
             ("role", role.name()),
             ("realms", &realms),
         ];
-        // Avoid `/admins/add`, because an older node would silently ignore the role there.
-        self.post("/admins/roles/add", &parameters).await.map(|_| ())
+        self.post("/admins/add", &parameters).await.map(|_| ())
     }
 
     /// Lists the assigned roles (`/admins/roles`).

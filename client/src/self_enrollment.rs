@@ -11,9 +11,8 @@ use crate::error::ClientError;
 pub struct SelfEnrollment {
     /// Whether self-enrollment is enabled.
     pub enabled: bool,
-    /// Whether enrolled users can manage their tokens in the portal. Servers up to 0.3.0 do not say.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub portal: Option<bool>,
+    /// Whether enrolled users can manage their tokens in the portal.
+    pub portal: bool,
     /// The cluster's public URL.
     pub url: Option<String>,
     /// The passkey domain, or `None` if passkeys cannot be enrolled at the public URL.

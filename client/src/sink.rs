@@ -23,11 +23,9 @@ pub struct Sink {
     /// Like `framing`, but the detected framing replaces `auto` once it is certain. Syslog only.
     pub framing_in_use: Option<String>,
     /// Whether syslog events are repeated if their connection ends early or closes late.
-    #[serde(default)]
     pub strict_confirmation: bool,
     /// Whether the receiver confirms events. A syslog server cannot, so events may be lost without an `error`.
-    /// `None` from older servers.
-    pub acknowledged: Option<bool>,
+    pub acknowledged: bool,
     /// The maximum number of events per webhook request.
     pub batch_size: u32,
     /// The selected event types; empty for all.
@@ -89,10 +87,8 @@ pub struct SinkTest {
     /// Whether the event was sent without an error.
     pub delivered: bool,
     /// Whether the receiver is known to have confirmed the event, which a syslog server cannot do.
-    #[serde(default)]
     pub acknowledged: bool,
     /// Whether an unacknowledged event was sent with strict confirmation.
-    #[serde(default)]
     pub strict_confirmation: bool,
     /// The node that sent the event.
     pub node: String,

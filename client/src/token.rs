@@ -172,7 +172,7 @@ pub struct LostDevice {
     /// The temporary token.
     #[serde(flatten)]
     pub replacement: LostToken,
-    /// Whether the server applied any [`LostDeviceOptions`]. LinOTP and earlier versions ignore them.
+    /// Whether the server applied any [`LostDeviceOptions`]. LinOTP ignores them.
     #[serde(default)]
     pub options_applied: bool,
 }

@@ -62,8 +62,8 @@ pub struct GenericAuditRow<Text> {
     pub client: Text,
     /// The request ID, which also appears in the log and the `X-Request-Id` response header.
     pub request_id: Text,
-    /// Whom the row is about, as `resolver:user ID`. Empty if no one was identified, and below format level 6.
-    /// [`GenericAuditLogRow`] encodes it, because the encoding of the fields above is released.
+    /// Whom the row is about, as `resolver:user ID`. Empty if no one was identified.
+    /// [`GenericAuditLogRow`] encodes it, so that a row without an account has the short encoding.
     #[serde(skip)]
     pub account: Text,
 }

@@ -25,8 +25,7 @@ use crate::policy::radius_reply::RadiusReply;
 use crate::policy::unknown_realms::KnownRealms;
 use crate::policy::{PolicyChanges, PolicySet, Scope};
 use crate::record::{
-    Channel, FirstFactor, IndexKey, Key, PolicyV1, ProviderV1, RadiusOptionsV1, RealmV1, Record, ResolverV1,
-    SinkV1,
+    Channel, FirstFactor, IndexKey, Key, PolicyV1, ProviderV1, RealmV1, Record, ResolverV1, SinkV1,
 };
 use crate::resolver::resolver_name::{ADMIN_REALM, ResolverRef, name_from_spec};
 use crate::settings::Settings;
@@ -255,22 +254,15 @@ impl Configuration {
             (Key::Provider(channel, name), Record::Provider(provider)) => {
                 self.providers.insert((*channel, name.clone()), provider);
             }
-            (Key::RadiusClient(name), Record::RadiusClient(record)) => {
-                self.radius_clients.push(RadiusClientEntry::new(
-                    name.clone(),
-                    record,
-                    RadiusOptionsV1::default(),
-                ));
+            (Key::RadiusClient(name), record) => {
+                if let Some((client, options)) = record.to_radius_client() {
+                    self.radius_clients.push(RadiusClientEntry::new(name.clone(), client, options));
+                }
             }
-            (Key::RadiusClient(name), Record::RadiusClientV2(record)) => {
-                let (base, options) = (record.base.clone(), record.options.clone());
-                self.radius_clients.push(RadiusClientEntry::new(name.clone(), base, options));
-            }
-            (Key::Application(name), Record::Application(record)) => {
-                self.applications.insert(name.clone(), Arc::new(Application::new(name.clone(), record)));
-            }
-            (Key::Application(_), Record::ApplicationV2(record)) => {
-                self.add(key, Record::Application(Arc::new(Arc::unwrap_or_clone(record).into())));
+            (Key::Application(name), record) => {
+                if let Some(record) = record.to_application() {
+                    self.applications.insert(name.clone(), Arc::new(Application::new(name.clone(), record)));
+                }
             }
             (Key::Sink(name), Record::Sink(sink)) => {
                 self.sinks.insert(name.clone(), sink);

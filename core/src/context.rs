@@ -23,12 +23,11 @@ use crate::decision::facts::{
 };
 use crate::decision::{Defect, Effect, LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Feature, Key, TokenV1};
+use crate::record::{Key, TokenV1};
 use crate::resolver::failure::ResolverFailure;
 use crate::resolver::roster::Roster;
 use crate::secret::random::Random;
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
-use crate::state::level_of;
 use crate::user::{Owner, Serial, TransactionId, UserEntry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -43,6 +42,9 @@ pub trait Request: Send + Sync {
 
     /// Whether the request fetches long lists from resolvers and so needs a longer timeout.
     const NEEDS_LONG_TIMEOUT: bool = false;
+
+    /// Whether the request is part of [`crate::upgrade`]. It then runs while others wait, and nothing follows from its writes.
+    const IS_CONVERSION: bool = false;
 
     /// Maximum number of external queries (`Question`s) per request. The limit guarantees that the request terminates.
     const QUESTIONS_MAX: usize = 1024;
@@ -199,13 +201,6 @@ impl<'a> Context<'a> {
     /// Creates the context of a dry run, which takes credentials to be correct and is never committed.
     pub(crate) fn assuming(view: View<'a>, facts: Facts<'a>, assumption: Assumption) -> Self {
         Self { assumption: Some(Box::new(assumption)), ..Self::new(view, facts) }
-    }
-
-    /// Returns true if all members support the feature. A level that this request sets does not count.
-    ///
-    /// The level never falls, so only a "no" becomes a precondition.
-    pub(crate) fn supports(&mut self, feature: Feature) -> bool {
-        feature.is_supported_by(self.view.untracked_state()) || format_level(self) >= feature.level()
     }
 
     /// Returns `None` unless this is a dry run.
@@ -475,18 +470,4 @@ answers! {
     signing_key: SigningKey(SecretText) = "a key";
     remote: Remote(RemoteReply) = "a server reply";
     provider_tested: ProviderTested(ProviderTest) = "a provider test result";
-}
-
-/// Returns the cluster's format level, as a precondition.
-pub(crate) fn format_level(cx: &mut Context<'_>) -> u32 {
-    cx.view.read(&Key::FormatLevel);
-    level_of(cx.view.untracked_state())
-}
-
-/// Returns true if passwords in URLs may be encrypted.
-///
-/// Members running an older version would misread the encrypted form, so the old form is stored until all members are
-/// upgraded. [`crate::decide::cluster::data_migration::SealUrls`] converts it later.
-pub(crate) fn can_seal_urls(cx: &mut Context<'_>) -> bool {
-    cx.supports(Feature::Upgrades)
 }

@@ -12,7 +12,7 @@ pub mod cluster;
 pub mod config;
 pub mod directory;
 #[cfg(test)]
-mod fixtures;
+pub(crate) mod fixtures;
 pub(crate) mod foreign_pin;
 pub mod impact;
 pub mod leavers;
@@ -30,6 +30,7 @@ pub mod protection;
 pub mod rejected_request;
 pub mod reports;
 pub mod rights;
+mod rolling_upgrade;
 pub mod rollout;
 pub mod sealed_fields;
 pub mod selfservice;
@@ -59,7 +60,6 @@ use crate::context::view::View;
 use crate::decision::facts::Facts;
 use crate::decision::{Decision, LoginSubject, Refusal, Step, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::Feature;
 use crate::state::StateRead;
 use crate::state::txn::Txn;
 
@@ -95,7 +95,10 @@ pub fn decide_dyn(
     let allowed = meta.right.map_or(Ok(()), |right| rights::require_system_right(&mut cx, right));
     let result = allowed.and_then(|()| handler(&mut cx));
     let preview = cx.is_preview.then(|| cx.audit.clone());
-    let reply = match result.and_then(|()| follow_writes(&mut cx, meta.right)) {
+    // These rules assume converted data.
+    let result =
+        result.and_then(|()| if meta.is_conversion { Ok(()) } else { follow_writes(&mut cx, meta.right) });
+    let reply = match result.and_then(|()| rolling_upgrade::check_writes(&cx.view)) {
         Ok(()) => {
             if let Some(audit) = preview {
                 cx.discard_changes();
@@ -164,12 +167,12 @@ fn follow_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(),
     tokens::trust::changes::record_changes(cx)?;
     tokens::suspension::follow_writes(cx);
     tokens::leaver_marks::update_marks(cx);
-    tokens::owner_notices::notify_owners(cx)?;
+    tokens::owner_notices::notify_owners(cx);
     reports::recorded_counts::record_count_changes(cx)
 }
 
 /// Enforces size limits. Internal requests are exempt: they only rewrite stored data, and
-/// rejecting one would block an upgrade or key rotation.
+/// rejecting one would block a job such as a key rotation.
 fn check_sizes(cx: &Context<'_>) -> Result<(), Stop> {
     if cx.facts.caller.is_internal() { Ok(()) } else { Ok(size_limits::check_writes(&cx.view)?) }
 }
@@ -196,11 +199,12 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     {
         audit.account = account_of(owner);
     }
-    let stores_accounts = Feature::AuditAccounts.is_supported_by(view.untracked_state());
     let rows = (audited && !login.is_unaudited).then_some(audit).into_iter().chain(rows);
-    let rows = rows.map(|row| AuditLogRow::Audit(complete_audit_row(row, facts, stores_accounts)));
+    let rows = rows.map(|row| AuditLogRow::Audit(complete_audit_row(row, facts)));
     let audit_rows = rows.chain(extra_rows).collect();
-    let (expects, writes) = view.finish();
+    let state = view.untracked_state();
+    let (mut expects, writes) = view.finish();
+    rolling_upgrade::hide_new_keys(state, &mut expects);
     Decision {
         reply,
         txn: Txn { now: facts.now, expects, writes, audit_rows },
@@ -210,10 +214,7 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     }
 }
 
-fn complete_audit_row(mut audit: AuditRowV1, facts: Facts<'_>, stores_accounts: bool) -> AuditRowV1 {
-    if !stores_accounts {
-        audit.account = "".into();
-    }
+fn complete_audit_row(mut audit: AuditRowV1, facts: Facts<'_>) -> AuditRowV1 {
     let caller = facts.caller;
     audit.at = facts.now;
     if audit.action.is_empty() {

@@ -30,4 +30,5 @@ pub mod state;
 pub mod text;
 pub mod time;
 pub mod token;
+pub mod upgrade;
 pub mod user;

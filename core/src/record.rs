@@ -11,7 +11,7 @@
 //!    [`Record::indexes`] and [`Record::expires_at`] if it is indexed or expires.
 //! 3. Handle it in `decide/cluster/restore.rs`, `decide/size_limits.rs` and `node/src/backup/inspect.rs`. List its
 //!    encrypted fields in `decide/sealed_fields.rs`, so that a key rotation reaches them.
-//! 4. If [`FORMAT_LEVEL`] has been released, raise it. Add a [`Feature`], and use the record only if the cluster supports it.
+//! 4. Declare it as new in `record/level.rs`. [`crate::upgrade`] has an example, with a conversion of existing data.
 //! 5. Add its golden bytes with `raft/tests/golden/encode.py`. If the test of existing bytes ever fails, the log format
 //!    has changed: add a new variant instead.
 //! 6. Add it to the next release's data set; see `make.py` in the tests of released data.
@@ -26,11 +26,11 @@ mod challenge;
 mod cluster;
 mod config_history;
 mod configuration;
-mod feature;
 mod group;
 mod invitation_job;
 pub mod key_order;
 mod leavers;
+mod level;
 mod login_guard;
 mod message;
 mod migration;
@@ -76,13 +76,13 @@ pub use config_history::{ConfigChangeV1, ConfigHistoryV1};
 pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
-pub use feature::{FORMAT_LEVEL, Feature};
 pub use group::GroupV1;
 pub use invitation_job::{
     InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
     RecipientsV1,
 };
 pub use leavers::{DirectoryProblem, LeaverMarkV1, LeaverReason, LeaversRunV1, LeaversV1, PlanId};
+pub use level::{FORMAT_LEVEL, PREVIOUS_LEVEL};
 pub use login_guard::{
     ChallengeOriginV1, ChallengeOriginV2, EntryPoint, PasswordHintV1, PasswordTag, QuotaV1, SignedOutV1,
 };
@@ -148,99 +148,83 @@ pub enum Key {
     ReportFloors,
     /// An API key, keyed by name.
     ApiKey(AdminLogin),
-    /// The completed data migrations. Requires format level 2.
+    /// The completed conversions.
     Upgrades,
-    /// A user's session or link, keyed by a hash of its secret. Requires format level 4.
+    /// A user's session or link, keyed by a hash of its secret.
     Session(Arc<str>),
-    /// Requires format level 4.
     RadiusClient(RadiusClientName),
-    /// A cached login, identified by a keyed hash of the client and the credential. Requires format level 4.
+    /// A cached login, identified by a keyed hash of the client and the credential.
     CachedLogin(Arc<str>),
-    /// The login that opened a transaction, keyed by the root transaction ID. Requires format level 5.
+    /// The login that opened a transaction, keyed by the root transaction ID.
     ChallengeOrigin(TransactionId),
     /// Message rate-limit state, keyed by [`Owner::key_text`] or an unassigned token's serial, or by a provider and a
-    /// minute. Requires format level 5.
+    /// minute.
     Quota(Arc<str>),
-    /// When all of an administrator's sessions were last revoked. Requires format level 5.
+    /// When all of an administrator's sessions were last revoked.
     SignedOut(Arc<str>),
-    /// Hints about a user's directory password, keyed by [`Owner::key_text`]. Requires format level 5.
+    /// Hints about a user's directory password, keyed by [`Owner::key_text`].
     PasswordHint(Arc<str>),
-    /// When a backup was last verified. Requires format level 5.
+    /// When a backup was last verified.
     LastBackup,
-    /// What a migration last wrote to a token. Requires format level 5.
+    /// What a migration last wrote to a token.
     MigratedToken(Serial),
-    /// Requires format level 5.
     MigratedAdmin(AdminLogin),
-    /// Requires format level 5.
     MigratedPolicy(PolicyName),
-    /// A user's `forward_learn` statistics, keyed by [`Owner::key_text`]. Requires format level 5.
+    /// A user's `forward_learn` statistics, keyed by [`Owner::key_text`].
     LearnedLogins(Arc<str>),
-    /// An invitation job, keyed by its ID. Requires format level 5.
+    /// An invitation job, keyed by its ID.
     InvitationJob(Arc<str>),
-    /// A chunk of an invitation job's recipients, keyed by `<job>/<index>`. Requires format level 5.
+    /// A chunk of an invitation job's recipients, keyed by `<job>/<index>`.
     InvitationRecipients(Arc<str>),
-    /// The extent of the configuration history. Requires format level 5.
+    /// The extent of the configuration history.
     ConfigHistory,
-    /// A configuration change, keyed by the version that it created. Requires format level 5.
+    /// A configuration change, keyed by the version that it created.
     ConfigChange(Arc<str>),
-    /// A user's familiar networks, keyed by [`Owner::key_text`]. Requires format level 5.
+    /// A user's familiar networks, keyed by [`Owner::key_text`].
     FamiliarNetworks(Arc<str>),
-    /// Requires format level 5.
     UnfamiliarFailures(Serial),
-    /// Counts the attempts on a token while it was locked for unfamiliar networks. Requires format level 5.
+    /// Counts the attempts on a token while it was locked for unfamiliar networks.
     LockedAttempts(Serial),
-    /// Sources with recent failures, keyed by bucket number. Requires format level 5.
+    /// Sources with recent failures, keyed by bucket number.
     SourceFailures(Arc<str>),
-    /// A blocked source, keyed by its address or IPv6 prefix. Requires format level 5.
+    /// A blocked source, keyed by its address or IPv6 prefix.
     SourceBlock(Arc<str>),
-    /// An event sink. Requires format level 5.
+    /// An event sink.
     Sink(SinkName),
-    /// Requires format level 5.
     SinkCursor(SinkName),
-    /// A queued notice, keyed by its priority and the time at which it is due. Requires format level 5.
+    /// A queued notice, keyed by its priority and the time at which it is due.
     Notice(Arc<str>),
-    /// The state of the leavers job. Requires format level 5.
+    /// The state of the leavers job.
     Leavers,
-    /// Requires format level 5.
     LeaverMark(Serial),
-    /// A token change that can be undone, keyed by serial and sequence number. Requires format level 5.
+    /// A token change that can be undone, keyed by serial and sequence number.
     Undo(Arc<str>),
-    /// Requires format level 6.
     RoleBindings,
-    /// Requires format level 6.
     SetupTokens,
-    /// Keyed by a keyed hash of an OTP key and its former serial or owner. Requires format level 6.
+    /// Keyed by a keyed hash of an OTP key and its former serial or owner.
     UsedOtps(Arc<str>),
-    /// Requires format level 6.
     TokenTrust(Serial),
-    /// Keyed by [`Owner::key_text`]. Requires format level 6.
+    /// Keyed by [`Owner::key_text`].
     RequiredFactor(Arc<str>),
-    /// Requires format level 6.
     AdminRecovery(AdminLogin),
-    /// Requires format level 6.
     AuditGaps,
-    /// Requires format level 6.
     Application(ApplicationName),
-    /// The detected framing of a sink that is set to `auto`. Requires format level 6.
+    /// The detected framing of a sink that is set to `auto`.
     SinkFraming(SinkName),
-    /// Keyed by a resolver, or by its namespace in base64url followed by a user ID. Requires format level 6.
+    /// Keyed by a resolver, or by its namespace in base64url followed by a user ID.
     OidcSubject(Arc<str>),
-    /// Requires format level 6.
     SigningKeys,
-    /// Requires format level 6.
     ResolverHistory,
-    /// Keyed by [`AccountMoveV1::accounts`]. Requires format level 6.
+    /// Keyed by [`AccountMoveV1::accounts`].
     MovedAccounts(Arc<str>),
-    /// Requires format level 7.
     ResolverLinks,
-    /// Keyed by [`Owner::key_text`]. Requires format level 7.
+    /// Keyed by [`Owner::key_text`].
     Blocks(Arc<str>),
-    /// Requires format level 7.
     Departure(Serial),
     /// Counts the changes to blocks and departures. It is part of the configuration, on which every login depends anyway, so
-    /// logins read those records without a precondition. Requires format level 7.
+    /// logins read those records without a precondition.
     Suspensions,
-    /// Keyed by a login name, as it was spelled in the lookup. Requires format level 8.
+    /// Keyed by a login name, as it was spelled in the lookup.
     Absence(Arc<str>),
 }
 
@@ -274,7 +258,6 @@ pub enum Record {
     Quota(Arc<QuotaV1>),
     SignedOut(SignedOutV1),
     PasswordHint(Arc<PasswordHintV1>),
-    /// Requires format level 5.
     RadiusClientV2(Arc<RadiusClientV2>),
     LastBackup(UnixMillis),
     MigratedToken(Arc<MigratedTokenV1>),
@@ -309,7 +292,7 @@ pub enum Record {
     Application(Arc<ApplicationV1>),
     ChallengeOriginV2(Arc<ChallengeOriginV2>),
     SinkFraming(SinkFraming),
-    /// Stored under [`Key::Session`]. Requires format level 6.
+    /// Stored under [`Key::Session`].
     OidcSession(Arc<OidcSessionV1>),
     OidcSubject(Arc<OidcSubjectV1>),
     /// Oldest first.
@@ -317,7 +300,7 @@ pub enum Record {
     ResolverHistory(Arc<ResolverHistoryV1>),
     /// Sorted.
     MovedAccounts(Arc<[MovedAccountV1]>),
-    /// Stored under [`Key::Session`]. Requires format level 7.
+    /// Stored under [`Key::Session`].
     ProvenSession(Arc<ProvenSessionV1>),
     /// Each pair is a resolver and its replacement.
     ResolverLinks(Arc<BTreeSet<(ResolverName, ResolverName)>>),
@@ -343,20 +326,19 @@ pub enum IndexKey {
     /// Undelivered messages.
     Outbox,
     ApiKeys,
-    /// Tokens by authenticator credential ID. Requires format level 4.
+    /// Tokens by authenticator credential ID.
     TokensWithCredential(Arc<str>),
-    /// The sessions and links of one user. Requires format level 4.
+    /// The sessions and links of one user.
     SessionsOfOwner(Owner),
-    /// Requires format level 5.
     SourceBlocks,
-    /// Queued notices. Requires format level 5.
+    /// Queued notices.
     Notices,
-    /// All undo entries. Requires format level 5.
+    /// All undo entries.
     Undo,
-    /// Undo entries by the token's former owner. Requires format level 5.
+    /// Undo entries by the token's former owner.
     UndoOfOwner(Owner),
     /// Trust records, required factors and blocks by lowercase login. The empty login lists the tokens whose owner has yet to
-    /// be looked up. Requires format level 6.
+    /// be looked up.
     FactorsOfLogin(Arc<str>),
 }
 
@@ -369,7 +351,7 @@ impl IndexKey {
 }
 
 impl Record {
-    /// Chooses the oldest form that can hold the application.
+    /// Chooses the shortest form that can hold the application.
     #[must_use]
     pub fn application(mut base: ApplicationV1) -> Self {
         let options = base.connection.oidc.as_mut().map(|client| std::mem::take(&mut client.options));

@@ -6,8 +6,8 @@
 //! # Adding a setting
 //!
 //! 1. Add a row to `settings/table.rs` with the key, the type, the default and the method that reads it, such as
-//!    `row("undo.retention_days", Number(0, 365), "7") => undo_days: u32;`. Add `.initially(…)` if new clusters start
-//!    with another value, and `.if_invalid(…)` if the default is not the safe choice.
+//!    `row("undo.retention_days", Number(0, 365), "7") => undo_days: u32;`. Add `.if_invalid(…)` if the default is
+//!    not the safe choice.
 //! 2. Add its English and German label in `api/web/src/admin/settings/catalogue/`.
 //! 3. Call `settings.undo_days()`. Validation, the form, the doctor and the generated reference follow from the row.
 
@@ -33,7 +33,7 @@ use std::sync::Arc;
 pub use self::duration::{format_duration, parse_duration};
 pub use self::formats::{PATH_WARNING, has_path, parse_address};
 pub use self::spec::Spec;
-pub use self::table::{REVIEWED_LEVEL_KEY, TABLE};
+pub use self::table::TABLE;
 pub use self::validate::{check, find, nearest_key, needs_plaintext};
 use self::value_type::FromSetting;
 pub use self::value_type::{OnWords, ValueType, is_off};
@@ -58,10 +58,11 @@ pub struct AuditRetention {
 }
 
 /// Typed access to the stored settings. Most methods are generated from [`TABLE`].
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Settings {
+    /// The stored entries, and the defaults of the listed settings that are unset.
     entries: BTreeMap<SettingKey, Arc<SettingV1>>,
-    /// The effective values of the stored entries that have a row. They are sorted primarily by key length, so that the
+    /// The effective values of the entries that have a row. They are sorted primarily by key length, so that the
     /// lookups of each login skip most string comparisons.
     values: Vec<(SettingKey, Box<str>)>,
     /// Cached, because most logins need it.
@@ -101,6 +102,24 @@ pub fn stored_value<'a>(key: &str, value: &'a str) -> Cow<'a, str> {
         "policy_time_zone" => time_zone::normalize(value).into(),
         "DefaultResetFailCount" if parse_switch(value) == Some(true) => "True".into(),
         _ => value.into(),
+    }
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        let mut settings = Self {
+            entries: BTreeMap::new(),
+            values: Vec::new(),
+            default_realm: None,
+            first_resolver_realms: BTreeMap::new(),
+            organizations: BTreeMap::new(),
+        };
+        for spec in TABLE.iter().filter(|spec| spec.is_listed) {
+            let value = SettingValue::Plain(spec.default.into());
+            let entry = SettingV1 { value, kind: Box::default(), description: Box::default() };
+            settings.insert(spec.key.into(), Arc::new(entry));
+        }
+        settings
     }
 }
 
@@ -208,7 +227,7 @@ impl Settings {
         Zone::parse(self.time_zone_name()).unwrap_or_default()
     }
 
-    /// `audit.retention_days` and `audit.retention_rows`: audit log retention. Unlimited by default.
+    /// `audit.retention_days` and `audit.retention_rows`: audit log retention.
     #[must_use]
     pub fn audit_retention(&self) -> AuditRetention {
         AuditRetention { days: self.audit_days_max(), rows: self.audit_rows_max() }
@@ -276,12 +295,13 @@ mod tests {
     }
 
     #[test]
-    fn audit_retention_is_unlimited_by_default() {
-        assert_eq!(settings(&[]).audit_retention(), AuditRetention { days: None, rows: None });
+    fn audit_retention_limits_only_the_rows_by_default() {
+        assert_eq!(settings(&[]).audit_retention(), AuditRetention { days: None, rows: Some(10_000_000) });
         let both = settings(&[("linotp.audit.retention_days", " 90 "), ("audit.retention_rows", "1000000")]);
         assert_eq!(both.audit_retention(), AuditRetention { days: Some(90), rows: Some(1_000_000) });
         for off in ["0", "", "ninety", "-1", "1.5"] {
             assert_eq!(settings(&[("audit.retention_days", off)]).audit_retention().days, None, "{off}");
+            assert_eq!(settings(&[("audit.retention_rows", off)]).audit_retention().rows, None, "{off}");
         }
         for (value, good) in [("0", true), ("", true), ("365", true), ("-1", false), ("1d", false)] {
             assert_eq!(check("linotp.audit.retention_days", value).is_ok(), good, "{value}");
@@ -296,13 +316,14 @@ mod tests {
         assert_eq!(none.default_count_window(), 10);
         assert_eq!(none.default_sync_window(), 1000);
         assert_eq!(none.default_digits(), 6);
-        assert!(!none.resets_fail_count());
-        assert_eq!(none.challenge_validity_seconds("Email"), 120);
+        assert!(none.resets_fail_count());
+        assert_eq!(none.lock_duration(), Some(900));
+        assert_eq!(none.challenge_validity_seconds("Email"), 600);
         assert!(none.prepends_pin());
         assert!(!none.auto_resync_enabled());
-        assert_eq!(none.auto_resync_timeout_seconds(), 300);
+        assert_eq!(none.auto_resync_timeout_seconds(), 240);
         assert_eq!(none.transaction_id_length(), 17);
-        assert_eq!((none.totp_time_step_seconds(), none.totp_time_window_seconds()), (30, 180));
+        assert_eq!((none.totp_time_step_seconds(), none.totp_time_window_seconds()), (30, 300));
         assert_eq!(none.totp_time_shift_seconds(), 0);
         assert_eq!((none.hotp_hash(), none.totp_hash()), ("sha1", "sha1"));
         assert_eq!(none.last_access(), LastAccess::Off);
@@ -328,6 +349,8 @@ mod tests {
             settings(&[("DefaultChallengeValidityTime", "60"), ("EmailChallengeValidityTime", "600")]);
         assert_eq!(stored.challenge_validity_seconds("Email"), 600);
         assert_eq!(stored.challenge_validity_seconds("Sms"), 60);
+        let empty = settings(&[("DefaultChallengeValidityTime", "60"), ("EmailChallengeValidityTime", "")]);
+        assert_eq!(empty.challenge_validity_seconds("Email"), 60);
         let both = settings(&[("EmailChallengeValidityTime", "600"), ("emailChallengeValidityTime", "7")]);
         assert_eq!(both.challenge_validity_seconds("Email"), 7);
     }

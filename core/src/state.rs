@@ -3,7 +3,7 @@
 pub mod txn;
 
 use self::txn::Revision;
-use crate::record::{Feature, IndexKey, Key, Record, TokenHead, UsageV1};
+use crate::record::{FORMAT_LEVEL, IndexKey, Key, Record, TokenHead, UsageV1};
 use crate::time::UnixMillis;
 use crate::user::Serial;
 use std::ops::ControlFlow;
@@ -61,12 +61,10 @@ pub trait StateRead {
     }
 }
 
-impl Feature {
-    /// Decisions use [`crate::context::Context::supports`] instead.
-    #[must_use]
-    pub fn is_supported_by(self, state: &dyn StateRead) -> bool {
-        level_of(state) >= self.level()
-    }
+/// Returns false during a rolling upgrade, in which a request that writes a new kind of record is refused.
+#[must_use]
+pub fn is_level_current(state: &dyn StateRead) -> bool {
+    level_of(state) >= FORMAT_LEVEL
 }
 
 /// Returns the level that all members support.

@@ -178,8 +178,8 @@ pub struct UserEntry {
     /// Whether the directory allows the user to log in.
     pub account: AccountStatus,
     pub groups: KnownGroups,
-    /// The lossy text of an SQL user's ID, if that differs. Records from before format level 8 are stored under it, and
-    /// other users may have the same one.
+    /// The lossy text of an SQL user's ID, if that differs. Records are stored under it until `exact-ids` has moved
+    /// them, and other users may have the same one.
     pub former_id: Option<UserId>,
 }
 

@@ -5,7 +5,7 @@ pub(crate) mod disk_and_clock;
 pub(crate) mod faults;
 pub(crate) mod member_names;
 
-/// Returns the value of the word `name=value`. Earlier versions omit some.
+/// Returns the value of the word `name=value`.
 pub(crate) fn value<'a>(announcement: &'a str, name: &str) -> Option<&'a str> {
     announcement.split_whitespace().find_map(|word| word.strip_prefix(name)?.strip_prefix('='))
 }

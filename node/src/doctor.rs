@@ -1,9 +1,8 @@
 //! Collects the input for the `tessera doctor` checks. The rules themselves are in `core`.
 
 use tessera_core::context::{Context, Request};
-use tessera_core::decide::cluster::backup_audit::LastVerified;
+use tessera_core::decide::cluster::backup_audit::last_backup;
 use tessera_core::decide::cluster::backup_jobs::backup_nodes;
-use tessera_core::decide::cluster::format_upgrade::unreviewed_level;
 use tessera_core::decide::cluster::setup_issuers::keys_without_node;
 use tessera_core::decide::rollout::sending::delayed_jobs;
 use tessera_core::decide::system::doctor::{
@@ -60,7 +59,7 @@ impl Node {
         let may_list =
             self.rights_of(caller).await?.is_ok_and(|rights| rights.has_right_in_realms("admin/show", &[]));
         findings.extend(self.record_findings(may_list).await?);
-        findings.extend(self.health_findings().await?);
+        findings.extend(self.health_findings().await);
         findings.sort_by_key(Finding::severity);
         Ok(Ok(findings))
     }
@@ -76,7 +75,6 @@ impl Node {
     async fn record_findings(&self, may_list_tokens: bool) -> Result<Vec<Finding>, RunError> {
         let (state, configuration) = (self.store().view(), self.configuration());
         let mut findings = Vec::from_iter(check_leavers(&*state, &configuration.settings));
-        findings.extend(unreviewed_level(&*state, &configuration.settings).map(Finding::UpgradeSteps));
         let delayed = delayed_jobs(&*state);
         findings.extend((!delayed.is_empty()).then_some(Finding::InvitationsDelayed(delayed)));
         for gap in state.audit_gaps().after(state.audit_anchor().number) {
@@ -89,19 +87,19 @@ impl Node {
     }
 
     /// Returns the findings about the nodes and their connections. Checks no permission.
-    pub async fn health_findings(&self) -> Result<Vec<Finding>, RunError> {
+    pub async fn health_findings(&self) -> Vec<Finding> {
         let mut members = self.members().await;
         let mut findings = std::mem::take(&mut members.findings);
         findings.extend(check_connection_faults(&faults::of_members(
             members.nodes.iter().map(|(status, _)| status),
         )));
-        findings.extend(check_cluster(&self.cluster_facts(members).await?));
+        findings.extend(check_cluster(&self.cluster_facts(members)));
         for (name, sink) in &self.configuration().sinks {
             if sink.is_enabled && cursor::read(&*self.store().view(), name).failure.is_some() {
                 findings.push(Finding::SinkFailing(name.clone()));
             }
         }
-        Ok(findings)
+        findings
     }
 
     /// Probes a resolver from this node, without an audit row. Requires permission to read the configuration.
@@ -110,15 +108,8 @@ impl Node {
         matches!(overview, Ok(Ok(overview)) if overview.unavailable_resolvers.is_empty())
     }
 
-    async fn cluster_facts(&self, members: Members) -> Result<ClusterFacts, RunError> {
-        // The audit row of a very recent backup may not be written yet.
-        self.store().wait_for_audit_log().await.map_err(|_| RunError::Unavailable)?;
-        let last_verified = LastVerified::load(&*self.store().view());
-        let last_backup = match last_verified {
-            LastVerified::At(at) => Some(at),
-            LastVerified::Never => None,
-            LastVerified::Unknown => self.last_backup().await,
-        };
+    fn cluster_facts(&self, members: Members) -> ClusterFacts {
+        let last_backup = last_backup(&*self.store().view());
         let nodes = members.nodes.into_iter().map(|(status, _)| NodeFacts {
             id: status.id,
             is_voter: status.voter,
@@ -129,12 +120,12 @@ impl Node {
             audit_problem: NodeHealth::from_announcement(&status.announcement).audit,
             url: status.api_url,
         });
-        Ok(ClusterFacts {
+        ClusterFacts {
             now: self.store().now(),
             nodes: nodes.collect(),
             spare_voters: members.failure_tolerance.unwrap_or(0),
             last_backup,
             backup_nodes: backup_nodes(&*self.store().view(), self.store().now(), last_backup),
-        })
+        }
     }
 }

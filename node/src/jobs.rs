@@ -5,8 +5,7 @@
 //! 1. Write the change as a request in `tessera_core::decide`. Keep its progress in the replicated state and make it
 //!    safe to repeat, because another leader can take over at any time.
 //! 2. In a new file, implement `Default` and [`leader_loop::LeaderJob`]: an interval, and a step that commits one batch
-//!    with `Node::run_internal`. [`record_expiry`] is a short example. A step that writes a new kind of record checks
-//!    the format level first.
+//!    with `Node::run_internal`. [`record_expiry`] is a short example.
 //! 3. Add `leader_loop::run::<YourJob>` to `start_jobs` in `lifecycle.rs`.
 //!
 //! A job for every node, such as [`store_monitor`], is a plain `async fn(Node)` in the same list. Both kinds are
@@ -24,7 +23,9 @@ pub(crate) mod leader_loop;
 pub(crate) mod leavers;
 pub(crate) mod notice_mailer;
 pub(crate) mod outbox_poller;
+pub(crate) mod owner_logins;
 pub(crate) mod record_expiry;
 pub mod restart_check;
+pub(crate) mod role_binding;
 pub(crate) mod signing_key_rotation;
 pub(crate) mod store_monitor;

@@ -7,12 +7,12 @@ use crate::audit::{self, gaps, retention, signing, sinks};
 use crate::config::NodeConfig;
 use crate::jobs::{
     absences, announcer, certificate_renewal, invitation_mailer, key_check, key_file, key_rotation,
-    leader_loop, leavers, notice_mailer, outbox_poller, record_expiry, signing_key_rotation, store_monitor,
+    leader_loop, leavers, notice_mailer, outbox_poller, owner_logins, record_expiry, role_binding,
+    signing_key_rotation, store_monitor,
 };
 use crate::membership::{autopilot, join_or_create, peer_ip_file, peer_monitor};
 use crate::node::{Node, StartError};
-use crate::telemetry;
-use crate::upgrade::{data_migration, format_upgrade, role_binding, trust_backfill};
+use crate::{telemetry, upgrade};
 
 impl Node {
     /// Starts a node: checks keys and certificates, and opens the store. With an empty data directory, the node then
@@ -48,14 +48,13 @@ impl Node {
         self.start_job("leavers", leader_loop::run::<leavers::Leavers>);
         self.start_job("record expiry", leader_loop::run::<record_expiry::RecordExpiry>);
         self.start_job("disk and clock", store_monitor::watch_store);
-        self.start_job("format level", leader_loop::run::<format_upgrade::FormatUpgrade>);
         self.start_job("audit log retention", leader_loop::run::<retention::Retention>);
         self.start_job("audit log signing", leader_loop::run::<signing::Signer>);
         self.start_job("audit log gaps", leader_loop::run::<gaps::GapRecorder>);
         self.start_job("dropped audit rows", audit::summary::write_periodically);
         self.start_job("event sinks", leader_loop::run::<sinks::SinkTasks>);
-        self.start_job("upgrade", leader_loop::run::<data_migration::DataMigration>);
-        self.start_job("trust records", leader_loop::run::<trust_backfill::TrustBackfill>);
+        self.start_job("upgrade", upgrade::run);
+        self.start_job("owner logins", leader_loop::run::<owner_logins::OwnerLogins>);
         self.start_job("log levels", |node| {
             telemetry::watch_log_levels(node.config().log.level.clone(), move || node.configuration())
         });

@@ -24,9 +24,11 @@ use tessera_core::decide::rights::Permission;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::{Caller, LongList};
 use tessera_core::message::OutgoingMessage;
+use tessera_core::record::PREVIOUS_LEVEL;
 use tessera_core::secret::Keyring;
 use tessera_core::state::txn::{Outcome, Revision, Txn};
 use tessera_core::time::UnixMillis;
+use tessera_core::upgrade;
 use tessera_raft::cluster::{CommitError, Role, State, Store};
 use tessera_raft::config::{NodeTls as StoreTls, SnapshotPolicy, StoreConfig, Timing};
 use tessera_raft::format::format_level::FORMAT_LEVEL;
@@ -421,7 +423,13 @@ impl Node {
         if !status.clock_synced {
             return Err(NotReady::NoClusterTime);
         }
-        match keys::check(&*self.store().view(), &self.keyring()) {
+        let state = self.store().view();
+        match keys::check(&*state, &self.keyring()) {
+            KeyCheck::Match if upgrade::is_pending(&*state) => Err(if status.format_level < PREVIOUS_LEVEL {
+                NotReady::OldCluster
+            } else {
+                NotReady::Converting
+            }),
             KeyCheck::Match => Ok(()),
             KeyCheck::Mismatch => Err(Fatal::WrongKeys.into()),
             KeyCheck::Unknown => Err(NotReady::Bootstrapping),

@@ -43,6 +43,7 @@ use tessera_core::secret::Keyring;
 use tessera_core::state::StateRead;
 use tessera_core::state::txn::{Outcome, Revision, Txn};
 use tessera_core::time::UnixMillis;
+use tessera_core::upgrade;
 use tessera_core::user::TransactionId;
 use tokio::time::{Instant, error::Elapsed, sleep, timeout_at};
 use tracing::Span;
@@ -66,7 +67,7 @@ pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
 pub(crate) const CONCURRENT_REQUESTS: RangeInclusive<usize> = 64..=2048;
 /// A commit may run this far past the request's deadline, so that one that starts late can still succeed.
 const COMMIT_GRACE: Duration = Duration::from_millis(250);
-/// Polling interval while a request waits for an earlier attempt to finish.
+/// Polling interval while a request waits for an earlier attempt or a conversion to finish.
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// The request loop's interface to the replicated store.
@@ -287,6 +288,10 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         let mut is_newest = job.meta.needs_read_barrier;
         let mut conflicts = 0;
         while conflicts < ATTEMPTS_MAX {
+            if !job.meta.is_conversion && upgrade::is_pending(&*state) {
+                // The conversions need a place at the gate too.
+                state = permit.lend_during(Box::pin(self.converted_state(deadline)).as_mut()).await?;
+            }
             // Requests that wait for a directory must not keep others from the cluster.
             let Decision { reply, txn, commits, effects, subjects } = permit
                 .lend_during(pin!(self.decide_with_reservation(job, caller, &mut state, &mut progress)))
@@ -400,6 +405,16 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
 
     async fn latest_state(&self, deadline: Instant) -> Result<Arc<S::State>, RunError> {
         timeout_at(deadline, self.store.barrier()).await.map_err(|_| RunError::Unavailable)?
+    }
+
+    async fn converted_state(&self, deadline: Instant) -> Result<Arc<S::State>, RunError> {
+        while Instant::now() < deadline {
+            sleep(POLL_INTERVAL).await;
+            if !upgrade::is_pending(&*self.store.view()) {
+                return self.latest_state(deadline).await;
+            }
+        }
+        Err(RunError::Unavailable)
     }
 
     /// Returns a state that includes the conflicting change. If the record was deleted, there is no revision to wait

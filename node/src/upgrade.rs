@@ -1,6 +1,98 @@
-//! The jobs that bring a cluster and its data up to date after a rolling upgrade.
+//! Takes the steps that [`tessera_core::upgrade`] describes. It runs on every node, because the leader may still be of the
+//! previous release.
 
-pub(crate) mod data_migration;
-pub(crate) mod format_upgrade;
-pub(crate) mod role_binding;
-pub(crate) mod trust_backfill;
+mod conversions;
+
+use std::error::Error;
+use std::time::Duration;
+
+use tessera_core::record::PREVIOUS_LEVEL;
+use tessera_core::state::level_of;
+use tessera_core::upgrade::progress::RaiseLevel;
+use tessera_core::upgrade::{AFTER_RISE, BEFORE_SERVING, is_pending};
+use tokio::time::sleep;
+
+use crate::node::Node;
+
+/// Requests wait for the conversions, so they start without a noticeable delay.
+const PENDING_INTERVAL: Duration = Duration::from_millis(100);
+const INTERVAL: Duration = Duration::from_secs(1);
+/// Spares a database that is down for long, once nothing waits.
+const RETRY_DELAY: Duration = Duration::from_secs(30);
+
+type Failure = Box<dyn Error + Send + Sync>;
+
+/// Ends when the cluster is at this node's level and all conversions are done.
+pub(crate) async fn run(node: Node) {
+    conversions::repeat_if_asked(&node).await;
+    let mut last_error = None;
+    loop {
+        let (state, status) = (node.store().view(), node.store().status());
+        let (level, is_pending) = (level_of(&*state), is_pending(&*state));
+        let (result, retry_delay) = if is_pending {
+            (convert_before_serving(&node, level).await, INTERVAL)
+        } else if level < status.supported_level {
+            (rise(&node, level).await, INTERVAL)
+        } else if AFTER_RISE.iter().all(|conversion| conversion.is_done(&*state)) {
+            return;
+        } else if node.is_leader() {
+            (conversions::run(&node, &AFTER_RISE).await, RETRY_DELAY)
+        } else {
+            (Ok(()), INTERVAL)
+        };
+        drop(state);
+        let error = result.err().map(|error| error.to_string());
+        if let Some(error) = error.as_ref().filter(|_| error != last_error) {
+            tracing::error!(%error, "failed to upgrade the stored data, will retry");
+        }
+        let interval = if is_pending { PENDING_INTERVAL } else { INTERVAL };
+        sleep(if error.is_some() { retry_delay } else { interval }).await;
+        last_error = error;
+    }
+}
+
+async fn convert_before_serving(node: &Node, level: u32) -> Result<(), Failure> {
+    let status = node.store().status();
+    if level >= PREVIOUS_LEVEL && node.is_leader() {
+        return conversions::run(node, &BEFORE_SERVING).await;
+    }
+    let mut members = node.store().cluster_status().await;
+    members.retain(|member| member.reachable);
+    if let Some(old) = members.iter().find(|member| member.supported_level < PREVIOUS_LEVEL) {
+        return Err(format!(
+            "node {} runs version {}, from which there is no rolling upgrade: stop all nodes, install this version \
+             on each, and start them",
+            old.id, old.version
+        )
+        .into());
+    }
+    // Waiting for all members would let a dead one keep the cluster closed.
+    let has_majority = members.iter().filter(|member| member.voter).count() > status.voters.len() / 2;
+    let Some(leader) = members.iter().find(|member| has_majority && Some(member.id) == status.leader) else {
+        return Ok(());
+    };
+    if leader.id != status.node_id && leader.supported_level >= status.supported_level {
+        return Ok(());
+    }
+    raise_level(node, level, PREVIOUS_LEVEL).await?;
+    conversions::run(node, &BEFORE_SERVING).await
+}
+
+/// A cluster that is below the previous level here has yet to be bootstrapped, which sets its level.
+async fn rise(node: &Node, level: u32) -> Result<(), Failure> {
+    if node.is_leader()
+        && level >= PREVIOUS_LEVEL
+        && let Some(supported) = node.store().available_format_upgrade().await
+    {
+        raise_level(node, level, supported).await?;
+    }
+    Ok(())
+}
+
+async fn raise_level(node: &Node, from: u32, to: u32) -> Result<(), Failure> {
+    if from < to {
+        node.run_internal("format-level", RaiseLevel(to)).await??;
+        tracing::info!(level = to, "raised the format level");
+    }
+    Ok(())
+}

@@ -87,7 +87,6 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         Finding::UnsignedRadius(client) => access::describe_unsigned_radius(language, client),
         Finding::UnlimitedPairing(tokens) => access::describe_unlimited_pairing(language, tokens),
         Finding::StaticTokens(tokens) => access::describe_static_tokens(language, tokens),
-        Finding::UnprovenPasskeys(tokens) => access::describe_unproven_passkeys(language, tokens),
         Finding::UnknownOwners(tokens) => access::describe_unknown_owners(language, tokens),
         Finding::PasskeysSelfEnrolled(name) => {
             access::describe_self_enrolled_passkeys(language, name.as_str())
@@ -98,7 +97,6 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
             setting::describe_unreadable(language, key, effective.as_deref())
         }
         Finding::PublicUrlPath => setting::describe_url_path(language),
-        Finding::UpgradeSteps(level) => cluster::describe_upgrade(language, *level),
         Finding::InitResetsCounter => access::describe_counter_resets(language),
         Finding::UnknownResolver { policy, resolver } => {
             resolver::describe_unknown(language, policy, resolver)

@@ -66,7 +66,7 @@ impl Check {
 pub(crate) fn write(text: &mut String, call: &Call, has_api_key: bool) {
     let (checks, node) = (call.shared.extension::<Checks>(), call.shared.node.clone());
     let other = node.clone();
-    let health = checks.health.read(HEALTH_INTERVAL, async move { node.health_findings().await });
+    let health = checks.health.read(HEALTH_INTERVAL, async move { Ok(node.health_findings().await) });
     let stored = match has_api_key {
         true => checks.stored.read(STORED_INTERVAL, async move { other.stored_findings().await }),
         false => Some(Vec::new()),

@@ -3,7 +3,7 @@
 use std::fmt::{Display, Write as _};
 
 use tessera_api_http::call::Call;
-use tessera_core::decide::cluster::backup_audit::LastVerified;
+use tessera_core::decide::cluster::backup_audit::last_backup;
 use tessera_core::record::AuditGapV1;
 use tessera_node::store::{Distribution, LocalStatus, StoreMetrics};
 
@@ -84,7 +84,7 @@ pub(crate) fn write(text: &mut String, call: &Call) {
     write_forwarding_metrics(text, &metrics);
     write_follower_lag(text, &status, |id| store.lag(id));
     write_key_usage(text, call);
-    write_last_backup(text, LastVerified::load(&*store.view()));
+    write_last_backup(text, last_backup(&*store.view()).map_or(0, |at| at.seconds()));
     write_family_header(text, "build_info", MetricType::Gauge, "Always 1; the labels give the version.");
     write_sample(text, "build_info", &[("version", &env!("CARGO_PKG_VERSION"))], 1);
 }
@@ -310,7 +310,7 @@ fn write_key_usage(text: &mut String, call: &Call) {
     }
 }
 
-fn write_last_backup(text: &mut String, last: LastVerified) {
+fn write_last_backup(text: &mut String, seconds: u64) {
     let name = "backup_verified_timestamp_seconds";
     write_family_header(
         text,
@@ -318,11 +318,7 @@ fn write_last_backup(text: &mut String, last: LastVerified) {
         MetricType::Gauge,
         "Unix time of the cluster's last verified backup; 0 if there is none.",
     );
-    match last {
-        LastVerified::At(at) => write_sample(text, name, &[], at.seconds()),
-        LastVerified::Never => write_sample(text, name, &[], 0),
-        LastVerified::Unknown => {}
-    }
+    write_sample(text, name, &[], seconds);
 }
 
 pub(crate) fn write_family_header(text: &mut String, name: &str, kind: MetricType, help: &str) {

@@ -52,14 +52,7 @@ pub(super) fn body(route: &RouteSpec, schemas: &mut Schemas) -> Option<Value> {
     if route.doc.extra_params.is_none() && body_params(route).next().is_none() {
         return None;
     }
-    let mut media = |suffix: &str, encoding: Encoding| {
-        let schema = body_schema(route, encoding);
-        let properties = schema.get("properties").cloned().unwrap_or_default();
-        let mut reference = schemas.define(&name_for(route.path, suffix), schema);
-        // Earlier releases list the properties here, and their readers need not follow a reference.
-        insert(&mut reference, "properties", properties);
-        json!({ "schema": reference })
-    };
+    let mut media = |suffix: &str, encoding: Encoding| json!({ "schema": schemas.define(&name_for(route.path, suffix), body_schema(route, encoding)) });
     let is_upload = route.doc.class == RequestClass::File;
     let content = if is_upload {
         json!({ "multipart/form-data": media("Request", Encoding::Form) })

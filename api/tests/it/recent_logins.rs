@@ -176,7 +176,7 @@ async fn logins_without_a_comparable_account_are_uncertain() {
     let admin = server.admin_with_realm().await;
     admin.enroll("A1", "user=alice").await;
     server.post("/validate/check", &format!("user=alice&pass={}", OTPS[0])).await;
-    // Like every row from before format level 6, this one has no account.
+    // The row of an unknown user has no account.
     server.post("/validate/check", "user=carol&pass=000000").await;
     set_users(&server, &admin, &[("alicia", 1001), ("carol", 7777)]).await;
     assert_eq!(last_login(&admin, "carol").await, "unknown_user?");

@@ -148,7 +148,7 @@ async fn sinks_and_retention_continue_after_lost_rows() {
     assert_eq!(json!([gap["type"], gap["data"]["first_missing"]]), json!(["sink.gap", position + 1]));
     assert_eq!(receiver.answer(OK).await["type"], "audit.gap");
     assert_eq!(receiver.answer(OK).await["data"]["user"], "later");
-    assert_eq!(admin.get("/cluster/history").await.value()["fault"]["row"], 1, "earlier clients must notice");
+    assert_eq!(admin.get("/cluster/history").await.value()["fault"]["row"], 1, "a gap is also a fault");
     let page = admin.get("/manage/audit").await.text();
     assert!(page.contains("The log reaches back to") && page.contains("Lost entries"));
     assert_eq!(admin.get("/audit/status").await.value()["gaps"][0]["last"], gap["sequence"]);

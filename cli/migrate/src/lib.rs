@@ -66,7 +66,7 @@ pub async fn read(location: &Location, key_file: &KeyFile) -> Result<Plan, Migra
     placeholders::add(&installation.keys.tokens, &mut plan);
     plan.report.entry(Kind::Feature, "safeguards").translate_to("protection.*, security.*").note(
         "unlike the old server, Tessera limits unanswered challenges and rejects disabled accounts; \
-         a new cluster also blocks password spraying, so list your gateways in protection.gateways",
+         by default, it also blocks password spraying, so list your gateways in protection.gateways",
     );
     // The target of a forward token must be written first.
     plan.tokens.sort_by_cached_key(|token| (token.token_type == "forward", token.serial.clone()));

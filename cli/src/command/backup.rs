@@ -257,8 +257,7 @@ impl Create {
         }
         let content = writer.finish(&secret)?;
         show(connection.format(), &file, &content)?;
-        // A failed confirmation does not fail the command: the backup file is valid, and older servers do not have this
-        // endpoint.
+        // A failed confirmation does not fail the command: the backup file is valid.
         if let Err(error) = admin.client.confirm_backup().await {
             output::note(&format!("warning: failed to report the verified backup to the cluster: {error}"));
         }

@@ -144,7 +144,7 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
     } else {
         None
     };
-    let intranet = match directory.demo_seeds().filter(|seeds| with_demo && seeds.has_intranet) {
+    let intranet = match directory.demo_seeds().filter(|_| with_demo) {
         Some(seeds) => {
             lead_from_last_node(&client, directory).await;
             Some(demo_intranet::start(demo_company::public_url(directory), &seeds.totp_seed).await?)

@@ -31,7 +31,7 @@ pub(super) fn hide_global_options(root: Command) -> Command {
     map_subcommands(root, &|name, command| decorate(command, &hidden, name))
 }
 
-pub(super) fn map_subcommands(command: Command, change: &dyn Fn(&str, Command) -> Command) -> Command {
+fn map_subcommands(command: Command, change: &dyn Fn(&str, Command) -> Command) -> Command {
     let names: Vec<String> = command.get_subcommands().map(|inner| inner.get_name().to_owned()).collect();
     names.iter().fold(command, |command, name| command.mut_subcommand(name, |inner| change(name, inner)))
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// Returns the state, linked accounts and limited tokens in a reply of `/admin/why`. Earlier servers report none.
+/// Returns the state, linked accounts and limited tokens in a reply of `/admin/why`.
 pub(super) fn lines(diagnosis: &Value) -> Vec<(&'static str, String)> {
     let text =
         |value: &Value, name: &str| value.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();

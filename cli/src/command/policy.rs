@@ -32,7 +32,7 @@ pub(crate) enum Policy {
     ///
     /// Conditions that you omit return to their defaults, with a warning if the policy had others.
     ///
-    /// Each field may be up to 64 KiB. With the setting `policy_action_validation`, which is on in new clusters, unknown
+    /// Each field may be up to 64 KiB. With the setting `policy_action_validation`, which is on by default, unknown
     /// actions and invalid values are rejected. A realm that does not exist causes only a warning.
     ///
     /// The first policy in the scope `admin`, `audit`, `cluster`, `monitoring`, `reporting.access` or `tools` removes all

@@ -2,9 +2,7 @@
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_client::{
-    Client, ClientError, RadiusClientChange, RadiusClientOptions, RadiusClients, RadiusTrial, Secret,
-};
+use tessera_client::{Client, ClientError, RadiusClientChange, RadiusClients, RadiusTrial, Secret};
 use tessera_core::user::user_input::trim_secret_line;
 
 use super::prompt::{self, Confirmation};
@@ -134,7 +132,7 @@ impl Radius {
     }
 }
 
-/// An old server or a slow directory must not prevent the removal. The server's reply has the warning, too.
+/// A slow directory must not prevent the removal. The server's reply has the warning, too.
 async fn removal_question(client: &Client, name: &str) -> String {
     let question = format!("Remove RADIUS client {name} and its shared secret?");
     let listing = tokio::time::timeout(std::time::Duration::from_secs(3), client.applications(None));
@@ -159,9 +157,6 @@ impl ClientOptions {
             record_accounting,
         } = self;
         let secret = secret_file.as_deref().map(read_shared_secret).transpose()?;
-        let mut options = RadiusClientOptions::default();
-        options.nas_identifier = nas_identifier;
-        options.record_accounting = record_accounting;
         let addresses = (!address.is_empty()).then(|| address.join(","));
         let change = RadiusClientChange {
             is_new: Some(is_new),
@@ -170,11 +165,13 @@ impl ClientOptions {
             certificate,
             realm,
             allow_unsigned,
+            nas_identifier,
+            record_accounting,
         };
         let generated = what_changed::in_config(
             client,
             &[&format!("radius_clients.{name}")],
-            client.set_radius_client_with(&name, &change, &options),
+            client.set_radius_client(&name, &change),
         )
         .await?;
         let generated = generated.as_ref().map(Secret::expose);

@@ -5,7 +5,7 @@
 use clap::builder::PossibleValue;
 use clap::{Arg, Command, CommandFactory as _};
 
-use super::{Cli, aliases, groups};
+use super::{Cli, groups};
 
 const HEADER: &str = "\
 <!-- Generated from cli/src/command.rs. Do not edit; see CONTRIBUTING.md. -->
@@ -16,7 +16,7 @@ This page lists every `tessera` command with the text of its `--help`. To connec
 
 #[test]
 fn cli_reference_is_current() {
-    let mut root = aliases::apply(Cli::command()).disable_help_flag(true).disable_help_subcommand(true);
+    let mut root = Cli::command().disable_help_flag(true).disable_help_subcommand(true);
     root.build();
     let mut blocks = vec![
         HEADER.to_owned(),
@@ -59,11 +59,6 @@ fn index(parent: &Command, path: &str) -> String {
     lists.collect::<Vec<_>>().join("\n\n")
 }
 
-fn alias_list(command: &Command) -> String {
-    let names: Vec<String> = command.get_all_aliases().map(|alias| format!("`{alias}`")).collect();
-    if names.is_empty() { String::new() } else { format!("Aliases: {}.", names.join(", ")) }
-}
-
 fn links(commands: &[&Command], path: &str) -> String {
     let anchor = path.replace(' ', "-");
     let entries = commands.iter().map(|command| {
@@ -83,7 +78,6 @@ fn add_sections(blocks: &mut Vec<String>, parent: &Command, parent_path: &str) {
             format!("{} {path}", "#".repeat(path.split(' ').count())),
             markdown(&with_full_stop(&about.to_string())),
             format!("```text\n{}\n```", command.clone().render_usage()),
-            alias_list(command),
             index(command, &path),
             argument_list(command, |argument| !argument.is_global_set()),
             footer(command),

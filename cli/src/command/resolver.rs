@@ -5,7 +5,7 @@ mod replace;
 
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use tessera_client::{Client, Method, ResolverCheck};
+use tessera_client::{Client, Method, ResolverCheck, ResolverReport};
 use tessera_core::resolver::failure::FailureCause;
 
 use super::not_found;
@@ -153,7 +153,7 @@ impl Resolver {
 
 /// Tests a resolver and prints the result. Returns an error if the test fails.
 async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
-    let (check, cause) = client.test_resolver_with_cause(name).await?;
+    let ResolverReport { check, cause, .. } = client.resolver_report(name).await?;
     match check {
         ResolverCheck::Works { users, more, note } => {
             let qualifier = if more { "more than " } else { "" };
@@ -206,7 +206,8 @@ impl Draft<'_> {
         if let Some(test_first) = test_first.filter(|_| exists) {
             let mut failure = None;
             let draft = async {
-                let (check, cause) = client.test_resolver_draft(name, kind, previous, parameters).await?;
+                let ResolverReport { check, cause, .. } =
+                    client.resolver_draft_report(name, kind, previous, parameters).await?;
                 failure = into_result(check).err().map(|problem| (cause, problem));
                 Ok(failure
                     .as_ref()

@@ -61,9 +61,9 @@ impl SelfEnrollment {
             return Ok(());
         }
         output::line(if status.enabled { "self-enrollment is on" } else { "self-enrollment is off" });
-        if status.portal == Some(true) {
+        if status.portal {
             output::line("enrolled users can manage their tokens");
-        } else if status.portal.is_some() && status.other_policies.is_empty() {
+        } else if status.other_policies.is_empty() {
             output::line(
                 "to let enrolled users manage their tokens, run: tessera self-enrollment invite-only",
             );
@@ -73,7 +73,7 @@ impl SelfEnrollment {
         }
         if let Some(domain) = &status.passkey_domain {
             output::line(&format!("passkey domain: {domain}"));
-        } else if status.enabled || status.portal == Some(true) {
+        } else if status.enabled || status.portal {
             output::line(
                 "passkeys are unavailable: --public-url must use HTTPS and a domain name that matches fido2_rp_id",
             );

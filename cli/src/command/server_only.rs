@@ -33,7 +33,7 @@ pub(super) fn unavailable(command: &str) -> UsageError {
 pub(super) fn get_matches(root: Command) -> ArgMatches {
     let root =
         root.after_help(format!("Not in this client-only build: {}.\n\n{}", COMMANDS.join(", "), exit::HELP));
-    let matches = super::aliases::apply(COMMANDS.iter().copied().fold(root, add_placeholder)).get_matches();
+    let matches = COMMANDS.iter().copied().fold(root, add_placeholder).get_matches();
     let is_selected =
         |path: &&str| path.split(' ').try_fold(&matches, ArgMatches::subcommand_matches).is_some();
     if let Some(path) = COMMANDS.iter().copied().find(is_selected) {

@@ -48,7 +48,7 @@ fn urls_overlap(urls: &[String], others: &[String]) -> bool {
     others.iter().any(|url| urls.contains(&normalize(url)))
 }
 
-/// The contents of the session file. The default session is at the top level for compatibility with version 0.1.0.
+/// The contents of the session file.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Sessions {
     /// The session from the most recent login, used when a command specifies no URL.

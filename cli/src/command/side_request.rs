@@ -4,11 +4,11 @@ use tessera_client::{ClientError, ErrorKind};
 
 use crate::output;
 
-/// Returns `None` if the administrator may not make the request, or the server does not support it.
+/// Returns `None` if the administrator may not make the request, or the server is LinOTP and does not know it.
 pub(super) fn if_offered<T>(result: Result<T, ClientError>) -> Result<Option<T>, ClientError> {
     match result {
         Err(ClientError::Status { code: 404 }) => Ok(None),
-        Err(error) if matches!(error.kind(), Some(ErrorKind::Denied | ErrorKind::UpgradePending)) => Ok(None),
+        Err(error) if error.kind() == Some(ErrorKind::Denied) => Ok(None),
         result => result.map(Some),
     }
 }

@@ -75,7 +75,7 @@ pub(crate) struct SinkOptions {
     /// Over tcp, `auto` sends one message per line, unless the server disconnects upon lines and accepts counted
     /// messages. The first confirmed delivery fixes the choice until you change the URL or framing; `sink list` shows it.
     /// While the server is slow to close connections, as a load balancer is during an outage, the choice stays open.
-    /// Over tls, and until the cluster reaches format level 6, the default is octet counting.
+    /// Over tls, the default is octet counting.
     ///
     /// `bsd` sends lines that start with `<PRIORITY>TIME HOST tessera:`, for servers that do not parse RFC 5424. The
     /// time is in RFC 3339 format.
@@ -219,10 +219,6 @@ fn unconfirmed_advice(name: &str, is_strict: bool) -> String {
     }
 }
 
-fn is_acknowledged(sink: &tessera_client::Sink) -> bool {
-    sink.acknowledged.unwrap_or_else(|| sink.url.to_ascii_lowercase().starts_with("http"))
-}
-
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     let sinks = client.sinks().await?;
     if format == Format::Json {
@@ -232,10 +228,10 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
         let status = match (sink.enabled, &sink.error) {
             (false, _) => "paused",
             (true, Some(_)) => "failing",
-            (true, None) if is_acknowledged(&sink) => "ok",
+            (true, None) if sink.acknowledged => "ok",
             (true, None) => "unconfirmed",
         };
-        let strict = match (is_acknowledged(&sink), sink.strict_confirmation) {
+        let strict = match (sink.acknowledged, sink.strict_confirmation) {
             (true, _) => "",
             (false, true) => "yes",
             (false, false) => "no",
@@ -258,7 +254,7 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     for sink in sinks.iter().filter(|sink| sink.enabled) {
         if let Some(error) = &sink.error {
             output::note(&format!("{}: {error}", sink.name));
-        } else if !is_acknowledged(sink) {
+        } else if !sink.acknowledged {
             let advice = unconfirmed_advice(&sink.name, sink.strict_confirmation);
             output::note(&format!("{}: {advice}", sink.name));
         }

@@ -5,7 +5,7 @@
 //! phases for a given duration, as `./test soak` does.
 //!
 //! A second test generates a Python client, fails on any warning, and uses the client. Schema names become class names,
-//! so a released name must stay in `api/tests/data/schema-names.txt`, which is regenerated with the reference.
+//! so `api/tests/data/schema-names.txt` lists them. It is regenerated with the reference.
 
 use std::process::Command;
 

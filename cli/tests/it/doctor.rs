@@ -46,9 +46,9 @@ fn codes(findings: &[Value]) -> Vec<&str> {
 const MISCONFIGURATIONS: [(&str, &str); 13] = [
     ("config set PassOnUserNotFound True", "pass_on_user_not_found"),
     ("config set PassOnUserNoToken True", "pass_on_user_no_token"),
-    ("config delete security.userservice_factor", "userservice_factor_off"),
-    ("config delete security.passkey_origins", "passkey_origins_off"),
-    ("config delete security.admin_token_pin", "admin_token_pin_off"),
+    ("config set security.userservice_factor False", "userservice_factor_off"),
+    ("config set security.passkey_origins False", "passkey_origins_off"),
+    ("config set security.admin_token_pin False", "admin_token_pin_off"),
     ("policy set a --scope authentication --action passthru", "passthru"),
     ("policy set b --scope authentication --action passOnNoToken", "pass_on_no_token"),
     ("policy set c --scope enrollment --action autoenrollment=totp", "autoenrollment"),

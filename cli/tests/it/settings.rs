@@ -1,7 +1,6 @@
 //! Tests that every way of writing a setting validates it, and what `tessera config set` prints.
 
 use serde_json::{Value, json};
-use tessera_core::settings::REVIEWED_LEVEL_KEY;
 
 use crate::dev::PASSWORD;
 use crate::dev_cluster::DevCluster;
@@ -102,7 +101,6 @@ async fn check_every_route(keys: &[&str]) {
             format!("REPLACE INTO Config (Key, Value, Type) VALUES ('{prefixed}', '{NONSENSE}', 'text')");
         old_server.execute(&row).await;
     }
-    assert!(post("/system/setConfig", &[(REVIEWED_LEVEL_KEY, NONSENSE)]).await.contains("expected"));
     assert_eq!(client.config().await.unwrap(), before);
 
     let mut plan = old_server.read().await;
@@ -144,7 +142,7 @@ fn config_set_prints_what_changed_without_secrets() {
     let env = DevCluster::start(temp.path(), "site", 1);
     for (command, result, note) in [
         ("set DefaultMaxFailCount 5", "DefaultMaxFailCount set", "10 -> 5"),
-        ("unset DefaultMaxFailCount", "DefaultMaxFailCount deleted", "5 -> (not set); the default is 10"),
+        ("delete DefaultMaxFailCount", "DefaultMaxFailCount deleted", "5 -> (not set); the default is 10"),
         ("set totp.timeShift -30", "totp.timeShift set", "0 -> -30"),
         ("set yubico.secret hush", "yubico.secret set", "(not set) -> ********"),
         ("set remote.server https://otp:hush@a.example", "remote.server set", "otp:********@a.example"),

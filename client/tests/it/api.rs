@@ -236,15 +236,13 @@ async fn configuration_entries_are_read_and_written() {
 }
 
 #[tokio::test]
-async fn the_cluster_status_is_read_with_and_without_envelope() {
-    let status = r#"{"nodes": [{"id": 1, "role": "leader", "term": 3, "last": 120, "applied": 119, "snapshot": null, "lag": 0, "version": "0.1.0", "reachable": true}]}"#;
-    for answer in [ok(status), value(status)] {
-        let (_server, client) = mock_server(answer).await;
-        let cluster = client.cluster_status().await.unwrap();
-        let node = &cluster.nodes[0];
-        assert_eq!((node.id.as_str(), node.role.as_str(), node.reachable), ("1", "leader", true));
-        assert_eq!((node.term, node.applied, node.snapshot), (Some(3), Some(119), None));
-    }
+async fn the_cluster_status_is_read() {
+    let status = r#"{"nodes": [{"id": 1, "role": "leader", "term": 3, "last": 120, "applied": 119, "snapshot": null, "lag": 0, "reachable": true}]}"#;
+    let (_server, client) = mock_server(value(status)).await;
+    let cluster = client.cluster_status().await.unwrap();
+    let node = &cluster.nodes[0];
+    assert_eq!((node.id.as_str(), node.role.as_str(), node.reachable), ("1", "leader", true));
+    assert_eq!((node.term, node.applied, node.snapshot), (Some(3), Some(119), None));
 }
 
 #[tokio::test]

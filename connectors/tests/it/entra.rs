@@ -228,7 +228,7 @@ async fn guests_are_recognized_by_type_or_else_by_name() {
     ] {
         let user = User { kind, groups: vec![VPN.to_owned()], ..User::new("u1", login) };
         let server = start(Graph::new(vec![user])).await;
-        // A resolver of an earlier version lacks the parameter.
+        // Without the parameter, guests are included.
         for (changes, is_excluded) in [(&[("INCLUDE_GUESTS", "False")][..], is_guest), (&[], false)] {
             let users = entra(&server, changes);
             assert_eq!(users.by_login(login).await.unwrap().unwrap().account.is_excluded_guest, is_excluded);

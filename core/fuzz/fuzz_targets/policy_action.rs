@@ -24,8 +24,8 @@ fuzz_target!(|text: &str| {
             assert_eq!(again.get("k"), Some(written));
         }
     }
-    let sealed = seal_secrets(text, false, |_| Ok::<_, ()>("sealed".to_owned()))
-        .expect("the action field should parse");
+    let sealed =
+        seal_secrets(text, |_| Ok::<_, ()>("sealed".to_owned())).expect("the action field should parse");
     let _ = servers(text);
     let same = replace_sealed(text, |_| Ok::<_, ()>(None)).expect("the action field should parse");
     assert_eq!(same, text);

@@ -1,7 +1,6 @@
 //! Whom a row is about. A login name can change or pass to someone else, so rows also hold the resolver and user ID.
 //!
-//! A row without them keeps its released encoding and hash (`encoding.rs`), is matched by name or token, and is shown
-//! as uncertain.
+//! A row without them has the short encoding (`encoding.rs`), is matched by name or token, and is shown as uncertain.
 
 use std::ops::Deref;
 

@@ -1,4 +1,4 @@
-//! The encodings of an audit log row. An audit row without an account keeps its released bytes, and so its hash.
+//! The encodings of an audit log row. An audit row without an account has the short one. Hashes depend on the choice.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -11,7 +11,6 @@ enum Stored<Row, Text, Report, Seal> {
     Audit(Row),
     Report(Report),
     Seal(Seal),
-    /// Requires format level 6.
     AuditWithAccount(Row, Text),
 }
 

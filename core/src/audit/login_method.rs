@@ -1,4 +1,4 @@
-//! What an accepted login has shown. It is derived from the row, so the rows of earlier versions have one too.
+//! What an accepted login has shown. It is derived from the row, and not stored.
 
 use super::action::ActionClass;
 use super::login_outcome::LoginResult;

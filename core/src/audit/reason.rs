@@ -1,8 +1,7 @@
 //! The reasons for a failed login.
 //!
 //! Each reason has a stable code and a message, often LinOTP's. Audit rows and stored replies hold only the message,
-//! and [`FailureReason::from_detail`] derives the code from it. This way, rows written by older versions also get a
-//! code, all nodes use the same stored format, and a code never reveals more than its message.
+//! and [`FailureReason::from_detail`] derives the code from it. This way, a code never reveals more than its message.
 
 use crate::user::account::AccountRestriction;
 

@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn released_notes_are_read() {
+    fn stored_notes_are_read() {
         for (info, radius_client, station) in [
             ("gateway vpn/wifi, called from 192.0.2.1; NAS-Identifier wifi", Some("vpn"), Some("192.0.2.1")),
             ("gateway vpn, called from 192.0.2.1, session 7, 60 s", Some("vpn"), Some("192.0.2.1")),

@@ -8,7 +8,7 @@ use ipnet::IpNet;
 use zeroize::Zeroizing;
 
 use crate::algo::radius::nas_identifier::NasKey;
-use crate::record::{RadiusClientV1, RadiusClientV2, RadiusCredential, RadiusOptionsV1, Record};
+use crate::record::{RadiusClientV1, RadiusCredential, RadiusOptionsV1};
 use crate::secret::{Keyring, Purpose, SealError};
 use crate::user::RadiusClientName;
 
@@ -26,15 +26,6 @@ impl RadiusClientEntry {
         let networks = record.networks.iter().filter_map(|text| text.parse().ok()).collect();
         let nas = options.nas_identifier.as_deref().map(NasKey::new);
         Self { name, record, options, networks, nas }
-    }
-
-    /// Converts the client to the oldest record version that can represent all of its settings.
-    pub(crate) fn into_record(self) -> Record {
-        if self.options == RadiusOptionsV1::default() {
-            Record::RadiusClient(self.record)
-        } else {
-            Record::RadiusClientV2(Arc::new(RadiusClientV2 { base: self.record, options: self.options }))
-        }
     }
 
     /// Returns true if requests with this NAS-Identifier are accepted for this RADIUS client.

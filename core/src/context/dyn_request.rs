@@ -13,6 +13,7 @@ use crate::user::TransactionId;
 pub struct RequestMeta {
     pub right: Option<SystemRight>,
     pub is_audited: bool,
+    pub is_conversion: bool,
     pub needs_read_barrier: bool,
     pub needs_long_timeout: bool,
     pub questions_max: usize,
@@ -65,6 +66,7 @@ impl<R: Request> DynRequest for PendingReply<'_, R> {
         RequestMeta {
             right: R::REQUIRED_RIGHT,
             is_audited: R::AUDITED,
+            is_conversion: R::IS_CONVERSION,
             needs_read_barrier: R::NEEDS_READ_BARRIER,
             needs_long_timeout: self.request.needs_long_timeout(),
             questions_max: R::QUESTIONS_MAX,

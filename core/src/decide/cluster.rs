@@ -1,13 +1,11 @@
-//! Cluster operations: membership, keys, backups, upgrades and cleanup.
+//! Cluster operations: membership, keys, backups and cleanup.
 
 pub mod audit_gaps;
 pub mod audit_signing;
 pub mod backup_audit;
 pub mod backup_jobs;
 pub mod bootstrap;
-pub mod data_migration;
 pub mod expired_records;
-pub mod format_upgrade;
 pub mod key_rotation;
 pub mod node_registry;
 pub mod recover;

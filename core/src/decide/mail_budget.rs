@@ -12,7 +12,7 @@ use crate::context::{Context, Request};
 use crate::decide::sealed_fields::provider_encryption_context;
 use crate::decision::Stop;
 use crate::message::{ProviderRef, Urgency};
-use crate::record::{Channel, Feature, Key, QuotaV1, Record};
+use crate::record::{Channel, Key, QuotaV1, Record};
 use crate::secret::{Keyring, Purpose};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -104,9 +104,6 @@ impl Request for CountEmail {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if !cx.supports(Feature::Guards) {
-            return Ok(());
-        }
         let (key, now) = (key(&self.0, cx.facts.now), cx.facts.now);
         let mut minute = match cx.view.get(&key) {
             Some(Record::Quota(minute)) => Arc::unwrap_or_clone(minute),
@@ -141,7 +138,6 @@ mod tests {
     #[test]
     fn the_daily_budget_covers_the_last_24_hours_and_keeps_a_reserve() {
         let mut state = TestState::new();
-        state.set_format_level(Feature::Guards.level());
         let start = state.now;
         let waits = |state: &TestState, name: &str| {
             [Urgency::Bulk, Urgency::Urgent].map(|urgency| {

@@ -265,11 +265,7 @@ pub(crate) fn resolver_may_lock_accounts(cx: &mut Context<'_>, owner: &Owner) ->
 }
 
 fn load_hints<'a>(cx: &mut Context<'a>, user: &KnownUser) -> Option<Hints<'a>> {
-    if !cx.is_dry_run() && resolver_may_lock_accounts(cx, &user.owner) {
-        Hints::load(cx, &user.owner)
-    } else {
-        None
-    }
+    (!cx.is_dry_run() && resolver_may_lock_accounts(cx, &user.owner)).then(|| Hints::load(cx, &user.owner))
 }
 
 /// Finds the last accepted password at the start of `text`, or at its end if the OTP comes first.

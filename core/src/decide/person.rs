@@ -3,8 +3,6 @@
 //!
 //! [`accounts`] finds the person's accounts, and [`enrollment`] their second factors. [`block`] and [`departure`] keep
 //! people out. This file turns all that into one state.
-//!
-//! A model compares its verdicts with those of 0.3.0 (`core/tests/it/people.rs`).
 
 pub(crate) mod account_status;
 pub mod accounts;

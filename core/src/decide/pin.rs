@@ -35,10 +35,10 @@ pub fn otp_pin_mode(
     }
     if let Some(user) = auth.user {
         let target = PolicyTarget::user(user);
-        // Keep the legacy behavior on upgraded clusters, where administrators may not know their token's PIN.
-        let is_legacy_mode =
+        // Where administrators do not know their token's PIN, they follow the same policies as users.
+        let follows_users =
             auth.entry == EntryPoint::Admin && !cx.view.configuration().settings.admins_use_token_pin();
-        let mode = if is_legacy_mode {
+        let mode = if follows_users {
             value(cx, &OTPPIN, target)?
         } else {
             value_for_entry_point(cx, auth.entry, &OTPPIN, target)?

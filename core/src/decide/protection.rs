@@ -16,7 +16,6 @@ use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::context::login_origin::{Familiarity, LoginOrigin, Source};
 use crate::decide::auth_context::AuthContext;
-use crate::record::Feature;
 use crate::user::{Owner, Serial};
 
 /// Determines the login's origin. Returns false if its source is blocked, in which case no credential may be checked.
@@ -26,9 +25,8 @@ use crate::user::{Owner, Serial};
 pub(crate) fn admit(cx: &mut Context<'_>, auth: AuthContext<'_>, owner: Option<&Owner>) -> bool {
     // A simulated login comes from the administrator's address, not from the user's.
     if cx.login.origin.is_none() && cx.simulated_client.is_none() {
-        let origin =
+        cx.login.origin =
             LoginOrigin::new(&cx.view.configuration(), cx.facts.caller, auth.entry, auth.calling_station);
-        cx.login.origin = origin.filter(|_| cx.supports(Feature::Guards));
     }
     if let Some(owner) = owner {
         familiar::look_up(cx, owner);

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, replace_sealed};
 use crate::record::{
     AdminV1, Channel, ClusterSecretV1, ConfigChangeV1, ForeignPin, InfoValue, InvitationJobV1, Key,
-    MessageV1, Parameter, Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusClientV2, RadiusCredential,
-    Record, ResolverV1, SettingV1, SettingValue, SigningKeyV1, SinkV1, TokenV1, UndoEntryV1,
+    MessageV1, Parameter, Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential, Record, ResolverV1,
+    SettingV1, SettingValue, SigningKeyV1, SinkV1, TokenV1, UndoEntryV1,
 };
 use crate::secret::{PinHash, Purpose, Sealed};
 use crate::token::{SHARED_SECRET, shared_secret_context};
@@ -46,14 +46,7 @@ impl Record {
             }
             (Self::Message(message), Key::Message(id)) => reseal_message(message, id.as_str(), visit)?,
             (Self::Sink(sink), Key::Sink(name)) => reseal_sink(sink, name, visit)?,
-            (Self::RadiusClient(client), Key::RadiusClient(name)) => {
-                reseal_radius_client(client, name.as_str(), visit)?.map(Self::RadiusClient)
-            }
-            (Self::RadiusClientV2(client), Key::RadiusClient(name)) => {
-                let (base, options) =
-                    (reseal_radius_client(&client.base, name.as_str(), visit)?, client.options.clone());
-                base.map(|base| Self::RadiusClientV2(Arc::new(RadiusClientV2 { base, options })))
-            }
+            (_, Key::RadiusClient(name)) => reseal_radius_client(self, name.as_str(), visit)?,
             (Self::InvitationJob(job), _) => reseal_invitation_job(job, visit)?,
             (Self::SigningKeys(keys), _) => reseal_signing_keys(keys, visit)?,
             // These records have no secrets. This arm also covers key/record type mismatches, which cannot occur.
@@ -322,13 +315,19 @@ fn reseal_provider<E>(
 }
 
 fn reseal_radius_client<E>(
-    client: &RadiusClientV1,
+    record: &Record,
     name: &str,
     visit: SealedVisitor<'_, E>,
-) -> Result<Option<Arc<RadiusClientV1>>, E> {
+) -> Result<Option<Record>, E> {
+    let Some((client, options)) = record.to_radius_client() else { return Ok(None) };
     let RadiusCredential::Secret(secret) = &client.credential else { return Ok(None) };
     let fresh = visit(Purpose::RadiusClient, name, secret)?.map(RadiusCredential::Secret);
-    Ok(fresh.map(|credential| Arc::new(RadiusClientV1 { credential, ..client.clone() })))
+    Ok(fresh.map(|credential| {
+        Record::radius_client(
+            Arc::new(RadiusClientV1 { credential, ..Arc::unwrap_or_clone(client) }),
+            options,
+        )
+    }))
 }
 
 fn reseal_message<E>(

@@ -1,6 +1,6 @@
 //! Size limits for stored strings. Every decision is checked before commit, because nodes keep all records in memory.
 //!
-//! Individual requests may impose lower limits. An oversized value stored by an earlier version is accepted as long as
+//! Individual requests may impose lower limits. An oversized value that is already stored is accepted as long as
 //! it does not grow, so that its record remains editable.
 
 use crate::context::view::View;
@@ -107,8 +107,10 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         }
         Record::Message(message) => visit("message", sealed_length(&message.content), ENCODED_MAX),
         Record::ApiKey(key) => visit("scopes", key.scopes.iter().map(|scope| scope.len()).sum(), LINE_MAX),
-        Record::RadiusClient(client) => {
-            if let RadiusCredential::Secret(secret) = &client.credential {
+        Record::RadiusClient(_) | Record::RadiusClientV2(_) => {
+            if let Some((client, _)) = record.to_radius_client()
+                && let RadiusCredential::Secret(secret) = &client.credential
+            {
                 visit("secret", sealed_length(secret), LINE_MAX);
             }
         }
@@ -150,7 +152,6 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::ConfigChange(_)
         | Record::Upgrades(_)
         | Record::Session(_)
-        | Record::RadiusClientV2(_)
         | Record::CachedLogin(_)
         | Record::Quota(_)
         | Record::Notice(_)
@@ -224,7 +225,7 @@ fn visit_info(info: &TokenInfo, visit: FieldVisitor<'_>) {
         };
         visit("token info key", name.len(), NAME_MAX);
         visit(name, length, limit);
-        // Cap each length, so that an oversized value from an earlier version cannot exhaust the overall limit.
+        // Cap each length, so that an oversized stored value cannot exhaust the overall limit.
         total = total.saturating_add(name.len().min(NAME_MAX) + length.min(limit));
     }
     visit("token information", total, TEXT_MAX);
@@ -291,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn oversized_legacy_value_may_stay_or_shrink() {
+    fn oversized_stored_value_may_stay_or_shrink() {
         let mut state = state();
         let phone = InfoValue::Text("1".repeat(1_000_000).into());
         state.change_token("S", |token| drop(token.info.insert("phone".into(), phone)));

@@ -16,14 +16,14 @@ use tessera_core::decision::facts::{Answer, Caller, Facts, LongList, ProviderTes
 use tessera_core::decision::{Decision, Effect, Refusal, Step};
 use tessera_core::message::OutgoingMessage;
 use tessera_core::record::{
-    Feature, IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, SettingV1, SettingValue, TokenHead,
-    TokenV1, UsageV1,
+    FORMAT_LEVEL, IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, SettingV1, SettingValue,
+    TokenHead, TokenV1, UsageV1,
 };
 use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 use tessera_core::resolver::roster::Roster;
 use tessera_core::secret::{KeyId, Keyring, SecretText};
 use tessera_core::state::txn::{Dependency, Outcome, Revision, Txn};
-use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor, level_of};
+use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::group::{Group, VisibleGroups};
 use tessera_core::user::{RealmName, ResolverName, ResolverSpec, Serial, SettingKey, UserEntry, UserId};
@@ -139,7 +139,7 @@ impl StateRead for TestState {
 impl TestState {
     /// Creates an empty state with the clock set to 2026-11-21T20:30:00Z.
     pub(crate) fn new() -> Self {
-        Self {
+        let mut state = Self {
             slots: BTreeMap::new(),
             indexes: BTreeMap::new(),
             revision: 0,
@@ -164,7 +164,9 @@ impl TestState {
             max_concurrent_questions: 0,
             messages: Vec::new(),
             failing_providers: BTreeSet::new(),
-        }
+        };
+        state.set_format_level(FORMAT_LEVEL);
+        state
     }
 
     /// Creates a state with sample users, whose passwords are `<login>-password`.
@@ -176,7 +178,6 @@ impl TestState {
         state.add_realm("corp", &["staff"]);
         state.add_realm("lab", &["guests"]);
         state.set("DefaultRealm", "corp");
-        state.set_format_level(Feature::Guards.level());
         for (resolver, login, id) in
             [("staff", "alice", "u1"), ("staff", "bob", "u2"), ("guests", "carol", "u3")]
         {
@@ -231,30 +232,6 @@ impl TestState {
 
     pub(crate) fn set_format_level(&mut self, level: u32) {
         self.put(Key::FormatLevel, Record::FormatLevel(level));
-    }
-
-    /// Panics if the transaction uses a key that members at the current format level cannot decode.
-    fn assert_readable_by_members(&self, txn: &Txn) {
-        let last_key = match level_of(self) {
-            8.. => return,
-            7 => Key::Suspensions,
-            6 => Key::MovedAccounts(char::MAX.to_string().into()),
-            5 => Key::Undo(char::MAX.to_string().into()),
-            _ => Key::CachedLogin(char::MAX.to_string().into()),
-        };
-        let read = txn.expects.iter().filter_map(|read| match &read.dependency {
-            Dependency::Record(key) => Some(key),
-            Dependency::Index(index) => {
-                let is_released = *index <= IndexKey::Undo
-                    || matches!(index, IndexKey::UndoOfOwner(_))
-                    || (level_of(self) >= 6 && matches!(index, IndexKey::FactorsOfLogin(_)));
-                assert!(is_released, "{index:?} needs a higher format level");
-                None
-            }
-        });
-        for key in read.chain(txn.writes.iter().map(|(key, _)| key)) {
-            assert!(*key <= last_key, "{key:?} needs a higher format level");
-        }
     }
 
     /// Stores a record directly, without running a request.
@@ -376,7 +353,6 @@ impl TestState {
             };
             match decide(self, configuration.clone(), facts, request) {
                 Step::Done(decision) => {
-                    self.assert_readable_by_members(&decision.txn);
                     return decision;
                 }
                 Step::Defect(defect) => panic!("defect: {defect}"),

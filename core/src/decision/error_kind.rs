@@ -18,7 +18,7 @@ pub enum ErrorKind {
     TooLarge,
     /// There were too many requests or failures.
     RateLimited,
-    /// The request needs all nodes to be upgraded.
+    /// The request has to wait until the rolling upgrade has finished.
     UpgradePending,
     /// The cluster or a service that it depends on did not answer.
     Unavailable,

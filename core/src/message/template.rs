@@ -64,7 +64,7 @@ pub enum MessageBody {
     Call(VoiceCallText),
     /// A push request, which needs no template.
     Push,
-    /// A notification e-mail about a token. The provider's OTP template does not apply. Requires format level 4.
+    /// A notification e-mail about a token. The provider's OTP template does not apply.
     Notice(MailText),
 }
 

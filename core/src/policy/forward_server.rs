@@ -30,14 +30,12 @@ pub enum ForwardError<E> {
     Seal(E),
 }
 
-/// Encrypts the secrets in `forward_server` URLs, including HTTP passwords if `passwords` is set. The rest of the
-/// action string is unchanged.
+/// Encrypts the secrets in `forward_server` URLs, including HTTP passwords. The rest of the action string is unchanged.
 pub fn seal_secrets<E>(
     action: &str,
-    passwords: bool,
     mut seal: impl FnMut(&str) -> Result<String, E>,
 ) -> Result<String, ForwardError<E>> {
-    rewrite(action, |url| seal_url(url, passwords, &mut seal))
+    rewrite(action, |url| seal_url(url, &mut seal))
 }
 
 /// Replaces each encrypted secret with the result of `visit`, for key rotation. Malformed values are skipped.
@@ -205,12 +203,8 @@ fn rewrite_urls<E>(
 }
 
 /// Encrypts a URL's secret, which extends to the next `&` or the end of the URL. `#` has no special meaning.
-fn seal_url<E>(
-    url: &str,
-    passwords: bool,
-    seal: &mut impl FnMut(&str) -> Result<String, E>,
-) -> Result<Option<String>, E> {
-    if let Some(parts) = UrlParts::parse(url).filter(|_| passwords && url.starts_with("http"))
+fn seal_url<E>(url: &str, seal: &mut impl FnMut(&str) -> Result<String, E>) -> Result<Option<String>, E> {
+    if let Some(parts) = UrlParts::parse(url).filter(|_| url.starts_with("http"))
         && let Some(password) = parts.decoded_password()
     {
         return Ok(Some(with_sealed_secret(&parts.without_password(), &seal(&password)?)));
@@ -251,7 +245,7 @@ mod tests {
     /// Fakes encryption by reversing each secret, so that tests can see which parts were encrypted.
     fn sealed(action: &str) -> String {
         let reverse = |plain: &str| Ok::<_, Infallible>(plain.chars().rev().collect::<String>());
-        seal_secrets(action, true, reverse).unwrap()
+        seal_secrets(action, reverse).unwrap()
     }
 
     #[test]

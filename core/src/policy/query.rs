@@ -110,8 +110,7 @@ pub enum Applicability {
     Overridden(Column),
     /// This column does not match.
     Mismatch(Column),
-    /// The time condition does not match, and it contains a time window that can never match. Older versions accepted
-    /// such windows.
+    /// The time condition does not match, and it contains a time window that can never match.
     NeverMatches(String),
     Inactive,
     /// A column cannot be parsed; the request fails.

@@ -61,17 +61,6 @@ impl RadiusReply {
         pairs.map(|pair| Template::parse(&pair.replace('\0', ";"))).collect::<Result<_, _>>().map(Self)
     }
 
-    /// Returns true if nodes below format level 5 would reject or misread this list of reply attributes.
-    pub(super) fn needs_format_level_5(&self) -> bool {
-        self.0.iter().any(|Template { name, attribute, text, placeholder }| {
-            let has_new_value = match placeholder {
-                Some(placeholder) => placeholder.separator.is_some(),
-                None => attribute.data_type == DataType::Integer && text.parse::<u32>().is_err(),
-            };
-            has_new_value || !ReplyAttribute::is_format_level_4_name(name)
-        })
-    }
-
     /// Returns the user attributes that must be fetched from the resolver.
     pub(crate) fn fields(&self) -> impl Iterator<Item = &str> {
         self.0.iter().filter_map(Template::field).filter(|field| *field != GROUPS)

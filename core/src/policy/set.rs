@@ -195,12 +195,6 @@ impl Policy {
     fn radius_reply(&self) -> Option<RadiusReply> {
         RadiusReply::read(self.parsed_actions().ok()?.get(RADIUS_REPLY.name)?)
     }
-
-    /// Returns true if the policy uses RADIUS syntax that would break logins on nodes below format level 5.
-    pub(crate) fn has_level_5_radius_syntax(&self) -> bool {
-        self.nas_identifiers().next().is_some()
-            || self.radius_reply().is_some_and(|reply| reply.needs_format_level_5())
-    }
 }
 
 /// Pending policy changes by name. `None` means deletion.

@@ -1,9 +1,11 @@
-//! An application: something that people log in to. Requires format level 6.
+//! An application: something that people log in to.
+
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::group::GroupV1;
-use super::{OidcClientV1, OidcOptionsV1, TokenType};
+use super::{OidcClientV1, OidcOptionsV1, Record, TokenType};
 use crate::time::UnixMillis;
 use crate::user::{RadiusClientName, RealmName};
 
@@ -27,7 +29,7 @@ pub struct ApplicationV1 {
     pub prompts_for_otp: bool,
 }
 
-/// An application with an OTP prompt or OpenID Connect options. Requires format level 7.
+/// The long encoding, for an application with an OTP prompt or OpenID Connect options.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApplicationV2 {
     pub base: ApplicationV1,
@@ -35,13 +37,19 @@ pub struct ApplicationV2 {
     pub prompts_for_otp: bool,
 }
 
-impl From<ApplicationV2> for ApplicationV1 {
-    fn from(ApplicationV2 { mut base, options, prompts_for_otp }: ApplicationV2) -> Self {
-        base.prompts_for_otp = prompts_for_otp;
-        if let Some(client) = &mut base.connection.oidc {
-            client.options = options;
+impl Record {
+    /// Returns an application in either of its encodings.
+    #[must_use]
+    pub fn to_application(&self) -> Option<Arc<ApplicationV1>> {
+        if let Self::Application(application) = self {
+            return Some(application.clone());
         }
-        base
+        let Self::ApplicationV2(long) = self else { return None };
+        let mut application = ApplicationV1 { prompts_for_otp: long.prompts_for_otp, ..long.base.clone() };
+        if let Some(client) = &mut application.connection.oidc {
+            client.options.clone_from(&long.options);
+        }
+        Some(Arc::new(application))
     }
 }
 

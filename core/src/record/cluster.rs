@@ -24,9 +24,9 @@ pub struct ReportFloorsV1 {
     pub deleted: BTreeMap<(RealmName, Box<str>), u64>,
 }
 
-/// One-time migrations of data stored by earlier versions.
+/// The progress of [`crate::upgrade`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpgradesV1 {
-    /// Names of the completed migrations.
+    /// Names of the completed conversions.
     pub done: BTreeSet<Box<str>>,
 }

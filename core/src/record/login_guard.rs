@@ -21,7 +21,7 @@ pub enum EntryPoint {
     Admin,
     /// `/privacyidea`, for privacyIDEA's plug-ins.
     Plugin,
-    /// The sign-in pages of OpenID Connect. Requires format level 6.
+    /// The sign-in pages of OpenID Connect.
     Oidc,
 }
 
@@ -39,7 +39,7 @@ pub struct ChallengeOriginV1 {
     pub expires_at: UnixMillis,
 }
 
-/// The origin of a challenge that was opened at an application. Requires format level 6.
+/// The origin of a challenge that was opened at an application.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChallengeOriginV2 {
     pub base: Arc<ChallengeOriginV1>,

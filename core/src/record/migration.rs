@@ -1,4 +1,4 @@
-//! Records of a migration from another server. They require format level 5.
+//! Records of a migration from another server.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! OpenID Connect clients, sessions, subjects and signing keys. All require format level 6, unless noted.
+//! OpenID Connect clients, sessions, subjects and signing keys.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ pub struct OidcClientV1 {
     pub options: OidcOptionsV1,
 }
 
-/// Anything but the default requires format level 7.
+/// Anything but the default needs the long encoding of an application.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OidcOptionsV1 {
     pub has_refresh_tokens: bool,
@@ -51,7 +51,7 @@ impl OidcOptionsV1 {
     }
 }
 
-/// The chain of refresh tokens that began with one code. Requires format level 7.
+/// The chain of refresh tokens that began with one code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RefreshGrantV1 {
     pub application: ApplicationName,

@@ -1,4 +1,4 @@
-//! Sessions that record what was shown to open them. All require format level 7.
+//! Sessions that record what was shown to open them.
 
 use std::sync::Arc;
 

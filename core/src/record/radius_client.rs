@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::Record;
 use crate::secret::Sealed;
 use crate::time::UnixMillis;
 use crate::user::{RealmName, Serial};
@@ -19,11 +20,31 @@ pub struct RadiusClientV1 {
     pub allows_unsigned: bool,
 }
 
-/// A RADIUS client with options. Clients without options are stored as [`RadiusClientV1`].
+/// The long encoding, for a RADIUS client with options.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RadiusClientV2 {
     pub base: Arc<RadiusClientV1>,
     pub options: RadiusOptionsV1,
+}
+
+impl Record {
+    /// Chooses the shortest encoding that can hold the client.
+    pub(crate) fn radius_client(base: Arc<RadiusClientV1>, options: RadiusOptionsV1) -> Self {
+        if options == RadiusOptionsV1::default() {
+            Self::RadiusClient(base)
+        } else {
+            Self::RadiusClientV2(Arc::new(RadiusClientV2 { base, options }))
+        }
+    }
+
+    /// Returns a RADIUS client in either of its encodings.
+    pub(crate) fn to_radius_client(&self) -> Option<(Arc<RadiusClientV1>, RadiusOptionsV1)> {
+        if let Self::RadiusClient(client) = self {
+            return Some((client.clone(), RadiusOptionsV1::default()));
+        }
+        let Self::RadiusClientV2(long) = self else { return None };
+        Some((long.base.clone(), long.options.clone()))
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -71,12 +71,11 @@ impl From<SinkFraming> for SyslogOptions {
     }
 }
 
-/// Format level 5 stores only one of two framings.
+/// Two framings without strict confirmation have a short encoding.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 enum StoredSyslogOptions {
     OctetCounting,
     Newline,
-    /// Requires format level 6.
     Extended(SinkFraming, bool),
 }
 

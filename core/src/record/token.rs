@@ -56,7 +56,7 @@ pub enum Pin {
     Hashed(PinHash),
     /// Encrypted instead of hashed, at the administrator's request.
     Reversible(Sealed),
-    /// Hashed by the server that the token was migrated from. Requires format level 5.
+    /// Hashed by the server that the token was migrated from.
     Foreign(ForeignPin),
 }
 

@@ -21,7 +21,7 @@ pub struct TokenTrustV1 {
 /// On whose authority a token was issued. Variants are stored by position, so only append new ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TokenIssuer {
-    /// The token predates format level 6.
+    /// No issuer was recorded.
     #[default]
     Unknown,
     Password,

@@ -15,7 +15,7 @@ pub enum UndoAction {
     /// `admin/assign` on a token that already had an owner.
     Reassign,
     SetRealms,
-    /// An import gave the token another seed. Requires format level 8.
+    /// An import gave the token another seed.
     Replace,
 }
 

@@ -58,7 +58,7 @@ pub(crate) fn has_mask(text: &str, syntax: Syntax) -> bool {
     secrets(text, syntax).any(|secret| secret.contains(SECRET_MASK))
 }
 
-/// Returns true if `submitted` is `stored` with any of its secrets masked. Exports of earlier versions mask fewer.
+/// Returns true if `submitted` is `stored` with any of its secrets masked.
 pub(crate) fn is_masked_form(submitted: &str, stored: &str, syntax: Syntax) -> bool {
     let mut position = 0;
     let rest = secret_ranges(stored, syntax).into_iter().try_fold(submitted, |rest, range| {

@@ -1,7 +1,4 @@
 //! Settings for familiar networks and against password spraying.
-//!
-//! Both protections are enabled in new clusters. Upgraded clusters leave them unset, because they change which failures
-//! a token's fail counter shows.
 
 use std::net::IpAddr;
 

@@ -1,7 +1,4 @@
 //! Keys of the settings that protect logins.
-//!
-//! The first three flags are enabled in new clusters. Upgraded clusters leave them unset, because enabling them could lock
-//! users out.
 
 /// If enabled, changes through `/userservice` require a recently verified second factor, as in the portal.
 pub const USERSERVICE_FACTOR: &str = "security.userservice_factor";

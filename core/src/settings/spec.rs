@@ -6,10 +6,10 @@ use super::value_type::ValueType;
 pub struct Spec {
     pub key: &'static str,
     pub value_type: ValueType,
-    /// The value while the setting is unset or empty, in the form that [`ValueType::parse`] returns.
+    /// The value while the setting is unset or empty.
     pub default: &'static str,
-    /// The value that a new cluster stores.
-    pub initial: Option<&'static str>,
+    /// Whether listings and exports show the default while the setting is unset, as LinOTP's clients expect.
+    pub is_listed: bool,
     /// A special value, and the value that it means.
     pub alias: Option<(&'static str, &'static str)>,
     /// The safe choice if the stored value is invalid. Without one, the requests that need the setting fail.
@@ -18,12 +18,12 @@ pub struct Spec {
 }
 
 pub(super) const fn row(key: &'static str, value_type: ValueType, default: &'static str) -> Spec {
-    Spec { key, value_type, default, initial: None, alias: None, safe: Some(default), is_clamped: false }
+    Spec { key, value_type, default, is_listed: false, alias: None, safe: Some(default), is_clamped: false }
 }
 
 impl Spec {
-    pub(super) const fn initially(self, value: &'static str) -> Self {
-        Self { initial: Some(value), ..self }
+    pub(super) const fn listed(self) -> Self {
+        Self { is_listed: true, ..self }
     }
 
     pub(super) const fn alias(self, value: &'static str, meaning: &'static str) -> Self {

@@ -1,9 +1,8 @@
 //! Every setting, with its key, type, range and default.
 //!
-//! The table drives reading, validation, a new cluster's values, the doctor, the form and the reference.
+//! The table drives reading, validation, the doctor, the form and the reference.
 //!
-//! Settings are stored as strings. An invalid value from an earlier version stays stored, and is read as its row's safe
-//! choice.
+//! Settings are stored as strings. A stored value that is invalid is read as its row's safe choice.
 
 use super::spec::{Spec, row};
 use super::value_type::OnWords::{Any, ExactlyTrue, True};
@@ -20,9 +19,6 @@ const WINDOW: ValueType = Number(1, WINDOW_MAX.cast_signed());
 const USER_LIMIT: ValueType = Number(1, 1000);
 const DURATION: ValueType = Duration(0, u64::MAX);
 const UP_TO_A_WEEK: ValueType = Duration(1, 7 * 86_400);
-
-/// The format level up to which an operator has reviewed the upgrade steps.
-pub const REVIEWED_LEVEL_KEY: &str = "upgrade.reviewed_level";
 
 /// Rows that each cover a family of keys.
 pub(super) const TYPE_VALIDITY: &str = "<Type>ChallengeValidityTime";
@@ -47,13 +43,13 @@ macro_rules! table {
 
 table! {
     // Logins. Changing how a stored value of the first two is read would lock users out.
-    row("PrependPin", SWITCH, "True").initially("True").alias("", "False").if_invalid("False") => prepends_pin: bool;
+    row("PrependPin", SWITCH, "True").listed().alias("", "False").if_invalid("False") => prepends_pin: bool;
     row("splitAtSign", Switch(True), "True").alias("", "False").if_invalid("False") => split_at_sign: bool;
     row(user_lookup::PRIVACYIDEA_NAMES, SWITCH, "False") => has_privacyidea_names: bool;
     row(FIRST_RESOLVER, SWITCH, "False");
     row(ORGANIZATION, Text, "");
     row("AutoResync", SWITCH, "False") => auto_resync_enabled: bool;
-    row("AutoResyncTimeout", COUNT, "300").initially("240") => auto_resync_timeout_seconds: u32;
+    row("AutoResyncTimeout", COUNT, "240").listed() => auto_resync_timeout_seconds: u32;
     row("token.last_access", formats::LAST_ACCESS, "False") => last_access_format: &str;
     row("PassOnUserNoToken", Switch(True), "False") => allows_users_without_token: bool;
     row("PassOnUserNotFound", Switch(True), "False") => accepts_unknown_users: bool;
@@ -91,42 +87,42 @@ table! {
     row(protection::GATEWAYS, formats::NETWORKS, "") => trusted_gateways: &str;
 
     // Tokens
-    row("DefaultOtpLen", Number(4, 10), "6").initially("6") => default_digits: u32;
+    row("DefaultOtpLen", Number(4, 10), "6").listed() => default_digits: u32;
     row(NAME_KEY, Text, "LinOTP") => site_name: &str;
-    row("totp.timeStep", POSITIVE, "30").initially("30") => totp_time_step_seconds: u32;
+    row("totp.timeStep", POSITIVE, "30").listed() => totp_time_step_seconds: u32;
     row("totp.hashlib", formats::HASH, "sha1") => totp_hash: &str;
     row("hotp.hashlib", formats::HASH, "sha1") => hotp_hash: &str;
-    row("totp.timeShift", Number(i64::MIN, i64::MAX), "0").initially("0") => totp_time_shift_seconds: i64;
-    row("totp.timeWindow", COUNT, "180").initially("300") => totp_time_window_seconds: u32;
-    row("DefaultMaxFailCount", POSITIVE, "10").initially("10") => default_fail_count_max: u32;
-    row("DefaultLockEnds", DURATION, "0").initially("15m") => lock_duration: Option<u64>;
-    row("DefaultResetFailCount", Switch(ExactlyTrue), "False").initially("True") => resets_fail_count: bool;
-    row("DefaultCountWindow", WINDOW, "10").initially("10").clamped() => default_count_window: u32;
-    row("DefaultSyncWindow", WINDOW, "1000").initially("1000").clamped() => default_sync_window: u32;
-    row("QRTokenOtpLen", Number(6, 12), "8").initially("8") => qr_digits: u32;
+    row("totp.timeShift", Number(i64::MIN, i64::MAX), "0").listed() => totp_time_shift_seconds: i64;
+    row("totp.timeWindow", COUNT, "300").listed() => totp_time_window_seconds: u32;
+    row("DefaultMaxFailCount", POSITIVE, "10").listed() => default_fail_count_max: u32;
+    row("DefaultLockEnds", DURATION, "15m").listed() => lock_duration: Option<u64>;
+    row("DefaultResetFailCount", Switch(ExactlyTrue), "True").listed().alias("", "False").if_invalid("False") => resets_fail_count: bool;
+    row("DefaultCountWindow", WINDOW, "10").listed().clamped() => default_count_window: u32;
+    row("DefaultSyncWindow", WINDOW, "1000").listed().clamped() => default_sync_window: u32;
+    row("QRTokenOtpLen", Number(6, 12), "8").listed() => qr_digits: u32;
     row("mobile_app_protocol_id", Text, "lseqr") => app_url_scheme: &str;
     row("OcraDefaultSuite", formats::OCRA_SUITE, "OCRA-1:HOTP-SHA256-8:C-QN08").no_fallback() => ocra_suite: &str;
     row("QrOcraDefaultSuite", formats::OCRA_SUITE, "OCRA-1:HOTP-SHA256-6:C-QA64").no_fallback() => ocra_app_suite: &str;
     row("ocra.timeWindow", COUNT, "180") => ocra_time_window_seconds: u32;
 
     // Challenges
-    row("DefaultChallengeValidityTime", POSITIVE, "120").initially("120") => default_validity_seconds: u32;
+    row("DefaultChallengeValidityTime", POSITIVE, "120").listed() => default_validity_seconds: u32;
     row(TYPE_VALIDITY, POSITIVE, "");
-    row("EmailChallengeValidityTime", POSITIVE, "").initially("600");
+    type_validity("EmailChallengeValidityTime", "600");
     row("SmsChallengeValidityTime", POSITIVE, "");
     row("Ocra2ChallengeValidityTime", POSITIVE, "");
-    row("QRChallengeValidityTime", POSITIVE, "").initially("150");
-    row("PushChallengeValidityTime", POSITIVE, "").initially("150");
-    row("FIDO2ChallengeValidityTime", POSITIVE, "").initially("120");
+    type_validity("QRChallengeValidityTime", "150");
+    type_validity("PushChallengeValidityTime", "150");
+    type_validity("FIDO2ChallengeValidityTime", "120");
     row(TYPE_PROMPT, Text, "");
     row("Ocra2MaxChallengeRequests", COUNT, "3") => ocra_wrong_answers_max: u32;
     row("OcraMaxChallengeRequests", COUNT, "3") => ocra_activation_attempts: u32;
     row("ocra2.max_check_challenge_retry", COUNT, "0") => ocra_retries_max: u32;
-    row("QRMaxChallenges", COUNT, "3").initially("4") => qr_wrong_answers_max: u32;
-    row("PushMaxChallenges", COUNT, "3").initially("4") => push_wrong_answers_max: u32;
-    row("SMSProviderTimeout", POSITIVE, "300").initially("300") => sms_validity_seconds: u32;
-    row("SMSBlockingTimeout", COUNT, "60").initially("30") => sms_cooldown_seconds: u32;
-    row("EmailBlockingTimeout", COUNT, "120").initially("120") => email_cooldown_seconds: u32;
+    row("QRMaxChallenges", COUNT, "4").listed() => qr_wrong_answers_max: u32;
+    row("PushMaxChallenges", COUNT, "4").listed() => push_wrong_answers_max: u32;
+    row("SMSProviderTimeout", POSITIVE, "300").listed() => sms_validity_seconds: u32;
+    row("SMSBlockingTimeout", COUNT, "30").listed() => sms_cooldown_seconds: u32;
+    row("EmailBlockingTimeout", COUNT, "120").listed() => email_cooldown_seconds: u32;
     row("VoiceBlockingTimeout", COUNT, "60") => voice_cooldown_seconds: u32;
     row("TransactionIdLength", Number(12, 17), "17") => transaction_id_length: u32;
 
@@ -139,15 +135,15 @@ table! {
     row("leavers.unused_after", formats::PERIOD, "0") => unused_after: Option<u64>;
     row("leavers.remove_after", formats::PERIOD, "30d").alias("", "0").if_invalid("0") => remove_leavers_after: Option<u64>;
     row("audit.retention_days", formats::RETENTION, "0") => audit_days_max: Option<u64>;
-    row("audit.retention_rows", formats::RETENTION, "0").initially("10000000") => audit_rows_max: Option<u64>;
+    row("audit.retention_rows", formats::RETENTION, "10000000").listed().alias("", "0").if_invalid("0") => audit_rows_max: Option<u64>;
 
     // Clients, resolvers and other servers
     row("client.FORWARDED_PROXY", formats::NETWORKS, "") => trusted_proxies: Option<&str>;
     row("client.X_FORWARDED_FOR", SWITCH, "False") => trusts_x_forwarded_for: bool;
     row("client.FORWARDED", SWITCH, "False") => trusts_forwarded_header: bool;
     row("mayOverwriteClient", formats::ADDRESSES, "") => client_overriding_hosts: Option<&str>;
-    row("user_lookup_cache.enabled", SWITCH, "False").initially("False") => caches_users: bool;
-    row("user_lookup_cache.expiration", DURATION, "129600").initially("64800") => user_cache_lifetime: u64;
+    row("user_lookup_cache.enabled", SWITCH, "False").listed() => caches_users: bool;
+    row("user_lookup_cache.expiration", DURATION, "64800").listed() => user_cache_lifetime: u64;
     row("yubico.id", Text, "") => yubico_client_id: Option<&str>;
     row("yubico.secret", Secret, "");
     row("yubico.url", formats::YUBICO_URLS, "") => yubico_urls: Option<&str>;
@@ -164,7 +160,6 @@ table! {
     row("errors", formats::ERROR_CODES, "") => http_error_codes: Option<&str>;
     row("license.public_key", Text, "") => license_public_key: Option<&str>;
     row(HIDE_CHECKLIST_KEY, Switch(True), "False") => hides_checklist: bool;
-    row(REVIEWED_LEVEL_KEY, COUNT, "0") => reviewed_level: u32;
     row(LOG_LEVEL, formats::LOG_LEVELS, "");
     row("autopilot.leader_zone", Text, "") => leader_zone: Option<&str>;
     row("autopilot.promote_after", DURATION, "2") => promote_after_seconds: u64;
@@ -172,8 +167,8 @@ table! {
     row("autopilot.voters_min", POSITIVE, "3") => voters_min: usize;
 
     // Only LinOTP's web interface reads these.
-    row("FailCounterIncOnFalsePin", SWITCH, "True").initially("True");
-    row("DefaultBlockingTimeout", COUNT, "0").initially("0");
+    row("FailCounterIncOnFalsePin", SWITCH, "True").listed();
+    row("DefaultBlockingTimeout", COUNT, "0").listed();
     row("remote.server", Unused, "");
     row("remote.realm", Unused, "");
     row("remote.resConf", Unused, "");
@@ -183,12 +178,17 @@ table! {
     row("radius.local_checkpin", formats::ZERO_OR_ONE, "0");
     row("yubico.timeout", Unused, "");
     row("Ocra2ChallengeTimeout", Unused, "");
-    row("resolver_lookup_cache.enabled", SWITCH, "False").initially("False");
-    row("resolver_lookup_cache.expiration", DURATION, "129600").initially("64800");
-    row("certificates.use_system_certificates", SWITCH, "False").initially("False");
+    row("resolver_lookup_cache.enabled", SWITCH, "False").listed();
+    row("resolver_lookup_cache.expiration", DURATION, "64800").listed();
+    row("certificates.use_system_certificates", SWITCH, "False").listed();
 }
 
-/// A protection that is on in new clusters, and off in upgraded ones until an administrator turns it on.
+/// A protection that is on unless an administrator turns it off.
 const fn safeguard(key: &'static str) -> Spec {
-    row(key, SWITCH, "False").initially("True").if_invalid("True")
+    row(key, SWITCH, "True").listed()
+}
+
+/// A token type's own challenge lifetime. An empty value leaves it to `DefaultChallengeValidityTime`.
+const fn type_validity(key: &'static str, default: &'static str) -> Spec {
+    row(key, POSITIVE, default).listed().alias("", "").if_invalid("")
 }

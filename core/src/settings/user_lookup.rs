@@ -20,10 +20,6 @@ pub(super) fn first_resolver_realm(key: &str) -> Option<&str> {
     (realm != ADMIN_REALM && !realm.contains(char::is_uppercase)).then_some(realm)
 }
 
-pub(crate) fn is_lookup_switch(key: &str) -> bool {
-    key == PRIVACYIDEA_NAMES || first_resolver_realm(key).is_some()
-}
-
 impl Settings {
     /// Returns true if a user of this realm belongs only to the first resolver that has their login.
     #[must_use]

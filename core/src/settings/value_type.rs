@@ -2,7 +2,7 @@
 
 use super::{format_duration, parse_duration, parse_switch};
 
-/// Further spellings that turn a switch off. Earlier versions read every unknown word that way.
+/// Further spellings that turn a switch off.
 const OFF_WORDS: [&str; 4] = ["disabled", "disable", "n", "f"];
 
 #[derive(Clone, Copy, Debug)]
@@ -23,7 +23,7 @@ pub enum ValueType {
     Unused,
 }
 
-/// The words that turn a switch on. LinOTP and earlier versions read the others as off, so they are invalid.
+/// The words that turn a switch on. LinOTP reads the others as off, so they are invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnWords {
     /// `true`, `1`, `yes` and `on`, ignoring case.

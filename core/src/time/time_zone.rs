@@ -77,7 +77,7 @@ fn timestamp(instant: UnixMillis) -> Timestamp {
     Timestamp::from_second(i64::try_from(instant.seconds()).unwrap_or(i64::MAX)).unwrap_or(Timestamp::MAX)
 }
 
-/// Reformats numbers for `jiff`: `CET-01:0` becomes `CET-1:00`. Earlier versions accepted and stored both forms.
+/// Reformats numbers for `jiff`: `CET-01:0` becomes `CET-1:00`. Stored settings may have either form.
 fn normalize_digits(text: &str) -> String {
     let mut output = String::with_capacity(text.len());
     let mut rest = text;

@@ -27,7 +27,7 @@ use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::PinOtpSplit;
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
-use crate::record::{Feature, TokenInfo, TokenV1, UsageV1};
+use crate::record::{TokenInfo, TokenV1, UsageV1};
 use crate::token::init::Init;
 
 pub(super) struct Fido2;
@@ -43,7 +43,6 @@ impl TokenRules for Fido2 {
             binds_transactions: true,
             response_mode: ResponseMode::OptionalPin,
             prompt: "FIDO2 authentication challenge",
-            format_level: Feature::PhoneTokens.level(),
             ..Profile::new("fido2", "fido2", "FIDO2", LoginModes::Challenge)
         };
         &PROFILE

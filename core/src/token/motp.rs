@@ -17,7 +17,7 @@ use crate::algo::otpauth::{self, MovingFactor, Otpauth};
 use crate::algo::totp::window_around;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
-use crate::record::{Feature, InfoValue, TokenV1, UsageV1, token_info};
+use crate::record::{InfoValue, TokenV1, UsageV1, token_info};
 use crate::secret::SecretText;
 use crate::token::init::Init;
 
@@ -58,9 +58,7 @@ impl TokenRules for Motp {
         draft.device_pin = Some(pin.ok_or(Refusal::MissingParameter("otppin"))?);
         set_oath_params(request, draft, &cx.view.configuration().settings, "sha1");
         draft.set_and_reveal_seed(seed);
-        if cx.supports(Feature::Guards) {
-            token_info::set_text(&mut draft.usage.info, SEED_ENCODING, ENCODING_UNDECIDED);
-        }
+        token_info::set_text(&mut draft.usage.info, SEED_ENCODING, ENCODING_UNDECIDED);
         Ok(())
     }
 

@@ -35,8 +35,6 @@ pub struct Profile {
     pub binds_transactions: bool,
     pub response_mode: ResponseMode,
     pub prompt: &'static str,
-    /// The minimum format level for this type.
-    pub format_level: u32,
 }
 
 impl Profile {
@@ -62,7 +60,6 @@ impl Profile {
             binds_transactions: false,
             response_mode: ResponseMode::ByTransaction,
             prompt: "Otp:",
-            format_level: 1,
         }
     }
 }

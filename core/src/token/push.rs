@@ -25,7 +25,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::enrollment::PUSH_APP;
 use crate::policy::value::WordList;
-use crate::record::{ChallengeV1, Feature, TokenInfo, TokenV1, token_info};
+use crate::record::{ChallengeV1, TokenInfo, TokenV1, token_info};
 use crate::secret::Keyring;
 use crate::settings::Settings;
 use crate::token::init::Init;
@@ -103,7 +103,6 @@ impl TokenRules for Push {
             binds_transactions: true,
             response_mode: ResponseMode::OnPhone,
             prompt: "Please confirm on your phone",
-            format_level: Feature::PhoneTokens.level(),
             ..Profile::new("push", "push", "KIPT", LoginModes::Challenge)
         };
         &PROFILE

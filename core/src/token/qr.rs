@@ -24,7 +24,7 @@ use crate::policy::catalogue::authentication::{
     QRTOKEN_CHALLENGE_SMS, QRTOKEN_CHALLENGE_URL, QRTOKEN_PAIRING_SMS, QRTOKEN_PAIRING_URL,
 };
 use crate::record::token_info::set_text;
-use crate::record::{Feature, InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
+use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
 use crate::secret::{Keyring, SealError, SecretText, constant_time_eq};
 use crate::settings::Settings;
 use crate::text::base64url;
@@ -56,7 +56,6 @@ impl TokenRules for Qr {
         const PROFILE: Profile = Profile {
             pin_triggers_challenge: true,
             binds_transactions: true,
-            format_level: Feature::PhoneTokens.level(),
             ..Profile::new("qr", "qr", "LSQR", LoginModes::Challenge)
         };
         &PROFILE

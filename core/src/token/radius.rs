@@ -4,7 +4,6 @@ use data_encoding::HEXLOWER;
 
 use super::remote::{Upstream, remote_transaction_id, set};
 use super::{Attempt, TokenDraft, TokenError, seed_text};
-use crate::context::Context;
 use crate::decision::Refusal;
 use crate::decision::facts::{ForwardedLogin, Question, RemoteServer};
 use crate::policy::forward_server::host_and_port;
@@ -24,12 +23,7 @@ impl Upstream for Radius {
     const LOCAL_PIN_SETTING: (&'static str, bool) = ("radius.local_checkpin", false);
 
     /// The shared secret is hex-encoded and stored as the seed.
-    fn set_up(
-        &self,
-        _: &mut Context<'_>,
-        request: &Init,
-        draft: &mut TokenDraft,
-    ) -> Result<Option<bool>, Refusal> {
+    fn set_up(&self, request: &Init, draft: &mut TokenDraft) -> Result<Option<bool>, Refusal> {
         let UpstreamParams { server, user, secret, checks_pin, .. } = &request.radius;
         let server = server.as_deref().ok_or(Refusal::MissingParameter(SERVER))?;
         let user = user.as_deref().ok_or(Refusal::MissingParameter(USER))?;

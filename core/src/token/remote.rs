@@ -12,7 +12,7 @@ use super::{
     Attempt, LoginModes, NewChallenge, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
     Verification, seed_text,
 };
-use crate::context::{Context, can_seal_urls};
+use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::PinOtpSplit;
 use crate::decision::facts::{Answer, Facts, ForwardedLogin, Question, RemoteReply, RemoteServer};
@@ -65,12 +65,7 @@ pub(super) trait Upstream: Sync {
     };
 
     /// Stores the server settings. Returns whether to check the PIN locally, if the request specifies it.
-    fn set_up(
-        &self,
-        cx: &mut Context<'_>,
-        request: &Init,
-        draft: &mut TokenDraft,
-    ) -> Result<Option<bool>, Refusal>;
+    fn set_up(&self, request: &Init, draft: &mut TokenDraft) -> Result<Option<bool>, Refusal>;
 
     fn build_query(&self, attempt: &Attempt<'_>, checks_pin: bool) -> Result<Question, TokenError>;
 }
@@ -80,10 +75,10 @@ impl<T: Upstream> TokenRules for T {
         &T::PROFILE
     }
 
-    fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
+    fn enroll(&self, _: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         draft.token.digits = request.otplen.unwrap_or(DEFAULT_DIGITS);
         let (key, default) = T::LOCAL_PIN_SETTING;
-        let checks_pin = self.set_up(cx, request, draft)?.unwrap_or(default);
+        let checks_pin = self.set_up(request, draft)?.unwrap_or(default);
         set(&mut draft.token.info, key, Some(if checks_pin { "1" } else { "0" }));
         Ok(())
     }
@@ -130,12 +125,7 @@ impl Upstream for Remote {
     const NAME_AND_PREFIX: (&'static str, &'static str) = ("remote", "LSRE");
     const LOCAL_PIN_SETTING: (&'static str, bool) = ("remote.local_checkpin", true);
 
-    fn set_up(
-        &self,
-        cx: &mut Context<'_>,
-        request: &Init,
-        draft: &mut TokenDraft,
-    ) -> Result<Option<bool>, Refusal> {
+    fn set_up(&self, request: &Init, draft: &mut TokenDraft) -> Result<Option<bool>, Refusal> {
         let UpstreamParams { server, path, user, serial, realm, res_conf, checks_pin, .. } = &request.remote;
         let server = server.as_deref().ok_or(Refusal::MissingParameter(SERVER))?;
         let is_url = |url: &str| Url::parse(url).is_some_and(|url| url.is_http());
@@ -148,7 +138,7 @@ impl Upstream for Remote {
         }
         // Discard the previous enrollment's password, so that it is never used with a different server.
         draft.token.seed = None;
-        let masked = mask_all(server).filter(|_| can_seal_urls(cx));
+        let masked = mask_all(server);
         if masked.is_some() {
             draft.seed = Some(SecretText::from(server));
         }
@@ -227,7 +217,7 @@ fn decrypted_server_urls(
     Ok(Some(SecretText::new(String::from_utf8_lossy(&urls).into_owned())))
 }
 
-/// Encrypts URL passwords that an older version stored in plaintext. Returns `None` if there are none.
+/// Encrypts URL passwords that are stored in plaintext. Returns `None` if there are none.
 pub fn with_sealed_server(
     keyring: &Keyring,
     serial: &Serial,

@@ -13,7 +13,7 @@ use super::{
 use crate::algo::code_list;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
-use crate::record::{Feature, InfoValue, TokenType, TokenV1, UsageV1, token_info};
+use crate::record::{InfoValue, TokenType, TokenV1, UsageV1, token_info};
 use crate::secret::{Keyring, SecretText, random};
 use crate::token::init::{EnrollmentDetail, Init};
 use crate::user::Serial;
@@ -35,7 +35,6 @@ impl TokenRules for Tan {
         const PROFILE: Profile = Profile {
             pin_triggers_challenge: true,
             prompt: OTP_PROMPT,
-            format_level: Feature::PhoneTokens.level(),
             ..Profile::new("tan", "tan", "KITN", LoginModes::Both)
         };
         &PROFILE
@@ -112,16 +111,7 @@ impl TokenRules for Tan {
 }
 
 /// Imports codes issued by another system into a new token.
-pub(crate) fn adopt_codes(
-    cx: &mut Context<'_>,
-    draft: &mut TokenDraft,
-    list: &SecretText,
-) -> Result<(), Refusal> {
-    if !cx.supports(Feature::Guards) {
-        return Err(Refusal::UpgradePending(
-            "codes can be imported once all nodes run this version".to_owned(),
-        ));
-    }
+pub(crate) fn adopt_codes(draft: &mut TokenDraft, list: &SecretText) -> Result<(), Refusal> {
     let count =
         code_list::entries(list.expose().as_bytes()).and_then(|entries| i64::try_from(entries.len()).ok());
     let count = count.ok_or_else(|| Refusal::invalid("otpkey", "expected a list of hashed codes"))?;
@@ -202,7 +192,7 @@ fn code_count(usage: &UsageV1) -> usize {
     imported.and_then(|count| usize::try_from(count).ok()).unwrap_or(CODE_COUNT)
 }
 
-/// Writes the indexes as single digits with no separator, as earlier versions expect. If any index has several digits,
+/// Writes the indexes as single digits with no separator. If any index has several digits,
 /// every index is followed by a comma.
 fn format_indexes(indexes: &[usize]) -> InfoValue {
     let end = if indexes.iter().all(|index| *index < 10) { "" } else { "," };

@@ -21,7 +21,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::{U2F_APP_ID, U2F_VALID_FACETS};
 use crate::policy::value::OtpPinMode;
 use crate::record::token_info::set_text;
-use crate::record::{Feature, InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
+use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
 use crate::settings::Settings;
 use crate::text::base64url;
 use crate::token::Attribute;
@@ -52,7 +52,6 @@ impl TokenRules for U2f {
             binds_transactions: true,
             response_mode: ResponseMode::OptionalPin,
             prompt: "U2F challenge",
-            format_level: Feature::PhoneTokens.level(),
             ..Profile::new("u2f", "u2f", "U2F", LoginModes::Challenge)
         };
         &PROFILE

@@ -34,7 +34,7 @@ fn cluster() -> TestState {
     let mut state = TestState::new();
     state.delete(tessera_core::record::Key::FormatLevel);
     state
-        .run(&Bootstrap { admin: Some(("admin".into(), PASSWORD.into())), level: Some(5), site_name: None })
+        .run(&Bootstrap { admin: Some(("admin".into(), PASSWORD.into())), level: None, site_name: None })
         .unwrap();
     state.add_user("staff", "alice", "u1");
     sign_in(&mut state, "admin");

@@ -143,9 +143,6 @@ fn set(url: &str, secrets: &[(SinkSecret, &str)]) -> SetSink {
 fn state_with_webhook() -> TestState {
     let mut state = TestState::with_users();
     let request = set("https://a.example", &[(SinkSecret::Authorization, "Bearer x")]);
-    state.set_format_level(4);
-    assert!(state.run(&request).is_err());
-    state.set_format_level(5);
     assert!(state.run(&request).unwrap().is_some());
     assert!(state.decide(&request).txn.writes.is_empty(), "saving again changes nothing");
     state
@@ -154,7 +151,6 @@ fn state_with_webhook() -> TestState {
 #[test]
 fn invalid_changes_name_their_parameter() {
     let mut state = state_with_webhook();
-    state.set_format_level(6);
     let same = || set("https://a.example", &[]);
     for (request, parameter) in [
         (set("https://b.example", &[]), "secret"),
@@ -189,15 +185,14 @@ fn invalid_changes_name_their_parameter() {
 #[test]
 fn only_new_tcp_sinks_detect_their_framing() {
     for (steps, expected) in [
-        (&[(6, "tcp://a")][..], SinkFraming::Auto),
-        (&[(6, "tls://a")], SinkFraming::OctetCounting),
-        (&[(5, "tcp://a"), (6, "tcp://b")], SinkFraming::OctetCounting),
-        (&[(6, "tcp://a"), (6, "tls://a")], SinkFraming::OctetCounting),
-        (&[(6, "tcp://a"), (6, "https://a")], SinkFraming::OctetCounting),
+        (&["tcp://a"][..], SinkFraming::Auto),
+        (&["tls://a"], SinkFraming::OctetCounting),
+        (&["tls://a", "tcp://b"], SinkFraming::OctetCounting),
+        (&["tcp://a", "tls://a"], SinkFraming::OctetCounting),
+        (&["tcp://a", "https://a"], SinkFraming::OctetCounting),
     ] {
         let mut state = TestState::with_users();
-        for &(level, url) in steps {
-            state.set_format_level(level);
+        for url in steps {
             state.run(&set(url, &[])).unwrap();
         }
         assert_eq!(
@@ -216,7 +211,6 @@ fn detected_framing_is_kept_until_the_url_or_framing_changes() {
         (set("tcp://b", &[]), false),
     ] {
         let mut state = TestState::with_users();
-        state.set_format_level(6);
         state.run(&set("tcp://a", &[])).unwrap();
         let configuration = Configuration::load(&state);
         let (name, sink) = configuration.sinks.first_key_value().unwrap();
@@ -234,7 +228,7 @@ fn detected_framing_is_kept_until_the_url_or_framing_changes() {
 }
 
 #[test]
-fn options_that_older_nodes_cannot_read_wait_for_the_upgrade() {
+fn only_a_new_webhook_that_checks_signatures_gets_a_secret() {
     for (request, is_signed) in [
         (SetSink { framing: Some(SinkFraming::Auto), ..set("tcp://a", &[]) }, false),
         (SetSink { is_strict: Some(true), ..set("tls://a", &[]) }, false),
@@ -243,9 +237,6 @@ fn options_that_older_nodes_cannot_read_wait_for_the_upgrade() {
         (set("https://a", &[(SinkSecret::Proxy, "http://me:hush@p:3128")]), true),
     ] {
         let mut state = TestState::with_users();
-        state.set_format_level(5);
-        assert!(state.run(&request).unwrap_err().to_string().contains("once all nodes"));
-        state.set_format_level(6);
         assert_eq!(state.run(&request).unwrap().is_some(), is_signed);
         assert_eq!(
             state.run(&request).map(|secret| secret.is_some()).ok(),

@@ -8,7 +8,6 @@ use tessera_core::import::notes::ImportWarning;
 use tessera_core::import::pskc::KeyProtection;
 use tessera_core::import::table::TableOptions;
 use tessera_core::import::{ImportError, ImportProblem, ParsedTokens, Row, duo_csv};
-use tessera_core::record::Feature;
 use tessera_core::secret::random::Random;
 use tessera_core::time::UnixMillis;
 
@@ -39,7 +38,6 @@ pub(crate) fn read(template: &str) -> ParsedTokens {
 /// Returns a state in time step 2, in which a TOTP token shows `RFC_OTPS[2]`.
 pub(crate) fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.set_format_level(Feature::Guards.level());
     state.now = UnixMillis::from_seconds(65);
     state
 }

@@ -10,7 +10,7 @@ use tessera_core::import::detect::{detect_format, read_or_suggest_format};
 use tessera_core::import::format::{Format, Options};
 use tessera_core::import::table::TableOptions;
 use tessera_core::import::{ImportError, ImportProblem, ParsedTokens};
-use tessera_core::record::{Feature, Pin, UndoAction};
+use tessera_core::record::{Pin, UndoAction};
 use tessera_core::secret::random::Random;
 
 use crate::import_formats::{describe, import, read, read_as, state, with_seed};
@@ -71,7 +71,6 @@ fn only_linotps_clients_may_send_surplus_columns() {
 #[test]
 fn undo_brings_back_a_replaced_seed_with_its_owner_and_counter() {
     let mut state = state();
-    state.set_format_level(Feature::UndoReplacements.level());
     import(&mut state, "serial,key,user,pin\nT1,$HEX,alice,one");
     assert!(check(&mut state, "alice", "one755224"));
     let file = format!("serial,key,user,pin\nT1,{},bob,two", "ef".repeat(20));
@@ -113,7 +112,6 @@ fn a_new_seed_never_enables_a_token_and_keeps_the_pin_only_for_the_same_owner() 
 fn undo_brings_back_a_replaced_seed_but_keeps_a_later_pin_or_loss() {
     for is_lost in [false, true] {
         let mut state = state();
-        state.set_format_level(Feature::UndoReplacements.level());
         import(&mut state, "serial,key,user,pin\nT1,$HEX,alice,one");
         assert!(check(&mut state, "alice", "one755224"));
         replace_seed(&mut state, &"ef".repeat(20), "");

@@ -107,8 +107,9 @@ fn guess_while_locked_does_not_extend_the_lock() {
 }
 
 #[test]
-fn lock_lasts_until_reset_by_default() {
+fn lock_without_a_duration_lasts_until_reset() {
     let mut state = alice_with_token();
+    state.set("DefaultLockEnds", "0");
     submit_wrong_guesses(&mut state, 10);
     wait(&mut state, 1000 * DAY);
     assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
@@ -123,6 +124,7 @@ fn lock_lasts_until_reset_by_default() {
 #[test]
 fn permanent_lock_gets_an_expiry_at_the_next_login() {
     let mut state = alice_with_token();
+    state.set("DefaultLockEnds", "0");
     submit_wrong_guesses(&mut state, 10);
     state.set("DefaultLockEnds", "15m");
     wait(&mut state, DAY);
@@ -198,6 +200,7 @@ fn check_by_serial_uses_the_owner_or_realm_policy() {
 #[test]
 fn invalid_policy_does_not_allow_unlimited_guesses() {
     let mut state = state();
+    state.set("policy_action_validation", "False");
     policy(&mut state, "p", "lock_ends=soon", "*", "*");
     submit_wrong_guesses(&mut state, 10);
     assert!(state.last_audit().info.contains("policy p: the value of lock_ends is soon"));
@@ -267,23 +270,6 @@ fn changing_the_failure_limit_updates_the_lock() {
     set(&mut state, 1);
     assert_login_result(&mut state, "alice", "pin000000", false, WRONG_OTP);
     assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
-}
-
-/// During an upgrade, an older node counts failures and clears them after a success, but does not know that locks
-/// expire.
-#[test]
-fn older_node_keeps_the_lock_and_grants_no_extra_attempts() {
-    let mut state = state();
-    submit_wrong_guesses(&mut state, 10);
-    wait(&mut state, 15 * MINUTE);
-    // Simulate an attempt on an older node, which still rejects the login.
-    state.change_usage("A", |usage| usage.fail_count += 1);
-    submit_wrong_guesses(&mut state, 2);
-    // Simulate a third failed attempt that is handled by a node running an older version.
-    state.change_usage("A", |usage| usage.fail_count += 1);
-    assert_eq!((state.usage("A").fail_count, token_row(&mut state, "A").locked_until), (10, None));
-    assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
-    assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(30 * MINUTE));
 }
 
 /// The target of a forward token is locked according to the policy for the target's owner, no matter who caused the

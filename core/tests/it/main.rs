@@ -24,7 +24,6 @@ mod lockout;
 mod losttoken;
 mod oath;
 mod otp_lookup;
-mod people;
 mod phone;
 mod policies;
 mod property;

@@ -93,7 +93,7 @@ fn fail_counter_reset_setting_must_be_exactly_true() {
         (Some("True"), true, 9, 0),
         (Some("true"), true, 9, 9),
         (Some("1"), true, 9, 9),
-        (None, true, 9, 9),
+        (None, true, 9, 0),
         (Some("True"), false, 9, 9),
         (Some("True"), true, 10, 10),
     ] {
@@ -162,7 +162,7 @@ fn nonconsecutive_otps_do_not_resync() {
 
 #[test]
 fn second_otp_must_arrive_in_time() {
-    for (later, accepted) in [(299, true), (300, false)] {
+    for (later, accepted) in [(239, true), (240, false)] {
         let mut state = alice_with_token();
         state.set("AutoResync", "yes");
         assert!(!check(&mut state, "alice", &format!("pin{}", OTPS_FROM_COUNTER_35[0])));

@@ -53,13 +53,6 @@ fn cluster() -> TestState {
     state
 }
 
-/// Like [`cluster`], at the current format level.
-fn current_cluster() -> TestState {
-    let mut state = cluster();
-    state.set_format_level(tessera_core::record::FORMAT_LEVEL);
-    state
-}
-
 fn user(login: &str) -> Holder {
     Holder::User { resolver: "staff".into(), login: login.into() }
 }
@@ -240,8 +233,6 @@ fn invalid_assignments_change_nothing() {
         state.run(&policy("system", "*", users)).unwrap();
         assert_fails(assign(&mut state, &group(GROUP), "auditor", "*"), "would also grant");
     }
-    state.set_format_level(4);
-    assert_fails(add(&mut state, "helen", role("auditor", "*")), "all nodes");
     assert_eq!(state.run(&ListRoles), Ok(vec![]));
 }
 
@@ -274,7 +265,7 @@ fn roles_survive_export_and_import() {
     add(&mut state, "adam", role("administrator", "*")).unwrap();
     assign(&mut state, &group(GROUP), "auditor", "lab").unwrap();
     let file = import_export::export(Configuration::load(&state).policies.iter().map(Arc::as_ref));
-    let mut other = current_cluster();
+    let mut other = cluster();
     for login in ["helen.h@example.com", "adam"] {
         add(&mut other, login, RoleParams::default()).unwrap();
     }

@@ -514,9 +514,10 @@ fn last_use_is_recorded_if_configured() {
 
 /// Each additional record that a login reads would be another source of transaction conflicts and retries.
 #[test]
-fn login_has_exactly_four_dependencies() {
+fn login_from_a_familiar_network_has_exactly_four_dependencies() {
     let mut state = alice_with_token();
-    let decision = state.decide(&check_request("alice", "pin870581"));
+    assert!(check(&mut state, "alice", &format!("pin{}", OTPS[0])));
+    let decision = state.decide(&check_request("alice", &format!("pin{}", OTPS[1])));
     let dependencies: Vec<Dependency> =
         decision.txn.expects.into_iter().map(|expected| expected.dependency).collect();
     let serial = Serial::from("A");

@@ -64,7 +64,7 @@ impl NodeHealth {
         )
     }
 
-    /// Parses the disk space and clock offset that a peer reports. Values that an older version omits count as healthy.
+    /// Parses the disk space and clock offset that a peer reports. Values that it has not measured yet count as healthy.
     pub(crate) fn from_announcement(text: &str) -> Self {
         let word = |name| text.split_whitespace().find_map(|word: &str| word.strip_prefix(name));
         let disk = word("disk=").and_then(|disk| {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use tessera_core::decide::cluster::audit_gaps::RecordGap;
-use tessera_core::record::{AuditGapV1, Feature};
+use tessera_core::record::AuditGapV1;
 use tessera_raft::audit_log::RowReader;
 use tessera_raft::cluster::{AuditLogError, LostRows};
 use tokio::task::spawn_blocking;
@@ -34,10 +34,7 @@ impl LeaderJob for GapRecorder {
     fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
         Box::pin(async move {
             const FAILED: &str = "failed to record a gap in the audit log";
-            let store = node.store();
-            if !store.audit_log().has_unavailable_rows()
-                || !Feature::AuditGaps.is_supported_by(&*store.view())
-            {
+            if !node.store().audit_log().has_unavailable_rows() {
                 return Ok(Progress::Idle);
             }
             let previous = self.last_error.take();

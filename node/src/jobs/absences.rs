@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use tessera_core::decide::directory::absences::{BATCH_SIZE, FindOutdatedNames, LookUpNames};
-use tessera_core::record::{Feature, ResolverV1};
+use tessera_core::record::ResolverV1;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_core::state::is_level_current;
 use tessera_core::user::ResolverSpec;
 use tokio::time::Instant;
 
@@ -41,7 +42,7 @@ impl LeaderJob for Absences {
         Box::pin(async move {
             let covered = shared_realms(node);
             if node.readiness().is_err()
-                || !Feature::Absences.is_supported_by(&*node.store().view())
+                || !is_level_current(&*node.store().view())
                 || self.last_run.as_ref().is_some_and(|(last, due)| *last == covered && Instant::now() < *due)
             {
                 return Ok(Progress::Idle);

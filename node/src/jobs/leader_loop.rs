@@ -7,6 +7,7 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use tessera_core::upgrade;
 use tokio::task::yield_now;
 use tokio::time::sleep;
 
@@ -30,11 +31,6 @@ pub(crate) trait LeaderJob<N = Node>: Send {
 
     /// Runs on every node before the check for leadership, for example to update a metric.
     fn observe(&mut self, _node: &N) {}
-
-    /// Ends the job on this node, whether or not it is the leader.
-    fn is_finished(&self, _node: &N) -> bool {
-        false
-    }
 }
 
 pub(crate) type StepResult = Result<Progress, Failure>;
@@ -80,15 +76,16 @@ impl Failure {
     }
 }
 
-/// Runs a job, starting from its default state, until it is finished.
+/// Runs a job, starting from its default state. It waits while the stored data is being converted.
 pub(crate) fn run<Job: LeaderJob + Default + 'static>(node: Node) -> BoxFuture<'static, ()> {
-    Box::pin(repeat(node, Node::is_leader, Box::new(Job::default())))
+    let is_leader = |node: &Node| node.is_leader() && !upgrade::is_pending(&*node.store().view());
+    Box::pin(repeat(node, is_leader, Box::new(Job::default())))
 }
 
 /// The job is boxed so that the loop is compiled once for all jobs.
 async fn repeat<N: 'static>(node: N, is_leader: fn(&N) -> bool, mut job: Box<dyn LeaderJob<N>>) {
     sleep(job.interval()).await;
-    while !job.is_finished(&node) {
+    loop {
         job.observe(&node);
         let result = if is_leader(&node) {
             job.step(&node).await

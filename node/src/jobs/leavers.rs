@@ -9,7 +9,7 @@ use tessera_core::decide::leavers::rules::{BATCH_SIZE, Step};
 use tessera_core::decide::leavers::schedule::{FinishRun, TrackRecording, is_due};
 use tessera_core::decide::usage::idle::job_state;
 use tessera_core::decision::Refusal;
-use tessera_core::record::{DirectoryProblem, Feature, LeaversRunV1, LeaversV1, PlanId};
+use tessera_core::record::{DirectoryProblem, LeaversRunV1, LeaversV1, PlanId};
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
@@ -34,12 +34,10 @@ impl LeaderJob for Leavers {
 
     fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
         Box::pin(async move {
-            if Feature::Leavers.is_supported_by(&*node.store().view()) {
-                let job = job_state(&*node.store().view());
-                advance(node, &job)
-                    .await
-                    .map_err(|error| Failure::warning("failed to run the leavers job, will retry", &error))?;
-            }
+            let job = job_state(&*node.store().view());
+            advance(node, &job)
+                .await
+                .map_err(|error| Failure::warning("failed to run the leavers job, will retry", &error))?;
             Ok(Progress::Idle)
         })
     }

@@ -21,7 +21,7 @@ pub fn create_private_dir(path: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(path)
 }
 
-/// Removes group and other permissions, which an older version may have left on the directory. Returns the previous
+/// Removes group and other permissions from the directory. Returns the previous
 /// mode if it was changed.
 ///
 /// # Errors

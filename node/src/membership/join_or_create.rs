@@ -232,7 +232,7 @@ async fn complete_bootstrap(node: &Node) {
         }
     }
     while keys::check(&*node.store().view(), &node.keyring()) == KeyCheck::Unknown {
-        let level = node.store().available_format_upgrade().await;
+        let level = Some(node.store().status().supported_level);
         let site_name = Some(site_name(&own_registration(node).api_url));
         let request = Bootstrap { admin: node.config().admin.first.clone(), level, site_name };
         match node.run(request, caller.clone()).await {

@@ -74,6 +74,10 @@ pub enum NotReady {
     /// The cluster is not bootstrapped yet, or this node has not applied the bootstrap.
     #[error("cluster bootstrap is not complete on this node")]
     Bootstrapping,
+    #[error("the cluster is too old for a rolling upgrade, so all nodes must run this version first")]
+    OldCluster,
+    #[error("the stored data is being converted")]
+    Converting,
     /// The node has failed and is about to stop.
     #[error(transparent)]
     Failed(#[from] Fatal),

@@ -6,7 +6,7 @@ use super::Cause;
 use crate::keys::entropy::NoEntropy;
 use crate::keys::jose::SigningError;
 
-/// A request failed without a reply. Do not reword the first three messages: released CLI versions match on them.
+/// A request failed without a reply.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
     /// There is no leader, or the cluster was too slow. Nothing was changed.

@@ -31,11 +31,17 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
     }
 }
 
+/// At this revision, the state has been bootstrapped, but lists no completed conversion.
+const UNCONVERTED: u64 = 777;
+
 /// A state with a single record at the given revision.
 struct OneRecord(u64);
 
 impl StateRead for OneRecord {
-    fn record(&self, _key: &Key) -> Option<Slot> {
+    fn record(&self, key: &Key) -> Option<Slot> {
+        if matches!(key, Key::ClusterSecret(_)) && self.0 != UNCONVERTED {
+            return None;
+        }
         let record = Record::Revocation(RevocationV1 { expires_at: UnixMillis(self.0) });
         Some(Slot { revision: Revision(self.0), created: 1, record })
     }
@@ -296,8 +302,20 @@ async fn duplicate_commit_returns_original_outcome() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_request_waits_for_the_conversions() {
+    let runner = runner(MockStore { revision: UNCONVERTED.into(), ..MockStore::new([committed()]) });
+    assert!(matches!(runner.run(&Probe, Caller::default()).await, Err(RunError::Unavailable)));
+    assert!(runner.store.committed.lock().unwrap().is_empty());
+    let convert = async {
+        sleep(Duration::from_secs(1)).await;
+        runner.store.revision.store(UNCONVERTED + 1, Ordering::SeqCst);
+    };
+    let (result, ()) = tokio::join!(runner.run(&Probe, Caller::default()), convert);
+    assert_eq!(result.unwrap().unwrap().0, UNCONVERTED + 1);
+}
+
+#[tokio::test(start_paused = true)]
 async fn store_errors_are_propagated() {
-    // Released versions of the CLI match on these messages, so they must not change.
     for (expected, message) in [
         (RunError::Unavailable, "the cluster is not available"),
         (RunError::OutcomeUnknown, "the outcome of the request is not known"),

@@ -6,9 +6,9 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_core::decide::cluster::data_migration::{ALL, is_migration_done};
-use tessera_core::record::{Feature, Key, Record, TokenV1};
-use tessera_core::state::StateRead;
+use tessera_core::record::{FORMAT_LEVEL, Key, Record, TokenV1};
+use tessera_core::state::{StateRead, level_of};
+use tessera_core::upgrade::{AFTER_RISE, BEFORE_SERVING};
 use tessera_node::Node;
 use tessera_node::config::testing::{configuration, single_node_config};
 
@@ -72,13 +72,14 @@ async fn migrates_version_0_1_data_without_other_changes() {
     let before = tokens(&node);
     assert!(urls(&node).iter().all(|url| url.contains(URL_PASSWORD)), "{:?}", urls(&node));
     wait_until_ready(&node).await;
+    assert!(BEFORE_SERVING.iter().all(|conversion| conversion.is_done(&*node.store().view())));
     let migration_done = async {
-        while !ALL.iter().all(|name| is_migration_done(&*node.store().view(), name)) {
+        while !AFTER_RISE.iter().all(|conversion| conversion.is_done(&*node.store().view())) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
     tokio::time::timeout(TEST_TIMEOUT, migration_done).await.unwrap();
-    assert!(Feature::Upgrades.is_supported_by(&*node.store().view()));
+    assert_eq!(level_of(&*node.store().view()), FORMAT_LEVEL);
 
     let after = tokens(&node);
     let realms =

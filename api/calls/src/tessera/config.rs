@@ -104,8 +104,8 @@ impl From<ItemDiff> for ConfigItemDiff {
 #[derive(Serialize, JsonSchema)]
 struct ConfigReport {
     dry_run: bool,
-    /// The version after the request; `null` until all nodes support the history.
-    version: Option<u64>,
+    /// The version after the request.
+    version: u64,
     /// Empty if nothing changes.
     items: Vec<ConfigItemDiff>,
     warnings: Vec<String>,

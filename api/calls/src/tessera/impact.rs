@@ -1,6 +1,6 @@
 //! `/system/previewImpact`: what a change to policies or realms would do to recent logins.
 //!
-//! This is not a parameter of LinOTP's calls, because an older node would ignore it and store the change.
+//! This is not a parameter of LinOTP's calls, because LinOTP would ignore it and store the change.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, OneOf, Text, optional, required, value};

@@ -64,8 +64,6 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         Post "/admins/password", requires_action(&access::WRITE) => admins::{set_password, SET_PASSWORD};
         Post "/admins/remove", requires_action(&access::WRITE) => admins::{remove, REMOVE};
         Get "/admins/roles", requires_action(&access::READ) => roles::{list, LIST};
-        // An older node would silently ignore the role in `/admins/add`. It does not know this path, so the request
-        // fails instead.
         Post "/admins/roles/add", requires_action(&access::WRITE) => admins::{add, ADD};
         Post "/admins/roles/set", requires_action(&access::WRITE) => roles::{set, SET};
         Post "/admins/roles/remove", requires_action(&access::WRITE) => roles::{remove, REMOVE};

@@ -12,9 +12,9 @@ use tessera_core::decision::facts::Caller;
 use tessera_core::resolver::resolver_name::is_local_admin_resolver;
 use tessera_node::Node;
 
-use super::jwt::{Claims, Subject};
+use super::jwt::Claims;
 use super::lifetime::Lifetime;
-use super::session::complete;
+use super::session::add_credential;
 
 /// Cache capacity. When it is exceeded, all sessions are revalidated.
 const SESSIONS_MAX: usize = 10_000;
@@ -26,12 +26,10 @@ pub struct RevalidationCache {
     entries: Mutex<HashMap<String, CacheEntry>>,
 }
 
-/// A session's claims at its last revalidation. An older cookie that lacks some of these claims triggers another
-/// revalidation.
+/// A session's last revalidation. A copy of its cookie that lacks the credential fingerprint triggers another one.
 #[derive(Debug)]
 struct CacheEntry {
     at: Instant,
-    sub: Subject,
     credential: String,
 }
 
@@ -40,8 +38,8 @@ impl RevalidationCache {
         Self { ttl, entries: Mutex::default() }
     }
 
-    /// Returns true if the session may continue, and fills in missing claims. Fails open if the resolver is
-    /// unreachable, because the session was started with a password.
+    /// Returns true if the session may continue, and adds a missing credential fingerprint. Fails open if the
+    /// resolver is unreachable, because the session was started with a password.
     pub(crate) async fn allows(&self, node: &Node, claims: &mut Claims, lifetime: Lifetime) -> bool {
         let administrator = claims.administrator();
         if is_local_admin_resolver(&administrator.resolver) || self.is_fresh(claims, Instant::now()) {
@@ -53,24 +51,21 @@ impl RevalidationCache {
             credential: claims.credential.clone(),
             expires_at: claims.latest_expiry(node.store().now(), lifetime),
         };
-        let allowed = match node.run(request, Caller::default()).await {
-            Ok(Ok(AdminStatus::Inactive)) => false,
-            Ok(Ok(AdminStatus::Active(now))) => {
-                complete(&*node.store().view(), &node.keyring(), claims, &now)
+        match node.run(request, Caller::default()).await {
+            Ok(Ok(AdminStatus::Inactive)) => return false,
+            Ok(Ok(AdminStatus::Active(current))) => {
+                add_credential(&*node.store().view(), &node.keyring(), claims, &current);
             }
-            Ok(Err(_)) | Err(_) => true,
-        };
-        if allowed {
-            self.remember(claims, Instant::now());
+            Ok(Err(_)) | Err(_) => {}
         }
-        allowed
+        self.remember(claims, Instant::now());
+        true
     }
 
     fn is_fresh(&self, claims: &Claims, now: Instant) -> bool {
         let entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
         entries.get(&claims.jti).is_some_and(|entry| {
-            let same = entry.sub == claims.sub && entry.credential == claims.credential;
-            same && now.saturating_duration_since(entry.at) < self.ttl
+            entry.credential == claims.credential && now.saturating_duration_since(entry.at) < self.ttl
         })
     }
 
@@ -82,7 +77,7 @@ impl RevalidationCache {
         if entries.len() >= SESSIONS_MAX {
             entries.clear();
         }
-        let entry = CacheEntry { at: now, sub: claims.sub.clone(), credential: claims.credential.clone() };
+        let entry = CacheEntry { at: now, credential: claims.credential.clone() };
         entries.insert(claims.jti.clone(), entry);
     }
 }
@@ -90,12 +85,13 @@ impl RevalidationCache {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::auth::jwt::Subject;
 
     const CACHE_TTL: Duration = Duration::from_secs(10);
 
-    fn claims(jti: &str, username: &str, credential: &str) -> Claims {
+    fn claims(jti: &str, credential: &str) -> Claims {
         let sub = Subject {
-            username: username.to_owned(),
+            username: "eve".to_owned(),
             realm: "linotp_admins".to_owned(),
             resolver: "x.directory".to_owned(),
             ignores_case: false,
@@ -104,7 +100,7 @@ mod tests {
         Claims {
             fresh: false,
             iat: 0,
-            began_at: None,
+            began_at: 0,
             jti: jti.to_owned(),
             kind: "access".to_owned(),
             sub,
@@ -119,21 +115,19 @@ mod tests {
     #[test]
     fn entries_are_per_session_and_expire() {
         let (cache, now) = (RevalidationCache::new(CACHE_TTL), Instant::now());
-        let (one, other) = (claims("a", "eve", "x"), claims("b", "eve", "x"));
+        let (one, other) = (claims("a", "x"), claims("b", "x"));
         assert!(!cache.is_fresh(&one, now));
         cache.remember(&one, now);
         assert!(cache.is_fresh(&one, now) && !cache.is_fresh(&other, now));
         assert!(!cache.is_fresh(&one, now + CACHE_TTL));
-        for older in [claims("a", "EVE", "x"), claims("a", "eve", "")] {
-            assert!(!cache.is_fresh(&older, now), "{older:?}");
-        }
+        assert!(!cache.is_fresh(&claims("a", ""), now));
     }
 
     #[test]
     fn memory_is_bounded() {
         let (cache, now) = (RevalidationCache::new(CACHE_TTL), Instant::now());
         for number in 0..=SESSIONS_MAX {
-            cache.remember(&claims(&number.to_string(), "eve", "x"), now);
+            cache.remember(&claims(&number.to_string(), "x"), now);
         }
         assert!(cache.entries.lock().unwrap().len() <= SESSIONS_MAX);
     }

@@ -13,7 +13,7 @@ use crate::reply::Reply;
 const SESSION_COOKIE_NAME: &str = "access_token_cookie";
 /// Carries the CSRF token. Readable by page scripts.
 const CSRF_COOKIE_NAME: &str = "csrf_access_token";
-/// Cookies that older clients may still hold. Cleared at logout.
+/// LinOTP's refresh cookies, which its clients may hold. Cleared at logout.
 const LEGACY_NAMES: [&str; 2] = ["refresh_token_cookie", "csrf_refresh_token"];
 /// Lifetime of persistent cookies in seconds.
 const MAX_AGE: u32 = 31_540_000;

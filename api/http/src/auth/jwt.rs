@@ -26,8 +26,7 @@ pub struct Subject {
     /// Whether the resolver treats usernames as case-insensitive.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) ignores_case: bool,
-    /// The user's ID in the resolver. Empty for local administrators, whose ID is their username, and in session tokens
-    /// issued by earlier versions.
+    /// The user's ID in the resolver. Empty for local administrators, whose ID is their username.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub user_id: String,
 }
@@ -39,9 +38,8 @@ pub struct Claims {
     pub fresh: bool,
     /// Time of issue.
     pub(crate) iat: u64,
-    /// The sign-in time in milliseconds, preserved across renewals. Absent in tokens from earlier versions.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) began_at: Option<u64>,
+    /// The sign-in time in milliseconds, preserved across renewals.
+    pub(crate) began_at: u64,
     /// The session ID. It survives renewals, so logging out invalidates both old and renewed tokens.
     pub jti: String,
     /// [`ACCESS_TOKEN_TYPE`], [`PASSWORD`] or [`PRIVACYIDEA_PLUGIN`].
@@ -149,7 +147,7 @@ mod tests {
         Claims {
             fresh: false,
             iat: 1_795_293_180,
-            began_at: None,
+            began_at: 1_795_293_180_000,
             jti: "0d7c5f0e-6a0b-4a2e-9c57-0c5c1ed0a001".to_owned(),
             kind: "access".to_owned(),
             sub: Subject {

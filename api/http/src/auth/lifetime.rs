@@ -32,9 +32,8 @@ impl Lifetime {
 }
 
 impl Claims {
-    /// Returns the session's start time. For tokens issued by earlier versions, this is their last renewal.
-    pub(crate) fn started_at(&self) -> UnixMillis {
-        self.began_at.map_or_else(|| UnixMillis::from_seconds(self.iat), UnixMillis)
+    pub(crate) const fn started_at(&self) -> UnixMillis {
+        UnixMillis(self.began_at)
     }
 
     /// Returns true if the session has reached its absolute lifetime. The token's own expiry may be later, or absent.

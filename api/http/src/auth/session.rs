@@ -47,7 +47,7 @@ fn key(state: &dyn StateRead, keyring: &Keyring) -> Option<Zeroizing<Vec<u8>>> {
 pub struct Session {
     pub claims: Claims,
     pub names: CookieNames,
-    /// Whether the cookies must be reissued to include new claims from the resolver.
+    /// Whether the cookies must be reissued to include the credential fingerprint.
     pub(crate) is_outdated: bool,
     /// Whether this call may renew the session. True only if the administrator is known to still exist.
     pub(crate) may_renew: bool,
@@ -100,22 +100,14 @@ fn new_identity(
     let fingerprint =
         session_fingerprint(state, keyring, key, &admitted.administrator).ok_or(InvalidToken)?;
     let credential = admitted.credential.as_ref().map(|text| credential_fingerprint(key, text));
+    let is_local = is_local_admin_resolver(&admitted.administrator.resolver);
     Ok(SessionIdentity {
         jti: Uuid::new_v4().to_string(),
         fingerprint,
         credential: credential.unwrap_or_default(),
-        user_id: user_id_claim(admitted),
+        user_id: if is_local { String::new() } else { admitted.user_id.to_string() },
         started_at: admitted.at,
     })
-}
-
-/// Returns the value of [`Subject::user_id`].
-fn user_id_claim(admin: &AuthenticatedAdmin) -> String {
-    if is_local_admin_resolver(&admin.administrator.resolver) {
-        String::new()
-    } else {
-        admin.user_id.to_string()
-    }
 }
 
 /// A stateless authentication token that is valid for one purpose only.
@@ -203,16 +195,19 @@ pub(crate) fn reissue(
     Ok(IssuedSession { token: jwt::sign(claims, &key)?, csrf: claims.csrf.clone(), id: claims.jti.clone() })
 }
 
-/// Adds what a session of an earlier version lacks. Returns false if that shows it to have been signed out.
-pub(crate) fn complete(
+/// Adds the credential fingerprint to a session that has none, because the resolver did not report one at login.
+pub(crate) fn add_credential(
     state: &dyn StateRead,
     keyring: &Keyring,
     claims: &mut Claims,
     current: &AuthenticatedAdmin,
-) -> bool {
-    let Some(key) = key(state, keyring) else { return false };
-    claims.fill_from(&key, current);
-    !claims.is_signed_out(state)
+) {
+    if claims.credential.is_empty()
+        && let Some(credential) = &current.credential
+        && let Some(key) = key(state, keyring)
+    {
+        claims.credential = credential_fingerprint(&key, credential);
+    }
 }
 
 /// The claims, other than the subject, that are preserved when a session is renewed.
@@ -239,7 +234,7 @@ fn claims(admin: &Administrator, identity: SessionIdentity, now: UnixMillis, lif
     Claims {
         fresh: false,
         iat: now.seconds(),
-        began_at: Some(identity.started_at.0),
+        began_at: identity.started_at.0,
         jti: identity.jti,
         kind: jwt::ACCESS_TOKEN_TYPE.to_owned(),
         sub: Subject {
@@ -271,22 +266,18 @@ pub struct RequestCredentials<'a> {
 
 impl RequestCredentials<'_> {
     /// Validates the session. `state` must be up to date so that no logout is missed.
-    ///
-    /// If both session cookies are valid, the newer one wins. Older versions update only the cookies with LinOTP's
-    /// names, while pages use the newest CSRF token, so reads and writes could otherwise run as different
-    /// administrators.
     pub fn check(self, state: &dyn StateRead, key: &[u8], now: UnixMillis) -> Result<Session, InvalidToken> {
         let mut names = CookieNames::new(key);
         let tokens = names.tokens(self.headers);
         let [_, common] = tokens;
         names.sets_linotp_names =
             common.is_none_or(|token| token.is_empty() || jwt::is_signed_with_key(token, key));
-        let valid = tokens
+        let claims = tokens
             .into_iter()
             .flatten()
-            .filter_map(|token| self.check_token(token, &names, state, key, now).ok());
-        let newest = valid.max_by_key(|claims| claims.iat).ok_or(InvalidToken)?;
-        Ok(Session { claims: newest, names, is_outdated: false, may_renew: true })
+            .find_map(|token| self.check_token(token, &names, state, key, now).ok())
+            .ok_or(InvalidToken)?;
+        Ok(Session { claims, names, is_outdated: false, may_renew: true })
     }
 
     fn check_token(
@@ -330,17 +321,7 @@ impl RequestCredentials<'_> {
 }
 
 impl Claims {
-    fn fill_from(&mut self, key: &[u8], current: &AuthenticatedAdmin) {
-        if let Some(text) = current.credential.as_ref().filter(|_| self.credential.is_empty()) {
-            self.credential = credential_fingerprint(key, text);
-        }
-        // Version 0.1.0 stored the username as it was typed, but permissions use the canonical name.
-        self.sub.username.clone_from(&current.administrator.login);
-        self.sub.ignores_case = current.administrator.lowercase_login.is_some();
-        self.sub.user_id = user_id_claim(current);
-    }
-
-    /// Converts to the core's session type. For tokens from earlier versions, the owner ID is empty until revalidation.
+    /// Converts to the core's session type.
     pub fn session(&self) -> AdminSession {
         let resolver = ResolverSpec::from(self.sub.resolver.as_str());
         let user_id = if is_local_admin_resolver(&resolver) { &self.sub.username } else { &self.sub.user_id };

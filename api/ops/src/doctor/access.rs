@@ -240,18 +240,6 @@ pub(crate) fn describe_static_tokens(language: Language, tokens: &AffectedTokens
     token_finding(language, tokens, problem, fix)
 }
 
-pub(super) fn describe_unproven_passkeys(language: Language, tokens: &AffectedTokens) -> Description {
-    let problem = language.say(
-        "Passkeys from links or administrators sign in without a password, although nobody has shown it with them",
-        "Passkeys aus Links oder von Administratoren ersetzen das Passwort, obwohl es nie mit ihnen eingegeben wurde",
-    );
-    let fix = language.say(
-        "Have each owner sign in once with password and passkey. Remove the passkeys that they do not recognize.",
-        "Lassen Sie jeden Besitzer sich einmal mit Passwort und Passkey anmelden. Entfernen Sie Passkeys, die er nicht kennt.",
-    );
-    token_finding(language, tokens, problem, fix)
-}
-
 pub(super) fn describe_unknown_owners(language: Language, tokens: &AffectedTokens) -> Description {
     let problem = language.say(
         "Tokens are suspended because their stored user ID does not show whose they are",

@@ -40,10 +40,9 @@ pub fn problem_fix(language: Language, problem: AuditProblem) -> String {
             "Prüfen Sie die Festplatte. Der Knoten repariert das Log, sobald Platz für eine zweite Kopie ist.",
         ),
         AuditProblem::Incomplete => (
-            "Start or remove unreachable nodes, and finish any upgrade. The missing entries are then fetched or \
-             recorded as lost.",
-            "Starten oder entfernen Sie nicht erreichbare Knoten und schließen Sie ein laufendes Upgrade ab. Die \
-             fehlenden Einträge werden dann nachgeladen oder als verloren vermerkt.",
+            "Start or remove unreachable nodes. The missing entries are then fetched or recorded as lost.",
+            "Starten oder entfernen Sie nicht erreichbare Knoten. Die fehlenden Einträge werden dann nachgeladen oder \
+             als verloren vermerkt.",
         ),
     };
     language.say(english, german).to_owned()

@@ -72,8 +72,7 @@ impl DoctorCache {
         for finding in &mut last.findings {
             if let Finding::UnlimitedPairing(tokens)
             | Finding::StaticTokens(tokens)
-            | Finding::UnknownOwners(tokens)
-            | Finding::UnprovenPasskeys(tokens) = finding
+            | Finding::UnknownOwners(tokens) = finding
             {
                 tokens.serials.clear();
             }

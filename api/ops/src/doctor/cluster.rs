@@ -3,8 +3,6 @@
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::{BACKUP_AGE_HOURS_MAX, Certificate};
-use tessera_core::record::FORMAT_LEVEL;
-use tessera_core::settings::REVIEWED_LEVEL_KEY;
 use tessera_core::time::UnixMillis;
 
 use super::{AffectedObject, Description, names};
@@ -17,25 +15,6 @@ fn node_finding(nodes: &[u64], message: String, fix: &str) -> Description {
         message,
         fix: fix.to_owned(),
         command: None,
-    }
-}
-
-pub(crate) fn describe_upgrade(language: Language, from_level: u32) -> Description {
-    let confirm = format!("tessera config set {REVIEWED_LEVEL_KEY} {FORMAT_LEVEL}");
-    Description {
-        object: AffectedObject::Cluster,
-        names: names(&[from_level]),
-        message: say!(
-            language,
-            "The steps for the upgrade from format level {from_level} have not been reviewed.",
-            "Die Schritte für die Aktualisierung von Formatstufe {from_level} wurden noch nicht geprüft."
-        ),
-        fix: say!(
-            language,
-            "Follow the upgrade steps in CHANGELOG.md. Then end this warning with the command below.",
-            "Folgen Sie den Schritten in CHANGELOG.md. Beenden Sie diese Warnung dann mit dem Befehl unten."
-        ),
-        command: Some(confirm),
     }
 }
 

@@ -184,7 +184,6 @@ fn tokens() -> Vec<Example> {
     vec![
         (Finding::UnlimitedPairing(affected()), serials),
         (Finding::StaticTokens(affected()), serials),
-        (Finding::UnprovenPasskeys(affected()), serials),
         (Finding::UnknownOwners(affected()), serials),
         (
             Finding::PasskeysSelfEnrolled("wiki".into()),
@@ -269,7 +268,6 @@ fn cluster() -> Vec<Example> {
         (Finding::AuditLog { node: 1, problem: AuditProblem::Unreadable }, ""),
         (Finding::AuditLog { node: 1, problem: AuditProblem::Incomplete }, ""),
         (Finding::AuditGap { first: 120, last: 180 }, "It ends when retention passes the gap."),
-        (Finding::UpgradeSteps(5), "`names` has the starting level. See [upgrade steps](upgrade-steps.md)."),
         (Finding::KeyFileUnreadable(vec![1]), ""),
         (Finding::KeyFileNotWrapped(vec![1]), ""),
         (Finding::NoRecentBackup(Some(UnixMillis::from_seconds(1_780_000_000))), ""),

@@ -46,11 +46,7 @@ pub(super) fn describe_unknown_holders(language: Language, resolver: &ResolverNa
             "Ob die Benutzer mit Rollen im Resolver {resolver} noch existieren, ist unbekannt: Der Resolver ist nicht \
              erreichbar, oder die Rollen sind noch nicht an Benutzer-IDs gebunden."
         ),
-        fix: say!(
-            language,
-            "Test the resolver, and finish upgrading all nodes.",
-            "Testen Sie den Resolver und schließen Sie das Upgrade aller Knoten ab."
-        ),
+        fix: say!(language, "Test the resolver.", "Testen Sie den Resolver."),
         command: None,
     }
 }

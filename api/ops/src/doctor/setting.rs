@@ -27,8 +27,8 @@ pub fn describe_unreadable(language: Language, key: &str, effective: Option<&str
             "Der gespeicherte Wert von {key} ist ungültig oder verschlüsselt. {consequence}"
         ),
         fix: say!(language, "Set it to {expected}.", "Speichern Sie einen gültigen Wert."),
-        command: effective.map(|value| match value {
-            "" => format!("tessera config delete {}", shell_quote(key)),
+        command: effective.map(|value| match (value, find(key).map(|spec| spec.default)) {
+            ("", None | Some("")) => format!("tessera config delete {}", shell_quote(key)),
             _ => format!("tessera config set {} {}", shell_quote(key), shell_quote(value)),
         }),
     }

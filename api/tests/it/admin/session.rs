@@ -176,7 +176,7 @@ async fn wait_for_session_end(session: &Admin<'_>) {
     assert_unauthenticated(&session.get("/admin/show").await);
 }
 
-/// Rewrites a session token into the 0.1.0 format, which has no credential fingerprint.
+/// Removes the credential fingerprint, as if the resolver had failed to report it at login.
 fn without_credential(server: &Server, token: &str) -> String {
     with_modified_claims(server, token, |claims| {
         assert!(claims.as_object_mut().unwrap().remove("credential").is_some(), "{claims}");
@@ -195,16 +195,16 @@ pub(super) fn with_modified_claims(server: &Server, token: &str, change: impl Fn
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn password_change_ends_a_session_from_an_older_version() {
+async fn password_change_ends_a_session_that_began_without_a_fingerprint() {
     let eve = |hash: &str| format!("eve:{hash}:1:1:Eve::\n");
     let (server, file) = with_file_administrators(&eve(HASHES[0])).await;
     let session = server.login("eve", "geheim").await;
     assert_eq!(session.get("/admin/show").await.cookie("access_token_cookie"), None);
-    let old = session.with_cookies(without_credential(&server, &session.token), session.csrf.clone());
-    let answer = old.get("/admin/show").await;
+    let bare = session.with_cookies(without_credential(&server, &session.token), session.csrf.clone());
+    let answer = bare.get("/admin/show").await;
     let cookie = |name: &str| answer.cookie(name).unwrap();
     assert_eq!(cookie("csrf_access_token"), session.csrf, "open pages keep their CSRF token");
-    let session = old.with_cookies(cookie("access_token_cookie"), cookie("csrf_access_token"));
+    let session = bare.with_cookies(cookie("access_token_cookie"), cookie("csrf_access_token"));
     let answer = session.post("/admin/show", "").await;
     assert_eq!((answer.status, answer.cookie("access_token_cookie")), (StatusCode::OK, None));
     std::fs::write(&file, eve(HASHES[1])).unwrap();

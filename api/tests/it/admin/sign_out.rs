@@ -3,26 +3,18 @@
 
 use axum::body::Body;
 use http::{Request, StatusCode};
-use serde_json::{Value, json};
+use serde_json::json;
 use tessera_api::ApiSettings;
-use tessera_core::record::{Feature, Key, Record};
-use tessera_core::state::StateRead as _;
 
 use super::session::{
     HASHES, always_renew, assert_unauthenticated, with_modified_claims, with_settings_and_administrators,
 };
-use crate::server::{Admin, Server, wait_until};
+use crate::server::{Admin, Server};
 
-/// Starts a server at a format level that supports sign-out, and adds the administrator `eve` from a passwd file.
+/// Starts a server with the administrator `eve` from a passwd file.
 async fn start_server(settings: ApiSettings) -> Server {
     let (server, _) =
         with_settings_and_administrators(settings, &format!("eve:{}:1:1:Eve::\n", HASHES[0])).await;
-    let level = || server.node.store().view().record(&Key::FormatLevel).map(|slot| slot.record);
-    wait_until(
-        async || matches!(level(), Some(Record::FormatLevel(level)) if level >= Feature::Guards.level()),
-        "the format level is not raised",
-    )
-    .await;
     server
 }
 
@@ -30,17 +22,10 @@ async fn is_active(session: &Admin<'_>) -> bool {
     session.get("/admin/show").await.status == StatusCode::OK
 }
 
-/// Removes the claims that earlier versions did not write.
-fn to_legacy_claims(claims: &mut Value) {
-    claims["sub"].as_object_mut().unwrap().remove("user_id");
-    claims.as_object_mut().unwrap().remove("began_at").unwrap();
-}
-
 #[tokio::test(flavor = "multi_thread")]
-async fn endsessions_revokes_old_and_new_cookies_and_privacyidea_tokens() {
+async fn endsessions_revokes_cookies_and_privacyidea_tokens() {
     let server = start_server(ApiSettings { serves_privacyidea: true, ..ApiSettings::default() }).await;
     let (admin, eve) = (server.admin().await, server.login("eve", "geheim").await);
-    let old = eve.with_cookies(with_modified_claims(&server, &eve.token, to_legacy_claims), eve.csrf.clone());
     let privacyidea_auth = server.post("/privacyidea/auth", "username=eve&password=geheim").await.value();
     let list = || {
         let request = Request::get("/privacyidea/token/?user=eve&realm=linotp_admins");
@@ -51,13 +36,12 @@ async fn endsessions_revokes_old_and_new_cookies_and_privacyidea_tokens() {
                 .unwrap(),
         )
     };
-    assert!(is_active(&eve).await && is_active(&old).await);
+    assert!(is_active(&eve).await);
     assert_eq!(list().await.status, StatusCode::OK);
 
     let summary = admin.post("/admin/endsessions", "user=eve&realm=linotp_admins").await.value();
     assert_eq!(summary, json!({"sessions": 0, "links": 0, "administrator": true}));
     assert_unauthenticated(&eve.get("/admin/show").await);
-    assert_unauthenticated(&old.get("/admin/show").await);
     assert_eq!(list().await.status, StatusCode::UNAUTHORIZED);
     assert!(is_active(&admin).await && is_active(&server.login("eve", "geheim").await).await);
 }
@@ -77,24 +61,18 @@ async fn removing_own_token_ends_other_sessions() {
 async fn session_expires_twelve_hours_after_sign_in() {
     let server = Server::start_with_settings(always_renew()).await;
     let admin = server.admin().await;
-    for is_released in [false, true] {
-        for (hours, is_valid) in [(11, true), (12, false)] {
-            let began = server.node.store().now().seconds() - hours * 3600;
-            let token = with_modified_claims(&server, &admin.token, |claims| {
-                claims["began_at"] = json!(began * 1000);
-                if is_released {
-                    to_legacy_claims(claims);
-                    claims["iat"] = json!(began);
-                }
+    for (hours, is_valid) in [(11, true), (12, false)] {
+        let began = server.node.store().now().seconds() - hours * 3600;
+        let token = with_modified_claims(&server, &admin.token, |claims| {
+            claims["began_at"] = json!(began * 1000);
+        });
+        let answer = admin.with_cookies(token, admin.csrf.clone()).get("/admin/show").await;
+        assert_eq!(answer.status == StatusCode::OK, is_valid, "{hours}");
+        if is_valid {
+            let renewed = answer.cookie("access_token_cookie").unwrap();
+            with_modified_claims(&server, &renewed, |claims| {
+                assert_eq!(claims["began_at"], began * 1000);
             });
-            let answer = admin.with_cookies(token, admin.csrf.clone()).get("/admin/show").await;
-            assert_eq!(answer.status == StatusCode::OK, is_valid, "{hours} {is_released}");
-            if is_valid {
-                let renewed = answer.cookie("access_token_cookie").unwrap();
-                with_modified_claims(&server, &renewed, |claims| {
-                    assert_eq!(claims["began_at"], began * 1000);
-                });
-            }
         }
     }
 }

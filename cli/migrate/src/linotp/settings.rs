@@ -37,7 +37,7 @@ const HARMLESS: [&str; 9] = [
     "NewPolicyEvaluation.compare",
 ];
 
-/// What LinOTP does without a stored value, where a new cluster starts with another one.
+/// What LinOTP does without a stored value, where Tessera has another default.
 const DEFAULTS: [(&str, &str); 6] = [
     ("AutoResyncTimeout", "300"),
     ("DefaultLockEnds", "0"),
@@ -66,10 +66,7 @@ pub(super) fn translate(
     for (key, value) in installation.settings_under("") {
         let group = key.split('.').next().unwrap_or(key);
         let is_resolver = group.ends_with("resolver") && settings::find(key).is_none();
-        if is_resolver
-            || key == settings::REVIEWED_LEVEL_KEY
-            || NON_SETTING_PREFIXES.split(' ').any(|other| other == group)
-        {
+        if is_resolver || NON_SETTING_PREFIXES.split(' ').any(|other| other == group) {
             continue;
         }
         plan.add_setting(key, value, secret_keys.contains(key) || is_key_pair_setting(key));
@@ -109,7 +106,8 @@ pub(super) fn translate(
 }
 
 fn add_defaults(installation: &Installation, plan: &mut Plan) {
-    for (key, value) in DEFAULTS.into_iter().filter(|(key, _)| installation.setting(key).is_none()) {
+    let is_unset = |key| installation.setting(key).is_none_or(|value| value.trim().is_empty());
+    for (key, value) in DEFAULTS.into_iter().filter(|(key, _)| is_unset(*key)) {
         plan.add_setting(key, value, false);
     }
     plan.report

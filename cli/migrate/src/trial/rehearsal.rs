@@ -14,7 +14,7 @@ use tessera_core::decide::migration::tokens::MigrateTokens;
 use tessera_core::decision::facts::{Caller, Facts};
 use tessera_core::decision::{Decision, Defect, Refusal, Step, Stop};
 use tessera_core::policy::Subject;
-use tessera_core::record::{Feature, Key, Record};
+use tessera_core::record::{FORMAT_LEVEL, Key, Record};
 use tessera_core::secret::{KeyId, Keyring};
 use tessera_core::time::UnixMillis;
 
@@ -45,7 +45,7 @@ pub(super) struct Rehearsal<'a> {
 impl<'a> Rehearsal<'a> {
     pub(super) fn new(plan: &Plan, accounts: &'a Accounts, now: UnixMillis) -> Self {
         let mut tokenless_state = MemoryState::default();
-        tokenless_state.write(Key::FormatLevel, Some(Record::FormatLevel(Feature::Trust.level())));
+        tokenless_state.write(Key::FormatLevel, Some(Record::FormatLevel(FORMAT_LEVEL)));
         let without_policies = Arc::new(configuration_without_policies(plan));
         Self { accounts, tokenless_state, without_policies, keyring: Keyring::new(KeyId(1), &[0; 32]), now }
     }

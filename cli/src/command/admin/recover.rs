@@ -37,16 +37,15 @@ impl Recover {
             RecoverAdmin { login: login.to_owned(), password: self.account.secret()?.expose().into() };
         let RecoveredAdmin { is_new, disabled_tokens, grace_ends_at } =
             admin_recovery::send(&config, &request)?;
-        let grace_ends = grace_ends_at.map(|end| end.seconds());
+        let grace_ends = grace_ends_at.seconds();
 
         let change = if is_new { "did not exist and was created as" } else { "has a new password and is" };
         let mut lines = vec![format!("administrator {login} {change} an Owner")];
         lines.extend(disabled_tokens.iter().map(|serial| format!("token {serial} disabled and unassigned")));
-        lines.push(match grace_ends {
-            Some(end) => format!("before {} UTC, log in, correct what locked you out, and enroll a token:", format_date(end)),
-            None => "`authorize` policies and blocked addresses still apply until all nodes are upgraded; log in and \
-                     enroll a token:".to_owned(),
-        });
+        lines.push(format!(
+            "before {} UTC, log in, correct what locked you out, and enroll a token:",
+            format_date(grace_ends)
+        ));
         lines.push(format!("  tessera token init --type totp --owner {login} --realm linotp_admins"));
         let value = json!({ "login": login, "created": is_new, "disabled_tokens": disabled_tokens, "grace_ends": grace_ends });
         if format == Format::Json {

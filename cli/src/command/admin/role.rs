@@ -27,7 +27,6 @@ pub(super) enum RoleName {
     /// All token operations and reports
     Administrator,
     /// Unlock, replace and enroll tokens
-    #[value(alias = "help-desk")]
     Helpdesk,
     /// Read-only access
     Auditor,
@@ -128,10 +127,10 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     }
     let rows = roles.iter().map(|assigned| {
         let (role, realms) = role_and_realms(assigned);
-        let status = match (&assigned.renamed_to, assigned.holder_status.as_deref()) {
+        let status = match (&assigned.renamed_to, assigned.holder_status.as_str()) {
             (Some(login), _) => format!(" (now {login})"),
-            (None, None | Some("present")) => String::new(),
-            (None, Some(status)) => format!(" ({status})"),
+            (None, "present") => String::new(),
+            (None, status) => format!(" ({status})"),
         };
         vec![describe(&assigned.holder) + &status, role, realms, assigned.other_policies.join(",")]
     });

@@ -32,7 +32,7 @@ struct ChainPosition {
 #[derive(Deserialize)]
 struct ExportHeader {
     before: ChainPosition,
-    /// The signature of the last row. Exports before version 0.3.0 have none.
+    /// The signature of the last row, if the file has one.
     end: Option<SealV1>,
     #[serde(default)]
     gaps: Vec<AuditGapV1>,

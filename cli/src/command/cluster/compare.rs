@@ -1,7 +1,6 @@
 //! `tessera cluster compare`: check that all nodes hold the same state.
 
 use clap::Args;
-use serde_json::Value;
 use tessera_client::{NodeStatus, StateComparison};
 
 use crate::command::connection::Connection;
@@ -66,14 +65,9 @@ fn names(ids: impl Iterator<Item = u64>) -> String {
     ids.join(", ")
 }
 
-/// Earlier servers do not report which side of a difference is wrong.
-pub(super) fn is_diverged(node: &NodeStatus) -> bool {
-    node.extra.get("diverged").and_then(Value::as_bool).unwrap_or(!node.diverged_from.is_empty())
-}
-
 /// Returns the value of the STATE column in `tessera cluster status`.
 pub(super) fn state(node: &NodeStatus) -> &'static str {
-    match (is_diverged(node), node.checkpoint) {
+    match (node.diverged, node.checkpoint) {
         (true, _) => "DIFFERS",
         (false, Some(_)) if node.reachable => "equal",
         (false, _) => "-",
@@ -82,7 +76,7 @@ pub(super) fn state(node: &NodeStatus) -> &'static str {
 
 /// Returns an alarm message for each node whose state has diverged.
 pub(super) fn alarms(nodes: &[NodeStatus]) -> Vec<String> {
-    let diverged = nodes.iter().filter(|node| is_diverged(node) && !node.diverged_from.is_empty());
+    let diverged = nodes.iter().filter(|node| node.diverged && !node.diverged_from.is_empty());
     diverged
         .map(|node| {
             let others = names(node.diverged_from.iter().copied());
@@ -133,7 +127,7 @@ mod tests {
             reachable: true,
             checkpoint: Some(9),
             diverged_from: vec![3],
-            extra: [("diverged".to_owned(), diverged.into())].into(),
+            diverged,
             ..NodeStatus::default()
         };
         assert_eq!([state(&node(false)), state(&node(true))], ["equal", "DIFFERS"]);
@@ -142,7 +136,12 @@ mod tests {
 
     #[test]
     fn a_divergence_alarm_lists_the_disagreeing_nodes() {
-        let node = NodeStatus { id: "3".to_owned(), diverged_from: vec![1, 2], ..NodeStatus::default() };
+        let node = NodeStatus {
+            id: "3".to_owned(),
+            diverged: true,
+            diverged_from: vec![1, 2],
+            ..NodeStatus::default()
+        };
         assert_eq!(
             alarms(&[node, NodeStatus::default()]),
             ["ALARM: the state of node 3 differs from that of node 1, node 2"]

@@ -69,12 +69,12 @@ impl Shrink {
             {
                 // Ask the node itself to leave, so that it drains its clients first.
                 let node_client = connection.with_session(&[node.api_url], session)?;
-                if !self.on_stop {
-                    retry_until_leader(async || node_client.cluster_leave().await).await?;
-                } else if retry_until_leader(async || node_client.cluster_leave_on_stop().await).await? {
+                if self.on_stop {
+                    retry_until_leader(async || node_client.cluster_leave_on_stop().await).await?;
                     deferred.push(id);
                     continue;
                 }
+                retry_until_leader(async || node_client.cluster_leave().await).await?;
             } else {
                 retry_until_leader(async || admin.client.cluster_remove(id).await).await?;
             }

@@ -1,10 +1,8 @@
 //! `tessera cluster status`.
 
-use std::collections::BTreeMap;
-
 use clap::Args;
 use serde_json::{Value, json};
-use tessera_client::{ClusterReport, ClusterStatus, NodeStatus};
+use tessera_client::{ClusterStatus, NodeStatus};
 
 use super::compare;
 use super::progress::quorum_summary;
@@ -50,24 +48,24 @@ fn compact_row<T>(cells: impl IntoIterator<Item = T>) -> Vec<T> {
 impl Status {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
         let admin = connection.connect().await?;
-        let ClusterReport { status, warnings, zones, .. } = admin.client.cluster_report().await?;
+        let status = admin.client.cluster_status().await?;
         match connection.format() {
-            Format::Json => output::json(&summary(&status, &warnings, &zones))?,
+            Format::Json => output::json(&summary(&status))?,
             Format::Text => {
                 let is_wide = self.wide || output::is_wide();
                 let head = COLUMNS.map(|(name, _)| name);
                 let mut head = if is_wide { head.to_vec() } else { compact_row(head) };
-                head.extend((!zones.is_empty()).then_some("ZONE"));
+                head.extend(status.nodes.iter().any(|node| node.zone.is_some()).then_some("ZONE"));
                 let rows = status.nodes.iter().map(|node| {
                     let mut cells = if is_wide { row(node) } else { compact_row(row(node)) };
-                    cells.extend(zones.get(&node.id).cloned());
+                    cells.extend(node.zone.clone());
                     cells.resize(head.len(), "-".to_owned());
                     cells
                 });
                 output::table(&head, rows);
                 output::line(&quorum_summary(&status));
                 compare::alarms(&status.nodes).iter().for_each(|alarm| output::line(alarm));
-                for line in pending_changes(&status).iter().chain(&warnings) {
+                for line in pending_changes(&status).iter().chain(&status.warnings) {
                     output::line(line);
                 }
             }
@@ -76,8 +74,8 @@ impl Status {
     }
 }
 
-fn summary(status: &ClusterStatus, warnings: &[String], zones: &BTreeMap<String, String>) -> Value {
-    let nodes: Vec<Value> = status.nodes.iter().map(|node| as_json(node, zones.get(&node.id))).collect();
+fn summary(status: &ClusterStatus) -> Value {
+    let nodes: Vec<Value> = status.nodes.iter().map(as_json).collect();
     json!({
         "nodes": nodes,
         "format_level": status.format_level,
@@ -85,7 +83,7 @@ fn summary(status: &ClusterStatus, warnings: &[String], zones: &BTreeMap<String,
         "tolerates": status.tolerates,
         "expected": status.expected,
         "invited": status.invited,
-        "warnings": warnings,
+        "warnings": status.warnings,
     })
 }
 
@@ -110,18 +108,18 @@ fn pending_changes(status: &ClusterStatus) -> Vec<String> {
     lines
 }
 
-fn as_json(node: &NodeStatus, zone: Option<&String>) -> Value {
+fn as_json(node: &NodeStatus) -> Value {
     let id = node.id.parse::<u64>().map_or_else(|_| Value::from(node.id.as_str()), Value::from);
     json!({
         "id": id,
-        "name": node.name(),
+        "name": node.name,
         "role": node.role,
         "voter": node.voter,
         "condition": node.condition,
         "hindrance": node.hindrance,
         "raft_addr": node.raft_addr,
         "api_url": node.api_url,
-        "zone": zone,
+        "zone": node.zone,
         "term": node.term,
         "last": node.last,
         "applied": node.applied,
@@ -131,8 +129,8 @@ fn as_json(node: &NodeStatus, zone: Option<&String>) -> Value {
         "level": node.supported_level,
         "checkpoint": node.checkpoint,
         "diverged_from": node.diverged_from,
-        "diverged": compare::is_diverged(node),
-        "quarantined": node.extra.get("quarantined").and_then(Value::as_bool).unwrap_or(false),
+        "diverged": node.diverged,
+        "quarantined": node.quarantined,
         "reachable": node.reachable,
     })
 }
@@ -145,7 +143,7 @@ fn row(node: &NodeStatus) -> Vec<String> {
     let text = |text: &str| if text.is_empty() { "-".to_owned() } else { text.to_owned() };
     vec![
         node.id.clone(),
-        text(node.name().unwrap_or_default()),
+        text(&node.name),
         text(&node.role),
         if node.voter { "yes" } else { "no" }.to_owned(),
         number(node.term),
@@ -174,11 +172,11 @@ mod tests {
             term: Some(3),
             last: Some(40),
             reachable: true,
-            version: "0.1.0".to_owned(),
-            extra: [("name".to_owned(), json!("otp-1"))].into(),
+            version: "1.2.3".to_owned(),
+            name: "otp-1".to_owned(),
             ..NodeStatus::default()
         };
-        let json = as_json(&node, None);
+        let json = as_json(&node);
         let keys: Vec<&str> = json.as_object().unwrap().keys().map(String::as_str).collect();
         let mut expected = [
             "id",
@@ -210,17 +208,17 @@ mod tests {
         assert_eq!((json["id"].as_u64(), json["term"].as_i64()), (Some(2), Some(3)));
         assert_eq!(
             row(&node),
-            ["2", "otp-1", "leader", "yes", "3", "40", "-", "-", "-", "0.1.0", "-", "-", "yes"]
+            ["2", "otp-1", "leader", "yes", "3", "40", "-", "-", "-", "1.2.3", "-", "-", "yes"]
         );
-        assert_eq!(compact_row(row(&node)), ["2", "otp-1", "leader", "yes", "-", "0.1.0", "-", "yes"]);
+        assert_eq!(compact_row(row(&node)), ["2", "otp-1", "leader", "yes", "-", "1.2.3", "-", "yes"]);
         let offline_node = NodeStatus { reachable: false, ..node };
         assert_eq!(row(&offline_node)[4..6], ["-", "-"]);
     }
 
     #[test]
-    fn released_columns_keep_their_positions() {
-        let released = "ID NAME ROLE VOTE TERM LAST APPLIED SNAPSHOT LAG VERSION LEVEL STATE REACHABLE";
-        assert_eq!(COLUMNS.map(|(name, _)| name).join(" "), released);
+    fn columns_keep_their_positions() {
+        let expected = "ID NAME ROLE VOTE TERM LAST APPLIED SNAPSHOT LAG VERSION LEVEL STATE REACHABLE";
+        assert_eq!(COLUMNS.map(|(name, _)| name).join(" "), expected);
     }
 
     #[test]
@@ -242,6 +240,6 @@ mod tests {
         assert_eq!(lines.len(), 5, "{lines:?}");
         assert!(lines[0].starts_with("node 2 is joining") && lines[1] == "node 3 is being removed");
         assert_eq!(lines[2], "node 4 cannot be removed yet: no majority");
-        assert_eq!(summary(&status, &[], &BTreeMap::new())["invited"], json!([6]));
+        assert_eq!(summary(&status)["invited"], json!([6]));
     }
 }

@@ -52,10 +52,7 @@ pub(super) fn summary(report: &ConfigReport) -> String {
         (false, true) => format!("dry run: {items} would change"),
         (false, false) => format!("{items} changed"),
     };
-    match report.version {
-        Some(version) => format!("{outcome}; the configuration is at version {version}"),
-        None => outcome,
-    }
+    format!("{outcome}; the configuration is at version {}", report.version)
 }
 
 pub(super) fn print_report(format: Format, report: &ConfigReport) -> anyhow::Result<()> {

@@ -76,7 +76,7 @@ pub(crate) struct Apply {
     file: PathBuf,
     /// Also remove the items that the file lacks
     ///
-    /// This applies to all sections, and resets settings to the values of a new cluster. An empty file is rejected.
+    /// This applies to all sections, and resets settings to their defaults. An empty file is rejected.
     ///
     /// Pruning keeps the admin realm, `site_name`, the choice of default realm and providers, and imported resolvers,
     /// whose users could not be restored. It also keeps roles, unless the file contains a role's policy, as an export

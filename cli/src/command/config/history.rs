@@ -113,7 +113,7 @@ impl Rollback {
         print_warnings(&preview);
         impact::note(preview.impact.as_ref());
         self.confirmation.confirm("Apply these changes?")?;
-        (options.dry_run, options.expected_version) = (false, preview.version);
+        (options.dry_run, options.expected_version) = (false, Some(preview.version));
         let report = client.roll_back_config(target, options).await?;
         output::result(format, &summary(&report), &report)
     }

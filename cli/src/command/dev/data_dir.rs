@@ -64,12 +64,7 @@ pub(super) struct DevDir {
 pub(super) struct DemoSeeds {
     pub(super) hotp_seed: String,
     pub(super) totp_seed: String,
-    /// Absent in directories that were created before the demo had a helpdesk account.
-    #[serde(default)]
-    pub(super) helpdesk_password: Option<String>,
-    /// False in directories that were created before the demo had a web application.
-    #[serde(default)]
-    pub(super) has_intranet: bool,
+    pub(super) helpdesk_password: String,
 }
 
 pub(super) struct NodeLayout {

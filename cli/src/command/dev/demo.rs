@@ -1,16 +1,13 @@
 //! Demo data for a development cluster: a realm with two users, each with a token, and a demo company.
 
 use std::fs;
-use std::time::Duration;
 
 use anyhow::Context as _;
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 use tessera_client::{Client, InitRequest, Policy, Secret, ShowRequest, UserRef, passwd_resolver_spec};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
-use tessera_core::record::FORMAT_LEVEL;
 use tessera_node::keys::entropy;
-use tokio::time::{sleep, timeout};
 
 use super::data_dir::{ADMIN, DemoSeeds, DevDir, random_password};
 use super::demo_company::{self, HELPDESK, NEW_USER, PIN};
@@ -18,8 +15,6 @@ use super::demo_company::{self, HELPDESK, NEW_USER, PIN};
 const REALM: &str = "demo";
 const RESOLVER: &str = "demo";
 const DIGITS: u32 = 6;
-const FORMAT_TIMEOUT: Duration = Duration::from_secs(60);
-const FORMAT_POLL_INTERVAL: Duration = Duration::from_millis(200);
 const HOTP_SERIAL: &str = "DEMO-HOTP";
 const TOTP_SERIAL: &str = "DEMO-TOTP";
 
@@ -76,12 +71,10 @@ async fn enroll(client: &Client, directory: &DevDir) -> anyhow::Result<DemoSeeds
         ..Policy::default()
     };
     client.set_policy(&policy, false).await?;
-    let helpdesk_password = random_password()?;
     let demo = DemoSeeds {
         hotp_seed: random_seed()?,
         totp_seed: random_seed()?,
-        helpdesk_password: Some(helpdesk_password.clone()),
-        has_intranet: true,
+        helpdesk_password: random_password()?,
     };
     for (token_type, serial, login, seed) in
         [("hmac", HOTP_SERIAL, "alice", &demo.hotp_seed), ("totp", TOTP_SERIAL, "bob", &demo.totp_seed)]
@@ -98,25 +91,14 @@ async fn enroll(client: &Client, directory: &DevDir) -> anyhow::Result<DemoSeeds
         };
         client.init_token(&request).await?;
     }
-    timeout(FORMAT_TIMEOUT, wait_for_format_level(client))
-        .await
-        .context("timed out waiting for the format level")??;
     demo_company::create(client, directory, &demo.totp_seed).await?;
-    demo_company::add_helpdesk(client, &helpdesk_password, &[REALM, demo_company::REALM]).await?;
+    demo_company::add_helpdesk(client, &demo.helpdesk_password, &[REALM, demo_company::REALM]).await?;
     Ok(demo)
-}
-
-/// Waits until applications are available. A new cluster raises its format level late if a node was slow to start.
-async fn wait_for_format_level(client: &Client) -> anyhow::Result<()> {
-    while client.cluster_status().await?.format_level < Some(FORMAT_LEVEL.into()) {
-        sleep(FORMAT_POLL_INTERVAL).await;
-    }
-    Ok(())
 }
 
 /// Returns the startup message's lines about the demo company, if the cluster has one.
 pub(super) fn company_lines(directory: &DevDir) -> Vec<String> {
-    let Some(password) = directory.demo_seeds().and_then(|demo| demo.helpdesk_password.as_ref()) else {
+    let Some(password) = directory.demo_seeds().map(|demo| &demo.helpdesk_password) else {
         return Vec::new();
     };
     let realm = demo_company::REALM;

@@ -182,10 +182,10 @@ fn skip_settings(stored: &BTreeMap<String, String>, is_repeat: bool, plan: &mut 
     });
 }
 
-/// Notes that a first run overwrites a value that a new cluster does not have.
+/// Notes that a first run overwrites a value other than the default.
 fn report_replacement(key: &str, planned: &Setting, current: &str, report: &mut Report) {
-    let initial = settings::find(key).and_then(|spec| spec.initial);
-    if initial == Some(current) || is_same_value(key, planned.value.expose(), current) {
+    let is_default = settings::find(key).is_some_and(|spec| spec.default == current);
+    if is_default || is_same_value(key, planned.value.expose(), current) {
         return;
     }
     let value = if planned.is_secret {

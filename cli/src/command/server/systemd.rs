@@ -51,7 +51,9 @@ pub(super) async fn report_state(node: Node) {
 /// Returns true if the nodes that are running now suffice to make this voter ready.
 async fn is_catching_up(node: &Node, reason: &NotReady) -> bool {
     match reason {
-        NotReady::BehindLeader | NotReady::Bootstrapping | NotReady::DiskStalled => true,
+        NotReady::BehindLeader | NotReady::Bootstrapping | NotReady::Converting | NotReady::DiskStalled => {
+            true
+        }
         NotReady::NoLeader => {
             let mut voters = node.store().cluster_status().await;
             voters.retain(|member| member.voter);
@@ -63,6 +65,7 @@ async fn is_catching_up(node: &Node, reason: &NotReady) -> bool {
         | NotReady::NotVoter
         | NotReady::Quarantined
         | NotReady::NoClusterTime
+        | NotReady::OldCluster
         | NotReady::Failed(_) => false,
     }
 }

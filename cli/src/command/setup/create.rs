@@ -87,7 +87,6 @@ impl Create {
                 node.run(request, admin.caller(node, "system/setConfig")).await??;
             }
             if self.applications_only {
-                first_node::wait_for_format_level(node).await;
                 node.run(UseApplicationsOnly, admin.caller(node, "system/setConfig")).await??;
             }
             self.cluster.invite(node, admin.caller(node, INVITE_ACTION), ca).await

@@ -7,8 +7,6 @@ use clap::{Args, value_parser};
 use tessera_core::decide::cluster::node_registry::nodes;
 use tessera_core::decide::cluster::setup_token::IssueSetupTokenAsOperator;
 use tessera_core::decision::facts::Caller;
-use tessera_core::record::FORMAT_LEVEL;
-use tessera_core::state::level_of;
 use tessera_node::certificates::IssuedCertificate;
 use tessera_node::config::Renewal;
 use tessera_node::keys::StoredKeys;
@@ -87,13 +85,6 @@ pub(super) fn resolve_machine(options: &MachineOptions) -> anyhow::Result<Machin
         let question = "Serve RADIUS for VPN gateways and firewalls?";
         Ok((prompt::is_interactive() && prompt::ask_yes_no(question)?).then_some(RADIUS_PORT))
     })
-}
-
-/// Waits until the new cluster has raised its format level, which applications need.
-pub(super) async fn wait_for_format_level(node: &Node) {
-    while level_of(&*node.store().view()) < FORMAT_LEVEL {
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
 }
 
 /// Starts the node in this process, out of reach of other machines, and runs `work` once it is ready.

@@ -21,9 +21,8 @@ pub(super) struct LocalNames {
     resolves_here: bool,
 }
 
-/// What the cluster knows about this machine. Earlier versions send nothing.
-#[derive(Default, Deserialize)]
-#[serde(default)]
+/// What the cluster knows about this machine.
+#[derive(Deserialize)]
 pub(super) struct ClusterNames {
     pub(super) replaced_name: Option<String>,
     resolved: BTreeMap<String, Vec<IpAddr>>,

@@ -237,33 +237,3 @@ pub(super) const VENDOR_ATTRIBUTES: &[(&str, u32, u8, DataType, Cardinality)] = 
     ("PaloAlto-Panorama-Admin-Access-Domain", 25461, 4, Text, Once),
     ("PaloAlto-User-Group", 25461, 5, Text, Many),
 ];
-
-/// The attribute names that are understood by nodes below format level 5.
-pub(super) const FORMAT_LEVEL_4_NAMES: &[&str] = &[
-    "User-Name",
-    "Service-Type",
-    "Framed-Protocol",
-    "Framed-IP-Address",
-    "Framed-IP-Netmask",
-    "Filter-Id",
-    "Framed-MTU",
-    "Reply-Message",
-    "Framed-Route",
-    "Class",
-    "Session-Timeout",
-    "Idle-Timeout",
-    "Tunnel-Type",
-    "Tunnel-Medium-Type",
-    "Tunnel-Private-Group-Id",
-    "Acct-Interim-Interval",
-    "Framed-Pool",
-    "Cisco-AVPair",
-    "Juniper-Local-User-Name",
-    "ASA-Group-Policy",
-    "SonicWall-User-Group",
-    "Fortinet-Group-Name",
-    "Aruba-User-Role",
-    "Mikrotik-Group",
-    "PaloAlto-Admin-Role",
-    "PaloAlto-User-Group",
-];

@@ -3,9 +3,7 @@
 use std::ops::RangeInclusive;
 
 use super::VALUE_MAX;
-use super::attribute_names::{
-    Cardinality, FORMAT_LEVEL_4_NAMES, RESERVED, STANDARD_ATTRIBUTES, VENDOR_ATTRIBUTES,
-};
+use super::attribute_names::{Cardinality, RESERVED, STANDARD_ATTRIBUTES, VENDOR_ATTRIBUTES};
 use super::data_type::DataType;
 use super::dictionary::VENDOR_SPECIFIC;
 use super::value_names::value_names;
@@ -134,13 +132,6 @@ impl ReplyAttribute {
                 "a standard attribute's name or number, 26.VENDOR.TYPE or one of {vendors} instead of {text}"
             )
         }
-    }
-
-    /// Returns true if nodes below format level 5 understand this name.
-    pub(crate) fn is_format_level_4_name(name: &str) -> bool {
-        let has_level_4_type = matches!(name.split_once(':'), None | Some((_, "integer" | "ipaddr")));
-        (name.starts_with("26.") && has_level_4_type)
-            || FORMAT_LEVEL_4_NAMES.iter().any(|known| known.eq_ignore_ascii_case(name))
     }
 
     #[must_use]

@@ -322,8 +322,7 @@ pub const INCLUDE_GUESTS: Field = Field::new("INCLUDE_GUESTS", Switch, "Include 
     .details(
         "A guest has the `userType` `Guest`, or none and `#EXT#` in the name. Their logins fail with \
          `guest_account`, even with `PassOnUserNotFound`. They keep their tokens. An update that omits \
-         this parameter keeps its value, which is `True` for resolvers that were created without it by \
-         an earlier version.",
+         this parameter keeps its value, which is `True` for resolvers that are stored without it.",
     );
 
 /// Returns the parameters whose default applies only to new resolvers, each with its value in a definition that was

@@ -117,11 +117,11 @@ fn host_headers(config: &Value) -> impl Iterator<Item = &Value> {
 }
 
 fn restore(submitted: &mut Value, redacted: &Value, stored: &Value) {
-    // Exports of earlier versions mask empty passwords, and fewer parts of a URL.
-    let is_earlier_form = submitted.as_str().zip(stored.as_str()).is_some_and(|(submitted, stored)| {
+    // A file may also mask an empty password, or fewer parts of a URL than an export does.
+    let is_masked = submitted.as_str().zip(stored.as_str()).is_some_and(|(submitted, stored)| {
         submitted == SECRET_MASK || masking::is_masked_form(submitted, stored, Syntax::Endpoint)
     });
-    if submitted == redacted || is_earlier_form {
+    if submitted == redacted || is_masked {
         *submitted = stored.clone();
         return;
     }

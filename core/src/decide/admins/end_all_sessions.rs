@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use crate::context::Context;
 use crate::decision::facts::AdminSession;
-use crate::record::{Feature, Key, Record, SignedOutV1};
+use crate::record::{Key, Record, SignedOutV1};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{Owner, ResolverSpec};
@@ -62,11 +62,6 @@ pub fn is_signed_out(state: &dyn StateRead, session: &AdminSession) -> bool {
 /// Returns the timestamp for a sign-in or sign-out: normally the current time, but always later than the last sign-out,
 /// even if the nodes' clocks differ.
 pub(crate) fn next_timestamp(cx: &mut Context<'_>, owner: &Owner) -> UnixMillis {
-    // Every record key that is read here ends up in the Raft log, so skip the read while there are older members that
-    // cannot decode this key.
-    if !cx.supports(Feature::Guards) {
-        return cx.facts.now;
-    }
     let last = last_sign_out(&mut |key| cx.view.get(key), owner);
     last.map_or(cx.facts.now, |last| cx.facts.now.max(UnixMillis(last.0.saturating_add(1))))
 }
@@ -79,10 +74,10 @@ pub(crate) fn may_be_administrator(cx: &mut Context<'_>, owner: &Owner) -> bool 
 
 /// Signs out any of `users` who could be administrators, except for the caller's own session.
 ///
-/// Returns true if any user was signed out. Does nothing while a cluster member runs an older version.
+/// Returns true if any user was signed out.
 pub(crate) fn sign_out(cx: &mut Context<'_>, users: &BTreeSet<Owner>) -> bool {
     let owners: Vec<&Owner> = users.iter().filter(|owner| may_be_administrator(cx, owner)).collect();
-    if owners.is_empty() || !cx.supports(Feature::Guards) {
+    if owners.is_empty() {
         return false;
     }
     let is_bulk = owners.len() > INDIVIDUAL_SIGN_OUTS_MAX;

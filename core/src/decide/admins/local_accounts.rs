@@ -8,7 +8,7 @@ use crate::decision::facts::{Administrator, Question};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
-use crate::record::{AdminV1, Feature, IndexKey, Key, Record, ResolverKind};
+use crate::record::{AdminV1, IndexKey, Key, Record, ResolverKind};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
 use crate::secret::{Purpose, SecretText};
 use crate::user::{AdminLogin, Owner};
@@ -108,10 +108,8 @@ pub(super) fn release_credentials(cx: &mut Context<'_>, login: &str) {
     if cx.view.untracked_state().record(&Key::AdminRecovery(login.into())).is_some() {
         cx.view.delete(Key::AdminRecovery(login.into()));
     }
-    if cx.supports(Feature::Sessions) {
-        for session in cx.view.index(&IndexKey::SessionsOfOwner(owner)) {
-            cx.view.delete(session);
-        }
+    for session in cx.view.index(&IndexKey::SessionsOfOwner(owner)) {
+        cx.view.delete(session);
     }
 }
 

@@ -14,7 +14,7 @@ use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::role::{Assignment, Holder, Role};
-use crate::record::{Feature, Key, PolicyV1, RealmV1, Record, ResolverKind};
+use crate::record::{Key, PolicyV1, RealmV1, Record, ResolverKind};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
@@ -32,8 +32,7 @@ pub struct RecoverAdmin {
 pub struct RecoveredAdmin {
     pub is_new: bool,
     pub disabled_tokens: Vec<Serial>,
-    /// `None` below format level 6, where there is no grace period.
-    pub grace_ends_at: Option<UnixMillis>,
+    pub grace_ends_at: UnixMillis,
 }
 
 impl Request for RecoverAdmin {
@@ -52,10 +51,8 @@ impl Request for RecoverAdmin {
         release_credentials(cx, login);
         admit_local_accounts(cx);
         make_owner(cx, login)?;
-        let grace_ends_at = (cx.supports(Feature::Trust)).then(|| cx.facts.now.plus_seconds(GRACE_SECONDS));
-        if let Some(end) = grace_ends_at {
-            cx.view.put(Key::AdminRecovery(login.into()), Record::AdminRecovery(end));
-        }
+        let grace_ends_at = cx.facts.now.plus_seconds(GRACE_SECONDS);
+        cx.view.put(Key::AdminRecovery(login.into()), Record::AdminRecovery(grace_ends_at));
         cx.audit.success = true;
         let disabled_tokens = cx.view.token_changes().into_iter().map(|change| change.serial).collect();
         Ok(RecoveredAdmin { is_new, disabled_tokens, grace_ends_at })
@@ -77,13 +74,7 @@ fn make_owner(cx: &mut Context<'_>, login: &str) -> Result<(), Stop> {
     if !configuration.policies.limits_administrators() {
         return Ok(());
     }
-    if !cx.supports(Feature::Guards) {
-        return Err(Refusal::UpgradePending(
-            "an Owner can be recovered once all nodes run this version".to_owned(),
-        )
-        .into());
-    }
-    // Earlier versions could store a policy that cannot be parsed, which denies its actions to everyone.
+    // A stored policy that cannot be parsed denies its actions to everyone.
     for policy in
         configuration.policies.iter().filter(|policy| policy.fields.active && policy.first_error().is_some())
     {

@@ -364,7 +364,7 @@ pub struct RevalidateAdmin {
 pub enum AdminStatus {
     /// The account is gone, disabled or expired, or has a new password.
     Inactive,
-    /// Contains the data that a new login would return, which a session of an earlier version may lack.
+    /// Contains the data that a new login would return.
     Active(AuthenticatedAdmin),
 }
 
@@ -388,8 +388,7 @@ impl CheckedSession for RevalidateAdmin {
             Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => None,
             found => found?,
         };
-        let user_id = &self.session.owner.user_id;
-        Ok(user.filter(|user| user_id.as_str().is_empty() || user.owner.user_id == *user_id))
+        Ok(user.filter(|user| user.owner.user_id == self.session.owner.user_id))
     }
 
     fn password_account(&self, _: &mut Context<'_>, user: &KnownUser) -> Option<Owner> {

@@ -11,7 +11,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::{PolicySet, Subject};
 use crate::record::{
-    EntryPoint, Feature, IndexKey, Key, Record, ResolverKind, TokenType, TokenV1, UNVERIFIED_KEY, UsageV1,
+    EntryPoint, IndexKey, Key, Record, ResolverKind, TokenType, TokenV1, UNVERIFIED_KEY, UsageV1,
 };
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::settings::security::ADMIN_TOKEN_REQUIRED;
@@ -37,9 +37,7 @@ pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
         return Ok(());
     }
     let after = resulting_policies(cx);
-    let problem = if !was_on && !cx.supports(Feature::Trust) {
-        "can be turned on once all nodes run this version"
-    } else if owner_has_token(cx, &after, AFTER)? {
+    let problem = if owner_has_token(cx, &after, AFTER)? {
         return Ok(());
     } else if !was_on {
         "would lock out every local Owner; enroll a token such as TOTP for one of them first"

@@ -10,7 +10,7 @@ use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
 use crate::decision::Stop;
-use crate::record::{ChallengeOriginV1, EntryPoint, Feature};
+use crate::record::{ChallengeOriginV1, EntryPoint};
 use crate::user::TransactionId;
 
 /// The other server does not say when its challenge expires.
@@ -23,10 +23,8 @@ pub(crate) fn origin_id(transaction: &str) -> TransactionId {
 }
 
 pub(crate) fn remember(cx: &mut Context<'_>, transaction: &str, auth: AuthContext<'_>) {
-    if cx.supports(Feature::Guards) {
-        let end = cx.facts.now.plus_seconds(LIFETIME_SECONDS);
-        origin::store(cx, origin_id(transaction), auth, end);
-    }
+    let end = cx.facts.now.plus_seconds(LIFETIME_SECONDS);
+    origin::store(cx, origin_id(transaction), auth, end);
 }
 
 /// Returns the origin of a transaction that was opened through this entry point.

@@ -4,7 +4,7 @@
 //! client's address may differ, because login servers run in pools. This is safe because the transaction ID is a secret
 //! known only to the original caller.
 //!
-//! A challenge has no origin if it was created by an admin enrollment or predates `Feature::Guards`.
+//! A challenge has no origin if it was created by an admin enrollment.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::resolver_history::has_moved_to;
 use crate::record::{
-    ChallengeOriginV1, ChallengeOriginV2, EntryPoint, Feature, IndexKey, Key, Record, TokenType, TokenV1,
+    ChallengeOriginV1, ChallengeOriginV2, EntryPoint, IndexKey, Key, Record, TokenType, TokenV1,
     transaction_root,
 };
 use crate::time::UnixMillis;
@@ -38,9 +38,6 @@ pub(crate) enum Responder {
 
 /// Stores the origin of a new transaction.
 pub(super) fn bind_to_origin(cx: &mut Context<'_>, reply: &ChallengeReply, auth: AuthContext<'_>) {
-    if !cx.supports(Feature::Guards) {
-        return;
-    }
     let expiries = reply
         .tokens()
         .iter()
@@ -59,7 +56,6 @@ pub(crate) fn store(cx: &mut Context<'_>, root: TransactionId, auth: AuthContext
         expires_at: end.plus_seconds(MARGIN_SECONDS),
     };
     let base = Arc::new(origin);
-    // An application exists only at a format level that has the second version.
     let record = match cx.login.application().map(|found| found.name.clone()) {
         Some(application) => Record::ChallengeOriginV2(Arc::new(ChallengeOriginV2 { base, application })),
         None => Record::ChallengeOrigin(base),
@@ -83,11 +79,6 @@ fn load_with_application(
     cx: &mut Context<'_>,
     id: &TransactionId,
 ) -> Option<(Arc<ChallengeOriginV1>, Option<ApplicationName>)> {
-    // Do not read this key below `Feature::Guards`. The keys that a transaction reads are written to the Raft log, and
-    // nodes running an older version cannot decode this key.
-    if !cx.supports(Feature::Guards) {
-        return None;
-    }
     let record = cx.view.get(&Key::ChallengeOrigin(transaction_root(id)))?;
     if let Record::ChallengeOriginV2(origin) = &record {
         return Some((origin.base.clone(), Some(origin.application.clone())));

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::record::{AuditGapV1, Feature, Key, Record};
+use crate::record::{AuditGapV1, Key, Record};
 
 /// Number of gaps that stay on record after retention has passed them.
 const EXPIRED_GAPS_MAX: usize = 100;
@@ -18,9 +18,6 @@ impl Request for RecordGap {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let new = &self.0;
-        if !cx.supports(Feature::AuditGaps) {
-            return Err(Refusal::UpgradePending("upgrade all nodes to record the gap".to_owned()).into());
-        }
         let mut gaps = match cx.view.get(&Key::AuditGaps) {
             Some(Record::AuditGaps(gaps)) => gaps.to_vec(),
             _ => Vec::new(),

@@ -2,7 +2,7 @@
 
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::record::{Feature, Key, Record};
+use crate::record::{Key, Record};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 
@@ -28,32 +28,16 @@ impl Request for ConfirmBackup {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if cx.supports(Feature::VerifiedBackups) {
-            cx.view.put(Key::LastBackup, Record::LastBackup(cx.facts.now));
-        }
+        cx.view.put(Key::LastBackup, Record::LastBackup(cx.facts.now));
         cx.audit.success = true;
         Ok(())
     }
 }
 
-/// When a backup of this cluster was last verified.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LastVerified {
-    /// The cluster's format level is too low to record backup verifications.
-    Unknown,
-    Never,
-    At(UnixMillis),
-}
-
-impl LastVerified {
-    #[must_use]
-    pub fn load(state: &dyn StateRead) -> Self {
-        match state.record(&Key::LastBackup).map(|slot| slot.record) {
-            Some(Record::LastBackup(at)) => Self::At(at),
-            _ if Feature::VerifiedBackups.is_supported_by(state) => Self::Never,
-            _ => Self::Unknown,
-        }
-    }
+/// Returns when a backup of this cluster was last verified.
+#[must_use]
+pub fn last_backup(state: &dyn StateRead) -> Option<UnixMillis> {
+    if let Record::LastBackup(at) = state.record(&Key::LastBackup)?.record { Some(at) } else { None }
 }
 
 #[cfg(test)]
@@ -62,15 +46,11 @@ mod tests {
     use crate::decide::fixtures::as_root;
 
     #[test]
-    fn only_confirmed_backups_are_recorded_starting_at_format_level_5() {
+    fn only_confirmed_backups_are_recorded() {
         let mut state = as_root();
-        state.put(Key::FormatLevel, Record::FormatLevel(4));
-        state.run(&ConfirmBackup).unwrap();
-        assert_eq!(LastVerified::load(&state), LastVerified::Unknown);
-        state.put(Key::FormatLevel, Record::FormatLevel(5));
         state.run(&TakeBackup).unwrap();
-        assert_eq!(LastVerified::load(&state), LastVerified::Never);
+        assert_eq!(last_backup(&state), None);
         state.run(&ConfirmBackup).unwrap();
-        assert_eq!(LastVerified::load(&state), LastVerified::At(state.now));
+        assert_eq!(last_backup(&state), Some(state.now));
     }
 }

@@ -11,7 +11,7 @@ const HOST_LABEL_LENGTH_MAX: usize = 32;
 /// A job that `tessera backup enable` has set up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BackupJob {
-    /// The node on whose machine the job runs. `None` for a job on another machine or from an earlier version.
+    /// The node on whose machine the job runs. `None` if that is another machine, or unknown.
     pub node: Option<u64>,
 }
 

@@ -4,17 +4,16 @@ use crate::decide::admins::local_accounts::put_admin;
 use std::sync::Arc;
 
 use super::audit_signing::generate_signing_secret;
-use super::data_migration;
 use crate::context::{Context, Request};
 use crate::decide::admins::session::{SIGNING_KEY_NAME, cluster_secret};
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decision::Stop;
-use crate::record::{Key, RealmV1, Record, ResolverKind, ResolverV1};
+use crate::record::{FORMAT_LEVEL, Key, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Keyring, SealError, SecretText};
-use crate::settings::TABLE;
 use crate::state::StateRead;
+use crate::upgrade;
 use crate::user::{RealmName, ResolverName};
 
 /// Name of the cluster secret that nodes decrypt to verify their cluster key.
@@ -35,7 +34,7 @@ const LINOTP_ENTRIES: [(&str, &str); 3] = [
 pub struct Bootstrap {
     /// Login and password of the first administrator.
     pub admin: Option<(String, SecretText)>,
-    /// The initial format level, if the members support more than level 1. A new cluster needs no migrations.
+    /// Replaces [`FORMAT_LEVEL`], for tests of a rolling upgrade.
     pub level: Option<u32>,
     /// The initial value of the `site_name` setting.
     pub site_name: Option<String>,
@@ -53,17 +52,9 @@ impl Request for Bootstrap {
         if let Some((login, password)) = &self.admin {
             put_admin(cx, login, password)?;
         }
-        if let Some(level) = self.level {
-            cx.view.put(Key::FormatLevel, Record::FormatLevel(level));
-            if level >= crate::record::Feature::Upgrades.level() {
-                data_migration::mark_all_migrations_complete(cx);
-            }
-        } else {
-            super::format_upgrade::mark_new_cluster(cx);
-        }
-        for (key, value) in
-            TABLE.iter().filter_map(|spec| Some((spec.key, spec.initial?))).chain(LINOTP_ENTRIES)
-        {
+        cx.view.put(Key::FormatLevel, Record::FormatLevel(self.level.unwrap_or(FORMAT_LEVEL)));
+        upgrade::skip_all(cx);
+        for (key, value) in LINOTP_ENTRIES {
             set_plaintext_setting(cx, key, value);
         }
         if let Some(name) = &self.site_name {
@@ -147,24 +138,6 @@ mod tests {
             assert_eq!(all.get(key).map(String::as_str), Some(value), "{key}");
         }
         assert!(!all.contains_key("DefaultRealm"));
-    }
-
-    #[test]
-    fn a_new_cluster_has_nothing_to_upgrade() {
-        for (level, stored) in [
-            (None, None),
-            (
-                Some(crate::record::Feature::Upgrades.level()),
-                Some(Record::FormatLevel(crate::record::Feature::Upgrades.level())),
-            ),
-        ] {
-            let mut state = TestState::new();
-            state.run(&Bootstrap { level, ..bootstrap() }).unwrap();
-            assert_eq!(state.record(&Key::FormatLevel).map(|slot| slot.record), stored);
-            for name in data_migration::ALL {
-                assert_eq!(data_migration::is_migration_done(&state, name), level.is_some(), "{name}");
-            }
-        }
     }
 
     #[test]

@@ -252,7 +252,6 @@ mod tests {
         for (token_type, expected) in [("hmac", 5 + 3), ("yubikey", 5 + 3 * 256), ("totp", now / 30 + 1)] {
             let mut state = state();
             state.now = UnixMillis::from_seconds(now);
-            state.put(Key::FormatLevel, Record::FormatLevel(6));
             let enroll = |state: &mut TestState, seed: &str| {
                 let (serial, token_type) = (Some("K".to_owned()), Some(token_type.to_owned()));
                 let mut init = Init { serial, token_type, ..Init::default() };

@@ -15,7 +15,7 @@ use crate::decide::rights::limiting_grants;
 use crate::decide::system::doctor::Finding;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, access, cluster};
-use crate::record::{Feature, IssuerV1, Key, NodeEntry, Record, RedemptionV1, SetupTokensV1};
+use crate::record::{IssuerV1, Key, NodeEntry, Record, RedemptionV1, SetupTokensV1};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::Owner;
@@ -59,14 +59,14 @@ fn is_open(entry: Option<&NodeEntry>, now: UnixMillis) -> bool {
 }
 
 fn load(cx: &mut Context<'_>) -> SetupTokensV1 {
-    match (cx.supports(Feature::Trust)).then(|| cx.view.get(&Key::SetupTokens)) {
-        Some(Some(Record::SetupTokens(tokens))) => Arc::unwrap_or_clone(tokens),
+    match cx.view.get(&Key::SetupTokens) {
+        Some(Record::SetupTokens(tokens)) => Arc::unwrap_or_clone(tokens),
         _ => SetupTokensV1::default(),
     }
 }
 
 fn store(cx: &mut Context<'_>, tokens: SetupTokensV1) {
-    if cx.supports(Feature::Trust) && tokens != load(cx) {
+    if tokens != load(cx) {
         cx.view.put(Key::SetupTokens, Record::SetupTokens(Arc::new(tokens)));
     }
 }
@@ -99,7 +99,7 @@ pub(super) fn record_redemption(cx: &mut Context<'_>, node: u64) {
     store(cx, tokens);
 }
 
-/// A token from a restore or from before format level 6 has no recorded issuer, and stays valid until it expires.
+/// A token without a recorded issuer, such as one from a restore, stays valid until it expires.
 pub(super) fn issuer_status(cx: &mut Context<'_>, node: u64) -> Result<IssuerStatus, Stop> {
     let Some(issuer) = load(cx).issuers.remove(&node) else { return Ok(IssuerStatus::Entitled) };
     let check = |cx: &mut Context<'_>| cx.as_login_from(&issuer.client, |cx| may_issue(cx, &issuer.account));

@@ -17,8 +17,8 @@ use crate::import::managed_users::USERS;
 use crate::policy::PolicyFields;
 use crate::policy::forward_server::{SEAL_CONTEXT, unseal_secrets};
 use crate::record::{
-    Channel, Feature, Parameter, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential, RadiusOptionsV1,
-    Record, ResolverKind, ResolverV1, SettingV1, SettingValue, SinkV1,
+    Channel, Parameter, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record,
+    ResolverKind, ResolverV1, SettingV1, SettingValue, SinkV1,
 };
 use crate::resolver::resolver_name::{name_of, type_name};
 use crate::secret::url_password::SECRET_MASK;
@@ -32,11 +32,7 @@ pub(super) const USER_DIGEST: &str = "users";
 
 /// Returns an item, taking pending writes into account.
 pub(super) fn current(cx: &mut Context<'_>, id: &ItemId) -> Option<Item> {
-    // Reads are logged, and older nodes could not decode this key.
-    if id.kind == Kind::Application && !cx.supports(Feature::Applications) {
-        return None;
-    }
-    describe(cx.facts.keyring, id, &cx.view.get(&id.key())?)
+    describe(cx.facts.keyring, id, cx.view.get(&id.key()).as_ref())
 }
 
 /// Returns every item that the decision has written, even if its content is the same.
@@ -44,7 +40,8 @@ pub(super) fn pending_writes(cx: &mut Context<'_>) -> Vec<ItemChange> {
     let mut ids: Vec<ItemId> = cx.view.written_keys().filter_map(ItemId::from_key).collect();
     ids.sort();
     let change = |id: ItemId| {
-        let before = cx.view.read(&id.key()).and_then(|slot| describe(cx.facts.keyring, &id, &slot.record));
+        let before =
+            describe(cx.facts.keyring, &id, cx.view.read(&id.key()).as_ref().map(|slot| &slot.record));
         ItemChange { before, after: current(cx, &id), id }
     };
     ids.into_iter().map(change).collect()
@@ -54,7 +51,8 @@ pub(super) fn is_imported(id: &ItemId, item: &Item) -> bool {
     id.kind == Kind::Resolver && item.text("type") == IMPORTED
 }
 
-fn describe(keyring: &Keyring, id: &ItemId, record: &Record) -> Option<Item> {
+fn describe(keyring: &Keyring, id: &ItemId, record: Option<&Record>) -> Option<Item> {
+    let Some(record) = record else { return id.default_item() };
     let reader = Reader { keyring, name: &id.name };
     Some(match (id.kind, record) {
         (_, Record::Setting(setting)) => reader.setting(setting),
@@ -64,15 +62,13 @@ fn describe(keyring: &Keyring, id: &ItemId, record: &Record) -> Option<Item> {
         }
         (Kind::Provider(channel), Record::Provider(provider)) => reader.provider(channel, provider),
         (_, Record::Policy(policy)) => reader.policy(policy),
-        (_, Record::RadiusClient(client)) => reader.radius_client(client, &RadiusOptionsV1::default()),
-        (_, Record::RadiusClientV2(client)) => reader.radius_client(&client.base, &client.options),
-        (_, Record::Sink(sink)) => reader.sink(sink),
-        (_, Record::Application(record)) => {
-            application::describe(&Application::new(id.name.as_str().into(), record.clone()))
+        (Kind::RadiusClient, _) => {
+            let (client, options) = record.to_radius_client()?;
+            reader.radius_client(&client, &options)
         }
-        (_, Record::ApplicationV2(record)) => {
-            let record = Arc::new(Arc::unwrap_or_clone(record.clone()).into());
-            application::describe(&Application::new(id.name.as_str().into(), record))
+        (_, Record::Sink(sink)) => reader.sink(sink),
+        (Kind::Application, _) => {
+            application::describe(&Application::new(id.name.as_str().into(), record.to_application()?))
         }
         _ => return None,
     })
@@ -152,7 +148,6 @@ impl Reader<'_> {
             .with("enabled", sink.is_enabled)
             .with("format", sink.format.name())
             .with("framing", sink.syslog.framing.name())
-            // Omitted when off, because older nodes reject a file with this field.
             .with("strict_confirmation", sink.syslog.is_strict.then_some(true))
             .with("batch_size", sink.batch_size)
             .with("types", Value::from_iter(sink.filter.types.iter().map(ToString::to_string)))

@@ -1,5 +1,7 @@
 //! `config/export` and `config/apply`.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
 use super::application::take_keys;
@@ -17,7 +19,7 @@ use crate::policy::role::Assignment;
 use crate::record::IndexKey;
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::secret::SecretText;
-use crate::settings;
+use crate::settings::TABLE;
 use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 
 /// Returns the whole configuration, with secrets masked.
@@ -45,8 +47,10 @@ impl Request for ExportConfig {
 
 fn all_items(cx: &mut Context<'_>) -> Vec<(ItemId, Item)> {
     let keys = cx.view.index(&IndexKey::Configuration);
-    let ids = keys.iter().filter_map(ItemId::from_key).filter(|id| !id.is_internal());
-    ids.filter_map(|id| current(cx, &id).map(|item| (id, item))).collect()
+    let listed = TABLE.iter().filter(|spec| spec.is_listed).map(|spec| ItemId::new(Kind::Setting, spec.key));
+    let ids: BTreeSet<ItemId> =
+        keys.iter().filter_map(ItemId::from_key).filter(|id| !id.is_internal()).chain(listed).collect();
+    ids.into_iter().filter_map(|id| current(cx, &id).map(|item| (id, item))).collect()
 }
 
 /// Creates or replaces the items of a document in one transaction.
@@ -96,9 +100,8 @@ fn add_removals(cx: &mut Context<'_>, plan: &mut Plan) -> Result<(), Refusal> {
         if plan.targets.contains_key(&id) || is_built_in(&id) || (is_role(&id) && !manages_roles) {
             continue;
         }
-        match settings::find(&id.name).and_then(|spec| spec.initial).filter(|_| id.kind == Kind::Setting) {
-            Some(initial) if item.text("value") == initial => {}
-            initial => plan.targets.extend([(id, initial.map(|value| Item::default().with("value", value)))]),
+        if id.default_item().is_none_or(|default| default.text("value") != item.text("value")) {
+            plan.targets.insert(id, None);
         }
     }
     Ok(())

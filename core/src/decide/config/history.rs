@@ -13,7 +13,7 @@ use super::item::{ItemChange, ItemId};
 use crate::context::Context;
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decision::{Refusal, Stop};
-use crate::record::{ConfigChangeV1, ConfigHistoryV1, Feature, Key, Record};
+use crate::record::{ConfigChangeV1, ConfigHistoryV1, Key, Record};
 use crate::secret::Purpose;
 
 const CHANGES_MAX: u64 = 1000;
@@ -34,10 +34,11 @@ pub(super) struct Details {
 pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     let mut items = pending_writes(cx);
     items.retain(|item| item.before != item.after);
-    if items.is_empty() {
+    // A new cluster's first configuration, which is written together with its format level, is version 0.
+    if items.is_empty() || cx.view.is_written(&Key::FormatLevel) {
         return Ok(());
     }
-    let Some(mut history) = extent(cx) else { return Ok(()) };
+    let mut history = extent(cx);
     history.current += 1;
     let first_items = items.iter().take(FIRST_ITEMS_MAX).map(|item| item.id.to_string().into()).collect();
     let item_count = items.len() as u64;
@@ -78,22 +79,11 @@ fn key(version: u64) -> Key {
     Key::ConfigChange(version.to_string().into())
 }
 
-/// Returns `None` until the cluster can store a history. A pending format level does not count, so a new cluster's
-/// initial configuration is version 0.
-pub(super) fn extent(cx: &mut Context<'_>) -> Option<ConfigHistoryV1> {
-    if !cx.supports(Feature::ConfigHistory) {
-        return None;
-    }
+pub(super) fn extent(cx: &mut Context<'_>) -> ConfigHistoryV1 {
     match cx.view.get(&Key::ConfigHistory) {
-        Some(Record::ConfigHistory(history)) => Some(history),
-        _ => Some(ConfigHistoryV1::default()),
+        Some(Record::ConfigHistory(history)) => history,
+        _ => ConfigHistoryV1::default(),
     }
-}
-
-pub(super) fn required_extent(cx: &mut Context<'_>) -> Result<ConfigHistoryV1, Refusal> {
-    extent(cx).ok_or_else(|| {
-        Refusal::UpgradePending("the configuration history starts once all nodes run this version".to_owned())
-    })
 }
 
 /// The read needs no precondition: a change's content is fixed, and it is removed together with a write to the extent.
@@ -121,7 +111,7 @@ pub(super) fn details(cx: &Context<'_>, version: u64) -> Result<Details, Stop> {
 
 /// Returns the changes that lead from version `from` to version `to`, oldest first.
 pub(super) fn between(cx: &mut Context<'_>, from: u64, to: u64) -> Result<Vec<Details>, Stop> {
-    let ConfigHistoryV1 { oldest, current, .. } = required_extent(cx)?;
+    let ConfigHistoryV1 { oldest, current, .. } = extent(cx);
     if let Some(version) = [to, from].into_iter().find(|version| !(oldest..=current).contains(version)) {
         let problem = format!("version {version} not found; the history has versions {oldest} to {current}");
         return Err(Refusal::NotFound(problem).about("version").into());

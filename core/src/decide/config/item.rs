@@ -11,7 +11,7 @@ use crate::configuration::fields::resolver::implied_values;
 use crate::decision::Refusal;
 use crate::record::{Channel, Key, ResolverKind};
 use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER};
-use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, REVIEWED_LEVEL_KEY, parse_bool};
+use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, find, parse_bool};
 
 /// The history stores the names of the variants, so never rename one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -111,13 +111,18 @@ impl ItemId {
     /// example, stop working without their partition's keys.
     pub(super) fn is_internal(&self) -> bool {
         let name = self.name.as_str();
-        let is_internal_setting =
-            [MODIFIED_KEY, REVIEWED_LEVEL_KEY, "sql_data_model_version", "license", "license_duration"]
-                .contains(&name)
-                || name.starts_with("SecretKey.Partition.")
-                || name.starts_with("PublicKey.Partition.");
+        let is_internal_setting = [MODIFIED_KEY, "sql_data_model_version", "license", "license_duration"]
+            .contains(&name)
+            || name.starts_with("SecretKey.Partition.")
+            || name.starts_with("PublicKey.Partition.");
         (self.kind == Kind::Setting && is_internal_setting)
             || (self.kind == Kind::Resolver && name == LOCAL_ADMIN_RESOLVER)
+    }
+
+    /// Returns the item that stands for a listed setting while it is unset.
+    pub(super) fn default_item(&self) -> Option<Item> {
+        let spec = find(&self.name).filter(|spec| spec.is_listed && spec.key == self.name)?;
+        (self.kind == Kind::Setting).then(|| Item::default().with("value", spec.default))
     }
 
     /// Returns true for the settings that name the default realm and the default providers.
@@ -155,7 +160,7 @@ impl Item {
         self
     }
 
-    /// Adds the parameters that a resolver from an earlier version lacks, so that writing it back restores them too.
+    /// Adds the parameters that a stored resolver may lack, so that writing it back restores them too.
     pub(super) fn with_implied_values(mut self) -> Self {
         for &(key, value) in resolver_kind(&self).map(implied_values).unwrap_or_default() {
             self.0.entry(key.to_owned()).or_insert_with(|| value.into());

@@ -61,7 +61,7 @@ impl Request for ListConfigHistory {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<HistoryPage, Stop> {
-        let extent = history::required_extent(cx)?;
+        let extent = history::extent(cx);
         let shows_author = may_read_audit_log(cx)?;
         let newest = self.before.unwrap_or(u64::MAX).saturating_sub(1).min(extent.current);
         let filter = self.item.as_ref().map(|text| text.trim().to_lowercase());
@@ -112,7 +112,7 @@ impl Request for DiffConfig {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ConfigDiff, Stop> {
-        let current = history::required_extent(cx)?.current;
+        let current = history::extent(cx).current;
         let to = self.to.unwrap_or(current);
         let from = self.from.unwrap_or(to.saturating_sub(1));
         let mut items = history::merge(history::between(cx, from.min(to), from.max(to))?);

@@ -37,7 +37,7 @@ impl Request for RollbackConfig {
     const QUESTIONS_MAX: usize = QUESTIONS_MAX;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeReport, Stop> {
-        let newest = history::required_extent(cx)?.current;
+        let newest = history::extent(cx).current;
         let mut later_renames = Vec::new();
         let changes = match self.target {
             RollbackTarget::Version(version) => {
@@ -76,6 +76,11 @@ impl Request for RollbackConfig {
             }
             if id.is_internal() {
                 plan.warnings.push(format!("{id} is kept, because Tessera maintains it"));
+                continue;
+            }
+            // The history normally has the default of such a setting. Guessing could, for one, delete audit rows.
+            if before.is_none() && id.default_item().is_some() {
+                plan.warnings.push(format!("{id} is kept, because the history has no value for it"));
                 continue;
             }
             if let RollbackTarget::Undo(version) = self.target

@@ -50,8 +50,8 @@ pub struct ChangeOptions {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChangeReport {
-    /// The version after the request, or `None` if the cluster keeps no history yet.
-    pub version: Option<u64>,
+    /// The version after the request.
+    pub version: u64,
     pub items: Vec<ItemDiff>,
     pub warnings: Vec<String>,
 }
@@ -110,8 +110,8 @@ impl Plan {
         cx: &mut Context<'_>,
         options: ChangeOptions,
     ) -> Result<ChangeReport, Stop> {
-        let version = history::extent(cx).map(|history| history.current);
-        if options.expected_version.is_some_and(|expected| Some(expected) != version) {
+        let version = history::extent(cx).current;
+        if options.expected_version.is_some_and(|expected| expected != version) {
             return Err(Refusal::Conflict(
                 "the configuration has changed since the preview; review the changes again".to_owned(),
             )
@@ -172,8 +172,8 @@ impl Plan {
         if !is_stored {
             cx.discard_changes();
         }
-        let version = version.map(|version| version + u64::from(is_stored));
-        audit(cx, &items, options.dry_run, version.filter(|_| is_stored));
+        let version = version + u64::from(is_stored);
+        audit(cx, &items, options.dry_run, is_stored.then_some(version));
         Ok(ChangeReport { version, items, warnings: self.warnings })
     }
 

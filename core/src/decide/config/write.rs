@@ -327,7 +327,7 @@ fn set_sink(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> 
         SinkSecret::ALL.into_iter().partition(|kind| item.text(kind.name()) == SECRET_MASK);
     let format = item.parse("format", "json, cef or splunk", SinkFormat::from_name)?;
     let framing = item.parse("framing", "auto, octet-counting, newline or bsd", SinkFraming::from_name)?;
-    // A file that omits the framing must not switch the sink that it created in an earlier version to `auto`.
+    // A file that omits the framing must not switch a sink with a fixed one to `auto`.
     let has_fixed_framing = matches!(cx.view.get(&id.key()), Some(Record::Sink(sink)) if sink.syslog.framing != SinkFraming::Auto);
     let batch_size = item.parse("batch_size", "a number", |text| text.parse().ok())?;
     let request = SetSink {

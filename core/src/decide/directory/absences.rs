@@ -15,8 +15,9 @@ use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::decision::facts::{Answer, Question};
-use crate::record::{AbsenceV1, Feature, IndexKey, Key, Record};
+use crate::record::{AbsenceV1, IndexKey, Key, Record};
 use crate::resolver::roster::{Freshness, Roster};
+use crate::state::is_level_current;
 use crate::user::user_input::unicode_forms;
 use crate::user::{Owner, ResolverSpec};
 
@@ -39,11 +40,10 @@ fn stored(cx: &Context<'_>, spelling: &str) -> (BTreeSet<ResolverSpec>, bool) {
 
 /// Returns true if the resolver did not have the name when it last answered.
 pub(super) fn was_absent(cx: &mut Context<'_>, resolver: &ResolverSpec, login: &str) -> bool {
-    cx.supports(Feature::Absences)
-        && unicode_forms(login).iter().all(|spelling| {
-            cx.view.read(&Key::Absence(spelling.as_str().into()));
-            stored(cx, spelling).0.contains(resolver)
-        })
+    unicode_forms(login).iter().all(|spelling| {
+        cx.view.read(&Key::Absence(spelling.as_str().into()));
+        stored(cx, spelling).0.contains(resolver)
+    })
 }
 
 /// Stores what several resolvers have said during this request. Only a successful request for an existing user adds an
@@ -56,7 +56,11 @@ pub(crate) fn learn(cx: &mut Context<'_>) {
         _ => None,
     });
     let Some((first, ..)) = answers.clone().next() else { return };
-    if answers.clone().all(|(resolver, ..)| resolver == first) || !cx.supports(Feature::Absences) {
+    if answers.clone().all(|(resolver, ..)| resolver == first) {
+        return;
+    }
+    // Logins must work during a rolling upgrade, in which these writes would be refused.
+    if !is_level_current(cx.view.untracked_state()) {
         return;
     }
     let may_add = cx.audit.success && answers.clone().any(|(.., is_absent)| !is_absent);

@@ -18,7 +18,7 @@ pub(crate) struct KnownAccount {
     pub(crate) realms: Vec<RealmName>,
 }
 
-/// Records no precondition, and so also works below the format level that has these records.
+/// Records no precondition.
 pub(crate) fn accounts_named(cx: &Context<'_>, login: &str) -> Vec<KnownAccount> {
     let mut accounts = all_accounts_named(cx, login);
     accounts.retain(|account| matches!(account.key, Key::TokenTrust(_)) || !account.realms.is_empty());

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use sha2::{Digest, Sha256};
 
 use crate::context::Context;
-use crate::record::{AccountMoveV1, Feature, Key, MovedAccountV1, Record, ResolverHistoryV1, SuccessionV1};
+use crate::record::{AccountMoveV1, Key, MovedAccountV1, Record, ResolverHistoryV1, SuccessionV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of, spec};
 use crate::user::{Owner, RealmName, ResolverName, ResolverSpec, UserId};
 
@@ -24,15 +24,12 @@ pub(crate) fn read(cx: &Context<'_>) -> Option<Arc<ResolverHistoryV1>> {
 }
 
 fn update(cx: &mut Context<'_>, change: impl FnOnce(&Context<'_>, &mut ResolverHistoryV1)) {
-    if !cx.supports(Feature::Trust) {
-        return;
-    }
     cx.view.read(&Key::ResolverHistory);
     let before = read(cx).unwrap_or_default();
     let mut after = ResolverHistoryV1::clone(&before);
     change(cx, &mut after);
     let known = replacements(cx);
-    let completed = completed_replacements(&after, |key| cx.view.peek(key));
+    let completed = completed_replacements(cx, &after);
     for (one, other) in completed.difference(&known).filter(|(one, other)| one != other) {
         cx.note_once(&format!("resolvers {one} and {other} now count as holding the same people"));
     }
@@ -45,12 +42,10 @@ fn update(cx: &mut Context<'_>, change: impl FnOnce(&Context<'_>, &mut ResolverH
 /// Returns the pairs of resolvers of which one has replaced the other. One that was deleted, or pointed at another server,
 /// has replaced itself.
 pub(crate) fn replacements(cx: &Context<'_>) -> Replacements {
-    if let Some(Record::ResolverLinks(stored)) = cx.view.peek(&Key::ResolverLinks) {
-        return Arc::unwrap_or_clone(stored);
+    match cx.view.peek(&Key::ResolverLinks) {
+        Some(Record::ResolverLinks(stored)) => Arc::unwrap_or_clone(stored),
+        _ => Replacements::new(),
     }
-    // Nothing has changed since format level 6, which had only the history.
-    let stored = |key: &Key| cx.view.untracked_state().record(key).map(|slot| slot.record);
-    read(cx).map(|history| completed_replacements(&history, stored)).unwrap_or_default()
 }
 
 /// Always writes the record, which allows the transaction to be large.
@@ -61,8 +56,8 @@ pub(crate) fn record_replacement(cx: &mut Context<'_>, old: &ResolverSpec, new: 
     cx.view.put(Key::ResolverLinks, Record::ResolverLinks(Arc::new(pairs)));
 }
 
-fn store_replacements(cx: &mut Context<'_>, pairs: Replacements) {
-    if !pairs.is_empty() && cx.supports(Feature::ResolverLinks) {
+pub(crate) fn store_replacements(cx: &mut Context<'_>, pairs: Replacements) {
+    if !pairs.is_empty() {
         let record = Record::ResolverLinks(Arc::new(pairs));
         if cx.view.get(&Key::ResolverLinks).as_ref() != Some(&record) {
             cx.view.put(Key::ResolverLinks, record);
@@ -210,9 +205,6 @@ pub(crate) fn record_move(
     (from, to): (&ResolverSpec, &ResolverSpec),
     ids: &[(&UserId, &UserId)],
 ) {
-    if !cx.supports(Feature::Trust) {
-        return;
-    }
     let (mut room, mut accounts, mut digest) = (cx.view.spare_bytes(), Vec::new(), Sha256::new());
     for &(old, new) in ids {
         let account = MovedAccountV1 { from: hash(old), to: new.clone() };
@@ -253,10 +245,7 @@ pub(crate) fn destination(cx: &Context<'_>, moved: &AccountMoveV1, user_id: &Use
     Some(Owner { resolver: moved.to.clone(), user_id: accounts.get(index)?.to.clone() })
 }
 
-fn completed_replacements(
-    history: &ResolverHistoryV1,
-    read: impl Fn(&Key) -> Option<Record>,
-) -> Replacements {
+pub(crate) fn completed_replacements(cx: &Context<'_>, history: &ResolverHistoryV1) -> Replacements {
     let moves = history.moves.iter().filter(|moved| !moved.is_stale).map(|moved| (&moved.from, &moved.to));
     let has_left =
         |found: &&SuccessionV1| history.removals.contains(&(found.realm.clone(), found.old.clone()));
@@ -265,7 +254,7 @@ fn completed_replacements(
     let mut pairs: Vec<_> =
         moves.chain(swaps).chain(relocations).map(|(old, new)| (old.clone(), new.clone())).collect();
     for (name, old) in &history.deleted_realms {
-        if let Some(Record::Realm(realm)) = read(&Key::Realm(name.clone()))
+        if let Some(Record::Realm(realm)) = cx.view.peek(&Key::Realm(name.clone()))
             && !realm.resolvers.contains(old)
         {
             let added = realm

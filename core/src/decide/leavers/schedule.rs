@@ -9,7 +9,7 @@ use crate::decide::usage::last_access::precision_seconds;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin;
-use crate::record::{Feature, Key, LeaversRunV1, LeaversV1, PlanId, Record};
+use crate::record::{Key, LeaversRunV1, LeaversV1, PlanId, Record};
 use crate::resolver::resolver_name::name_of;
 use crate::settings::Settings;
 use crate::settings::leavers::DAY_SECONDS;
@@ -21,17 +21,11 @@ pub fn is_due(job: &LeaversV1, settings: &Settings, now: UnixMillis) -> bool {
     job.requested_at.is_some() || (settings.runs_leavers_job() && is_scheduled)
 }
 
-fn update(cx: &mut Context<'_>, change: impl FnOnce(&mut LeaversV1)) -> Result<(), Stop> {
-    if !cx.supports(Feature::Leavers) {
-        return Err(
-            Refusal::UpgradePending("the leavers job needs all nodes to be upgraded".to_owned()).into()
-        );
-    }
+fn update(cx: &mut Context<'_>, change: impl FnOnce(&mut LeaversV1)) {
     cx.view.read(&Key::Leavers);
     let mut job = job_state(cx.view.untracked_state());
     change(Arc::make_mut(&mut job));
     cx.view.put(Key::Leavers, Record::Leavers(job));
-    Ok(())
 }
 
 fn require_in_all_realms(cx: &mut Context<'_>, action: &str) -> Result<(), Stop> {
@@ -59,7 +53,8 @@ impl Request for TrackRecording {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let (precision, now) = (precision_seconds(&cx.view.configuration().settings), cx.facts.now);
-        update(cx, |job| job.recording_since = precision.map(|_| job.recording_since.unwrap_or(now)))
+        update(cx, |job| job.recording_since = precision.map(|_| job.recording_since.unwrap_or(now)));
+        Ok(())
     }
 }
 
@@ -116,7 +111,8 @@ impl Request for RequestRun {
         }
         cx.audit.success = true;
         let now = cx.facts.now;
-        update(cx, |job| (job.requested_at, job.approved) = (Some(now), self.approved))
+        update(cx, |job| (job.requested_at, job.approved) = (Some(now), self.approved));
+        Ok(())
     }
 }
 
@@ -149,6 +145,7 @@ impl Request for FinishRun {
             if job.requested_at == self.requested_at {
                 (job.requested_at, job.approved) = (None, None);
             }
-        })
+        });
+        Ok(())
     }
 }

@@ -20,7 +20,7 @@ use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::AUTH_CACHE;
 use crate::policy::value::{AuthCache, OtpPinMode};
-use crate::record::{CachedLoginV1, Feature, Key, Record, TokenV1};
+use crate::record::{CachedLoginV1, Key, Record, TokenV1};
 use crate::secret::SecretText;
 use crate::token::LoginModes;
 use crate::user::Serial;
@@ -49,7 +49,7 @@ impl<'a> CacheSlot<'a> {
             return Ok(None);
         }
         let Some(rule) = value(cx, &AUTH_CACHE, PolicyTarget::user(user))? else { return Ok(None) };
-        if rule.seconds == 0 || !cx.supports(Feature::RadiusClients) {
+        if rule.seconds == 0 {
             return Ok(None);
         }
         let auth = AuthContext::new(cx, &check.source, Some(user));
@@ -58,10 +58,8 @@ impl<'a> CacheSlot<'a> {
         let mut request = check.clone();
         // All spellings of a user name share one cache entry, and therefore one limit on how often a cached login can
         // be reused.
-        if cx.supports(Feature::Aliases) {
-            request.user.user.clone_from(&user.login);
-            request.user.realm = Some(user.realm.to_string());
-        }
+        request.user.user.clone_from(&user.login);
+        request.user.realm = Some(user.realm.to_string());
         let hash = cx.facts.keyring.fingerprint(fingerprint(&request, &caller).expose().as_bytes())?;
         Ok(Some(Self {
             key: Key::CachedLogin(HEXLOWER.encode(&hash).into()),

@@ -35,7 +35,6 @@ use crate::decision::{Refusal, Stop};
 use crate::message::RecipientProblem;
 use crate::policy::catalogue::admin;
 use crate::policy::value::OtpPinMode;
-use crate::record::Feature;
 use crate::record::{EntryPoint, TokenType, TrustLevel};
 use crate::resolver::hash_problem::HashProblem;
 use crate::time::UnixMillis;
@@ -200,7 +199,7 @@ impl Diagnose {
 }
 
 fn protection_status(cx: &mut Context<'_>, user: &KnownUser, client: Option<IpAddr>) -> ProtectionStatus {
-    if !cx.view.configuration().protection.is_enabled() || !cx.supports(Feature::Guards) {
+    if !cx.view.configuration().protection.is_enabled() {
         return ProtectionStatus::default();
     }
     let serials = tokens_of(cx, user);
@@ -477,14 +476,14 @@ mod tests {
     }
 
     #[test]
-    fn rows_are_attributed_only_from_format_level_6() {
-        for (level, account) in [(5, ""), (6, "staff:u1")] {
-            let mut state = state();
-            state.set_format_level(level);
-            let found = run_diagnosis(&mut state, "alice", "");
-            assert_eq!(&*state.last_audit().account, account);
-            assert_eq!(found.accounts.is_uncertain(state.last_audit()), level == 5);
-        }
+    fn only_a_row_without_an_account_is_uncertain() {
+        let mut state = state();
+        let found = run_diagnosis(&mut state, "alice", "");
+        let mut row = state.last_audit().clone();
+        assert_eq!(&*row.account, "staff:u1");
+        assert!(!found.accounts.is_uncertain(&row));
+        row.account = "".into();
+        assert!(found.accounts.is_uncertain(&row));
     }
 
     #[test]

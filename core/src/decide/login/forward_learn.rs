@@ -21,7 +21,7 @@ use crate::decide::usage::{last_access, lockout};
 use crate::decision::facts::Question;
 use crate::decision::{Defect, Stop};
 use crate::policy::value::OtpPinMode;
-use crate::record::{Feature, Key, LearnedLoginsV1, Record, TokenType, TokenV1};
+use crate::record::{Key, LearnedLoginsV1, Record, TokenType, TokenV1};
 use crate::token::{Attempt, LoginModes, Proof, ResponseMode, Verification, forward, pw};
 use crate::user::Serial;
 
@@ -70,9 +70,7 @@ pub(crate) fn learn(
         Outcome::Rejected(reason) => cx.note(&format!("forward_learn: would be rejected because {reason}")),
         Outcome::Unchecked => cx.note("forward_learn: cannot be checked"),
     }
-    if cx.supports(Feature::Migration) {
-        count_login(cx, user, outcome);
-    }
+    count_login(cx, user, outcome);
     Ok(())
 }
 

@@ -24,7 +24,7 @@ use crate::decide::directory::user::{UserParams, identify_user};
 use crate::decision::facts::{Question, held_reservation};
 use crate::decision::reservation::Reservation;
 use crate::decision::{Effect, Refusal, Stop};
-use crate::record::{ChallengeAttributeV1, Feature, IssuedChallengeV1, Key, Record, ReplyV1, TokenType};
+use crate::record::{ChallengeAttributeV1, IssuedChallengeV1, Key, Record, ReplyV1, TokenType};
 use crate::secret::SecretText;
 use crate::token::Attribute;
 use crate::user::{Serial, TransactionId};
@@ -109,9 +109,8 @@ pub(super) fn with_idempotency(
     else {
         return decide(cx);
     };
-    // Requests with different Calling-Station-Ids are separate logins, even if the RADIUS client and key match. Nodes
-    // below this format level ignore the Calling-Station-Id.
-    let station = check.source.calling_station.as_ref().filter(|_| cx.supports(Feature::Guards));
+    // Requests with different Calling-Station-Ids are separate logins, even if the RADIUS client and key match.
+    let station = check.source.calling_station.as_ref();
     let reply_id = reply_id(&cx.login.scoped(&cx.facts.caller.client), key, station);
     let key = Key::Reply(reply_id.clone());
     if let Some(Record::Reply(stored)) = cx.view.get(&key)
@@ -282,7 +281,7 @@ impl ReplyExtras {
         Self { detail, warning, offline, attributes, names }
     }
 
-    /// Serializes to JSON. If only `detail` is set, it is written on its own, which is the format older nodes expect.
+    /// Serializes to JSON. If only `detail` is set, it is written on its own.
     fn into_text(self) -> Option<Box<str>> {
         let detail_only = self.warning.is_none()
             && self.offline.is_none()

@@ -17,7 +17,7 @@ use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, tokens_of};
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
-use crate::decide::tokens::passkey_standing::{self, Standing};
+use crate::decide::tokens::passkey_standing;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::{FIDO2_ORIGINS, FIDO2_RP_ID};
@@ -302,7 +302,6 @@ impl CheckPasskey {
         } else {
             stands_for_password && !passkey_standing::replaces_password(cx, user, serial)?
         };
-        let had_standing = passkey_standing::has_standing(cx.view.untracked_state(), serial, &token);
         let verdict = check_tokens(cx, login, serials)?;
         if !verdict.is_verified() {
             return Ok(verdict);
@@ -310,10 +309,6 @@ impl CheckPasskey {
         mark_used(cx, ticket, serial);
         if !lacks_password {
             return Ok(verdict);
-        }
-        // This use must not count as the earlier sign-in that gives an older passkey its standing.
-        if !had_standing {
-            passkey_standing::record(cx, serial, Standing::None);
         }
         (cx.audit.success, cx.audit.action_detail, cx.verified_subject) = (false, "".into(), None);
         cx.record_failure_reason(FailureReason::PasskeyNeedsPassword);

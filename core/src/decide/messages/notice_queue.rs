@@ -8,14 +8,13 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::notifications::compose_notice;
-use super::outbox::{DeliveryMode, enqueue, existing_providers};
+use super::outbox::existing_providers;
 use crate::audit::AuditRowV1;
-use crate::context::{Context, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
-use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
 use crate::message::{OutgoingMessage, Urgency};
-use crate::record::{Feature, IndexKey, Key, NoticeV1, Record};
+use crate::record::{IndexKey, Key, NoticeV1, Record};
 use crate::resolver::resolver_name::name_of;
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -53,12 +52,7 @@ impl Priority {
 }
 
 /// Queues notices. The audit row says how many did not fit.
-pub(crate) fn push(cx: &mut Context<'_>, notices: Vec<NoticeV1>, priority: Priority) -> Result<(), Stop> {
-    let level = format_level(cx);
-    if level < Feature::NoticeQueue.level() {
-        let uses_outbox = priority == Priority::OwnChange && level >= Feature::Sessions.level();
-        return if uses_outbox { push_to_outbox(cx, &notices) } else { Ok(()) };
-    }
+pub(crate) fn push(cx: &mut Context<'_>, notices: Vec<NoticeV1>, priority: Priority) {
     let room = priority.queue_len_max().saturating_sub(queue_len(cx.view.untracked_state()));
     let room = room.min(NOTICES_PER_CHANGE_MAX);
     if notices.len() > room {
@@ -67,28 +61,12 @@ pub(crate) fn push(cx: &mut Context<'_>, notices: Vec<NoticeV1>, priority: Prior
     for notice in notices.into_iter().take(room) {
         store(cx, Arc::new(notice), priority, cx.facts.now);
     }
-    Ok(())
 }
 
 /// Writes under a new key and reads nothing, so that a bulk change never conflicts with the mailer.
 fn store(cx: &mut Context<'_>, notice: Arc<NoticeV1>, priority: Priority, due_at: UnixMillis) {
     let key = priority.key(due_at, u64::from_be_bytes(cx.random.bytes()));
     cx.view.put(key, Record::Notice(notice));
-}
-
-/// Keeps self-service notices working during a rolling upgrade.
-fn push_to_outbox(cx: &mut Context<'_>, notices: &[NoticeV1]) -> Result<(), Stop> {
-    for notice in notices {
-        let id = fresh_id(cx, 0)?;
-        let email = find_owner(cx, notice, &mut BTreeSet::new())
-            .and_then(|user| user.map_or(Ok(None), |user| compose_notice(cx, &user, notice, &id)));
-        match email {
-            Ok(Some(email)) => enqueue(cx, email, DeliveryMode::Background)?,
-            Ok(None) | Err(Stop::Refuse(_)) => {}
-            Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
-        }
-    }
-    Ok(())
 }
 
 #[must_use]

@@ -4,10 +4,9 @@ use crate::context::Context;
 use crate::decide::rights::{
     GrantedRealms, granted_realms, permission_denied, require_all_rights, require_system_right,
 };
-use crate::decision::{Refusal, Stop};
+use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::IMPORT;
-use crate::record::Feature;
 
 /// Requires the permissions of the owner role, because a migration can set the credentials of any user or
 /// administrator.
@@ -19,10 +18,5 @@ pub(super) fn require_owner(cx: &mut Context<'_>) -> Result<(), Stop> {
     }
     // Comparisons write nothing, but would let a limited administrator test guesses of an Owner's PIN.
     require_all_rights(cx, "migrate from another server")?;
-    if !cx.supports(Feature::Migration) {
-        return Err(
-            Refusal::UpgradePending("you can migrate once all nodes run this version".to_owned()).into()
-        );
-    }
     Ok(())
 }

@@ -115,7 +115,7 @@ fn enroll(
     if matches!(token_type, Fido2 | U2f | Qr | Push | Tan) || is_target_pending {
         draft.seed.clone_from(&source.seed);
         if token_type == Tan {
-            tan::adopt_codes(cx, draft, source.seed.as_ref().ok_or(Refusal::MissingParameter("seed"))?)?;
+            tan::adopt_codes(draft, source.seed.as_ref().ok_or(Refusal::MissingParameter("seed"))?)?;
         }
         draft.token.digits = source.digits.unwrap_or(draft.token.digits);
         return Ok(());

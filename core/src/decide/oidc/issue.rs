@@ -149,7 +149,7 @@ pub(super) fn revoke(
     TokenError::InvalidGrant(reason)
 }
 
-/// A session from before format level 7 keeps the `sid` that applications already have, which cannot be traced back.
+/// The `sid` of a session without a proof is a hash, which cannot be traced back.
 fn sid(cx: &mut Context<'_>, session: &OidcSession) -> String {
     match sessions::proof(cx, &Key::Session(session.id.clone())) {
         Some(_) => session.id.to_string(),

@@ -15,7 +15,7 @@ use crate::text::base64url;
 
 const RETRY_SECONDS: u64 = 60;
 
-/// Returns the first token for a code, unless the client gets none, or the session predates format level 7.
+/// Returns the first token for a code, unless the client gets none, or the session has no proof.
 pub(super) fn start(
     cx: &mut Context<'_>,
     client: &OidcClientV1,

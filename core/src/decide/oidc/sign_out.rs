@@ -62,7 +62,7 @@ impl OidcSignOut {
             return Ok(SignOutStep::Done { location: location.ok().flatten() });
         }
         let location = location?;
-        // Up to 0.3.0, `sid` was a hash of the ID. A browser that still has a cookie has shown that its session is over.
+        // A hashed `sid` names no session. A browser that still has a cookie has shown that its session is over.
         if request.cookie.is_none()
             && request.hint.as_ref().is_some_and(|hint| hint.session.len() != session::ID_LEN)
         {

@@ -10,9 +10,9 @@ use zeroize::Zeroizing;
 
 use crate::context::{Context, Request};
 use crate::decide::rights::require_all_rights;
-use crate::decision::{Refusal, Stop};
+use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Feature, Key, Record, SigningAlgorithm, SigningKeyV1};
+use crate::record::{Key, Record, SigningAlgorithm, SigningKeyV1};
 use crate::secret::Purpose;
 use crate::state::StateRead;
 use crate::text::base64url;
@@ -52,13 +52,8 @@ impl SigningKeys {
         Self::from_record(state.record(&Key::SigningKeys).map(|slot| slot.record))
     }
 
-    fn read(cx: &mut Context<'_>) -> Result<Self, Refusal> {
-        if !cx.supports(Feature::Applications) {
-            return Err(Refusal::UpgradePending(
-                "OpenID Connect requires all nodes to be upgraded".to_owned(),
-            ));
-        }
-        Ok(Self::from_record(cx.view.get(&Key::SigningKeys)))
+    fn read(cx: &mut Context<'_>) -> Self {
+        Self::from_record(cx.view.get(&Key::SigningKeys))
     }
 
     fn from_record(record: Option<Record>) -> Self {
@@ -171,7 +166,7 @@ impl Request for MaintainSigningKeys {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let (keys, now) = (SigningKeys::read(cx)?, cx.facts.now);
+        let (keys, now) = (SigningKeys::read(cx), cx.facts.now);
         let added = if keys.needs_new_keys(now) { self.0.as_slice() } else { &[] };
         if added.is_empty() && !keys.has_expired_keys(now) {
             cx.skip_commit();
@@ -195,7 +190,7 @@ impl Request for RotateSigningKeys {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<KeySchedule>, Stop> {
         require_all_rights(cx, "rotate the signing keys")?;
-        let (keys, now) = (SigningKeys::read(cx)?, cx.facts.now);
+        let (keys, now) = (SigningKeys::read(cx), cx.facts.now);
         let before = keys.schedules(now);
         // This makes the call safe to repeat, and bounds the number of keys.
         if !self.is_immediate && before.last().is_some_and(|key| key.phase == KeyPhase::Pending) {
@@ -216,6 +211,6 @@ impl Request for ListSigningKeys {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<KeySchedule>, Stop> {
         cx.audit.success = true;
-        Ok(SigningKeys::read(cx)?.schedules(cx.facts.now))
+        Ok(SigningKeys::read(cx).schedules(cx.facts.now))
     }
 }

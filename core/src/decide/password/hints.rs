@@ -9,7 +9,7 @@ use std::sync::Arc;
 use zeroize::Zeroizing;
 
 use crate::context::Context;
-use crate::record::{Feature, Key, PasswordHintV1, PasswordTag, Record};
+use crate::record::{Key, PasswordHintV1, PasswordTag, Record};
 use crate::secret::{Keyring, SealError};
 use crate::time::UnixMillis;
 use crate::user::Owner;
@@ -30,11 +30,7 @@ pub(super) struct Hints<'a> {
 }
 
 impl<'a> Hints<'a> {
-    /// Loads the user's password hints. Returns `None` if some cluster members do not support this record type yet.
-    pub(super) fn load(cx: &mut Context<'a>, owner: &Owner) -> Option<Self> {
-        if !cx.supports(Feature::Guards) {
-            return None;
-        }
+    pub(super) fn load(cx: &mut Context<'a>, owner: &Owner) -> Self {
         let (owner, now) = (owner.key_text(), cx.facts.now);
         let stored = match cx.view.get(&Key::PasswordHint(owner.clone())) {
             Some(Record::PasswordHint(stored)) if now < stored.expires_at => stored,
@@ -45,7 +41,7 @@ impl<'a> Hints<'a> {
         if hints.current.attempts_expire_at.is_some_and(|end| end <= now) {
             hints.clear_attempts();
         }
-        Some(hints)
+        hints
     }
 
     /// Writes the record if it has changed. A typical login changes nothing.

@@ -68,7 +68,7 @@ pub(super) fn resolver_covers(
 ) -> Option<bool> {
     let served = resolver_history::realms_served(cx, resolver);
     let scan = || scan_realms(cx, resolver).map(|realms| names_realm(&realms, realm));
-    // The history lacks changes by earlier versions, and those before a realm's last deletion.
+    // The history may lack a resolver, and has nothing from before a realm's last deletion.
     if served.is_empty() {
         return scan();
     }

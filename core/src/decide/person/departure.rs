@@ -8,7 +8,7 @@ use crate::context::Context;
 use crate::decide::directory::known_logins::{accounts_named, recorded_login};
 use crate::decide::directory::subject::{self, hash_name};
 use crate::decide::directory::user::realms_of;
-use crate::record::{DepartureV1, Feature, IndexKey, Key, Recognition, Record};
+use crate::record::{DepartureV1, IndexKey, Key, Recognition, Record};
 use crate::state::StateRead;
 use crate::user::{Owner, RealmName, Serial, UserEntry};
 
@@ -25,7 +25,7 @@ pub(crate) fn record(cx: &mut Context<'_>, owner: &Owner, last: Option<&UserEntr
     for key in state.index(&IndexKey::TokensOfOwner(owner.clone())).1 {
         let Key::Token(serial) = key else { continue };
         // An earlier record is that of the token's real owner.
-        if stored(state, &serial).is_some() || !cx.supports(Feature::Blocks) {
+        if stored(state, &serial).is_some() {
             continue;
         }
         let login =

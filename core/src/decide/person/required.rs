@@ -12,12 +12,12 @@ use crate::decide::directory::{is_deleted, look_up_elsewhere};
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
-use crate::record::{Feature, Key, Record, RequiredFactorV1, TokenV1};
+use crate::record::{Key, Record, RequiredFactorV1, TokenV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::{Owner, RealmName, ResolverSpec};
 
 pub(crate) fn read(cx: &mut Context<'_>, owner: &Owner) -> RequiredFactorV1 {
-    match cx.supports(Feature::Trust).then(|| cx.view.get(&Key::RequiredFactor(owner.key_text()))).flatten() {
+    match cx.view.get(&Key::RequiredFactor(owner.key_text())) {
         Some(Record::RequiredFactor(required)) => Arc::unwrap_or_clone(required),
         _ => empty(owner),
     }
@@ -47,7 +47,7 @@ pub(crate) fn update(
         realms.sort_unstable();
         realms.dedup();
     }
-    if after == before || !cx.supports(Feature::Trust) {
+    if after == before {
         return false;
     }
     store(cx, after, login);
@@ -286,7 +286,6 @@ mod tests {
     #[test]
     fn requirements_move_before_lifted_records() {
         let mut state = TestState::with_users();
-        state.set_format_level(6);
         for (id, removed_in) in [("a", vec![]), ("b", vec!["corp".into()])] {
             let record = RequiredFactorV1 { removed_in, ..empty(&account("old", id)) };
             state.put(Key::RequiredFactor(record.owner.key_text()), Record::RequiredFactor(Arc::new(record)));

@@ -25,8 +25,8 @@ use crate::policy::role::Holder;
 use crate::policy::{Identity, Policy, PolicyChanges, Scope};
 use crate::record::{Key, RealmV1, Record};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::settings::MODIFIED_KEY;
 use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY, is_branding_key};
-use crate::settings::{MODIFIED_KEY, REVIEWED_LEVEL_KEY};
 use crate::user::UserEntry;
 
 /// `right` is the access to the configuration that the request needs.
@@ -131,7 +131,7 @@ fn check_role_boundaries(cx: &mut Context<'_>, changes: &PolicyChanges) -> Resul
 
 /// Returns true for a setting that has no effect on how anyone is authenticated.
 fn is_cosmetic(key: &str) -> bool {
-    is_branding_key(key) || [NAME_KEY, MODIFIED_KEY, HIDE_CHECKLIST_KEY, REVIEWED_LEVEL_KEY].contains(&key)
+    is_branding_key(key) || [NAME_KEY, MODIFIED_KEY, HIDE_CHECKLIST_KEY].contains(&key)
 }
 
 fn check_local_admin(

@@ -16,8 +16,8 @@ use crate::decide::tokens::pending::open_invitation;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{
-    Channel, Feature, InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1,
-    RecipientV1, RecipientsV1, Record, TokenType,
+    Channel, InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
+    RecipientsV1, Record, TokenType,
 };
 use crate::resolver::roster::Freshness;
 use crate::secret::Purpose;
@@ -172,11 +172,6 @@ impl StartInvitations {
 
 /// Returns the ID for a new job. Fails if no job can be started in this realm now.
 fn reserve_id(cx: &mut Context<'_>, realm: &RealmName) -> Result<u32, Refusal> {
-    if !cx.supports(Feature::InvitationJobs) {
-        return Err(Refusal::UpgradePending(
-            "invitation jobs will be available once all nodes run this version".to_owned(),
-        ));
-    }
     let jobs = all_jobs(cx.view.untracked_state());
     if let Some(job) = jobs.iter().find(|job| job.realm == *realm && job.phase == JobPhase::Inviting) {
         let problem =

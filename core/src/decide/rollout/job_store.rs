@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use crate::context::Context;
-use crate::record::{Feature, InvitationJobV1, JobPhase, Key, RecipientV1, RecipientsV1, Record};
+use crate::record::{InvitationJobV1, JobPhase, Key, RecipientV1, RecipientsV1, Record};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 
@@ -38,9 +38,6 @@ pub(super) fn chunk_key(id: u32, chunk: u32) -> Key {
 }
 
 pub(super) fn read_job(cx: &mut Context<'_>, id: u32) -> Option<InvitationJobV1> {
-    if !cx.supports(Feature::InvitationJobs) {
-        return None;
-    }
     let Record::InvitationJob(job) = cx.view.get(&job_key(id))? else { return None };
     Some(Arc::unwrap_or_clone(job))
 }

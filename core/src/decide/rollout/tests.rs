@@ -118,7 +118,6 @@ impl Site {
 #[test]
 fn audit_rows_identify_the_recipients() {
     let mut site = Site::with_started_job(600);
-    site.0.set_format_level(6);
     site.send_after(0);
     let rows = site.0.audit.iter().filter(|row| row.info.ends_with("link created"));
     assert_eq!(rows.map(|row| row.account.as_str()).collect::<Vec<_>>(), ["staff:u1", "staff:u2"]);
@@ -240,8 +239,7 @@ fn job_does_not_start_twice_or_without_its_prerequisites() {
     site.0.run(&start_request(60)).unwrap();
     assert!(matches!(site.0.apply(concurrent.txn), Outcome::Conflict(..)));
     assert!(site.0.run(&start_request(60)).is_err());
-    let faults: [fn(&mut TestState); 4] = [
-        |state| state.set_format_level(4),
+    let faults: [fn(&mut TestState); 3] = [
         |state| state.delete(Key::Setting("selfservice.url".into())),
         |state| state.delete(Key::Provider(Channel::Email, "mail".into())),
         |state| state.unavailable_resolvers.extend([TestState::spec("staff")]),

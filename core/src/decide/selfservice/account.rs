@@ -287,7 +287,7 @@ impl SelfServiceAction for AuthorizeActivityView {
 fn own_tokens(cx: &mut Context<'_>, session: &Session) -> Result<Vec<OwnToken>, Stop> {
     let tokens = session.tokens(cx)?;
     let mut all = to_own_tokens(cx, session, tokens)?;
-    if session.confirmed_at(cx).is_none() && session.needs_step_up(cx)? {
+    if session.confirmed_at().is_none() && session.needs_step_up(cx)? {
         all.retain(|token| token.pairing_state.is_none() || token.is_pending);
     }
     Ok(all)

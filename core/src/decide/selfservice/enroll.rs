@@ -125,7 +125,7 @@ impl SelfServiceAction for FollowLink {
         let enrolled = pending::renew(cx, &session.user, &serial)?;
         sessions::end_other_links(cx, &session.record.owner, &serial);
         cx.audit.success = true;
-        Ok((session.issue_copy(cx, SessionKind::Portal)?, enrolled))
+        Ok((session.issue_copy(cx, SessionKind::Portal), enrolled))
     }
 }
 

@@ -29,7 +29,6 @@ use crate::decision::{LoginSubject, Refusal, Stop, required};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_LOGIN, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::value::{IntOrDuration, OtpPinMode};
-use crate::record::Feature;
 use crate::record::{Key, SessionProofV1, SessionStage, SessionV1, ShownFactorV1, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
@@ -223,7 +222,7 @@ impl Session {
         }
         let proof = self.proof_to_store();
         sessions::update(cx, self.key, |record, stored| {
-            // Reading a session of an earlier version must not rewrite it.
+            // Reading a session without a proof must not rewrite it.
             if *record != self.record || stored.is_some() || self.proof.factor.is_some() {
                 (*record, *stored) = (self.record, proof);
             }
@@ -248,16 +247,12 @@ impl Session {
     }
 
     /// Rotates the session secret, invalidating the old one.
-    pub(super) fn reissue(&self, cx: &mut Context<'_>) -> Result<IssuedSession, Refusal> {
+    pub(super) fn reissue(&self, cx: &mut Context<'_>) -> IssuedSession {
         self.end(cx);
         self.issue_copy(cx, self.kind)
     }
 
-    pub(super) fn issue_copy(
-        &self,
-        cx: &mut Context<'_>,
-        kind: SessionKind,
-    ) -> Result<IssuedSession, Refusal> {
+    pub(super) fn issue_copy(&self, cx: &mut Context<'_>, kind: SessionKind) -> IssuedSession {
         let seconds = cx.view.configuration().settings.selfservice_session_seconds();
         let record = SessionV1 { expires_at: cx.facts.now.plus_seconds(seconds), ..self.record.clone() };
         sessions::issue(cx, kind, record, self.proof_to_store())
@@ -383,10 +378,8 @@ impl Session {
     }
 
     /// Returns when a second factor was last verified. A session that does not say which one has to ask again.
-    pub(super) fn confirmed_at(&self, cx: &Context<'_>) -> Option<UnixMillis> {
-        let is_known = self.proof.factor.is_some()
-            || self.record.stage == SessionStage::Invited
-            || !Feature::Proofs.is_supported_by(cx.view.untracked_state());
+    pub(super) fn confirmed_at(&self) -> Option<UnixMillis> {
+        let is_known = self.proof.factor.is_some() || self.record.stage == SessionStage::Invited;
         self.record.confirmed_at.filter(|_| is_known)
     }
 
@@ -411,7 +404,7 @@ impl Session {
     /// Returns true if the user must verify a second factor before changing login methods.
     pub(super) fn needs_step_up(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let Some(seconds) = self.fresh_seconds(cx)? else { return Ok(false) };
-        if self.confirmed_at(cx).is_some_and(|at| cx.facts.now <= at.plus_seconds(seconds)) {
+        if self.confirmed_at().is_some_and(|at| cx.facts.now <= at.plus_seconds(seconds)) {
             return Ok(false);
         }
         has_factor(cx, &self.user)
@@ -446,7 +439,7 @@ impl Session {
 
     /// Fails if the enrollment was started with only a password and the user has since gained a second factor.
     pub(super) fn authorize_completion(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<(), Stop> {
-        if self.confirmed_at(cx).is_some() || EnrollmentOrigin::Administrator.is_origin_of(token) {
+        if self.confirmed_at().is_some() || EnrollmentOrigin::Administrator.is_origin_of(token) {
             return Ok(());
         }
         if EnrollmentOrigin::Login.is_origin_of(token) {

@@ -58,7 +58,6 @@ impl Request for SignIn {
     type Reply = Option<(IssuedSession, SessionStage)>;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        sessions::require_session_support(cx)?;
         let entry = self.kind.entry();
         let outcome = match &self.credentials {
             Credentials::Password(fields) => fields.authenticate(cx, entry, false)?,
@@ -84,7 +83,7 @@ impl Request for SignIn {
         let seconds = cx.view.configuration().settings.selfservice_session_seconds();
         let confirmed_at = proof.factor.is_some().then_some(cx.facts.now);
         let session = SessionV1 { confirmed_at, ..sessions::new(cx, &user, stage, seconds) };
-        Ok(Some((sessions::issue(cx, self.kind, session, Some(proof))?, stage)))
+        Ok(Some((sessions::issue(cx, self.kind, session, Some(proof)), stage)))
     }
 }
 

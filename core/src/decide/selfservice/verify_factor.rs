@@ -174,7 +174,7 @@ impl SelfServiceAction for VerifyFactor {
             let id = challenge.transaction_id();
             if session.record.pending_challenge.as_ref() != Some(id) {
                 session.record.pending_challenge = Some(id.clone());
-                outcome.new_session = is_userservice_login.then(|| session.reissue(cx)).transpose()?;
+                outcome.new_session = is_userservice_login.then(|| session.reissue(cx));
             }
             outcome.prompt = Some(FactorPrompt { challenge: Some(challenge), prompt: PROMPT, types });
         }
@@ -202,7 +202,7 @@ fn accept(
         return Ok(None);
     }
     session.record.stage = SessionStage::Complete;
-    Ok(Some(session.reissue(cx)?))
+    Ok(Some(session.reissue(cx)))
 }
 
 impl VerifyFactor {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decision::Refusal;
-use crate::record::{Feature, Key, QuotaV1, Record, TokenV1};
+use crate::record::{Key, QuotaV1, Record, TokenV1};
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
@@ -52,9 +52,6 @@ impl Quota {
 
     /// Counts one message or prompt against the quota, or fails if the limit has been reached.
     pub(crate) fn consume(self, cx: &mut Context<'_>, kind: QuotaKind) -> Result<(), Refusal> {
-        if !cx.supports(Feature::Guards) {
-            return Ok(());
-        }
         let (configuration, now) = (cx.view.configuration(), cx.facts.now);
         let mut quota = self.read(cx).unwrap_or_default();
         let settings = &configuration.settings;
@@ -111,11 +108,6 @@ impl Quota {
     }
 
     fn read(&self, cx: &mut Context<'_>) -> Option<QuotaV1> {
-        // Do not even read the quota at lower format levels: a transaction's read set is written to the log, and
-        // members that run an older version cannot decode the quota record's key.
-        if !cx.supports(Feature::Guards) {
-            return None;
-        }
         let Record::Quota(quota) = cx.view.get(&self.0)? else { return None };
         Some(Arc::unwrap_or_clone(quota))
     }

@@ -12,7 +12,7 @@ use crate::decide::person::account_status::account_status_allows;
 use crate::decision::availability::Availability;
 use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};
-use crate::record::{Feature, Key, SessionStage, SessionV1};
+use crate::record::{Key, SessionStage, SessionV1};
 use crate::secret::{PinHash, SecretText};
 use crate::user::Owner;
 
@@ -138,9 +138,6 @@ fn outage() -> Stop {
 /// Call this after the password check, because some directories only report when the entry last changed, which a bind
 /// can do.
 pub(crate) fn password_version(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<PinHash>, Stop> {
-    if !cx.supports(Feature::Proofs) {
-        return Ok(None);
-    }
     let Some(version) = ask_password_version(cx, owner)? else { return Ok(None) };
     Ok(Some(cx.facts.keyring.hash_pin(version.expose(), cx.random.bytes())?))
 }

@@ -7,10 +7,9 @@ use sha2::{Digest as _, Sha256};
 
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decision::Refusal;
 use crate::record::{
-    EntryPoint, Feature, IndexKey, Key, ProvenSessionV1, Record, RefreshGrantV1, SessionProofV1,
-    SessionStage, SessionV1, UserSession,
+    EntryPoint, IndexKey, Key, ProvenSessionV1, Record, RefreshGrantV1, SessionProofV1, SessionStage,
+    SessionV1, UserSession,
 };
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
@@ -87,27 +86,16 @@ pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: SessionStage, secon
     }
 }
 
-/// Fails unless every cluster member can read session records.
-pub(crate) fn require_session_support(cx: &mut Context<'_>) -> Result<(), Refusal> {
-    if !cx.supports(Feature::Sessions) {
-        return Err(Refusal::UpgradePending(
-            "self-service will be available once all nodes run this version".to_owned(),
-        ));
-    }
-    Ok(())
-}
-
 /// Stores a session under a new secret. A link has no proof until its token is set up.
 pub(crate) fn issue(
     cx: &mut Context<'_>,
     kind: SessionKind,
     session: SessionV1,
     proof: Option<SessionProofV1>,
-) -> Result<IssuedSession, Refusal> {
-    require_session_support(cx)?;
+) -> IssuedSession {
     let issued = allocate(cx, kind, &session);
     put(cx, kind.key(&issued.secret), UserSession::SelfService(Arc::new(session)), proof);
-    Ok(issued)
+    issued
 }
 
 /// Makes room for a session and generates its secret.
@@ -153,7 +141,7 @@ pub(crate) fn put_with_grants(
     (session, proof): (UserSession, Option<SessionProofV1>),
     refresh_grants: Vec<RefreshGrantV1>,
 ) {
-    let record = match (session, proof.filter(|_| cx.supports(Feature::Proofs))) {
+    let record = match (session, proof) {
         (session, Some(proof)) => {
             Record::ProvenSession(Arc::new(ProvenSessionV1 { session, proof, refresh_grants }))
         }

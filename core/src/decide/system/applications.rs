@@ -28,7 +28,7 @@ use crate::decide::login::dry_run::overview::{Narrowing, narrowing_policies};
 use crate::decide::rights::escalation;
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{ApplicationKind, ApplicationV1, Feature, FirstFactor, Key, Record, TokenType};
+use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, Key, Record, TokenType};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
 use crate::user::{ApplicationName, PolicyName, RadiusClientName};
@@ -162,10 +162,6 @@ impl SetApplication {
 
     /// Returns the record with the requested rules and the stored connection.
     fn updated_record(&self, cx: &mut Context<'_>, name: &ApplicationName) -> Result<ApplicationV1, Stop> {
-        if !cx.supports(Feature::Applications) {
-            let problem = "applications can be added once all nodes run this version";
-            return Err(Refusal::UpgradePending(problem.to_owned()).into());
-        }
         // The name is also a segment of the page's URL, where `..` would mean something else.
         if !is_valid_name(name.as_str(), NAME_MAX) || name.as_str().starts_with(['.', '-']) {
             let problem = format!(

@@ -51,12 +51,10 @@ mod tests {
     use super::*;
     use crate::decide::fixtures::{add_policy, as_root};
     use crate::decide::system::setup_checklist::SetupProgress;
-    use crate::record::FORMAT_LEVEL;
 
     #[test]
     fn a_new_site_gets_a_portal_and_no_pins_but_no_self_enrollment() {
         let mut state = as_root();
-        state.set_format_level(FORMAT_LEVEL);
         assert!(uses_token_pins(&Configuration::load(&state)));
         for _ in 0..2 {
             state.run(&UseApplicationsOnly).unwrap();
@@ -72,7 +70,6 @@ mod tests {
     #[test]
     fn earlier_choices_are_kept() {
         let mut state = as_root();
-        state.set_format_level(FORMAT_LEVEL);
         state.run(&SetSelfEnrollment { enabled: true, ..SetSelfEnrollment::default() }).unwrap();
         add_policy(&mut state, "pins", "authentication", "otppin=token_pin", ADMIN_REALM);
         state.run(&UseApplicationsOnly).unwrap();

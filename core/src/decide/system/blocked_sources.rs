@@ -9,7 +9,6 @@ use crate::context::{Context, Request};
 use crate::decide::protection::spraying;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::Feature;
 use crate::record::{Key, Record, SourceBlockV1};
 
 #[derive(Clone, Copy, Debug)]
@@ -41,7 +40,7 @@ impl Request for ListBlockedSources {
         });
         blocks.sort_by_key(|(_, block)| Reverse(block.blocked_at));
         cx.audit.success = true;
-        let is_enabled = cx.view.configuration().protection.blocks_spraying && cx.supports(Feature::Guards);
+        let is_enabled = cx.view.configuration().protection.blocks_spraying;
         Ok(BlockedSources { is_enabled, blocks })
     }
 }
@@ -61,7 +60,7 @@ impl Request for UnblockSource {
         let source = Source::parse(required(self.source.as_deref(), "source")?.trim())
             .ok_or_else(|| Refusal::invalid("source", "must be an IP address or an IPv6 /64"))?;
         cx.audit.action_detail = source.to_string().into();
-        cx.audit.success = cx.supports(Feature::Guards) && spraying::active_block(cx, source).is_some();
+        cx.audit.success = spraying::active_block(cx, source).is_some();
         if cx.audit.success {
             cx.view.delete(spraying::block_key(source));
         } else {

@@ -18,7 +18,7 @@ mod write_access;
 use std::sync::Arc;
 
 use crate::configuration::Configuration;
-use crate::context::{Context, Request, can_seal_urls};
+use crate::context::{Context, Request};
 use crate::decide::rights::require_all_rights;
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
@@ -28,7 +28,7 @@ use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, seal_secrets, se
 use crate::policy::masking::{mask_actions, unmask_actions, with_actions};
 use crate::policy::validate::{InvalidAction, check_actions, normalize_policy};
 use crate::policy::{Policy, PolicyChanges, Scope, import_export};
-use crate::record::{Feature, Key, PolicyV1, Record};
+use crate::record::{Key, PolicyV1, Record};
 use crate::secret::url_password::SECRET_MASK;
 use crate::secret::{Purpose, SealError};
 use crate::user::PolicyName;
@@ -162,14 +162,6 @@ impl PolicyWriter {
             check_actions(&policy.fields.scope, items, strict)
                 .map_err(|error| invalid(redacted_error(&error, &policy.record.action)))?;
         }
-        if policy.priority.is_some() && !cx.supports(Feature::PolicyPriority) {
-            return Err(invalid("a priority can be used once all nodes run this version".to_owned()).into());
-        }
-        if policy.has_level_5_radius_syntax() && !cx.supports(Feature::RadiusOptions) {
-            return Err(
-                invalid("this RADIUS syntax can be used once all nodes run this version".to_owned()).into()
-            );
-        }
         let action = unmask_actions(&policy.record.action, &name, &self.configuration.policies)?;
         self.check_sealed_urls(cx, &action)?;
         let action = seal(cx, &action)?;
@@ -265,10 +257,9 @@ fn validate_fields(name: &str, record: &PolicyV1) -> Result<(), Refusal> {
 }
 
 pub(crate) fn seal(cx: &mut Context<'_>, action: &str) -> Result<String, Stop> {
-    let passwords = can_seal_urls(cx);
     let keyring = cx.facts.keyring;
     let random = &mut cx.random;
-    let sealed = seal_secrets(action, passwords, |plaintext| -> Result<String, SealError> {
+    let sealed = seal_secrets(action, |plaintext| -> Result<String, SealError> {
         let sealed = keyring.seal(Purpose::Policy, SEAL_CONTEXT, plaintext.as_bytes(), random.bytes())?;
         Ok(sealed.to_text())
     });

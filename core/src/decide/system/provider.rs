@@ -13,8 +13,8 @@ use serde_json::Value;
 pub use self::connection_test::{TestProvider, TestProviderDraft};
 pub(crate) use self::legacy::{LegacyProviderKey, is_legacy_provider};
 pub use self::list::{ListProviders, ListedProvider, ProviderUsage};
+use self::validation::check_settings;
 pub use self::validation::config_warnings;
-use self::validation::{check_format_level, check_settings};
 use crate::configuration::fields::ignored_settings::ignored_settings;
 use crate::configuration::fields::secret_masking::{mask, unmask};
 use crate::context::{Context, Request};
@@ -157,7 +157,6 @@ impl SetProvider {
         let before: Value =
             before.and_then(|before| serde_json::from_slice(&before).ok()).unwrap_or_default();
         let config = self.config(&before)?;
-        check_format_level(cx, known_class, &config)?;
         // Legacy scripts set the provider class in a separate request, possibly after the settings, so accept settings
         // that are valid for any class.
         let fits_any_class = || {

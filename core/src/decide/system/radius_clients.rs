@@ -12,7 +12,7 @@ use crate::decide::login::radius::{RadiusLogin, find_radius_client};
 use crate::decide::login::validate::Verdict;
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Feature, Key, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record};
+use crate::record::{Key, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record};
 use crate::secret::{Purpose, SecretText, random};
 use crate::user::{RadiusClientName, TransactionId};
 
@@ -109,7 +109,7 @@ impl Request for SetRadiusClient {
         if new.options.records_accounting {
             cx.note("accounting is recorded");
         }
-        cx.view.put(Key::RadiusClient(new.name.clone()), new.into_record());
+        cx.view.put(Key::RadiusClient(new.name), Record::radius_client(new.record, new.options));
         Ok(generated)
     }
 }
@@ -121,11 +121,6 @@ impl SetRadiusClient {
         cx: &mut Context<'_>,
         name: &RadiusClientName,
     ) -> Result<Option<Arc<RadiusClientV1>>, Refusal> {
-        if !cx.supports(Feature::RadiusClients) {
-            return Err(Refusal::UpgradePending(
-                "RADIUS clients can be added once all nodes run this version".to_owned(),
-            ));
-        }
         if !is_valid_name(name.as_str(), NAME_MAX) {
             let problem = format!("must be 1 to {NAME_MAX} letters, digits, '-', '_' or '.'");
             return Err(Refusal::invalid("name", problem));
@@ -164,13 +159,7 @@ impl SetRadiusClient {
             }
         };
         let records_accounting = self.records_accounting.unwrap_or(stored.records_accounting);
-        let options = RadiusOptionsV1 { nas_identifier, records_accounting };
-        if options != RadiusOptionsV1::default() && !cx.supports(Feature::RadiusOptions) {
-            let problem =
-                "NAS-Identifiers and recorded accounting can be used once all nodes run this version";
-            return Err(Refusal::UpgradePending(problem.to_owned()));
-        }
-        Ok(options)
+        Ok(RadiusOptionsV1 { nas_identifier, records_accounting })
     }
 
     /// Returns the credential to store, and the secret if it was generated.
@@ -251,11 +240,11 @@ impl Request for RemoveRadiusClient {
         cx.audit.success = true;
         cx.note(name.as_str());
         for key in cx.view.configuration().applications.keys().cloned().map(Key::Application) {
-            if let Some(Record::Application(mut record)) = cx.view.get(&key)
+            if let Some(mut record) = cx.view.get(&key).and_then(|record| record.to_application())
                 && record.connection.radius_clients.contains(&name)
             {
                 Arc::make_mut(&mut record).connection.radius_clients.retain(|client| *client != name);
-                cx.view.put(key, Record::Application(record));
+                cx.view.put(key, Record::application(Arc::unwrap_or_clone(record)));
             }
         }
         cx.view.delete(Key::RadiusClient(name));

@@ -7,11 +7,7 @@ mod warnings;
 
 use crate::decide::stored::settings::{mark_modified, remove_setting};
 use crate::settings::masking::{mask, unmask};
-use crate::settings::security::REJECT_OTHER_CLIENTS;
-use crate::settings::{
-    REVIEWED_LEVEL_KEY, branding, check, is_always_secret, needs_plaintext, parse_switch, stored_key,
-    stored_value,
-};
+use crate::settings::{branding, check, is_always_secret, needs_plaintext, stored_key, stored_value};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -20,14 +16,12 @@ use self::flat_table::{display_value, value};
 pub(crate) use self::flat_table::{flat_config, setting_syntax};
 pub(crate) use self::warnings::write_warnings;
 use super::provider::{LegacyProviderKey, config_warnings};
-use crate::context::{Context, Request, format_level};
+use crate::context::{Context, Request};
 use crate::decide::users::resolver::ResolverField;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Channel, Feature, Key, Record, SettingV1, SettingValue};
+use crate::record::{Channel, Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
-use crate::settings::organizations::organization_resolver;
-use crate::settings::user_lookup::is_lookup_switch;
 use crate::time::time_zone::{WallTime, Zone};
 use crate::user::SettingKey;
 
@@ -116,7 +110,7 @@ pub enum ConfigView {
     SingleEntry(String, Option<String>),
 }
 
-/// `system/delConfig`. Unknown keys are ignored.
+/// `system/delConfig`: returns a setting to its default. Unknown keys are ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DelConfig {
     pub key: Option<String>,
@@ -196,30 +190,6 @@ impl Entry<'_> {
             if self.is_secret() && needs_plaintext(self.key) {
                 return Err(Refusal::invalid(self.key, "this setting cannot be stored encrypted").into());
             }
-        }
-        if key == REVIEWED_LEVEL_KEY
-            && value != stored
-            && value.trim().parse::<u32>().is_ok_and(|level| level > format_level(cx))
-        {
-            return Err(Refusal::invalid(self.key, "the cluster has not reached this format level").into());
-        }
-        let is_iana_zone =
-            key == TIME_ZONE_KEY && Zone::parse(&value).is_some_and(|zone| zone.iana_name().is_some());
-        if is_iana_zone && !cx.supports(Feature::IanaZones) {
-            return Err(Refusal::invalid(
-                self.key,
-                "time zone names can be used once all nodes run this version",
-            )
-            .into());
-        }
-        if (key == REJECT_OTHER_CLIENTS || is_lookup_switch(key))
-            && parse_switch(&value) == Some(true)
-            && !cx.supports(Feature::Applications)
-        {
-            return Err(Refusal::invalid(self.key, "can be turned on once all nodes run this version").into());
-        }
-        if organization_resolver(key).is_some() && !value.is_empty() && !cx.supports(Feature::Trust) {
-            return Err(Refusal::invalid(self.key, "can be set once all nodes run this version").into());
         }
         let (value, kind) = if self.is_secret() {
             let sealed = cx.seal(Purpose::Setting, key, submitted.as_bytes())?;
@@ -457,7 +427,7 @@ mod tests {
         assert_eq!(Configuration::load(&state).settings.default_digits(), 8);
         let delete = |key: &str| DelConfig { key: Some(key.to_owned()) };
         assert_eq!(state.run(&delete("DefaultOtpLen")), Ok(("DefaultOtpLen".to_owned(), None)));
-        assert_eq!(get(&mut state, "DefaultOtpLen"), None);
+        assert_eq!(get(&mut state, "DefaultOtpLen").as_deref(), Some("6"));
         assert_eq!(state.run(&delete("unknown")), Ok(("unknown".to_owned(), None)));
         assert_eq!(state.run(&DelConfig::default()), Err(Refusal::MissingParameter("key")));
     }
@@ -539,11 +509,7 @@ mod tests {
         }
         assert_eq!(state.run(&set_entry_request("other", "UTC+1", "")).unwrap().policy_clock, None);
         state.run(&set_entry_request("policy_time_zone", "UTC+1", "")).unwrap();
-        assert_eq!(
-            all(&mut state)["policy_time_zone"],
-            "<+01>-1",
-            "stored in a format that all versions can read"
-        );
+        assert_eq!(all(&mut state)["policy_time_zone"], "<+01>-1");
         let refusal =
             state.run(&set_entry_request("policy_time_zone", "UTC+25", "")).unwrap_err().to_string();
         assert!(refusal.contains("a time zone such as Europe/Berlin"), "{refusal}");
@@ -572,7 +538,7 @@ mod tests {
     #[test]
     fn invalid_values_and_reserved_keys_store_nothing() {
         let mut state = TestState::new();
-        let long = "k".repeat(256);
+        let (before, long) = (all(&mut state), "k".repeat(256));
         let table = [
             ("user_lookup_cache.expiration", "never"),
             ("linotp.client.FORWARDED_PROXY", "10.0.0.0/99"),
@@ -593,7 +559,7 @@ mod tests {
             for request in [set_entry_request(key, value, ""), bulk_request(&[("aaa", "1"), (key, value)])] {
                 let refusal = state.run(&request);
                 assert!(matches!(refusal, Err(Refusal::InvalidParameter { .. })), "{key}: {refusal:?}");
-                assert!(all(&mut state).is_empty(), "{key}");
+                assert_eq!(all(&mut state), before, "{key}");
             }
         }
     }

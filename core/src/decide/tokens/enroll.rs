@@ -9,7 +9,7 @@ use super::enrollment_policies::{
     EnrollmentScope, PinStorage, app_labels, check_owner_limits, check_realm_limits, random_pin, stored_pin,
 };
 use super::verify_enrollment;
-use crate::context::{Context, CounterRule, Request, format_level};
+use crate::context::{Context, CounterRule, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::{KnownUser, identify_user, queue_key};
 use crate::decide::pin::store_device_pin;
@@ -49,7 +49,7 @@ impl Request for Init {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<EnrolledToken, Stop> {
-        let token_type = self.supported_type(cx)?;
+        let token_type = self.audited_type(cx)?;
         let resets_counter = self.reset_counter || cx.view.configuration().settings.init_resets_counter();
         cx.counter_rule = if resets_counter { CounterRule::Reset } else { CounterRule::Enroll };
         let identified = identify_user(cx, &self.user)?;
@@ -96,7 +96,7 @@ impl Init {
         cx: &mut Context<'_>,
         user: &KnownUser,
     ) -> Result<EnrolledToken, Stop> {
-        let token_type = self.supported_type(cx)?;
+        let token_type = self.audited_type(cx)?;
         let serial = match self.serial.as_deref() {
             Some(given) => serial::parse(given)?,
             None => serial::generate(&mut cx.view, &mut cx.random, token_type, self.prefix.as_deref())?,
@@ -105,13 +105,9 @@ impl Init {
         self.enroll(cx, (&serial, token_type), Some(user), &GrantedRealms::Everywhere)
     }
 
-    pub(crate) fn supported_type(&self, cx: &mut Context<'_>) -> Result<TokenType, Refusal> {
+    /// Returns the requested type, and writes it to the audit row.
+    pub(crate) fn audited_type(&self, cx: &mut Context<'_>) -> Result<TokenType, Refusal> {
         let token_type = self.requested_type()?;
-        if format_level(cx) < token_type.rules().profile().format_level {
-            let text =
-                format!("{} tokens can be enrolled once all nodes run this version", token_type.name());
-            return Err(Refusal::UpgradePending(text));
-        }
         cx.audit.token_type = token_type.stored_name().into();
         Ok(token_type)
     }

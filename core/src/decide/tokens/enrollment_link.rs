@@ -116,7 +116,7 @@ pub(crate) fn create_link(
         enrolling_token: Some(serial.clone()),
         ..sessions::new(cx, user, SessionStage::Invited, hours * 3600)
     };
-    let IssuedSession { secret, expires_at } = sessions::issue(cx, SessionKind::Link, session, None)?;
+    let IssuedSession { secret, expires_at } = sessions::issue(cx, SessionKind::Link, session, None);
     let link = link_url(&configuration, &secret)?;
     Ok(Invitation { serial, link, expires_at, sent_to: None })
 }

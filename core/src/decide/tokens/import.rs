@@ -243,7 +243,7 @@ impl ImportBatch {
         limits: &mut Limits<'_>,
     ) -> Result<ImportOutcome, Stop> {
         let init = Init { enable: Some(self.enable && !row.token.is_disabled), ..row.token.enrollment() };
-        let token_type = init.supported_type(cx)?;
+        let token_type = init.audited_type(cx)?;
         let serial = serial::parse(serial)?;
         let configuration = cx.view.configuration();
         let stored = cx.view.token(&serial);
@@ -257,7 +257,7 @@ impl ImportBatch {
                 return existing::reimport_codes(cx, target, row, stored, draft);
             }
             draft.token.digits = init.otplen.unwrap_or(draft.token.digits);
-            tan::adopt_codes(cx, &mut draft, &row.token.seed)?;
+            tan::adopt_codes(&mut draft, &row.token.seed)?;
         } else {
             token_type.rules().enroll(cx, &init, &mut draft)?;
         }

@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::context::view::TokenChange;
 use crate::decide::usage::idle::stored_mark;
 use crate::decide::usage::last_access::precision_seconds;
-use crate::record::{Feature, Key, LeaverMarkV1, Record};
+use crate::record::{Key, LeaverMarkV1, Record};
 
 pub(crate) fn update_marks(cx: &mut Context<'_>) {
     let now = cx.facts.now;
@@ -30,7 +30,6 @@ pub(crate) fn update_marks(cx: &mut Context<'_>) {
         // While logins are not recorded, no mark is needed: idle times start when recording does.
         if let Some(mark) = mark
             && precision_seconds(&cx.view.configuration().settings).is_some()
-            && cx.supports(Feature::Leavers)
         {
             cx.view.put(Key::LeaverMark(serial), Record::LeaverMark(mark));
         } else if stored_mark(cx.view.untracked_state(), serial.as_str()).is_some() {

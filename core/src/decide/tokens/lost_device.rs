@@ -14,7 +14,7 @@ use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::token_info::{self, FORWARD_SERIAL, LOST};
-use crate::record::{Feature, IndexKey, InfoValue, Record, TokenV1};
+use crate::record::{IndexKey, InfoValue, Record, TokenV1};
 use crate::user::Serial;
 
 /// Disables the tokens on a lost device without replacing them.
@@ -95,7 +95,7 @@ pub(crate) fn revoke(cx: &mut Context<'_>, lost: &Serial) -> Result<(), Stop> {
 }
 
 fn supersede_removed_duplicates(cx: &mut Context<'_>, serial: &Serial, device: &TokenV1) {
-    let Some(owner) = device.owner.clone().filter(|_| cx.supports(Feature::Undo)) else { return };
+    let Some(owner) = device.owner.clone() else { return };
     let keys = OtpKeys::of(cx.facts.keyring, serial, device);
     for key in cx.view.index(&IndexKey::UndoOfOwner(owner)) {
         let Some(Record::Undo(entry)) = cx.view.get(&key) else { continue };

@@ -12,7 +12,6 @@ use crate::decide::messages::notifications::may_notify;
 use crate::decide::policy_lookup::realm_of_owner;
 use crate::decide::stored::message_quota::{Quota, QuotaKind};
 use crate::decide::usage::lockout::Lock;
-use crate::decision::Stop;
 use crate::record::{Key, NoticeV1, Pin, Record, TokenEvent, TokenV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::secret::{Purpose, Sealed, constant_time_eq};
@@ -27,21 +26,21 @@ const SINGLE_CHANGE_NOTICES_MAX: usize = 5;
 type Occurrence = (TokenEvent, Serial, Arc<TokenV1>);
 
 /// Queues one notice per owner and kind of change. Reads nothing for a successful login that changes no token.
-pub(crate) fn notify_owners(cx: &mut Context<'_>) -> Result<(), Stop> {
+pub(crate) fn notify_owners(cx: &mut Context<'_>) {
     if !cx.notifies_owners {
-        return Ok(());
+        return;
     }
     let changes = cx.view.token_changes().into_iter().flat_map(|change| classify(cx, change));
     let occurrences: Vec<Occurrence> =
         changes.chain(cx.view.pending_records().filter_map(|write| new_lock(cx, write))).collect();
     if occurrences.is_empty() {
-        return Ok(());
+        return;
     }
     let mut notices = group(cx, occurrences);
     let is_job = cx.facts.caller.is_internal();
     notices.retain(|notice| is_job || is_within_quota(cx, notice));
     let priority = if notices.is_empty() {
-        return Ok(());
+        return;
     } else if notices.iter().any(|notice| !is_job && !notice.is_by_administrator && !is_lock(notice.event)) {
         Priority::OwnChange
     } else if is_job || notices.len() > SINGLE_CHANGE_NOTICES_MAX {
@@ -49,7 +48,7 @@ pub(crate) fn notify_owners(cx: &mut Context<'_>) -> Result<(), Stop> {
     } else {
         Priority::SingleChange
     };
-    notice_queue::push(cx, notices, priority)
+    notice_queue::push(cx, notices, priority);
 }
 
 const fn is_lock(event: TokenEvent) -> bool {

@@ -11,12 +11,12 @@ use crate::decide::stored::sessions;
 use crate::decide::stored::tokens::change_token;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::FIDO2_WITHOUT_PASSWORD;
-use crate::record::{InfoValue, Key, Record, TokenIssuer, TokenType, TokenV1};
+use crate::record::{InfoValue, Key, TokenType, TokenV1};
 use crate::state::StateRead;
 use crate::token::fido2;
 use crate::user::Serial;
 
-/// The token info key of the [`Standing`]. It is absent from passkeys that were migrated, or registered by 0.3.0 or earlier.
+/// The token info key of the [`Standing`]. It is absent from migrated passkeys.
 pub(crate) const PASSWORD_SHOWN_KEY: &str = "password_shown";
 
 /// Where a passkey replaces the password. The values are stored.
@@ -57,26 +57,12 @@ pub(crate) fn works_alone(cx: &mut Context<'_>, user: &KnownUser, serial: &Seria
         && replaces_password(cx, user, serial)?)
 }
 
-/// A passkey from an earlier version keeps its standing once it has signed in, so that an upgrade locks nobody out.
+/// A migrated passkey keeps the standing that it had on the old server.
 pub(crate) fn has_standing(state: &dyn StateRead, serial: &Serial, token: &TokenV1) -> bool {
     match token.info.get(PASSWORD_SHOWN_KEY) {
         Some(_) => reaches(token, Standing::User),
-        None => !was_issued(state, serial) || fido2::has_signed_in(&state.usage(serial)),
+        None => state.record(&Key::MigratedToken(serial.clone())).is_some(),
     }
-}
-
-/// Returns true for a passkey from a link or an administrator that has its standing only because of the upgrade.
-pub(crate) fn has_unproven_standing(state: &dyn StateRead, serial: &Serial, token: &TokenV1) -> bool {
-    !token.info.contains_key(PASSWORD_SHOWN_KEY)
-        && was_issued(state, serial)
-        && has_standing(state, serial, token)
-}
-
-fn was_issued(state: &dyn StateRead, serial: &Serial) -> bool {
-    let trust = state.record(&Key::TokenTrust(serial.clone())).map(|slot| slot.record);
-    let Some(Record::TokenTrust(trust)) = trust else { return false };
-    matches!(trust.issuer, TokenIssuer::Administrator | TokenIssuer::RealmAdministrator(_))
-        && state.record(&Key::MigratedToken(serial.clone())).is_none()
 }
 
 /// Records that the owner's password was shown with this token, if it is a passkey.
@@ -86,7 +72,7 @@ pub(crate) fn raise(cx: &mut Context<'_>, serial: &Serial, standing: Standing) {
     }
 }
 
-pub(crate) fn record(cx: &mut Context<'_>, serial: &Serial, standing: Standing) {
+fn record(cx: &mut Context<'_>, serial: &Serial, standing: Standing) {
     let value = InfoValue::Integer(standing as i64);
     let is_due = cx.view.token(serial).is_some_and(|token| {
         token.token_type == TokenType::Fido2 && token.info.get(PASSWORD_SHOWN_KEY) != Some(&value)

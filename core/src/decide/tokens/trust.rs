@@ -8,9 +8,9 @@
 //! token keeps needing one, unless the request states a `TokenIntent` that says otherwise. The records also hold each
 //! owner's login, which identifies namesakes and moved users when the directory cannot.
 
-pub mod backfill;
 pub(crate) mod changes;
 mod first_token;
+pub mod owner_logins;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,7 +32,7 @@ pub(crate) fn stored(cx: &Context<'_>, serial: &Serial) -> Option<TokenTrustV1> 
     cx.view.stored_trust(serial).map(Arc::unwrap_or_clone)
 }
 
-fn store(cx: &mut Context<'_>, serial: &Serial, trust: TokenTrustV1) {
+pub(crate) fn store(cx: &mut Context<'_>, serial: &Serial, trust: TokenTrustV1) {
     cx.view.put(Key::TokenTrust(serial.clone()), Record::TokenTrust(Arc::new(trust)));
 }
 
@@ -78,8 +78,6 @@ fn realms_of_token(cx: &mut Context<'_>, token: &TokenV1) -> Vec<RealmName> {
 #[derive(Debug, Default)]
 pub(crate) struct Factors {
     tokens: BTreeMap<Serial, (Arc<TokenV1>, TokenTrustV1)>,
-    /// The tokens whose level had to be derived, because they predate format level 6.
-    unrecorded: Vec<Serial>,
     /// The realms of the oldest primary token.
     first_realms: Vec<RealmName>,
     home: BTreeSet<RealmName>,
@@ -104,14 +102,13 @@ impl Factors {
         tokens.sort_by_key(|(trust, _, token)| (trust.is_none(), token.created_at));
         let mut factors = Self::default();
         for (trust, serial, token) in tokens {
-            factors.unrecorded.extend(trust.is_none().then(|| serial.clone()));
             factors.add(cx, serial, token, trust.unwrap_or_default());
         }
         factors
     }
 
     /// Loads the committed tokens of the accounts that are certainly this person's.
-    fn load(cx: &mut Context<'_>, owner: &Owner, login: Option<&str>) -> Self {
+    pub(crate) fn load(cx: &mut Context<'_>, owner: &Owner, login: Option<&str>) -> Self {
         let (state, mut tokens, mut removed_in) = (cx.view.untracked_state(), Vec::new(), Vec::new());
         for account in Person::recorded(cx, owner, login.unwrap_or_default()) {
             removed_in
@@ -129,7 +126,7 @@ impl Factors {
         factors
     }
 
-    fn trust(&self, serial: &Serial) -> Option<&TokenTrustV1> {
+    pub(crate) fn trust(&self, serial: &Serial) -> Option<&TokenTrustV1> {
         self.tokens.get(serial).map(|(_, trust)| trust)
     }
 
@@ -209,23 +206,11 @@ impl Factors {
             TokenIssuer::SecondFactor if is_at_home => weakest.unwrap_or(TrustLevel::Primary),
             // The home realm lets a password manage its tokens, as LinOTP's self-service does.
             TokenIssuer::Password if is_at_home && !is_home_vacated => TrustLevel::Reserve,
-            // These are the tokens that earlier versions trusted.
+            // With no record of its issuer, a token is as trusted as the oldest one if they share a realm.
             TokenIssuer::Unknown if realms.iter().any(|realm| self.first_realms.contains(realm)) => {
                 TrustLevel::Primary
             }
             TokenIssuer::SecondFactor | TokenIssuer::Password | TokenIssuer::Unknown => TrustLevel::OwnRealms,
-        }
-    }
-
-    /// Stores the derived levels, which a change to the person's tokens would otherwise alter.
-    fn record_derived(&self, cx: &mut Context<'_>, login: Option<&str>) {
-        for serial in &self.unrecorded {
-            let Some(trust) =
-                self.trust(serial).filter(|_| cx.view.get(&Key::TokenTrust(serial.clone())).is_none())
-            else {
-                continue;
-            };
-            store(cx, serial, TokenTrustV1 { login: login.map(Into::into), ..trust.clone() });
         }
     }
 }

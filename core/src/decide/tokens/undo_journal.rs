@@ -10,7 +10,7 @@ use crate::context::view::TokenChange;
 use crate::decide::usage::lockout::is_lock_state_key;
 use crate::record::token_info::LOST;
 use crate::record::{
-    Feature, IndexKey, InfoValue, Key, OperationV1, Pin, Record, TokenInfo, TokenV1, UndoAction, UndoEntryV1,
+    IndexKey, InfoValue, Key, OperationV1, Pin, Record, TokenInfo, TokenV1, UndoAction, UndoEntryV1,
     UndoStatus, UsageV1,
 };
 use crate::state::StateRead;
@@ -50,7 +50,7 @@ pub(crate) fn record_with_invitations(cx: &mut Context<'_>, action: UndoAction, 
 
 /// Keeps the tokens whose seeds an import has just replaced.
 pub(crate) fn record_replacements(cx: &mut Context<'_>, serials: &BTreeSet<Serial>) {
-    if !serials.is_empty() && cx.supports(Feature::UndoReplacements) {
+    if !serials.is_empty() {
         let (operation, mut tokens) = (current_operation(cx), changed_tokens(cx, UndoAction::Replace));
         tokens.retain(|(serial, _)| serials.contains(serial));
         push_all(cx, &operation, UndoAction::Replace, tokens);
@@ -129,9 +129,6 @@ pub(crate) fn supersede_except_seeds(cx: &mut Context<'_>, serial: &Serial, has_
 
 /// Extends the blocking of a user to the tokens that a restore could give back to the user.
 pub(crate) fn block_former_tokens(cx: &mut Context<'_>, owner: &Owner) {
-    if !cx.supports(Feature::Undo) {
-        return;
-    }
     let operation = current_operation(cx);
     for key in cx.view.index(&IndexKey::UndoOfOwner(owner.clone())) {
         let Some(Record::Undo(entry)) = cx.view.get(&key) else { continue };
@@ -235,7 +232,7 @@ fn push_all(
     action: UndoAction,
     tokens: Vec<(Serial, Arc<TokenV1>)>,
 ) {
-    if tokens.is_empty() || !cx.supports(Feature::Undo) {
+    if tokens.is_empty() {
         return;
     }
     let configuration = cx.view.configuration();

@@ -215,8 +215,8 @@ fn restored_token(entry: &UndoEntryV1, current: Option<&TokenV1>) -> Option<Toke
     is_enrolled(&token).then_some(TokenV1 { active: false, ..token })
 }
 
-/// Returns the highest counter of any kept copy of the same device. Before format level 6, importing a removed
-/// token again resets its counter.
+/// Returns the highest counter of any kept copy of the same device. The newest copy may have a lower one, if
+/// the device was imported again.
 fn highest_counter(cx: &Context<'_>, entry: &UndoEntryV1, earlier: &[Arc<UndoEntryV1>]) -> u64 {
     let is_same_device = |other: &TokenV1| {
         other.token_type == entry.token.token_type

@@ -5,7 +5,7 @@
 //! counter is treated as a few attempts below the limit, although the stored value is not updated. All code that reads
 //! a fail counter must therefore use [`effective_fail_count`].
 //!
-//! The lock state lives in the usage record's `info` map. Older nodes preserve these entries and keep the token locked.
+//! The lock state lives in the usage record's `info` map.
 
 use crate::decide::protection::{familiar, unfamiliar};
 use crate::decide::token_holder::TokenHolder;

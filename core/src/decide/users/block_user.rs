@@ -9,7 +9,7 @@ use crate::decide::rights::{require_unprotected_users, require_user};
 use crate::decide::tokens::revocation::user::revoke_access;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{BlockV1, BlocksV1, Feature};
+use crate::record::{BlockV1, BlocksV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::user::{RealmName, Serial};
 
@@ -83,12 +83,6 @@ impl SetBlocked {
         )?;
         let user = identified.into_new_owner()?.ok_or(Refusal::MissingParameter("user"))?;
         require_unprotected_users(cx, &user.owners().cloned().collect())?;
-        if !cx.supports(Feature::Blocks) {
-            return Err(Refusal::UpgradePending(
-                "users can be blocked once all nodes run this version".to_owned(),
-            )
-            .into());
-        }
         if user.is_administrator() || is_local_admin_resolver(&user.owner.resolver) {
             let text = format!(
                 "users cannot be blocked in {ADMIN_REALM}; name their own realm, or remove the administrator"

@@ -7,7 +7,6 @@ use crate::context::{Context, Request};
 use crate::decide::stored::settings::{mark_modified, remove_setting, set_plaintext_setting};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::Feature;
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
@@ -41,12 +40,6 @@ impl Request for ChangeRealmAliases {
             return Err(Refusal::Invalid(format!("the admin realm {realm} cannot have aliases"))
                 .about("realm")
                 .into());
-        }
-        if !cx.supports(Feature::Aliases) {
-            return Err(Refusal::UpgradePending(
-                "aliases can be added once all nodes run this version".to_owned(),
-            )
-            .into());
         }
         let before: BTreeSet<RealmName> = configuration.aliases_of(&realm).cloned().collect();
         let mut after = before.clone();

@@ -206,7 +206,7 @@ actions! { APPS in Authentication;
     QRTOKEN_CHALLENGE_URL: Text = "qrtoken_challenge_callback_url";
     /// The SMS number that receives challenge responses for QR tokens.
     QRTOKEN_CHALLENGE_SMS: Text = "qrtoken_challenge_callback_sms";
-    /// ID of a pairing certificate. Accepted for older clients, but has no effect.
+    /// ID of a pairing certificate. Accepted for LinOTP's clients, but has no effect.
     QRTOKEN_PAIRING_CERT: Text = "qrtoken_pairing_cert";
     /// The URL that receives pairing responses for push tokens. By default, it is derived from the public URL.
     ///

@@ -15,7 +15,7 @@ use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
 use crate::decide::stored::settings::set_secret;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::PARTITION;
-use crate::record::{Feature, InfoValue, TokenV1, token_info};
+use crate::record::{InfoValue, TokenV1, token_info};
 use crate::secret::hmac_sha256;
 use crate::time::UnixMillis;
 
@@ -41,7 +41,6 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
     let partition = match from_policy {
         Some(number) => u32::try_from(number)
             .map_err(|_| Refusal::Invalid(format!("invalid partition number {number}")))?,
-        None if !cx.supports(Feature::Guards) => 0,
         None => {
             if cluster_secret(cx, ROOT_KEY)?.is_none() {
                 let root = Zeroizing::new(cx.random.bytes::<32>());

@@ -18,7 +18,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{PUSH_CONFIRMATION, PUSHTOKEN_PAIRING_URL};
 use crate::policy::value::WordList;
 use crate::record::token_info::set_text;
-use crate::record::{Feature, InfoValue, TokenInfo, TokenType, TokenV1, token_info};
+use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1, token_info};
 use crate::secret::{Keyring, SecretText, constant_time_eq};
 use crate::text::url::Url;
 use crate::time::UnixMillis;
@@ -207,9 +207,7 @@ impl PhoneEnrollment<'_> {
         // seed.
         token.seed = None;
         token.info.remove(CREDENTIAL);
-        if cx.supports(Feature::Guards) {
-            set_text(&mut token.info, USED_CREDENTIAL, &credential_hash);
-        }
+        set_text(&mut token.info, USED_CREDENTIAL, &credential_hash);
         set_text(&mut token.info, PUBLIC_KEY, self.public_key);
         if !token.active {
             set_state(&mut token.info, KEY_RECEIVED);

@@ -14,10 +14,7 @@ fn a_file_or_its_export_applied_again_writes_nothing() {
     }
     for document in [site(), export(&mut state)] {
         let decision = state.decide(&pruning(&document));
-        assert_eq!(
-            decision.reply.unwrap(),
-            ChangeReport { version: Some(1), items: vec![], warnings: vec![] }
-        );
+        assert_eq!(decision.reply.unwrap(), ChangeReport { version: 1, items: vec![], warnings: vec![] });
         assert_eq!(decision.txn.writes, []);
     }
 }
@@ -166,10 +163,10 @@ fn a_concurrent_change_is_detected() {
 }
 
 #[test]
-fn a_file_without_framing_keeps_the_default_that_each_sink_was_created_with() {
+fn a_file_without_framing_keeps_a_sink_at_octet_counting() {
     let (mut state, sink) = (cluster(), json!({ "url": "tcp://siem.example" }));
-    apply(&mut state, &json!({ "sinks": { "old": sink } })).unwrap();
-    state.set_format_level(6);
+    let fixed = json!({ "url": "tcp://siem.example", "framing": "octet-counting" });
+    apply(&mut state, &json!({ "sinks": { "old": fixed } })).unwrap();
     for _ in 0..2 {
         apply(&mut state, &json!({ "sinks": { "old": sink, "new": sink } })).unwrap();
         let sinks = &export(&mut state)["sinks"];
@@ -180,7 +177,6 @@ fn a_file_without_framing_keeps_the_default_that_each_sink_was_created_with() {
 #[test]
 fn strict_confirmation_follows_the_file_and_is_only_for_syslog() {
     let mut state = cluster();
-    state.set_format_level(6);
     let strict = json!({ "url": "tls://a", "strict_confirmation": true });
     for sink in [strict, json!({ "url": "tls://a" })] {
         apply(&mut state, &json!({ "sinks": { "siem": sink } })).unwrap();

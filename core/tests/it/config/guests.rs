@@ -35,14 +35,14 @@ fn a_new_resolver_leaves_guests_out_and_an_omission_changes_nothing() {
 }
 
 #[test]
-fn a_resolver_of_an_earlier_version_keeps_its_guests() {
+fn a_resolver_stored_without_the_parameter_keeps_its_guests() {
     let mut state = cluster();
     apply(&mut state, &document(None)).unwrap();
     let key = Key::Resolver("cloud".into());
     let Record::Resolver(stored) = state.record(&key).unwrap().record else { panic!("no resolver") };
-    let mut earlier = ResolverV1::clone(&stored);
-    earlier.parameters.remove("INCLUDE_GUESTS");
-    state.put(key, Record::Resolver(Arc::new(earlier)));
+    let mut without = ResolverV1::clone(&stored);
+    without.parameters.remove("INCLUDE_GUESTS");
+    state.put(key, Record::Resolver(Arc::new(without)));
 
     for sent in [None, Some(true)] {
         assert_eq!(state.decide(&request(&document(sent))).txn.writes, []);

@@ -4,8 +4,8 @@ use tessera_core::decide::cluster::key_rotation::{Reseal, SwitchKey, stale_recor
 use tessera_core::decide::config::DiffConfig;
 use tessera_core::decide::config::RollbackTarget::{Undo, Version};
 use tessera_core::decide::users::resolver::SetResolver;
-use tessera_core::record::Key;
-use tessera_core::secret::{KeyId, Keyring};
+use tessera_core::record::{ConfigChangeV1, Key, Record};
+use tessera_core::secret::{KeyId, Keyring, Purpose};
 
 use super::*;
 
@@ -101,7 +101,6 @@ fn tokens_follow_a_resolver_back_to_its_old_name() {
 #[test]
 fn an_organization_is_rolled_back_together_with_a_rename() {
     let mut state = configured();
-    state.set_format_level(6);
     let organizations = |state: &TestState| {
         ["staff", "crew"]
             .map(|name| setting(state, &format!("resolver_organization.{name}")).unwrap_or_default())
@@ -143,13 +142,24 @@ fn large_changes_shorten_the_history_but_are_never_rejected() {
 }
 
 #[test]
-fn older_nodes_never_see_the_new_records() {
+fn a_rollback_restores_a_default_but_never_guesses_one() {
+    const ROWS: &str = "audit.retention_rows";
     let mut state = cluster();
-    state.set_format_level(4);
-    let decision = state.decide(&request(&json!({ "settings": { "a": 1 } })));
-    assert_eq!(lines(&decision.reply.unwrap().items), ["settings.a value: - > 1"]);
-    let rollback = state.decide(&RollbackConfig { target: Undo(1), options: ChangeOptions::default() });
-    assert_fails(rollback.reply, "once all nodes run this version");
-    let transactions = format!("{:?} {:?}", decision.txn, rollback.txn);
-    assert!(!transactions.contains("ConfigHistory") && !transactions.contains("ConfigChange"));
+    set(&mut state, ROWS, "0");
+    let report = roll_back(&mut state, Version(0)).unwrap();
+    assert_eq!(lines(&report.items), ["settings.audit.retention_rows value: 0 > 10000000"]);
+
+    set(&mut state, ROWS, "0");
+    let key = Key::ConfigChange("3".into());
+    let Record::ConfigChange(change) = state.record(&key).unwrap().record else { panic!("no change") };
+    let item =
+        json!({ "id": { "kind": "Setting", "name": ROWS }, "before": null, "after": { "value": "0" } });
+    let details = json!({ "items": [item], "renamed_resolvers": {} }).to_string();
+    let details = Some(state.keyring.seal(Purpose::ConfigChange, "3", details.as_bytes(), [1; 12]).unwrap());
+    state.put(key, Record::ConfigChange(ConfigChangeV1 { details, ..ConfigChangeV1::clone(&change) }.into()));
+    for target in [Version(2), Undo(3)] {
+        let warnings = roll_back(&mut state, target).unwrap().warnings;
+        assert_eq!(warnings, [format!("settings.{ROWS} is kept, because the history has no value for it")]);
+        assert_eq!(setting(&state, ROWS).unwrap(), "0");
+    }
 }

@@ -1,4 +1,4 @@
-//! Invalid values and unknown keys, whether new or stored by an earlier version.
+//! Invalid values and unknown keys, whether new or already stored.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use serde_json::json;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::config::RollbackTarget;
 use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
-use tessera_core::decide::system::settings::SetConfig;
+use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig, SetConfig};
 use tessera_core::record::{Key, Record, SettingV1, SettingValue};
 use tessera_core::secret::Purpose;
 use tessera_core::settings::{Settings, TABLE};
@@ -27,6 +27,31 @@ fn form(entries: &[(&str, &str)]) -> SetConfig {
 fn unreadable(state: &mut TestState) -> Vec<String> {
     let key = |finding| if let Finding::UnreadableSetting { key, .. } = finding { Some(key) } else { None };
     state.run(&CheckConfiguration).unwrap().into_iter().filter_map(key).collect()
+}
+
+#[test]
+fn a_protection_is_on_unless_it_is_turned_off() {
+    let cases: &[Case] = &[
+        ("security.userservice_factor", "False", Settings::userservice_needs_factor),
+        ("security.passkey_origins", "False", Settings::restricts_passkey_origins),
+        ("security.admin_token_pin", "False", Settings::admins_use_token_pin),
+        ("protection.familiar_networks", "False", Settings::separates_failures),
+        ("protection.block_spraying", "False", Settings::blocks_spraying),
+        ("policy_action_validation", "False", Settings::validates_policy_actions),
+    ];
+    let mut state = cluster();
+    for (key, off, is_on) in cases {
+        for (value, expected) in [("", true), ("Flase", true), (*off, false)] {
+            state.set(key, value);
+            assert_eq!(is_on(&Configuration::load(&state).settings), expected, "{key}={value}");
+        }
+        let name = (*key).to_owned();
+        state.run(&DelConfig { key: Some(name.clone()) }).unwrap();
+        assert!(is_on(&Configuration::load(&state).settings), "{key}");
+        let shown = state.run(&GetConfig { key: Some(name.clone()), has_other_parameters: false });
+        assert_eq!(shown, Ok(ConfigView::SingleEntry(name, Some("True".to_owned()))));
+        assert_eq!(export(&mut state)["settings"][*key], "True");
+    }
 }
 
 #[test]
@@ -86,7 +111,7 @@ fn misread_value_is_rejected_and_if_stored_is_safe_and_reported() {
 }
 
 #[test]
-fn released_spellings_keep_their_meaning() {
+fn other_spellings_keep_their_meaning() {
     let cases: &[Case] = &[
         ("AutoResync", " ON ", Settings::auto_resync_enabled),
         ("DefaultResetFailCount", "yes", Settings::resets_fail_count),
@@ -125,7 +150,7 @@ fn stored_invalid_value_blocks_neither_forms_nor_exports_nor_rollbacks() {
     assert_eq!(state.run(&form(&[(VERIFY, "enabled"), ("pagesize", "9")])).unwrap().warnings, warning);
     let exported = export(&mut state);
     assert_eq!(apply(&mut state, &exported).unwrap().items, []);
-    let repaired = apply(&mut state, &json!({ "settings": { VERIFY: true } })).unwrap().version.unwrap();
+    let repaired = apply(&mut state, &json!({ "settings": { VERIFY: true } })).unwrap().version;
     assert_eq!(roll_back(&mut state, RollbackTarget::Undo(repaired)).unwrap().warnings, warning);
     assert_eq!(setting(&state, VERIFY).as_deref(), Some("enabled"));
 }

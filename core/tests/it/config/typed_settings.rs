@@ -1,6 +1,6 @@
 //! The settings whose values are validated. The tests of the CLI share this file.
 
-use tessera_core::settings::{REVIEWED_LEVEL_KEY, TABLE, ValueType};
+use tessera_core::settings::{TABLE, ValueType};
 
 /// Not even a regular expression.
 pub(crate) const NONSENSE: &str = "banana(";
@@ -15,9 +15,7 @@ pub(crate) fn typed_keys() -> Vec<&'static str> {
         "prefer_first_resolver.office",
         "branding.accent",
     ];
-    // Files and migrations never carry the reviewed level, whatever its value.
-    let keys: Vec<_> =
-        rows.map(|spec| spec.key).filter(|key| *key != REVIEWED_LEVEL_KEY).chain(others).collect();
+    let keys: Vec<_> = rows.map(|spec| spec.key).chain(others).collect();
     assert!(keys.len() > 90, "{keys:?}");
     keys
 }

@@ -137,7 +137,6 @@ cases! {
         assert_rejected(import(&mut site, file), "invalid day of the month 32");
     }
 
-    /// Early versions stored time windows in this form. An upgrade must not cause these windows to start matching.
     stored_window_that_never_matches_is_explained(site) {
         site.policy(policy_with_action("otppin=2"));
         let key = Key::Policy(PolicyName::from("P"));

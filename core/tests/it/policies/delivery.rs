@@ -233,7 +233,7 @@ cases! {
         assert_eq!(text.fill(content.placeholder_values(), None).body.expose(), format!("A {}", HOTP_CODES[1]));
     }
 
-    /// Within `SMSBlockingTimeout` (60 seconds), a request gets its own challenge, but no message is sent.
+    /// Within `SMSBlockingTimeout` (30 seconds), a request gets its own challenge, but no message is sent.
     no_message_is_resent_during_the_cooldown(site) {
         site.with_message_token("sms");
         let first = site.challenge(&request("hans", "1234"));
@@ -243,7 +243,7 @@ cases! {
         assert_ne!(token.transaction_id.as_str(), first);
         let info = ("info".to_owned(), Attribute::Text("challenge already submitted".to_owned()));
         assert!(token.attributes.contains(&info));
-        site.wait(60);
+        site.wait(30);
         assert_ne!(site.challenge(&request("hans", "1234")), first);
         assert_eq!(site.sent_sms_texts(), [HOTP_CODES[1], HOTP_CODES[2]]);
     }

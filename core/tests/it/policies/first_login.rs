@@ -62,6 +62,7 @@ cases! {
     passkey_is_registered_at_login(site) {
         prepare(&mut site, "autoenrollment=fido2, fido2_rp_id=example.org");
         let mut key = Authenticator::new(1);
+        key.origin = "https://otp.example.org".to_owned();
         for name in ["registerrequest", "signrequest"] {
             let verdict = site.verdict("hans", "pw-hans");
             let asked = &verdict.challenges()[0];

@@ -5,7 +5,7 @@ use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::system::policy::{GetPolicy, ImportPolicy};
 use tessera_core::decision::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_core::policy::import_export::export;
-use tessera_core::record::{Feature, Key, Record};
+use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 use tessera_core::user::PolicyName;
 
@@ -109,12 +109,6 @@ cases! {
 
     /// The upstream password is stored only in the policy, encrypted.
     the_password_in_a_url_is_sealed_and_sent(site) {
-        site.state.set_format_level(1);
-        site.policy(policy_with_action("forward_server=https://me:old@one/").realm("r1"));
-        assert_eq!(displayed_action(&mut site, "P"), "forward_server=https://me:********@one/");
-        let stored = format!("{:?}", site.state.record(&Key::Policy("P".into())).unwrap().record);
-        assert!(stored.contains("https://me:old@one/"), "nodes on version 0.1.0 must be able to read it");
-        site.state.put(Key::FormatLevel, Record::FormatLevel(Feature::Upgrades.level()));
         site.policy(policy_with_action("forward_server=https://me:geheim%40@one/check?x=1").realm("r1"));
         let all = all_output(&mut site);
         assert!(all.contains("https://me@one/check?x=********&encsecret=") && !all.contains("geheim"), "{all}");

@@ -56,8 +56,6 @@ fn a_name_must_select_one_group() {
     let error = |site: &mut Site, users| site.set(ALLOW.user(users)).unwrap_err().to_string();
     assert!(error(&mut site, "group:vnp").contains("not found"));
     assert!(error(&mut site, "group:staff").contains("res1/staff or res2/staff"));
-    site.state.set_format_level(5);
-    assert!(error(&mut site, "group:vpn").contains("all nodes"));
     site.state.unavailable_resolvers.extend([TestState::spec("res1")]);
     assert!(error(&mut site, "group:vpn").contains("failed to look up"));
 }

@@ -1,7 +1,8 @@
 //! Used OTPs belong to the key, whatever its spelling, serial or route.
 
+use std::ops::ControlFlow;
+
 use serde_json::json;
-use tessera_core::decide::cluster::data_migration::AlignKeyCounters;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::migration::outcome::Outcome as Migrated;
 use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome};
@@ -9,7 +10,8 @@ use tessera_core::decide::tokens::lifecycle::{Assign, Unassign};
 use tessera_core::decide::tokens::set_properties::TokenProperty;
 use tessera_core::decide::undo::purge::Purge;
 use tessera_core::import::google_authenticator;
-use tessera_core::record::{Feature, Key};
+use tessera_core::record::Key;
+use tessera_core::state::StateRead as _;
 use tessera_core::state::txn::Outcome;
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::{Init, SeedSource};
@@ -31,15 +33,9 @@ fn token(serial: &str, key: &str, user: &str) -> Init {
     }
 }
 
-fn site_at(level: u32) -> Site {
-    let mut site = Site::new();
-    site.state.set_format_level(level);
-    site
-}
-
 /// Returns a site where eva has used the first OTP of her token FOB.
-fn used_fob(level: u32) -> Site {
-    let mut site = site_at(level);
+fn used_fob() -> Site {
+    let mut site = Site::new();
     site.init(&token("FOB", KEY, "eva")).unwrap();
     site.check("eva", OTPS[0], true);
     site
@@ -53,7 +49,7 @@ fn assert_continues_at(site: &mut Site, serial: &str, next: usize) {
 #[test]
 fn no_spelling_of_a_key_resets_its_counter() {
     for key in [KEY.to_owned(), KEY.to_uppercase(), format!("{KEY}0000"), "ab".repeat(65)] {
-        let mut site = used_fob(Feature::Guards.level());
+        let mut site = used_fob();
         assert_eq!(import(&mut site, &format!("FOB,{key},hotp,6\n")), [ImportOutcome::Unchanged]);
         site.init(&Init { counter: Some(0), ..token("FOB", &key, "eva") }).unwrap();
         assert_continues_at(&mut site, "FOB", 1);
@@ -68,7 +64,7 @@ fn no_spelling_of_a_key_resets_its_counter() {
 
 #[test]
 fn the_qr_code_of_a_reused_key_starts_at_the_stored_counter() {
-    let mut site = used_fob(Feature::Trust.level());
+    let mut site = used_fob();
     let url = site.state.run(&token("FOB", KEY, "eva")).unwrap().otpauth_url.unwrap();
     assert!(url.expose().split(['?', '&']).any(|parameter| parameter == "counter=1"));
     assert_continues_at(&mut site, "FOB", 1);
@@ -76,7 +72,7 @@ fn the_qr_code_of_a_reused_key_starts_at_the_stored_counter() {
 
 #[test]
 fn a_counter_outlives_its_token_and_the_cluster_key() {
-    let mut site = used_fob(Feature::Trust.level());
+    let mut site = used_fob();
     site.state.run(&Purge { serial: some_string("FOB") }).unwrap();
     site.rotate_cluster_key(vec![Key::ClusterSecret("used-otps".into())]);
     site.state.now = site.state.now.plus_seconds(400 * 86_400);
@@ -94,7 +90,7 @@ fn a_counter_outlives_its_token_and_the_cluster_key() {
 
 #[test]
 fn a_counter_survives_another_seed_an_undo_and_an_assignment() {
-    let mut site = used_fob(Feature::Trust.level());
+    let mut site = used_fob();
     site.init(&token("FOB", &"cd".repeat(20), "eva")).unwrap();
     site.init(&token("FOB", KEY, "eva")).unwrap();
     assert_continues_at(&mut site, "FOB", 1);
@@ -120,7 +116,7 @@ fn every_type_with_a_counter_keeps_it() {
         (yubikey, 65, request("eva", "fcniufvgvjturjgvinhebbbertjnihit")),
         (typed("ocra2", KEY), 65, with_option(request("eva", "44123118"), "challenge", "12345678")),
     ] {
-        let mut site = site_at(Feature::Trust.level());
+        let mut site = Site::new();
         site.state.now = UnixMillis::from_seconds(seconds);
         for (serial, accepted) in [("A", true), ("B", false)] {
             site.init(&Init { serial: some_string(serial), ..init.clone() }).unwrap();
@@ -132,7 +128,7 @@ fn every_type_with_a_counter_keeps_it() {
 
 #[test]
 fn changing_the_time_step_and_back_revives_nothing() {
-    let mut site = site_at(Feature::Trust.level());
+    let mut site = Site::new();
     site.state.now = UnixMillis::from_seconds(65);
     site.init(&Init { token_type: some_string("totp"), ..token("APP", KEY, "eva") }).unwrap();
     site.check("eva", OTPS[2], true);
@@ -144,7 +140,7 @@ fn changing_the_time_step_and_back_revives_nothing() {
 
 #[test]
 fn duplicates_of_one_user_advance_together_even_concurrently() {
-    let mut site = used_fob(Feature::Trust.level());
+    let mut site = used_fob();
     site.init(&token("COPY", KEY, "eva@r12")).unwrap();
     assert_continues_at(&mut site, "COPY", 1);
     assert_continues_at(&mut site, "FOB", 2);
@@ -157,7 +153,7 @@ fn duplicates_of_one_user_advance_together_even_concurrently() {
 
 #[test]
 fn users_who_share_a_seed_count_separately() {
-    let mut site = used_fob(Feature::Trust.level());
+    let mut site = used_fob();
     site.init(&token("MAX", KEY, "max@r2")).unwrap();
     site.state.run(&remove("FOB")).unwrap();
     site.init(&token("HANS", KEY, "hans")).unwrap();
@@ -166,7 +162,7 @@ fn users_who_share_a_seed_count_separately() {
 
 #[test]
 fn a_reset_is_audited_and_needs_a_flag_or_a_test_key() {
-    let mut site = used_fob(Feature::Trust.level());
+    let mut site = used_fob();
     site.check("eva", OTPS[3], true).check("hans", &pin_and_otp(3), true);
     site.state.run(&remove("FOB")).unwrap();
     for init in
@@ -190,7 +186,7 @@ fn a_second_import_recognizes_the_owners_seed_and_scratch_codes() {
         let report = site.state.run(&ImportBatch { rows, enable: true, ..ImportBatch::default() }).unwrap();
         report.rows.into_iter().map(|row| (row.serial, row.outcome == ImportOutcome::Created)).unzip()
     };
-    let (mut site, codes) = (site_at(Feature::Trust.level()), "11111111\n22222222\n33333333\n44444444");
+    let (mut site, codes) = (Site::new(), "11111111\n22222222\n33333333\n44444444");
     let (serials, created) = import(&mut site, &["eva", "eva@R1"], codes);
     assert_eq!(created, [true, true, false, false]);
     site.check("eva", "11111111", true);
@@ -203,14 +199,22 @@ fn a_second_import_recognizes_the_owners_seed_and_scratch_codes() {
 }
 
 #[test]
-fn the_upgrade_covers_existing_duplicates_and_removed_tokens() {
-    let mut site = used_fob(Feature::Guards.level());
+fn aligning_covers_existing_duplicates_and_removed_tokens() {
+    let mut site = used_fob();
     site.state.run(&remove("FOB")).unwrap();
+    let mut archived = Vec::new();
+    site.state.scan(&Key::UsedOtps("".into()), &mut |key, _| {
+        archived.extend(matches!(key, Key::UsedOtps(_)).then(|| key.clone()));
+        ControlFlow::Continue(())
+    });
+    assert!(!archived.is_empty());
+    for key in archived {
+        site.state.delete(key);
+    }
     site.init(&token("A", KEY, "max@r2")).unwrap();
     site.init(&token("B", KEY, "max@r12")).unwrap();
     site.state.change_usage("B", |usage| usage.next_counter = 2);
-    site.state.set_format_level(Feature::Trust.level());
-    site.state.run(&AlignKeyCounters { keys: AlignKeyCounters::candidates(&site.state) }).unwrap();
+    assert_eq!([(); 2].map(|()| site.convert("key-counters") > 0), [true, false]);
     assert_continues_at(&mut site, "A", 2);
     import(&mut site, &format!("FOB,{KEY}\n"));
     assert_continues_at(&mut site, "FOB", 1);
@@ -218,7 +222,7 @@ fn the_upgrade_covers_existing_duplicates_and_removed_tokens() {
 
 #[test]
 fn autoassignment_of_a_duplicate_rejects_used_otps() {
-    let mut site = used_fob(Feature::Trust.level());
+    let mut site = used_fob();
     site.init(&Init { seed: token("", KEY, "").seed, ..init_request("COPY", "", "", "r1") }).unwrap();
     site.state.run(&remove("FOB")).unwrap();
     site.policy(policy_with_action("autoassignment").scope("enrollment"));
@@ -228,7 +232,7 @@ fn autoassignment_of_a_duplicate_rejects_used_otps() {
 
 #[test]
 fn a_setting_lets_unchanged_scripts_reset_counters_but_not_imports() {
-    let mut site = used_fob(Feature::Trust.level());
+    let mut site = used_fob();
     site.state.set("security.init_resets_counter", "True");
     site.init(&token("FOB", KEY, "eva")).unwrap();
     assert_eq!(&*site.state.last_audit().info, "counter reset from 1: used OTPs are valid again");
@@ -241,7 +245,7 @@ fn a_setting_lets_unchanged_scripts_reset_counters_but_not_imports() {
 #[test]
 fn a_counter_follows_a_user_whose_id_changes() {
     for is_removed in [false, true] {
-        let mut site = used_fob(Feature::Trust.level());
+        let mut site = used_fob();
         if is_removed {
             site.state.run(&remove("FOB")).unwrap();
         }
@@ -255,7 +259,7 @@ fn a_counter_follows_a_user_whose_id_changes() {
 
 #[test]
 fn a_counter_survives_renaming_the_resolver_and_the_user() {
-    let mut site = site_at(Feature::Trust.level());
+    let mut site = Site::new();
     site.state.add_user("res1", "anna", "1001");
     site.init(&token("FOB", KEY, "anna")).unwrap();
     site.check("anna", OTPS[0], true).state.run(&remove("FOB")).unwrap();

@@ -4,7 +4,6 @@ use tessera_core::decide::cluster::bootstrap::Bootstrap;
 use tessera_core::decide::cluster::key_rotation::{Reseal, SwitchKey};
 use tessera_core::decide::messages::notice_queue::{FinishNotices, NoticeResult, PrepareNotices, queue_len};
 use tessera_core::decide::rights::token_selection::Selection;
-use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 use tessera_core::message::OutgoingMessage;
 use tessera_core::message::template::MessageBody;
@@ -107,16 +106,6 @@ cases! {
         site.as_job(&SwitchKey { to: KeyId(2) });
         assert_eq!(site.as_job(&Reseal { keys: vec![Key::Token("H2".into())] }).done, 2);
         assert_eq!(queue_len(&site.state), 0);
-    }
-
-    own_changes_use_the_outbox_during_a_rolling_upgrade(site) {
-        site.add_provider("email", "mail");
-        site.allow("disable");
-        site.state.set_format_level(4);
-        let session = site.verified_session();
-        site.run_action(&session, ChangeToken { serial: some_string("H1"), change: Change::Block }).unwrap();
-        site.state.deliver_unclaimed_messages();
-        assert_eq!((site.state.messages.len(), queue_len(&site.state)), (1, 0));
     }
 
     successful_login_reads_and_writes_nothing_more(site) {

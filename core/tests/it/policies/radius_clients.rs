@@ -6,7 +6,7 @@ use tessera_core::configuration::Configuration;
 use tessera_core::decide::login::radius::{RadiusAnswer, RadiusLogin};
 use tessera_core::decide::system::radius_clients::SetRadiusClient;
 use tessera_core::decision::facts::{Answer, Question};
-use tessera_core::record::{Feature, Key, Pin, Record};
+use tessera_core::record::{Key, Pin, Record};
 use tessera_core::state::StateRead as _;
 use tessera_core::user::group::{Group, GroupGap};
 
@@ -59,9 +59,6 @@ impl Site {
 
 cases! {
     update_keeps_unspecified_fields(site) {
-        site.state.set_format_level(3);
-        assert!(site.state.run(&vpn_client_request()).unwrap_err().to_string().contains("once all nodes run"));
-        site.state.set_format_level(Feature::Guards.level());
         let secret = site.state.run(&vpn_client_request()).unwrap().unwrap();
         let change = SetRadiusClient { addresses: None, realm: Some("R2".to_owned()), ..vpn_client_request() };
         assert_eq!(site.state.run(&change), Ok(None));
@@ -85,20 +82,6 @@ cases! {
         assert_eq!(resealed, Ok(Some(record)), "a key rotation keeps the options");
         let options = Configuration::load(&site.state).radius_clients.remove(0).options;
         assert_eq!((options.nas_identifier.as_deref(), options.records_accounting), (Some("Console"), true));
-    }
-
-    nothing_that_older_nodes_misread_is_stored_below_level_5(site) {
-        for level in [4, 5] {
-            site.state.set_format_level(level);
-            site.with_vpn().policy(reply("radius_reply=Service-Type=6; Class={groups:a*}; 26.9.2:integer=1"));
-            assert!(matches!(site.state.record(&Key::RadiusClient("vpn".into())).unwrap().record, Record::RadiusClient(_)));
-            for value in ["Service-Type=Login", "Port-Limit=1", "11=a", "Tunnel-Type:1=13", "26.9.1:octets=a", "Class={groups|join=;}"] {
-                assert_eq!(site.set(reply(&format!("radius_reply={value}"))).is_ok(), level == 5, "{value}");
-            }
-            assert_eq!(site.set(policy_with_action("otppin=1").client("nas:vpn")).is_ok(), level == 5);
-            assert_eq!(site.state.run(&SetRadiusClient { nas_identifier: some_string("a"), ..vpn_client_request() }).is_ok(), level == 5);
-            assert_eq!(site.state.run(&SetRadiusClient { records_accounting: Some(true), ..vpn_client_request() }).is_ok(), level == 5);
-        }
     }
 
     policy_for_a_nas_identifier_overrides_one_for_the_address(site) {

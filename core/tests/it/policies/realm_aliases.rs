@@ -93,8 +93,6 @@ cases! {
             assert!(message.contains(expected), "{message}");
         }
         assert_eq!(site.state.run(&add("r1", "corp")).unwrap().len(), 2);
-        site.state.set_format_level(4);
-        assert!(site.state.run(&add("r1", "new")).unwrap_err().to_string().contains("once all nodes"));
     }
 
     aliases_last_as_long_as_their_realm(site) {

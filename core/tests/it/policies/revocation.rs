@@ -13,7 +13,7 @@ use tessera_core::decide::tokens::revocation::user::EndSessions;
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 use tessera_core::decide::tokens::unpair::Unpair;
 use tessera_core::decision::Refusal;
-use tessera_core::record::{Feature, IndexKey, InfoValue, Key, Record, TokenType};
+use tessera_core::record::{IndexKey, InfoValue, Key, TokenType};
 use tessera_core::state::txn::{Dependency, Outcome};
 use tessera_core::token::init::Init;
 
@@ -24,7 +24,6 @@ use crate::tokens::{RFC_SEED, init};
 impl Site {
     pub(super) fn enable_portal(&mut self) {
         self.allow("enrollTOTP, verify, disable, enable, delete");
-        self.state.put(Key::FormatLevel, Record::FormatLevel(Feature::Guards.level()));
         self.state.set("selfservice.url", "https://otp.example.org");
     }
 

@@ -14,7 +14,8 @@ use tessera_core::decide::selfservice::verify_factor::{
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
-use tessera_core::record::{FORMAT_LEVEL, Key, Record};
+use tessera_core::record::Key;
+use tessera_core::settings::security::USERSERVICE_FACTOR;
 use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
@@ -31,7 +32,6 @@ const ALL: &str =
 
 impl Site {
     pub(super) fn allow(&mut self, action: &str) {
-        self.state.set_format_level(FORMAT_LEVEL);
         self.policy(policy_with_action(action).name("self").scope("selfservice"));
     }
 
@@ -149,6 +149,7 @@ cases! {
     }
 
     fresh_factor_policy_enables_or_disables_step_up(site) {
+        site.state.set(USERSERVICE_FACTOR, "False");
         for (more, door, is_refused) in [
             ("", SessionKind::Userservice, false),
             (", fresh_factor", SessionKind::Userservice, true),
@@ -162,6 +163,7 @@ cases! {
     }
 
     wildcard_grants_nothing_and_specific_policies_only_narrow_the_list(site) {
+        site.state.set(USERSERVICE_FACTOR, "False");
         site.state.set("policy_action_validation", "False");
         site.allow("*");
         let session = site.sign_in(SessionKind::Userservice, "hans");
@@ -198,12 +200,6 @@ cases! {
             site.sign_in(SessionKind::Portal, "hans")
         });
         assert!(site.run_action(&sessions[0], ShowAccount).is_err() && site.run_action(&sessions[1], ShowAccount).is_ok());
-    }
-
-    no_session_is_stored_while_older_nodes_run(site) {
-        site.state.put(Key::FormatLevel, Record::FormatLevel(3));
-        let request = SignIn { kind: SessionKind::Portal, credentials: Credentials::Password(SignInFields::default()) };
-        assert!(site.state.run(&request).unwrap_err().to_string().contains("all nodes"));
     }
 
     replacement_inherits_the_pin_and_takes_over_on_its_first_code(site) {
@@ -312,6 +308,7 @@ cases! {
     }
 
     pins_follow_the_rules_of_linotps_manual(site) {
+        site.state.set(USERSERVICE_FACTOR, "False");
         site.allow("setOTPPIN");
         let session = site.sign_in(SessionKind::Userservice, "hans");
         let accepts = |site: &mut Site, pin: &str| site.change(&session, Change::Pin(Some(pin.into()))).is_ok();

@@ -5,7 +5,7 @@ use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::revocation::user::EndSessions;
 use tessera_core::decision::facts::AdminSession;
-use tessera_core::record::{Feature, Key, Record};
+use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::Owner;
@@ -16,7 +16,6 @@ use super::site::Site;
 impl Site {
     /// Makes hans and eva administrators.
     fn add_administrators(&mut self) {
-        self.state.put(Key::FormatLevel, Record::FormatLevel(Feature::Guards.level()));
         self.state.add_realm("linotp_admins", &["res1"]);
     }
 
@@ -80,17 +79,9 @@ cases! {
         assert_eq!(site.are_signed_out([&own, &eva]), [false, true]);
     }
 
-    nothing_is_stored_for_regular_users_or_in_a_mixed_version_cluster(site) {
-        // Unlike a real cluster, this test lowers the format level, which undo entries must not outlive.
-        site.state.set("undo.retention_days", "0");
-        site.state.put(Key::FormatLevel, Record::FormatLevel(Feature::Guards.level()));
+    nothing_is_stored_for_regular_users(site) {
         let key = Key::SignedOut(site.state.token("H1").owner.as_ref().unwrap().key_text());
         site.set_active("H1", false);
-        site.add_administrators();
-        site.state.put(Key::FormatLevel, Record::FormatLevel(Feature::Guards.level() - 1));
-        assert_eq!(site.admin_session("hans", "1").started_at, site.state.now);
-        site.set_active("H1", false);
-        assert!(site.state.run(&EndSessions { user: UserParams::login("hans@linotp_admins") }).is_err());
         assert!(site.state.record(&key).is_none());
         site.add_administrators();
         site.set_active("H1", false);

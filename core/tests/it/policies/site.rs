@@ -10,9 +10,11 @@ use tessera_core::decide::system::policy::SetPolicy;
 use tessera_core::decide::users::resolver::SetResolver;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::{Administrator, Question};
-use tessera_core::record::{AdminV1, FORMAT_LEVEL, Key, Record, ResolverKind, ResolverV1};
+use tessera_core::record::{AdminV1, Key, Record, ResolverKind, ResolverV1};
 use tessera_core::secret::Purpose;
 use tessera_core::token::init::Init;
+use tessera_core::upgrade::batch::Batch;
+use tessera_core::upgrade::{BEFORE_SERVING, Work};
 use tessera_core::user::{AdminLogin, ResolverName};
 
 use crate::state::TestState;
@@ -102,6 +104,13 @@ pub(super) struct Site {
 }
 
 impl Site {
+    /// Runs a conversion, and returns the number of records that it wrote.
+    pub(crate) fn convert(&mut self, name: &str) -> usize {
+        let conversion = BEFORE_SERVING.iter().find(|conversion| conversion.name == name).unwrap();
+        let Work::Records(find, convert) = conversion.work else { panic!("{name} needs the audit log") };
+        self.state.run(&Batch::new(convert, find(&self.state))).unwrap().0
+    }
+
     /// Records which of `res1` and `res2` lack the name, as the leader does for token owners.
     pub(crate) fn look_up_everywhere(&mut self, name: &str) -> &mut Self {
         let resolvers = ["res1", "res2"].map(TestState::spec).to_vec();
@@ -115,7 +124,6 @@ impl Site {
         state.add_realm("r2", &["res2"]);
         state.add_realm("r12", &["res1", "res2"]);
         state.set("DefaultRealm", "r1");
-        state.set_format_level(FORMAT_LEVEL);
         state.set("policy_action_validation", "True");
         state.caller.client = "127.0.0.1".to_owned();
         let mut site = Self { state };

@@ -244,10 +244,7 @@ cases! {
         assert_eq!((site.undo("b"), site.undo("a")), (vec![], vec!["changed"]));
     }
 
-    nothing_is_kept_when_turned_off_or_during_an_upgrade(site) {
-        site.state.set_format_level(4);
-        site.run_in("a", &disable("H1"));
-        site.state.set_format_level(5);
+    nothing_is_kept_when_turned_off(site) {
         site.state.set("undo.retention_days", "0");
         site.run_in("a", &remove("H1"));
         assert_eq!(site.undo_keys(), []);

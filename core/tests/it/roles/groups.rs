@@ -21,10 +21,10 @@ fn signs_in(state: &mut TestState) -> [bool; 2] {
     found
 }
 
-/// Returns a cluster with the role that 0.4.0 stores for `--group cn=it,dc=example --role helpdesk`. Both users are in
+/// Returns a cluster with a role whose policies match `cn=it,dc=example` by `memberOf`. Both users are in
 /// that group, but only `bob` has it in `memberOf`.
 fn cluster_with_member_of_role() -> TestState {
-    let mut state = current_cluster();
+    let mut state = cluster();
     assign(&mut state, &Holder::Local("admin".into()), "owner", "*").unwrap();
     let it = Arc::new(Group { full_name: "cn=it,dc=example".into(), ..Group::new("g1", "it") });
     for user in &mut state.directory[..2] {
@@ -45,7 +45,7 @@ fn cluster_with_member_of_role() -> TestState {
 
 #[test]
 fn a_role_follows_the_groups_id() {
-    let mut state = current_cluster();
+    let mut state = cluster();
     assign(&mut state, &group("it, berlin"), "owner", "*").unwrap();
     assert_eq!(signs_in(&mut state), [true, false]);
     rename(&mut state, "g2", "IT, Berlin");
@@ -59,7 +59,7 @@ fn a_role_follows_the_groups_id() {
 
 #[test]
 fn a_name_with_a_comma_can_be_the_id() {
-    let mut state = current_cluster();
+    let mut state = cluster();
     state.directory[0].set_groups(&["x, bob"]);
     let entry = assign(&mut state, &group("x, bob"), "auditor", "*").unwrap();
     assert_eq!(group_roles(&mut state), [(entry.holder, Role::Auditor)]);
@@ -70,7 +70,7 @@ fn a_name_with_a_comma_can_be_the_id() {
 fn a_role_is_removed_by_any_name_of_its_group() {
     for (name, needs_directory) in [("g1", false), ("IT_ Berlin", false), ("IT, Berlin", true), (GROUP, true)]
     {
-        let mut state = current_cluster();
+        let mut state = cluster();
         assign(&mut state, &group(GROUP), "auditor", "*").unwrap();
         let remove = RemoveRole((&group(name)).into());
         if needs_directory {
@@ -87,7 +87,7 @@ fn a_role_is_removed_by_any_name_of_its_group() {
 
 #[test]
 fn namesakes_with_roles_are_told_apart() {
-    let mut state = current_cluster();
+    let mut state = cluster();
     let holders = ["g1", "g2"].map(|id| {
         rename(&mut state, id, "desk");
         assign(&mut state, &group("desk"), "auditor", "*").unwrap().holder
@@ -124,7 +124,7 @@ fn the_doctor_counts_the_users_who_have_the_role() {
 
 #[test]
 fn other_policies_of_the_group_are_listed() {
-    let mut state = current_cluster();
+    let mut state = cluster();
     assign(&mut state, &group(GROUP), "helpdesk", "*").unwrap();
     state.run(&policy("audit", "view", "group:staff/g1")).unwrap();
     assert_eq!(assign(&mut state, &group(GROUP), "helpdesk", "*").unwrap().other_policies, ["audit".into()]);
@@ -132,7 +132,7 @@ fn other_policies_of_the_group_are_listed() {
 
 #[test]
 fn unreadable_groups_are_no_role() {
-    let mut state = current_cluster();
+    let mut state = cluster();
     assign(&mut state, &group(GROUP), "owner", "*").unwrap();
     assert_eq!(signs_in(&mut state), [true, false]);
     let asked = state.questions.iter().filter(|asked| matches!(asked, Question::UserGroups { .. }));

@@ -39,7 +39,7 @@ fn export(state: &mut TestState) -> ApplyConfig {
 }
 
 fn with_owner_alice(id: &str) -> TestState {
-    let mut state = current_cluster();
+    let mut state = cluster();
     replace_user(&mut state, "alice", "alice", id);
     assign(&mut state, &user("alice"), "owner", "*").unwrap();
     state
@@ -100,7 +100,7 @@ fn a_file_or_a_rollback_restores_a_role_only_for_its_original_holder() {
     for (id, expected) in [("u1", true), ("u9", false)] {
         let mut state = with_owner_alice("u1");
         let file = export(&mut state);
-        let version = state.run(&file).unwrap().version.unwrap();
+        let version = state.run(&file).unwrap().version;
         replace_user(&mut state, "alice", "alice", id);
         assign(&mut state, &user("alice"), "auditor", "*").unwrap();
         state
@@ -132,7 +132,7 @@ fn a_renamed_resolver_keeps_its_bindings() {
 
 #[test]
 fn recreated_administrators_and_api_keys_inherit_nothing() {
-    let mut state = current_cluster();
+    let mut state = cluster();
     let create = CreateApiKey { name: Some("robot".into()), scopes: vec!["admin".into()], lifetime: None };
     add(&mut state, "eve", role("owner", "*")).unwrap();
     enroll(&mut state, "E", "eve@linotp_admins").unwrap();
@@ -160,16 +160,14 @@ fn recreated_administrators_and_api_keys_inherit_nothing() {
 }
 
 #[test]
-fn an_upgrade_during_an_outage_binds_roles_once_the_directory_answers() {
+fn unbound_roles_are_bound_once_the_directory_answers() {
     let mut state = cluster();
-    state.set_format_level(5);
     state.add_user("staff", "leaver", "u4");
     for login in ["alice", "bob", "leaver"] {
         assign(&mut state, &user(login), "owner", "*").unwrap();
     }
     state.directory.pop();
-    assert_eq!(is_owner(&mut state, "bob"), Some(true));
-    state.set_format_level(6);
+    state.delete(tessera_core::record::Key::RoleBindings);
     state.unavailable_resolvers.insert(TestState::spec("staff"));
     assert_eq!(bind_all(&mut state), [false; 3]);
 

@@ -52,7 +52,7 @@ fn a_link_ends_when_a_local_administrator_could_no_longer_create_it() {
         }),
     ];
     for (number, (name, invited, change)) in changes.into_iter().enumerate() {
-        let mut state = current_cluster();
+        let mut state = cluster();
         add(&mut state, "helen", role(name, "*")).unwrap();
         as_local(&mut state, "helen");
         let link = invite(&mut state, "helen", invited);
@@ -67,7 +67,7 @@ fn a_link_ends_when_a_local_administrator_could_no_longer_create_it() {
 
 #[test]
 fn a_link_follows_its_administrators_directory_account() {
-    let mut state = current_cluster();
+    let mut state = cluster();
     assign(&mut state, &user("bob"), "helpdesk", "*").unwrap();
     sign_in(&mut state, "bob", "bob-password").unwrap();
     let link = invite(&mut state, "u2", "carol@lab");

@@ -56,7 +56,7 @@ fn every_kind_of_lockout_ends() {
         },
     ];
     for (number, lock_out) in lockouts.into_iter().enumerate() {
-        let mut state = current_cluster();
+        let mut state = cluster();
         enroll(&mut state, "PHONE", "admin@linotp_admins").unwrap();
         lock_out(&mut state);
         assert!(!acts_as_owner(&mut state, LOCAL_PASSWORD), "{number}");
@@ -83,7 +83,7 @@ fn the_grace_period_covers_one_account_until_it_has_a_token() {
         },
     ];
     for end in endings {
-        let mut state = current_cluster();
+        let mut state = cluster();
         add(&mut state, "eve", role("owner", "*")).unwrap();
         state.set("security.admin_token_required", "True");
         recover(&mut state, "admin");
@@ -95,20 +95,18 @@ fn the_grace_period_covers_one_account_until_it_has_a_token() {
 }
 
 #[test]
-fn a_lost_phone_is_repaired_during_an_upgrade() {
+fn a_lost_phone_is_disabled() {
     let mut state = cluster();
-    state.set_format_level(5);
     enroll(&mut state, "PHONE", "admin@linotp_admins").unwrap();
     store_policy(&mut state, "authentication", "mfa_login", "*");
-    let expected =
-        RecoveredAdmin { is_new: false, disabled_tokens: vec!["PHONE".into()], grace_ends_at: None };
-    assert_eq!(recover(&mut state, "admin"), expected);
+    let RecoveredAdmin { is_new, disabled_tokens, .. } = recover(&mut state, "admin");
+    assert_eq!((is_new, disabled_tokens), (false, vec!["PHONE".into()]));
     assert!(acts_as_owner(&mut state, NEW_PASSWORD));
 }
 
 #[test]
 fn the_doctor_warns_while_one_token_is_the_only_way_in() {
-    let mut state = current_cluster();
+    let mut state = cluster();
     let warns = |state: &mut TestState| {
         state.run(&CheckConfiguration).unwrap().contains(&Finding::NoSpareOwnerToken("admin".into()))
     };

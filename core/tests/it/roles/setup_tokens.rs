@@ -21,7 +21,7 @@ fn register(node: u64, token: Option<SecretText>) -> RegisterNode {
 
 /// The local administrator `eve` and the members of [`GROUP`] are Owners.
 fn issued_by(login: &str, password: &str) -> (TestState, SecretText) {
-    let mut state = current_cluster();
+    let mut state = cluster();
     state.run(&InitNodeRegistry { bootstrap_node: register(1, None), expected: vec![] }).unwrap();
     add(&mut state, "eve", role("owner", "*")).unwrap();
     assign(&mut state, &group(GROUP), "owner", "*").unwrap();

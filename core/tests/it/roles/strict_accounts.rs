@@ -6,7 +6,7 @@ use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 use super::*;
 
 fn with_setting(is_strict: bool) -> TestState {
-    let mut state = current_cluster();
+    let mut state = cluster();
     state.set("security.strict_admin_accounts", &is_strict.to_string());
     state
 }

@@ -15,7 +15,7 @@ fn set_mode(state: &mut TestState, value: &str) -> Result<(), Refusal> {
 
 /// `admin` has the token `A`, and the Owner `eve` has none.
 fn prepared() -> TestState {
-    let mut state = current_cluster();
+    let mut state = cluster();
     add(&mut state, "eve", role("owner", "*")).unwrap();
     enroll(&mut state, "A", "admin@linotp_admins").unwrap();
     state
@@ -76,15 +76,13 @@ fn only_a_policy_that_names_a_local_account_and_the_realm_exempts_it() {
 }
 
 #[test]
-fn turning_it_on_needs_a_local_owner_with_a_token_and_upgraded_nodes() {
+fn turning_it_on_needs_a_local_owner_with_a_token() {
     let mut state = prepared();
     add(&mut state, "helen", role("helpdesk", "*")).unwrap();
     enroll(&mut state, "H", "helen@linotp_admins").unwrap();
     state.change_token("A", |token| token.active = false);
     assert_fails(set_mode(&mut state, "True"), "would lock out");
     assert_fails(set_mode(&mut state, "Ture"), "True or False");
-    state.set_format_level(5);
-    assert_fails(set_mode(&mut state, "True"), "all nodes");
 }
 
 #[test]

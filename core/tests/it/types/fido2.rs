@@ -5,7 +5,6 @@ use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyVerdict};
 use tessera_core::decision::Refusal;
-use tessera_core::record::Feature;
 use tessera_core::secret::SecretText;
 use tessera_core::token::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init};
@@ -17,7 +16,6 @@ use crate::tokens::{add_policy, answer_is_accepted, check_request, run, seedless
 /// Returns the standard test state with a relying party id configured.
 pub(super) fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.set_format_level(Feature::Guards.level());
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=example.org", "*");
     state
 }
@@ -202,12 +200,7 @@ fn second_step_preserves_owner_realms_and_pin() {
 #[test]
 fn errors_name_the_missing_prerequisite() {
     let mut state = TestState::with_users();
-    state.set_format_level(3);
     let refused = |state: &mut TestState, request: &Init| state.run(request).unwrap_err();
-    assert!(
-        refused(&mut state, &request("F1", None)).to_string().contains("once all nodes run this version")
-    );
-    state.set_format_level(Feature::Guards.level());
     assert_eq!(refused(&mut state, &request("F1", None)), Refusal::NoRelyingParty);
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=192.0.2.1", "*");
     assert!(refused(&mut state, &request("F1", None)).to_string().contains("192.0.2.1"));

@@ -118,8 +118,9 @@ fn other_origin_is_accepted_only_while_configured() {
 }
 
 #[test]
-fn an_upgraded_cluster_accepts_subdomains_until_configured_not_to() {
+fn subdomains_are_accepted_only_while_the_protection_is_off() {
     let mut state = state();
+    state.set("security.passkey_origins", "False");
     let mut device = register(&mut state, OTP_SERVER_ORIGIN).unwrap();
     assert_origin_results(&mut state, &mut device, &[(WIKI_ORIGIN, true)]);
     state.set("security.passkey_origins", "True");

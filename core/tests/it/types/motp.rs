@@ -3,7 +3,7 @@
 
 use tessera_core::decide::tokens::lifecycle::SetPin;
 use tessera_core::decision::Refusal;
-use tessera_core::record::{Feature, InfoValue, TokenType};
+use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::{Purpose, SecretText};
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::{CardPins, Init, SeedSource};
@@ -101,7 +101,6 @@ fn uri_encodes_the_seed_as_text() {
 fn first_otp_determines_the_seed_encoding() {
     let (plain, aegis) = (["pin6ed4e4", "pin502a59"], ["pin5d9560", "pinc98340"]);
     let mut state = state_at(0);
-    state.set_format_level(Feature::Guards.level());
     for (own, other) in [(aegis, plain), (plain, aegis)] {
         enroll(&mut state, &Init { reset_counter: true, ..motp() });
         login(&mut state, own[0], true);

@@ -14,7 +14,7 @@ use tessera_core::decide::login::transaction::{ChallengeStatus, CheckStatus};
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::unpair::Unpair;
-use tessera_core::record::{Feature, Key, Record};
+use tessera_core::record::{Key, Record};
 use tessera_core::time::DateTime;
 use tessera_core::token::init::Init;
 
@@ -30,7 +30,6 @@ const URL: &str = "https://otp.example.com/validate/pair";
 /// Returns the standard test state with callback URLs configured.
 fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.set_format_level(Feature::Guards.level());
     let urls = [
         ("qp", "qrtoken_pairing_callback_url"),
         ("qc", "qrtoken_challenge_callback_url"),
@@ -129,8 +128,8 @@ fn qr_response_is_bound_to_its_challenge() {
     assert!(!answer(&mut state, &second, &code).accepted(), "the code belongs to another transaction");
     let grouped = format!("{} {}", &code[..4], &code[4..]);
     assert!(answer(&mut state, &first, &grouped).accepted(), "typed in groups");
-    // With the limit set to three, the fourth wrong answer invalidates the challenge.
-    for _ in 0..3 {
+    // With the default limit of four, the fifth wrong answer invalidates the challenge.
+    for _ in 0..4 {
         assert!(!answer(&mut state, &second, "1").accepted());
     }
     assert!(!answer(&mut state, &second, &phone.read(&other, 8).2).accepted());
@@ -167,7 +166,6 @@ fn callback_urls_come_from_policies() {
         state.run(&seedless_init(token_type, "P1", "pin", "alice")).unwrap_err().to_string()
     };
     let mut state = TestState::with_users();
-    state.set_format_level(Feature::Guards.level());
     assert!(
         refused(&mut state, "qr").contains("qrtoken_pairing_callback_url or qrtoken_pairing_callback_sms")
     );
@@ -452,7 +450,7 @@ fn phone_code_cannot_be_brute_forced() {
     let (transaction, _) = trigger(&mut state, &[]);
     let nonce = poll_requests(&mut state)[0]["nonce"].clone();
     let code = approve(&mut state, &nonce, None).code.unwrap();
-    for _ in 0..4 {
+    for _ in 0..5 {
         assert!(!answer(&mut state, &transaction, "x").accepted());
     }
     assert!(!answer(&mut state, &transaction, &code).accepted());

@@ -1,6 +1,5 @@
 //! `tan`: recovery codes.
 
-use tessera_core::record::Feature;
 use tessera_core::token::init::EnrollmentDetail;
 
 use crate::state::TestState;
@@ -14,15 +13,9 @@ fn codes(state: &mut TestState) -> Vec<String> {
     }
 }
 
-fn state() -> TestState {
-    let mut state = TestState::with_users();
-    state.set_format_level(Feature::Guards.level());
-    state
-}
-
 #[test]
 fn each_code_is_valid_once_in_any_order() {
-    let mut state = state();
+    let mut state = TestState::with_users();
     let codes = codes(&mut state);
     assert_eq!(codes.len(), 10);
     assert!(codes.iter().all(|code| code.len() == 8 && code.bytes().all(|byte| byte.is_ascii_digit())));
@@ -47,7 +40,7 @@ fn each_code_is_valid_once_in_any_order() {
 
 #[test]
 fn new_codes_replace_old_ones_and_are_not_stored_in_plaintext() {
-    let mut state = state();
+    let mut state = TestState::with_users();
     let old = codes(&mut state);
     assert!(check(&mut state, "alice", &format!("pin{}", old[0])));
     let new = codes(&mut state);

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::Check;
-use tessera_core::record::{Feature, InfoValue};
+use tessera_core::record::InfoValue;
 use tessera_core::token::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
@@ -21,7 +21,6 @@ fn step(phase: &str, answer: Option<&str>) -> Init {
 /// Runs the first registration step and returns the registration request.
 fn start_registration() -> (TestState, U2fKey, Value) {
     let mut state = TestState::with_users();
-    state.set_format_level(Feature::Guards.level());
     let missing = state.run(&step("registration1", None)).unwrap_err().to_string();
     assert!(missing.contains("u2f_app_id"), "{missing}");
     add_policy(&mut state, "app", "enrollment", &format!("u2f_app_id={APP_ID}"), "*");

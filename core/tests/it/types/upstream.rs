@@ -10,7 +10,7 @@ use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::tokens::show::ShowTokens;
 use tessera_core::decision::facts::{Answer, Facts, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_core::decision::{Refusal, Step};
-use tessera_core::record::{Feature, InfoValue, Key, Record};
+use tessera_core::record::InfoValue;
 use tessera_core::secret::Purpose;
 use tessera_core::token::init::{Init, SeedSource, UpstreamParams};
 use tessera_core::token::with_sealed_server;
@@ -303,7 +303,6 @@ fn upstream_parameters_are_required() {
 #[test]
 fn server_password_is_never_exposed() {
     let mut state = TestState::with_users();
-    state.put(Key::FormatLevel, Record::FormatLevel(Feature::Upgrades.level()));
     let server = |url: &str| {
         let remote = UpstreamParams {
             server: some_string(url),
@@ -438,17 +437,14 @@ fn one_accepting_server_is_enough() {
     login(&mut state, "pin123456", true);
 }
 
-/// Version 0.1.0 can only read plaintext passwords, so they stay unencrypted while a node running that version may be
-/// in the cluster.
 #[test]
-fn legacy_plaintext_password_works_and_can_be_encrypted() {
+fn a_stored_plaintext_password_works_and_can_be_encrypted() {
     let mut state = TestState::with_users();
-    state.set_format_level(1);
     let url = "http://me:geheim@one.example";
-    let mut request = remote_token_init(None);
-    request.remote.server = some_string(url);
-    enroll(&mut state, &request);
-    assert_eq!(state.token("A").info.get("remote.server"), Some(&InfoValue::Text(url.into())));
+    enroll(&mut state, &remote_token_init(None));
+    state.change_token("A", |token| {
+        token.info.insert("remote.server".into(), InfoValue::Text(url.into()));
+    });
     let mut question = serial_query("123456");
     let Question::ForwardLogin { servers, .. } = &mut question else { panic!() };
     *servers = vec![RemoteServer::Http { url: format!("{url}/validate/check_s"), verify_tls: true }];

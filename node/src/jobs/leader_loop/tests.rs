@@ -2,7 +2,7 @@ use std::collections::VecDeque;
 use std::sync::mpsc::{Sender, channel};
 
 use futures::FutureExt as _;
-use tokio::time::{Instant, advance};
+use tokio::time::{Instant, advance, timeout};
 
 use super::Progress::{Idle, More};
 use super::*;
@@ -29,8 +29,9 @@ impl LeaderJob<Instant> for Script {
             if !self.step_time.is_zero() {
                 sleep(self.step_time).await;
             }
+            let Some(result) = self.results.pop_front() else { return std::future::pending().await };
             self.calls.send((self.observed_at, "step")).unwrap();
-            self.results.pop_front().unwrap()
+            result
         })
     }
 
@@ -40,10 +41,6 @@ impl LeaderJob<Instant> for Script {
 
     fn observe(&mut self, start: &Instant) {
         self.observed_at = start.elapsed().as_secs();
-    }
-
-    fn is_finished(&self, _: &Instant) -> bool {
-        self.results.is_empty()
     }
 }
 
@@ -55,7 +52,7 @@ async fn calls(
     let (calls, received) = channel();
     let step_time = Duration::from_secs(step_seconds);
     let job = Script { results: results.into(), step_time, observed_at: 0, calls };
-    repeat(Instant::now(), is_leader, Box::new(job)).await;
+    timeout(Duration::from_secs(1000), repeat(Instant::now(), is_leader, Box::new(job))).await.unwrap_err();
     received.try_iter().collect()
 }
 
@@ -88,11 +85,6 @@ async fn former_leader_completes_its_step_but_starts_no_other() {
     let calls =
         calls(|start| !(11..20).contains(&start.elapsed().as_secs()), 3, vec![Ok(More), Ok(Idle)]).await;
     assert_eq!(calls, [(10, "step"), (13, "stand by"), (23, "step")]);
-}
-
-#[tokio::test(start_paused = true)]
-async fn finished_job_also_ends_on_a_follower() {
-    assert!(calls(|_| false, 0, Vec::new()).await.is_empty());
 }
 
 #[tokio::test(start_paused = true)]

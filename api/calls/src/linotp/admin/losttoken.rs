@@ -21,7 +21,7 @@ struct LostTokenValue<'a> {
     end_date: &'a str,
     token_typ: &'static str,
     disable: u8,
-    /// Present if `also`, `valid_hours` or `max_logins` was applied. Earlier versions ignore them.
+    /// Present if `also`, `valid_hours` or `max_logins` was applied. LinOTP ignores them.
     #[serde(skip_serializing_if = "Option::is_none")]
     options_applied: Option<bool>,
 }

@@ -41,8 +41,6 @@ struct RadiusClients {
     listening: Vec<String>,
     /// For each drop reason, the most recently dropped packet from the last ten minutes.
     dropped: Vec<DroppedPacket>,
-    /// Absent on older nodes, which ignore `nas_identifier` and `record_accounting`.
-    supports_options: bool,
 }
 
 pub(crate) const LIST: Doc =
@@ -68,12 +66,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
             }
         });
     let listening = node.config().radius.describe_listeners();
-    Ok(reply::value(RadiusClients {
-        clients: clients.collect(),
-        listening,
-        dropped: dropped.collect(),
-        supports_options: true,
-    }))
+    Ok(reply::value(RadiusClients { clients: clients.collect(), listening, dropped: dropped.collect() }))
 }
 
 #[derive(Serialize, JsonSchema)]

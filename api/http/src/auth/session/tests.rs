@@ -100,44 +100,14 @@ fn unsafe_methods_require_the_csrf_token() {
     assert!(!is_accepted(&Method::GET, &HeaderMap::new(), None, &no_revocations));
 }
 
-/// Version 0.1.0 sets only the cookies whose names are common to all clusters, so a request can carry two different
-/// sessions.
 #[test]
-fn newest_session_wins_for_all_methods() {
+fn cluster_specific_cookie_is_read_first() {
     let eve = Administrator { login: "eve".to_owned(), ..admin() };
-    let older = issue(&eve, identity(), KEY, UnixMillis::from_seconds(999_000), LIFETIME).unwrap();
-    let newer = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
+    let mut headers = headers(&issue(&eve, identity(), KEY, NOW, LIFETIME).unwrap(), None);
+    let token = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap().token;
     let [own, _] = CookieNames::new(KEY).cluster_specific_names();
-    for (first, second) in [(&older, &newer), (&newer, &older)] {
-        let mut headers = headers(second, Some(&newer.csrf));
-        headers.append(COOKIE, HeaderValue::from_str(&format!("{own}={}", first.token)).unwrap());
-        for method in [Method::GET, Method::POST] {
-            assert!(is_accepted(&method, &headers, None, &RevocationState(None)), "{method}");
-        }
-    }
-}
-
-#[test]
-fn revalidation_fills_in_missing_claims() {
-    let stored = |password: Option<&str>| AuthenticatedAdmin {
-        administrator: Administrator {
-            login: "eve".to_owned(),
-            lowercase_login: Some("eve".to_owned()),
-            ..admin()
-        },
-        credential: password.map(Into::into),
-        user_id: "eve".into(),
-        at: NOW,
-    };
-    let upper_case = Administrator { login: "EVE".to_owned(), ..admin() };
-    let issued = issue(&upper_case, identity(), KEY, NOW, LIFETIME).unwrap();
-    let mut claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
-    claims.fill_from(KEY, &stored(None));
-    assert_eq!((claims.administrator(), claims.credential.as_str()), (stored(None).administrator, ""));
-    for password in ["first", "second"] {
-        claims.fill_from(KEY, &stored(Some(password)));
-        assert_eq!(claims.credential, credential_fingerprint(KEY, &"first".into()));
-    }
+    headers.append(COOKIE, HeaderValue::from_str(&format!("{own}={token}")).unwrap());
+    assert!(is_accepted(&Method::GET, &headers, None, &RevocationState(None)));
 }
 
 #[test]

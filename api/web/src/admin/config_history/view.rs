@@ -155,7 +155,7 @@ impl HistoryView<'_> {
             RollbackTarget::Undo(version) => ("undo", version),
         };
         let content = html! {
-            (hidden_input("expected_version", &report.version.unwrap_or_default().to_string()))
+            (hidden_input("expected_version", &report.version.to_string()))
             p { (language.say(
                 "These changes take effect at once and become a new version. Earlier passwords are restored too.",
                 "Diese Änderungen gelten sofort und ergeben eine neue Version. Auch frühere Passwörter werden \

@@ -8,7 +8,7 @@ use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::system::settings::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
 use tessera_core::decision::Refusal;
 use tessera_core::settings::masking::{Syntax, secrets};
-use tessera_core::settings::{check, stored_value};
+use tessera_core::settings::{check, find, stored_value};
 
 use super::catalogue::{self, Group, Input, SettingSpec, table};
 use super::undo::{SavedChange, UndoRecord};
@@ -111,7 +111,9 @@ fn new_value(spec: &SettingSpec, original: &str, input: &str) -> Option<Option<S
     if input == value::field_value(spec, original) || (spec.input == Input::Secret && input.is_empty()) {
         return None;
     }
-    Some(if input.is_empty() { spec.row.initial.map(str::to_owned) } else { Some(input.to_owned()) })
+    // A listed setting never reads as unset, so undoing its removal would look like a concurrent change.
+    let default = spec.row.is_listed.then_some(spec.row.default);
+    Some(if input.is_empty() { default } else { Some(input) }.map(str::to_owned))
 }
 
 fn add_custom_setting(call: &Call, submission: &mut Submission, changes: &mut Vec<SettingChange>) {
@@ -182,11 +184,8 @@ async fn undo(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
     let Some(saved) = last_saved(call) else { return Ok(Ok(see_other(PAGE))) };
     let revert = |entry: SavedChange| {
         let (before, after) = entry.values?;
-        Some(SettingChange {
-            key: entry.key,
-            expected: after,
-            value: Some(before).filter(|before| !before.is_empty()),
-        })
+        let was_set = !before.is_empty() || find(&entry.key).is_some_and(|row| row.is_listed);
+        Some(SettingChange { key: entry.key, expected: after, value: was_set.then_some(before) })
     };
     apply_changes(call, saved.changes.into_iter().filter_map(revert).collect(), Submission::default()).await
 }
@@ -254,7 +253,7 @@ fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submis
     let has_secret = stored.is_some_and(|entry| entry.value.is_none());
     let blank = blank_value(spec, stored.map(|entry| entry.value.as_deref()));
     let before = value::field_value(spec, if original.is_empty() { &blank } else { &original });
-    let default = value::field_value(spec, spec.row.initial.unwrap_or(spec.row.default));
+    let default = value::field_value(spec, spec.row.default);
     // A new cluster derives its issuer name from its host name.
     let has_default = spec.key != "site_name";
     Row {
@@ -308,8 +307,9 @@ mod tests {
             ("DefaultMaxFailCount", &[("DefaultMaxFailCount", "10")][..], "10", false),
             ("DefaultMaxFailCount", &[], "10", false),
             ("DefaultMaxFailCount", &[("DefaultMaxFailCount", "8")], "8", true),
-            // New clusters store a 15-minute lockout. If the setting is missing, lockouts never expire.
-            ("DefaultLockEnds", &[], "0", true),
+            ("DefaultLockEnds", &[], "15m", false),
+            ("DefaultLockEnds", &[("DefaultLockEnds", "0")], "0", true),
+            ("EmailChallengeValidityTime", &[("EmailChallengeValidityTime", "")], "", true),
             ("DefaultLockEnds", &[("DefaultLockEnds", "900")], "15m", false),
             ("PrependPin", &[("PrependPin", "no")], "False", true),
             ("site_name", &[], "LinOTP", false),

@@ -101,7 +101,7 @@ impl UndoRecord {
                 return (step.key.clone(), step.values.clone());
             };
             let description = |text: &str| {
-                let text = if text.is_empty() { spec.row.default } else { text };
+                let text = if text.is_empty() && !spec.row.is_listed { spec.row.default } else { text };
                 spec.display_value(language, &value::field_value(spec, text))
             };
             let values =

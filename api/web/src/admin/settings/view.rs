@@ -75,7 +75,6 @@ pub(crate) struct Row {
     /// The stored value; empty if unset or secret.
     pub(crate) original_value: String,
     pub(crate) value: String,
-    /// The value that a new cluster starts with.
     pub(crate) default: String,
     /// Whether the value differs from the default.
     pub(crate) is_changed: bool,

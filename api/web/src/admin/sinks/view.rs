@@ -195,8 +195,7 @@ impl SinksPage<'_> {
     fn fields(&self, language: Language, form: &SinkForm, is_new: bool) -> Markup {
         let formats = [("json", "JSON"), ("cef", "CEF (Syslog)"), ("splunk", "Splunk HTTP Event Collector")];
         let framings = [
-            // Unlike `auto`, the default is also accepted during an upgrade.
-            (if is_new { "" } else { "auto" }, language.say("Automatic", "Automatisch")),
+            ("auto", language.say("Automatic", "Automatisch")),
             (
                 "octet-counting",
                 language.say("Length prefix (octet counting)", "Längenangabe (Octet Counting)"),

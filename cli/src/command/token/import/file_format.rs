@@ -8,13 +8,13 @@ use tessera_core::text::charset::decode_text;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum FileFormat {
-    #[value(name = "aladdin-xml", alias = "safenet", help = "SafeNet and Aladdin XML")]
+    #[value(name = "aladdin-xml", help = "SafeNet and Aladdin XML")]
     SafeNet,
     /// CSV: serial, key, type, digits or suite, time step, hash
-    #[value(name = "oathcsv", alias = "oath-csv")]
+    #[value(name = "oathcsv")]
     OathCsv,
     /// CSV from Yubico's tools, in either of their two formats
-    #[value(name = "yubikeycsv", alias = "yubikey-csv")]
+    #[value(name = "yubikeycsv")]
     YubikeyCsv,
     /// Feitian XML
     Feitian,
@@ -22,7 +22,7 @@ pub(super) enum FileFormat {
     Pskc,
     /// Daily password tokens: serial and secret, separated by a space
     Dpw,
-    #[value(name = "dat", alias = "etoken", help = "eToken and SafeWord DAT")]
+    #[value(name = "dat", help = "eToken and SafeWord DAT")]
     Dat,
     /// CSV export of privacyIDEA; use pskc for its XML export
     PrivacyideaCsv,

@@ -13,7 +13,7 @@ use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder, Role};
-use crate::record::{BoundAccount, Feature, Key, NamedRoleV1, Record, RoleBindingV1, RoleBindingsV1};
+use crate::record::{BoundAccount, Key, NamedRoleV1, Record, RoleBindingV1, RoleBindingsV1};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::{ResolverSpec, UserEntry, UserId};
 
@@ -22,8 +22,8 @@ const BINDINGS_MAX: usize = 5000;
 
 /// Returns the bindings, including those of the current request.
 pub(super) fn load(cx: &mut Context<'_>) -> Arc<RoleBindingsV1> {
-    match (cx.supports(Feature::Trust)).then(|| cx.view.get(&Key::RoleBindings)) {
-        Some(Some(Record::RoleBindings(bindings))) => bindings,
+    match cx.view.get(&Key::RoleBindings) {
+        Some(Record::RoleBindings(bindings)) => bindings,
         _ => Arc::default(),
     }
 }
@@ -32,7 +32,7 @@ fn update(cx: &mut Context<'_>, change: impl FnOnce(&mut BTreeMap<NamedRoleV1, R
     let stored = load(cx);
     let mut roles = stored.roles.clone();
     change(&mut roles);
-    if !cx.supports(Feature::Trust) || roles == stored.roles {
+    if roles == stored.roles {
         return;
     }
     if let Some(excess @ 1..) = roles.len().checked_sub(BINDINGS_MAX) {
@@ -113,7 +113,7 @@ pub(crate) fn follow_exact_ids(cx: &mut Context<'_>, resolver: &str, users: &[Ar
     }
 }
 
-/// Returns the roles of directory users that still follow a name, because they come from an earlier version or a file.
+/// Returns the roles of directory users that still follow a name, such as those from a configuration file.
 #[must_use]
 pub fn unbound_roles(policies: &PolicySet) -> Vec<Assignment> {
     let roles = policies.roles().into_iter();

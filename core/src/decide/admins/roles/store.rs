@@ -11,7 +11,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::policy::{Policy, PolicySet, Scope, Subject};
-use crate::record::{BoundAccount, Feature, IndexKey, Key, PolicyV1, Record};
+use crate::record::{BoundAccount, IndexKey, Key, PolicyV1, Record};
 use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::user::{PolicyName, RealmName};
 
@@ -21,13 +21,6 @@ pub(crate) fn assign(
     account: Option<BoundAccount>,
     realms: &[RealmName],
 ) -> Result<(), Stop> {
-    // Older nodes would apply the policies, but would not protect administrators from each other.
-    if !cx.supports(Feature::Guards) {
-        return Err(Refusal::UpgradePending(
-            "roles can be assigned once all nodes run this version".to_owned(),
-        )
-        .into());
-    }
     let Assignment { holder, role } = assignment;
     let names: Vec<&str> = realms.iter().map(RealmName::as_str).collect();
     let extent = if names.is_empty() { "all realms".to_owned() } else { names.join(", ") };

@@ -170,7 +170,6 @@ fn an_outage_ends_no_session() {
     assert!(!is_revoked(&state, "a"));
 }
 
-/// Version 0.1.0 stored the login in the session exactly as typed, even for case-insensitive resolvers.
 #[test]
 fn revalidation_returns_the_canonical_login() {
     let mut state = state();

@@ -3,6 +3,7 @@ use crate::decide::admins::session::{AdminLogin, signing_key};
 use crate::decide::cluster::bootstrap::Bootstrap;
 use crate::decide::fixtures::add_admins;
 use crate::decide::login::validate::{Check, CheckSerial};
+use crate::decide::system::settings::SetConfig;
 use crate::decide::test_state::TestState;
 use crate::secret::SecretText;
 use crate::state::txn::{Dependency, Outcome};
@@ -16,6 +17,7 @@ const OTPS: [&str; 4] = ["755224", "287082", "359152", "969429"];
 fn cluster() -> TestState {
     let mut state = TestState::with_users();
     state.run(&Bootstrap::default()).unwrap();
+    state.run(&SetConfig::Bulk([("AutoResync".to_owned(), "True".to_owned())].into())).unwrap();
     add_admins(&mut state);
     enroll(&mut state, "T1");
     state.keyring.add(KeyId(2), &[9; 32]);

@@ -2,7 +2,7 @@ use super::*;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user};
 use crate::decide::fixtures::{add_token, exists};
 use crate::decide::test_state::TestState;
-use crate::record::FORMAT_LEVEL;
+use crate::record::PREVIOUS_LEVEL;
 
 /// Stands for a login, which succeeds if the user is found and the credential is right.
 struct Login {
@@ -29,7 +29,6 @@ impl Request for Login {
 /// The default realm has `staff`, with alice and bob, and then `guests`, with carol.
 fn site() -> TestState {
     let mut state = TestState::with_users();
-    state.set_format_level(FORMAT_LEVEL);
     state.add_realm("corp", &["staff", "guests"]);
     state
 }
@@ -128,6 +127,6 @@ fn the_leader_records_token_owners_and_notices_new_namesakes() {
 #[test]
 fn nothing_is_stored_while_a_member_could_not_read_it() {
     let mut state = site();
-    state.set_format_level(7);
+    state.set_format_level(PREVIOUS_LEVEL);
     assert_eq!([log_in(&mut state, "carol"), without_staff(&mut state, "carol")], ["found", "unavailable"]);
 }

@@ -33,7 +33,7 @@ pub(super) fn successor(cx: &mut Context<'_>) -> [u8; 16] {
     cx.random.bytes()
 }
 
-/// Records no precondition, and so also works below the format level that has these records.
+/// Records no precondition.
 fn peek(cx: &mut Context<'_>, key: &Key) -> Option<OidcSubjectV1> {
     let record = cx.view.peek(key)?;
     if let Record::OidcSubject(subject) = record { Some(Arc::unwrap_or_clone(subject)) } else { None }

@@ -24,12 +24,6 @@ fn run<T: Send>(state: &mut TestState, step: impl Fn(&mut Context<'_>) -> T + Se
     state.run(&Run(step)).unwrap()
 }
 
-fn state() -> TestState {
-    let mut state = TestState::with_users();
-    state.set_format_level(6);
-    state
-}
-
 fn user(resolver: &str, id: &str, login: &str) -> KnownUser {
     let entry = UserEntry::new(id.into(), login.to_owned(), BTreeMap::new());
     KnownUser::new(Arc::new(entry), owner_of(resolver, id), "corp".into(), login)
@@ -42,7 +36,7 @@ fn sign_in(state: &mut TestState, user: &KnownUser) -> String {
 /// The value was computed with Python's `hmac`.
 #[test]
 fn the_subject_of_a_uuid_depends_on_no_key() {
-    let mut state = state();
+    let mut state = TestState::with_users();
     for login in ["bob", "robert"] {
         assert_eq!(sign_in(&mut state, &user("staff", UUID, login)), "d7a9382e301a133d10e8f3fe4e4f3749");
         run(&mut state, |cx| follow_departure(cx, &owner_of("staff", UUID)));
@@ -52,7 +46,7 @@ fn the_subject_of_a_uuid_depends_on_no_key() {
 
 #[test]
 fn a_reused_id_never_returns_to_an_earlier_subject() {
-    let mut state = state();
+    let mut state = TestState::with_users();
     let subjects =
         ["alice", "bob", "alice", "bob"].map(|login| sign_in(&mut state, &user("staff", "u1", login)));
     assert_eq!(std::collections::BTreeSet::from(subjects).len(), 4);
@@ -73,7 +67,7 @@ fn alice_named(surname: &str) -> KnownUser {
 
 #[test]
 fn a_lost_record_of_a_reusable_id_does_not_come_back() {
-    let (mut state, alice) = (state(), user("staff", "u1", "alice"));
+    let (mut state, alice) = (TestState::with_users(), user("staff", "u1", "alice"));
     let lost = run(&mut state, |cx| {
         let id = assign(cx, &alice);
         let keys: Vec<_> = cx.view.written_keys().cloned().collect();
@@ -87,7 +81,7 @@ fn a_lost_record_of_a_reusable_id_does_not_come_back() {
 
 #[test]
 fn the_leavers_job_doubts_missing_accounts_with_and_without_tokens() {
-    let mut state = state();
+    let mut state = TestState::with_users();
     add_token(&mut state, "H1", Some(("staff", "u8")), &["corp"]);
     let users = [("u1", "alice"), ("u8", "dave"), ("u9", "erin"), (UUID, "fred")]
         .map(|(id, login)| user("staff", id, login));
@@ -105,7 +99,7 @@ fn the_leavers_job_doubts_missing_accounts_with_and_without_tokens() {
 
 #[test]
 fn a_token_assigned_to_the_next_holder_of_its_id_proves_nothing() {
-    let (mut state, alice) = (state(), user("staff", "u1", "alice"));
+    let (mut state, alice) = (TestState::with_users(), user("staff", "u1", "alice"));
     add_token(&mut state, "H1", Some(("staff", "u1")), &["corp"]);
     let params = UserParams { user: "alice".into(), ..UserParams::default() };
     let request = Assign { serials: vec!["H1".to_owned()], user: params, pin: None };
@@ -120,7 +114,7 @@ fn a_token_assigned_to_the_next_holder_of_its_id_proves_nothing() {
 #[test]
 fn a_new_name_keeps_the_subject_only_if_an_earlier_token_comes_first() {
     for is_looked_up in [true, false] {
-        let mut state = state();
+        let mut state = TestState::with_users();
         add_token(&mut state, "H1", Some(("staff", "u1")), &["corp"]);
         let first = sign_in(&mut state, &alice_named("Adams"));
         assert_eq!(sign_in_with_token(&mut state, &alice_named("Baker")), first);
@@ -136,7 +130,7 @@ fn a_new_name_keeps_the_subject_only_if_an_earlier_token_comes_first() {
 
 #[test]
 fn single_sign_on_does_not_vouch_for_a_new_name() {
-    let (mut state, newcomer) = (state(), alice_named("Baker"));
+    let (mut state, newcomer) = (TestState::with_users(), alice_named("Baker"));
     add_token(&mut state, "H1", Some(("staff", "u1")), &["corp"]);
     let (first, token) = (sign_in(&mut state, &alice_named("Adams")), state.token("H1"));
     run(&mut state, |cx| {
@@ -150,7 +144,8 @@ fn single_sign_on_does_not_vouch_for_a_new_name() {
 #[test]
 fn a_migration_keeps_the_targets_subject_unless_it_is_in_doubt() {
     for (source_has_subject, has_left) in [(true, false), (false, false), (true, true), (false, true)] {
-        let (mut state, old, new) = (state(), user("staff", "u1", "alice"), user("guests", "7", "alice"));
+        let (mut state, old, new) =
+            (TestState::with_users(), user("staff", "u1", "alice"), user("guests", "7", "alice"));
         add_token(&mut state, "H1", Some(("staff", "u1")), &["corp"]);
         let first = sign_in(&mut state, &new);
         if source_has_subject {
@@ -169,7 +164,7 @@ fn a_migration_keeps_the_targets_subject_unless_it_is_in_doubt() {
 
 #[test]
 fn redundant_resolvers_agree() {
-    let mut state = state();
+    let mut state = TestState::with_users();
     let first = sign_in(&mut state, &user("staff", "u1", "alice"));
     let copy = user("copy", "u1", "alice");
     assert_eq!(
@@ -182,7 +177,7 @@ fn redundant_resolvers_agree() {
 
 #[test]
 fn a_code_sent_to_the_directorys_number_proves_no_earlier_holder() {
-    let (mut state, alice) = (state(), user("staff", "u1", "alice"));
+    let (mut state, alice) = (TestState::with_users(), user("staff", "u1", "alice"));
     add_token(&mut state, "S1", Some(("staff", "u1")), &["corp"]);
     state.change_token("S1", |token| token.token_type = TokenType::Sms);
     let (first, token) = (sign_in(&mut state, &alice), state.token("S1"));
@@ -196,7 +191,7 @@ fn a_code_sent_to_the_directorys_number_proves_no_earlier_holder() {
 
 #[test]
 fn a_migration_carries_swapped_ids_and_doubts() {
-    let (mut state, spec) = (state(), TestState::spec("staff"));
+    let (mut state, spec) = (TestState::with_users(), TestState::spec("staff"));
     let before = [("1", "alice"), ("2", "bob"), ("3", "carol")]
         .map(|(id, login)| sign_in(&mut state, &user("staff", id, login)));
     let moves = [("1", "2", "alice"), ("2", "1", "bob"), ("3", UUID, "dave")];
@@ -221,5 +216,7 @@ fn names_are_not_accepted_as_ids() {
         let problem = resolver_problem("staff", &ResolverV1 { kind, parameters, readonly: false });
         assert_eq!(problem.is_none(), is_accepted, "{value}");
     }
-    assert!(run(&mut state(), |cx| user_problem(cx, &user("staff", "Alice", "alice"))).is_some());
+    assert!(
+        run(&mut TestState::with_users(), |cx| user_problem(cx, &user("staff", "Alice", "alice"))).is_some()
+    );
 }

@@ -4,7 +4,6 @@ use crate::decide::directory::absences::LookUpNames;
 use crate::decide::fixtures::{add_token, owner_of, state_with_admins};
 use crate::decide::test_state::TestState;
 use crate::decision::facts::{Answer, Question};
-use crate::record::FORMAT_LEVEL;
 
 /// Identifies a user and lists their tokens and realms.
 struct Probe(UserParams);
@@ -57,7 +56,6 @@ fn check(state: &mut TestState, params: UserParams, expected: &str) {
 
 /// Records which resolvers do not have alice, so that their outage does not lock her out.
 fn look_up_alice(state: &mut TestState, resolvers: &[&str]) {
-    state.set_format_level(FORMAT_LEVEL);
     let resolvers = resolvers.iter().map(|name| TestState::spec(name)).collect();
     assert!(state.run(&LookUpNames { resolvers, names: vec!["alice".to_owned()] }).unwrap());
     state.questions.clear();

@@ -44,7 +44,6 @@ pub(super) fn begin(
     init: &Init,
     password: &SecretText,
 ) -> Result<Verdict, Stop> {
-    sessions::require_session_support(cx)?;
     let auth = AuthContext::new(cx, source, Some(user));
     let use_link = source.is_text_only || is_on(cx, &AUTOENROLLMENT_LINK, PolicyTarget::user(user))?;
     if use_link && let Some(sent) = token_with_valid_link(cx, user)? {

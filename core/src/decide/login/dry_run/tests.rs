@@ -18,7 +18,7 @@ use crate::decide::system::policy::{PreviewPolicy, SetPolicy};
 use crate::decide::test_state::TestState;
 use crate::decide::tokens::losttoken::LostToken;
 use crate::decision::facts::{Caller, RemoteReply};
-use crate::record::{ApplicationKind, ApplicationV1, Feature, GroupV1, Key, Record};
+use crate::record::{ApplicationKind, ApplicationV1, GroupV1, Key, Record};
 use crate::time::UnixMillis;
 use crate::token::init::Init;
 
@@ -70,7 +70,6 @@ impl From<&Outcome> for Access {
 fn site(tokens: [(bool, bool); 3]) -> TestState {
     let mut state = as_root();
     state.now = NOW;
-    state.set_format_level(Feature::Applications.level());
     for (user, group) in state.directory.iter_mut().zip(["vpn", "ops"]) {
         user.set_groups(&[group]);
     }

@@ -11,12 +11,6 @@ fn new_keys(mark: u8) -> Vec<NewKey> {
     SigningAlgorithm::ALL.map(key).into()
 }
 
-fn state() -> TestState {
-    let mut state = as_root();
-    state.set_format_level(6);
-    state
-}
-
 /// Returns the mark and phase of each pair of keys.
 fn phases(state: &TestState) -> Vec<(u8, KeyPhase)> {
     let keys = SigningKeys::of(state);
@@ -36,7 +30,7 @@ fn maintain(state: &mut TestState, seconds: u64, mark: u8) -> Vec<(u8, KeyPhase)
 
 #[test]
 fn keys_are_published_a_day_early_sign_for_90_days_and_stay_for_31() {
-    let mut state = state();
+    let mut state = as_root();
     assert_eq!(maintain(&mut state, 0, 1), [(1, Active)]);
     assert_eq!(maintain(&mut state, 89 * DAY - 1, 9), [(1, Active)]);
     assert_eq!(maintain(&mut state, 89 * DAY, 2), [(1, Active), (2, Pending)]);
@@ -49,14 +43,14 @@ fn keys_are_published_a_day_early_sign_for_90_days_and_stay_for_31() {
 
 #[test]
 fn an_overdue_key_signs_until_its_successor_is_known() {
-    let mut state = state();
+    let mut state = as_root();
     maintain(&mut state, 0, 1);
     assert_eq!(maintain(&mut state, 999 * DAY, 2), [(1, Active), (2, Pending)]);
 }
 
 #[test]
 fn a_key_from_the_future_signs_and_is_replaced() {
-    let mut state = state();
+    let mut state = as_root();
     maintain(&mut state, 999 * DAY, 1);
     assert_eq!(maintain(&mut state, 0, 2), [(1, Active), (2, Pending)]);
     assert_eq!(maintain(&mut state, DAY, 9), [(1, Retired), (2, Active)]);
@@ -64,7 +58,7 @@ fn a_key_from_the_future_signs_and_is_replaced() {
 
 #[test]
 fn rotation_is_repeatable_and_can_withdraw_every_key() {
-    let mut state = state();
+    let mut state = as_root();
     let mut rotate = |mark, is_immediate| {
         state.run(&RotateSigningKeys { new_keys: new_keys(mark), is_immediate }).unwrap();
         assert!(state.last_audit().success);
@@ -74,13 +68,4 @@ fn rotation_is_repeatable_and_can_withdraw_every_key() {
     assert_eq!(rotate(2, false), [(1, Active), (2, Pending)]);
     assert_eq!(rotate(9, false), [(1, Active), (2, Pending)]);
     assert_eq!(rotate(3, true), [(3, Active)]);
-}
-
-#[test]
-fn nothing_is_stored_before_the_upgrade() {
-    let mut state = as_root();
-    state.set_format_level(5);
-    let result = state.run(&RotateSigningKeys { new_keys: new_keys(1), is_immediate: true });
-    assert!(matches!(result, Err(Refusal::UpgradePending(_))));
-    assert_eq!(phases(&state), []);
 }

@@ -7,7 +7,7 @@ use super::consistency::pending_configuration;
 use crate::configuration::web_url;
 use crate::context::Context;
 use crate::decision::Refusal;
-use crate::record::{ApplicationKind, ApplicationV1, Feature, FirstFactor, OidcOptionsV1, SigningAlgorithm};
+use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, OidcOptionsV1, SigningAlgorithm};
 
 pub(super) const NOT_FOR_OIDC: &str = "does not apply to applications of type oidc";
 pub(super) const OIDC_ONLY: &str = "applies only to applications of type oidc";
@@ -56,7 +56,7 @@ impl OidcChange {
         client.is_public = self.is_public.unwrap_or(client.is_public);
         client.algorithm = self.algorithm.unwrap_or(client.algorithm);
         client.email_verified = self.email_verified.unwrap_or(client.email_verified);
-        self.apply_options(cx, &mut client.options)?;
+        self.apply_options(&mut client.options)?;
         for (parameter, stored, uris) in [
             ("redirect_uris", &mut client.redirect_uris, &self.redirect_uris),
             ("logout_uris", &mut client.logout_uris, &self.logout_uris),
@@ -75,7 +75,7 @@ impl OidcChange {
         Ok(())
     }
 
-    fn apply_options(&self, cx: &mut Context<'_>, options: &mut OidcOptionsV1) -> Result<(), Refusal> {
+    fn apply_options(&self, options: &mut OidcOptionsV1) -> Result<(), Refusal> {
         options.has_refresh_tokens = self.has_refresh_tokens.unwrap_or(options.has_refresh_tokens);
         options.omits_email = self.claims_email.map_or(options.omits_email, |is_claimed| !is_claimed);
         if let Some(seconds) = self.token_seconds {
@@ -86,11 +86,6 @@ impl OidcChange {
             options.token_seconds = u32::try_from(seconds)
                 .ok()
                 .filter(|seconds| *seconds != OidcOptionsV1::DEFAULT_TOKEN_SECONDS);
-        }
-        if *options != OidcOptionsV1::default() && !cx.supports(Feature::OidcOptions) {
-            let problem =
-                "refresh tokens, token lifetimes and claims can be set once all nodes run this version";
-            return Err(Refusal::UpgradePending(problem.to_owned()));
         }
         Ok(())
     }

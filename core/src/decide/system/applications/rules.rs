@@ -11,7 +11,7 @@ use crate::decide::directory::groups;
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::radius_reply::RadiusReply;
 use crate::record::{
-    ApplicationKind, ApplicationV1, ConnectionV1, Feature, FirstFactor, GroupReplyV1, GroupV1, TokenType,
+    ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1, TokenType,
 };
 use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
 use crate::time::{DateTime, UnixMillis};
@@ -89,10 +89,6 @@ impl SetApplication {
         record.enabled = self.enabled.unwrap_or(record.enabled);
         record.first_factor = self.first_factor.unwrap_or(record.first_factor);
         record.prompts_for_otp = self.prompts_for_otp.unwrap_or(record.prompts_for_otp);
-        if record.prompts_for_otp && !cx.supports(Feature::OtpPrompts) {
-            let problem = "an OTP prompt can be set once all nodes run this version";
-            return Err(Refusal::UpgradePending(problem.to_owned()).into());
-        }
         if let Some(methods) = &self.methods {
             record.methods = checked_methods(record.kind, methods)?;
         }

@@ -17,7 +17,6 @@ const SECRET: &str = "0123456789abcdef0123456789abcdef";
 /// Alice is in the group `vpn`, and Bob is in none.
 fn site() -> TestState {
     let mut state = as_root();
-    state.set_format_level(Feature::Applications.level());
     set_alices_groups(&mut state, "vpn");
     state
 }
@@ -193,13 +192,11 @@ fn a_revoked_key_never_comes_back() {
 }
 
 #[test]
-fn an_otp_prompt_needs_its_format_level_and_survives_other_changes() {
+fn an_otp_prompt_survives_other_changes() {
     let mut state = site();
     let prompts =
         |state: &TestState| Configuration::load(state).applications[&"ssh".into()].record.prompts_for_otp;
     let document = |otp_prompt| json!({ "applications": { "ssh": { "type": "pam", "realm": "corp", "otp_prompt": otp_prompt } } });
-    assert_fails(state.run(&file(&document(true))), "once all nodes run this version");
-    state.set_format_level(Feature::OtpPrompts.level());
     state.run(&file(&document(true))).unwrap();
     state.run(&SetApplication { enabled: Some(false), ..ssh() }).unwrap();
     assert!(prompts(&state));
@@ -207,6 +204,19 @@ fn an_otp_prompt_needs_its_format_level_and_survives_other_changes() {
     assert!(!prompts(&state));
     roll_back(&mut state, 1).unwrap();
     assert!(prompts(&state));
+}
+
+#[test]
+fn a_removed_radius_client_leaves_its_application() {
+    for prompts_for_otp in [false, true] {
+        let mut state = site();
+        let vpn = SetApplication { prompts_for_otp: Some(prompts_for_otp), ..radius("vpn", "192.0.2.1") };
+        state.run(&vpn).unwrap();
+        let client = stored(&state, "vpn").connection.radius_clients[0].to_string();
+        state.run(&RemoveRadiusClient(client)).unwrap();
+        let after = stored(&state, "vpn");
+        assert_eq!((after.connection.radius_clients.len(), after.prompts_for_otp), (0, prompts_for_otp));
+    }
 }
 
 #[test]
@@ -322,16 +332,6 @@ fn counts_and_warnings_tell_an_outage_from_a_missing_group() {
 
     add_policy(&mut state, "lab_only", "admin", "*", "lab");
     assert_eq!(ssh_status(&mut state), ApplicationStatus::default());
-}
-
-#[test]
-fn older_clusters_never_log_the_new_key() {
-    let mut state = as_root();
-    let document = json!({ "applications": { "ssh": { "type": "pam", "realm": "corp" } } });
-    let (single, whole) = (state.decide(&ssh()), state.decide(&file(&document)));
-    assert_fails(single.reply, "once all nodes");
-    assert_fails(whole.reply, "once all nodes");
-    assert!(!format!("{:?} {:?}", single.txn, whole.txn).contains("Application("));
 }
 
 #[test]

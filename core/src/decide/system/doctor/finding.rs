@@ -32,8 +32,6 @@ pub enum Finding {
     PassOnUserNoToken,
     InitResetsCounter,
     PublicUrlPath,
-    /// No operator has reviewed the steps for the upgrade from this format level.
-    UpgradeSteps(u32),
     /// A stored value is invalid or encrypted. The finding omits it, because it may be a misplaced secret.
     UnreadableSetting {
         key: String,
@@ -81,7 +79,7 @@ pub enum Finding {
         client: Box<str>,
         can_still_join: bool,
     },
-    /// A setting is disabled in this cluster, although new clusters enable it by default.
+    /// A protection has been turned off.
     SafeDefaultOff {
         setting: SafeDefault,
         /// Whether a policy uses the feature that the setting protects.
@@ -93,8 +91,6 @@ pub enum Finding {
     UnlimitedPairing(AffectedTokens),
     /// Users have static password tokens that never expire.
     StaticTokens(AffectedTokens),
-    /// Passkeys from links or administrators replace the password only because they predate the rule against that.
-    UnprovenPasskeys(AffectedTokens),
     /// Tokens are suspended because their stored user ID does not show whose they are.
     UnknownOwners(AffectedTokens),
     /// An application accepts only passkeys, but users can get their first with another method.
@@ -313,7 +309,7 @@ pub struct AffectedTokens {
     pub serials: Vec<Serial>,
 }
 
-/// A setting that is enabled in new clusters but not in upgraded ones.
+/// A protection that is on by default, and can be turned off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SafeDefault {
     /// The [`security::USERSERVICE_FACTOR`] setting.
@@ -354,7 +350,6 @@ impl Finding {
             Self::UnreadableSetting { .. } => "setting_unreadable",
             Self::InitResetsCounter => "init_resets_counter",
             Self::PublicUrlPath => "public_url_path",
-            Self::UpgradeSteps(_) => "upgrade_steps",
             Self::UnknownResolver { .. } => "policy_resolver_unknown",
             Self::Policy { risk, .. } => risk.code(),
             Self::AdminMfaMissing { .. } => "admin_mfa_missing",
@@ -373,7 +368,6 @@ impl Finding {
             Self::UnsignedRadius(_) => "radius_unsigned",
             Self::UnlimitedPairing(_) => "pairing_never_expires",
             Self::StaticTokens(_) => "static_tokens",
-            Self::UnprovenPasskeys(_) => "passkeys_unproven",
             Self::UnknownOwners(_) => "token_owner_unknown",
             Self::PasskeysSelfEnrolled(_) => "passkeys_self_enrolled",
             Self::LeaversHalted { .. } => "leavers_halted",
@@ -444,13 +438,11 @@ impl Finding {
             | Self::UnreadableSetting { .. }
             | Self::InitResetsCounter
             | Self::PublicUrlPath
-            | Self::UpgradeSteps(_)
             | Self::UnknownResolver { .. }
             | Self::NoSpareOwnerToken(_)
             | Self::RoleHolderGone(_)
             | Self::RoleHoldersUnknown(_)
             | Self::StaticTokens(_)
-            | Self::UnprovenPasskeys(_)
             | Self::UnknownOwners(_)
             | Self::PasskeysSelfEnrolled(_)
             | Self::LeaversHalted { .. }

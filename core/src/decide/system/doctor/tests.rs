@@ -187,7 +187,7 @@ fn disabled_secure_default_is_serious_if_a_policy_relies_on_it() {
         let mut state = hardened_state();
         add_policy(&mut state, "p", scope, action, realm);
         assert_eq!(finding_codes(&mut state), "", "{action}");
-        state.delete(Key::Setting(key.into()));
+        state.set(key, "False");
         assert_eq!(finding_codes(&mut state), expected, "{action}");
     }
 }

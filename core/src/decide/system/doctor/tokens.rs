@@ -1,10 +1,9 @@
-//! Checks for static password tokens, unknown owners, pairings that never expire, and passkeys that nobody has vouched for.
+//! Checks for static password tokens, unknown owners and pairings that never expire.
 
 use std::ops::ControlFlow;
 
 use super::finding::{AffectedTokens, Finding};
 use crate::decide::person::departure::has_unknown_owner;
-use crate::decide::tokens::passkey_standing::has_unproven_standing;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::record::{Key, PAIRING_STATE_KEY, Record, TokenInfo, TokenType, TokenV1, token_info};
 use crate::state::StateRead;
@@ -26,8 +25,7 @@ pub(crate) fn is_second_factor(token: &TokenV1) -> bool {
         && token.token_type.rules().pending_state(&token.info).is_none()
 }
 
-/// Returns true if a `qr` or `push` token created by an earlier version is waiting to be paired with LinOTP's app and
-/// has no pairing deadline.
+/// Returns true if a `qr` or `push` token is waiting to be paired with LinOTP's app and has no pairing deadline.
 fn pairing_never_expires(info: &TokenInfo) -> bool {
     matches!(token_info::text(info, PAIRING_STATE_KEY), Some("pairing_url_sent" | "unpaired"))
         && !push::uses_privacyidea_app(info)
@@ -35,11 +33,11 @@ fn pairing_never_expires(info: &TokenInfo) -> bool {
 }
 
 /// Scans all tokens. `include_serials` must be false unless the caller may list tokens, because the serial is the only
-/// secret that protects a legacy pairing.
+/// secret that protects such a pairing.
 #[must_use]
 pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding> {
     let (mut pairings, mut passwords) = (AffectedTokens::default(), AffectedTokens::default());
-    let (mut passkeys, mut suspended) = (AffectedTokens::default(), AffectedTokens::default());
+    let mut suspended = AffectedTokens::default();
     let add = |tokens: &mut AffectedTokens, serial: &str| {
         tokens.count += 1;
         if include_serials && tokens.serials.len() < SERIALS_MAX {
@@ -58,23 +56,17 @@ pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding
         if has_unknown_owner(state, &serial.into()) {
             add(&mut suspended, serial);
         }
-        if matches!(head.token_type, TokenType::Qr | TokenType::Push | TokenType::Fido2)
+        if matches!(head.token_type, TokenType::Qr | TokenType::Push)
             && let Some(Record::Token(token)) =
                 state.record(&Key::Token(serial.into())).map(|slot| slot.record)
+            && pairing_never_expires(&token.info)
         {
-            if token.token_type != TokenType::Fido2 && pairing_never_expires(&token.info) {
-                add(&mut pairings, serial);
-            } else if token.token_type == TokenType::Fido2
-                && has_unproven_standing(state, &serial.into(), &token)
-            {
-                add(&mut passkeys, serial);
-            }
+            add(&mut pairings, serial);
         }
         ControlFlow::Continue(())
     });
     let pairings = (pairings.count > 0).then_some(Finding::UnlimitedPairing(pairings));
     let passwords = (passwords.count > 0).then_some(Finding::StaticTokens(passwords));
-    let passkeys = (passkeys.count > 0).then_some(Finding::UnprovenPasskeys(passkeys));
     let suspended = (suspended.count > 0).then_some(Finding::UnknownOwners(suspended));
-    pairings.into_iter().chain(passwords).chain(passkeys).chain(suspended).collect()
+    pairings.into_iter().chain(passwords).chain(suspended).collect()
 }

@@ -8,11 +8,10 @@ use crate::decide::directory::groups::{find_existing, find_in};
 use crate::decision::{Refusal, Stop};
 use crate::policy::condition::client::ClientCondition;
 use crate::policy::condition::split_negation;
-use crate::policy::condition::user::UserCondition;
 use crate::policy::condition::user_list::{
     escape_group, format_group, group_label, split_conditions, typed_group,
 };
-use crate::record::{Feature, GroupV1, PolicyV1};
+use crate::record::{GroupV1, PolicyV1};
 use crate::resolver::roster::{Freshness, MEMBER_OF};
 use crate::user::group::Group;
 use crate::user::{PolicyName, ResolverSpec};
@@ -57,12 +56,6 @@ pub(super) fn resolve_names(
             resolved.push(format!("{}{text}", sign(entry)));
         }
         record.user = resolved.join(", ").into();
-    }
-    // An older node would find no members, and so ignore an exclusion.
-    if UserCondition::parse(&record.user).is_ok_and(|users| users.groups().next().is_some())
-        && !cx.supports(Feature::Applications)
-    {
-        return Err(Refusal::invalid("user", "groups can be named once all nodes run this version").into());
     }
     Ok(record)
 }

@@ -5,9 +5,6 @@
 
 use std::sync::Arc;
 
-use serde_json::Value;
-
-use super::validation::check_format_level;
 use super::{DelProvider, ProviderChangeOutcome, ProviderParams, SetProvider, check_class};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
@@ -84,7 +81,7 @@ fn provider_params(channel: Channel) -> ProviderParams {
 }
 
 fn set_class(cx: &mut Context<'_>, channel: Channel, class: &str) -> Result<(), Stop> {
-    check_format_level(cx, check_class(channel, class)?, &Value::Null)?;
+    check_class(channel, class)?;
     // Fails if the provider is managed.
     provider_params(channel).stored(cx)?;
     let key = Key::Provider(channel, IMPORTED_PROVIDER_NAME.into());

@@ -2,31 +2,14 @@
 
 use serde_json::Value;
 
-use crate::configuration::fields::ignored_settings::{IgnoredSetting, Reason, ignored_settings, is_set};
-use crate::configuration::fields::provider::OAUTH_URL;
+use crate::configuration::fields::ignored_settings::{IgnoredSetting, Reason, ignored_settings};
 use crate::configuration::fields::proxy::unused_proxy;
-use crate::context::Context;
 use crate::decision::Refusal;
 use crate::message::provider_class::ProviderClass;
-use crate::record::{Channel, Feature};
+use crate::record::Channel;
 
 /// Maximum number of settings named in one error.
 const REPORTED_MAX: usize = 5;
-
-/// Rejects features that nodes of an older version cannot use.
-pub(super) fn check_format_level(
-    cx: &mut Context<'_>,
-    class: ProviderClass,
-    config: &Value,
-) -> Result<(), Refusal> {
-    let is_preset = matches!(class, ProviderClass::TwilioSms | ProviderClass::VonageSms);
-    if (is_preset || is_set(config, OAUTH_URL.key)) && !cx.supports(Feature::Guards) {
-        return Err(Refusal::UpgradePending(
-            "Twilio, Vonage and OAuth can be configured once all nodes run this version".to_owned(),
-        ));
-    }
-    Ok(())
-}
 
 /// Rejects settings that the class knows but would ignore. Those unchanged from `stored` are still accepted, so that an
 /// existing provider can still be edited.
@@ -123,7 +106,6 @@ mod tests {
             ),
         ] {
             let mut state = TestState::new();
-            state.set_format_level(Feature::Guards.level());
             let error = save(&mut state, class, &config).unwrap_err();
             assert!(error.contains(expected) && !error.contains("hunter2"), "{config}: {error}");
         }
@@ -142,7 +124,6 @@ mod tests {
             ("DefaultPushProvider", json!({"HEADERS": {"a": "b"}}), "'HEADERS' is not a setting"),
         ] {
             let mut state = TestState::new();
-            state.set_format_level(Feature::Guards.level());
             assert_eq!(save(&mut state, class, &config), Ok(()), "{config}");
             let warning = config_warnings(class, &config.to_string()).concat();
             assert!(warning.contains(expected) && !warning.contains("hunter2"), "{config}: {warning}");
@@ -166,7 +147,6 @@ mod tests {
             (MAIL, json!({"OAUTH_URL": "https://a", "OAUTH_PROXY": bad}), Some("'OAUTH_PROXY'")),
         ] {
             let mut state = TestState::new();
-            state.set_format_level(Feature::Guards.level());
             assert_eq!(save(&mut state, class, &config), Ok(()), "{config}");
             let warning = config_warnings(class, &config.to_string()).concat();
             assert_eq!(warning.is_empty(), expected.is_none(), "{config}");
@@ -232,7 +212,6 @@ mod tests {
             (HTTP_PROVIDER_CLASS, "", false),
         ] {
             let mut state = TestState::new();
-            state.set_format_level(Feature::Guards.level());
             save(&mut state, class, &json!({"DEFAULT_COUNTRY_CODE": country})).unwrap();
             let findings = state.run(&CheckConfiguration).unwrap();
             assert_eq!(
@@ -240,20 +219,6 @@ mod tests {
                 is_reported,
                 "{class} {country}"
             );
-        }
-    }
-
-    #[test]
-    fn presets_and_oauth_need_an_upgraded_cluster() {
-        let oauth = json!({"OAUTH_URL": "https://a.example"});
-        for (class, config) in
-            [("TwilioSMSProvider", json!({})), ("VonageSMSProvider", json!({})), (MAIL, oauth)]
-        {
-            let mut state = TestState::new();
-            state.set_format_level(Feature::Guards.level() - 1);
-            assert!(save(&mut state, class, &config).unwrap_err().contains("all nodes"), "{class}");
-            state.set_format_level(Feature::Guards.level());
-            assert_eq!(save(&mut state, class, &config), Ok(()));
         }
     }
 }

@@ -170,10 +170,10 @@ mod tests {
     fn changes_are_atomic() {
         let mut state = TestState::new();
         state.set("DefaultOtpLen", "6");
-        state.set("PrependPin", "True");
-        run(&mut state, &[change("DefaultOtpLen", "6", Some("8")), change("PrependPin", "True", None)])
+        state.set("AutoResync", "True");
+        run(&mut state, &[change("DefaultOtpLen", "6", Some("8")), change("AutoResync", "True", None)])
             .unwrap();
-        assert_eq!((text(&state, "DefaultOtpLen").as_deref(), text(&state, "PrependPin")), (Some("8"), None));
+        assert_eq!((text(&state, "DefaultOtpLen").as_deref(), text(&state, "AutoResync")), (Some("8"), None));
         assert!(state.last_audit().info.contains("DefaultOtpLen=8"));
         let refused = run(
             &mut state,
@@ -189,7 +189,7 @@ mod tests {
         state.set("DefaultOtpLen", "8");
         let refused = run(&mut state, &[change("DefaultOtpLen", "6", Some("10"))]).unwrap_err().to_string();
         assert!(refused.contains("changed it to '8'"), "{refused}");
-        assert!(run(&mut state, &[change("PrependPin", "True", Some("False"))]).is_err(), "it was removed");
+        assert!(run(&mut state, &[change("AutoResync", "True", Some("False"))]).is_err(), "it was removed");
         assert_eq!(run(&mut state, &[change("DefaultOtpLen", "8", Some("10"))]), Ok(()));
     }
 

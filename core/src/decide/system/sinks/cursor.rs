@@ -50,7 +50,6 @@ fn forget_outdated_framing(cx: &mut Context<'_>, name: &SinkName) {
     };
     let key = Key::Sink(name.clone());
     let before = detecting_url(cx.view.read(&key).map(|slot| slot.record));
-    // `Auto` implies the format level that the key needs.
     if before.is_some() && before != detecting_url(cx.view.get(&key)) {
         cx.view.delete(Key::SinkFraming(name.clone()));
     }

@@ -12,7 +12,7 @@ use crate::context::{Context, Request};
 use crate::decide::rights::require_sink_rights;
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Feature, Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
+use crate::record::{Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
 use crate::secret::{Purpose, SecretText, constant_time_eq};
 use crate::settings::masking::{Syntax, mask, unmask};
 use crate::text::url::Url;
@@ -69,7 +69,6 @@ impl SetSink {
     pub(crate) fn save(&self, cx: &mut Context<'_>) -> Result<(Destination, Option<SecretText>), Stop> {
         let name = SinkName::from(self.name.trim());
         let stored = self.existing_sink(cx, &name)?;
-        self.check_format_level(cx)?;
         let mut sink = stored.as_deref().cloned().unwrap_or_else(default_sink);
         let is_rerouted = self.change_route(cx, &name, &mut sink)?;
         self.change_options(&mut sink, is_rerouted)?;
@@ -77,8 +76,7 @@ impl SetSink {
         let destination =
             Destination::parse(&sink.url).map_err(|error| Refusal::invalid("url", error.to_string()))?;
         // RFC 5425 prescribes octet counting for TLS.
-        let can_detect =
-            !destination.is_webhook && !destination.uses_tls && cx.supports(Feature::SinkOptions);
+        let can_detect = !destination.is_webhook && !destination.uses_tls;
         if sink.syslog.framing == SinkFraming::Auto && !can_detect {
             sink.syslog.framing = SinkFraming::OctetCounting;
         }
@@ -104,11 +102,6 @@ impl SetSink {
     }
 
     fn existing_sink(&self, cx: &mut Context<'_>, name: &SinkName) -> Result<Option<Arc<SinkV1>>, Refusal> {
-        if !cx.supports(Feature::Sinks) {
-            return Err(Refusal::UpgradePending(
-                "event sinks can be added once all nodes run this version".to_owned(),
-            ));
-        }
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
         if !(1..=NAME_MAX).contains(&name.as_str().len()) || !name.as_str().bytes().all(is_plain) {
             return Err(Refusal::invalid(
@@ -126,25 +119,6 @@ impl SetSink {
             (_, Some(false)) => Err(not_found(name)),
             _ if sink_count(cx) < SINKS_MAX => Ok(None),
             _ => Err(Refusal::Conflict(format!("at most {SINKS_MAX} event sinks are allowed"))),
-        }
-    }
-
-    fn check_format_level(&self, cx: &mut Context<'_>) -> Result<(), Refusal> {
-        let options = [
-            (
-                "a proxy",
-                self.secrets.get(&SinkSecret::Proxy).is_some_and(|url| !url.expose().trim().is_empty()),
-            ),
-            ("the Splunk format", self.format == Some(SinkFormat::Splunk)),
-            ("automatic framing", self.framing == Some(SinkFraming::Auto)),
-            ("strict confirmation", self.is_strict == Some(true)),
-            ("BSD framing", self.framing == Some(SinkFraming::Bsd)),
-        ];
-        match options.into_iter().find(|(_, is_used)| *is_used) {
-            Some((option, _)) if !cx.supports(Feature::SinkOptions) => {
-                Err(Refusal::UpgradePending(format!("{option} can be used once all nodes run this version")))
-            }
-            Some(_) | None => Ok(()),
         }
     }
 

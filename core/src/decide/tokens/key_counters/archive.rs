@@ -8,7 +8,7 @@ use crate::context::Context;
 use crate::decide::otp_key::{KeyDigest, OtpKeys};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
 use crate::decision::Stop;
-use crate::record::{Feature, Key, Record, TokenV1, UsageV1, UsedOtpsV1};
+use crate::record::{Key, Record, TokenV1, UsageV1, UsedOtpsV1};
 use crate::secret::hmac_sha256;
 use crate::time::UnixMillis;
 use crate::token::{RestoreWindow, skipped_otps};
@@ -78,7 +78,7 @@ impl Archive {
         holders: &[Holder<'_>],
         used: &Counters,
     ) -> Result<(), Stop> {
-        if holders.is_empty() || used.is_empty() || !cx.supports(Feature::Trust) {
+        if holders.is_empty() || used.is_empty() {
             return Ok(());
         }
         if self.secret(cx)?.is_none() {

@@ -12,7 +12,7 @@ use crate::decide::tokens::pending::{EnrollmentOrigin, discard};
 use crate::decide::tokens::undo_journal;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{Feature, IndexKey, Key};
+use crate::record::{IndexKey, Key};
 use crate::user::Owner;
 
 /// `admin/endsessions`: ends all of a user's sessions, including admin sessions. Tokens and helpdesk links keep
@@ -43,10 +43,6 @@ impl Request for EndSessions {
             UserResolution::Unknown(user) => return Err(Refusal::UnknownUser(user.login).into()),
             UserResolution::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login).into()),
         };
-        if user.is_administrator() && !cx.supports(Feature::Guards) {
-            let text = "administrator sessions can only be revoked once all nodes run this version";
-            return Err(Refusal::UpgradePending(text.to_owned()).into());
-        }
         let ended = end_all_user_sessions(cx, &user, LinkScope::UserCreated)?;
         cx.audit.success = true;
         Ok(ended)

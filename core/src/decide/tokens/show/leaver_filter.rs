@@ -1,6 +1,4 @@
 //! The filter keywords `/:orphaned:/` and `/:unused 180d:/`.
-//!
-//! They are keywords because an older node ignores an unknown parameter, and would list every token as orphaned.
 
 use std::collections::BTreeSet;
 

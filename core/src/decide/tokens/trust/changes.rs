@@ -17,7 +17,6 @@ use crate::decide::tokens::revocation::has_new_credential;
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::selfservice::MFA_LOGIN;
-use crate::record::Feature;
 use crate::record::{IndexKey, Key, Record, SessionStage, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel};
 use crate::time::UnixMillis;
 use crate::user::user_input::to_nfc;
@@ -33,7 +32,7 @@ struct Changes {
 
 pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     let changes = cx.view.token_changes();
-    if changes.is_empty() || !cx.supports(Feature::Trust) {
+    if changes.is_empty() {
         return Ok(());
     }
     remember_unused_devices(cx, &changes);
@@ -45,9 +44,6 @@ pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
         let entry = entries.get(&owner);
         let login = entry.map(|entry| to_nfc(&entry.login).to_lowercase());
         let mut factors = Factors::load(cx, &owner, login.as_deref());
-        if factors.tokens.len() + gained.len() > 1 {
-            factors.record_derived(cx, login.as_deref());
-        }
         if !gained.is_empty() && cx.intent != TokenIntent::Undo {
             subject::follow_new_token(cx, &[&owner], entry.map(|entry| &**entry));
         }
@@ -118,9 +114,7 @@ fn group_by_owner(cx: &mut Context<'_>, changes: &[TokenChange]) -> BTreeMap<Own
 
 /// Returns the token with only the realms that it leaves as a side effect, for example of an import.
 fn in_left_realms(cx: &mut Context<'_>, before: &TokenV1, after: &TokenV1) -> Option<Arc<TokenV1>> {
-    // Internal requests convert the data of earlier versions.
-    let is_side_effect = matches!(cx.intent, TokenIntent::Unstated | TokenIntent::Replacement(_))
-        && !cx.facts.caller.is_internal();
+    let is_side_effect = matches!(cx.intent, TokenIntent::Unstated | TokenIntent::Replacement(_));
     if !is_side_effect || after.realms.is_empty() || before.realms == after.realms {
         return None;
     }

@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_scim_resolver_can_be_tested_but_not_saved_below_format_level_5() {
+    fn a_scim_resolver_can_be_tested_and_saved() {
         let mut state = TestState::with_users();
         let parameters = [("URL", "https://id.example"), ("SECRET", "x")]
             .map(|(key, value)| (key.to_owned(), value.to_owned()))
@@ -211,10 +211,7 @@ mod tests {
             parameters,
             ..SetResolver::default()
         };
-        state.set_format_level(4);
         assert!(state.run(&TestResolverDraft(request.clone())).is_ok());
-        assert!(state.run(&request).unwrap_err().to_string().contains("once all nodes"));
-        state.set_format_level(5);
         assert_eq!(state.run(&request), Ok(()));
     }
 

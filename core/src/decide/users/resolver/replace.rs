@@ -22,7 +22,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::condition::user_list::format_group;
 use crate::policy::role::{Assignment, Holder};
-use crate::record::{ApplicationV1, BoundAccount, Feature, GroupV1, Key, PolicyV1, RealmV1, Record};
+use crate::record::{ApplicationV1, BoundAccount, GroupV1, Key, PolicyV1, RealmV1, Record};
 use crate::resolver::resolver_name::name_of;
 use crate::settings::organizations::organization_key;
 use crate::user::{RealmName, ResolverSpec};
@@ -88,12 +88,6 @@ impl Request for ReplaceResolver {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Replacement, Stop> {
         let request = MoveRequest::new(cx, self.from.as_deref(), self.to.as_deref())?;
         require_all_rights(cx, "replace a resolver")?;
-        if !cx.supports(Feature::ResolverLinks) {
-            return Err(Refusal::UpgradePending(
-                "resolvers can be replaced once all nodes run this version".to_owned(),
-            )
-            .into());
-        }
         let (from, to) = (&request.from.spec, &request.to.spec);
         let (ids, mut done) = (request.map_users(cx, Case::AsInTarget)?, Replacement::default());
         resolver_history::record_replacement(cx, from, to);

@@ -9,7 +9,6 @@ use super::parameters::{
     ParameterReader, PreviousResolver, changes_directory, changes_user_ids, plain_text, reseal_for_rename,
 };
 use super::{application_groups, is_valid_name, required};
-use crate::configuration::fields::resolver::PROXY_CREDENTIALS;
 use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::context::{Context, Request};
 use crate::decide::admins::roles;
@@ -19,7 +18,7 @@ use crate::decision::facts::{Answer, Question};
 use crate::decision::{Defect, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::condition::user::with_resolver_renamed;
-use crate::record::{Feature, Key, Parameter, PolicyV1, RealmV1, Record, ResolverKind, ResolverV1};
+use crate::record::{Key, Parameter, PolicyV1, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver::failure::ResolverFailure;
 use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, ResolverRef, name_of};
 use crate::settings::masking::{secret_required, unmask};
@@ -55,18 +54,8 @@ impl Request for SetResolver {
         cx.audit.info = name.as_str().into();
         let readonly = self.readonly()?;
         let kind = self.kind(&name)?;
-        if kind.is_http() && !cx.supports(Feature::HttpResolvers) {
-            let problem = "SCIM and Entra ID resolvers can be added once all nodes run this version";
-            return Err(Refusal::UpgradePending(problem.to_owned()).into());
-        }
         let previous = self.previous_definition(cx, &name, kind)?;
         let definition = self.definition(cx, &name, kind, readonly, previous.as_ref())?;
-        if definition.parameters.contains_key(PROXY_CREDENTIALS.key)
-            && !cx.supports(Feature::ProxyCredentials)
-        {
-            let problem = "proxy credentials can be set once all nodes run this version";
-            return Err(Refusal::UpgradePending(problem.to_owned()).into());
-        }
         cx.audit.success = true;
         if previous.as_ref().is_some_and(|(old, stored)| *old == name && *stored == definition) {
             // Scripts often resend unchanged settings. Skip the write in that case, because it would reset the

@@ -57,7 +57,7 @@ pub fn normalize(text: &str) -> Result<String, InvalidTime> {
     Ok(if changed { windows.join("; ") } else { text.to_owned() })
 }
 
-/// Returns a warning if part of a stored time column can never match. Older versions accepted such columns.
+/// Returns a warning if part of a stored time column can never match.
 #[must_use]
 pub fn never_matches_warning(stored: &str) -> Option<String> {
     match normalize(stored) {
@@ -291,9 +291,9 @@ mod tests {
         }
     }
 
-    /// Time columns stored by older versions keep their meaning but produce a warning.
+    /// Stored time columns keep their meaning, but produce a warning.
     #[test]
-    fn impossible_legacy_windows_warn_and_never_match() {
+    fn impossible_stored_windows_warn_and_never_match() {
         let midnight = WallTime { minute: 0, hour: 0, day: 18, month: 12, weekday: 0, year: 2026 };
         for (stored, warning) in [
             ("* 22-6 * * * *", "convert it to '* 22-23,0-6 * * * *'"),

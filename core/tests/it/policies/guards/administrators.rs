@@ -87,7 +87,7 @@ fn policies_naming_the_admin_realm_apply() {
 }
 
 #[test]
-fn upgraded_cluster_keeps_its_pin_behavior() {
+fn administrators_follow_the_pin_policies_of_users_if_the_token_pin_is_turned_off() {
     let mut site = site_with_token_in_realm(ADMIN_REALM);
     site.policy(policy_with_action("otppin=password")).state.set(security::ADMIN_TOKEN_PIN, "False");
     assert!(matches!(

@@ -161,7 +161,6 @@ fn rejected_clients_do_not_fall_back_to_the_policies() {
     assert!(!site.state.run(&TestPageCheck(request("hans", &pin_and_otp(1)))).unwrap().accepted());
     assert_reason(&site, Reason::NoApplication);
     assert!(site.start_sign_in(SessionKind::Userservice, "hans", "", false).is_some());
-    assert!(TestState::with_users().run(&switch).is_err(), "older nodes would ignore the switch");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use tessera_core::audit::reason::FailureReason as Reason;
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::users::block_user::{BlockSummary, SetBlocked};
-use tessera_core::record::{Feature, TokenType};
+use tessera_core::record::TokenType;
 use tessera_core::time::UnixMillis;
 
 use super::applications::{application, assert_reason};
@@ -138,13 +138,11 @@ fn a_block_follows_the_person_and_spares_others() {
 }
 
 #[test]
-fn blocking_needs_the_realm_and_the_format_level() {
+fn blocking_needs_the_realm() {
     let mut site = site();
     for is_blocked in [true, false] {
         assert!(site.by_desk("r2", &block_request("eva", is_blocked)).is_err());
         assert!(site.by_desk("r1", &block_request("eva", is_blocked)).unwrap().has_changed);
     }
     assert!(site.by_desk("r1", &block_request("nobody", true)).is_err());
-    site.state.set_format_level(Feature::Blocks.level() - 1);
-    assert!(matches!(site.by_desk("r1", &block_request("eva", true)), Err(Refusal::UpgradePending(_))));
 }

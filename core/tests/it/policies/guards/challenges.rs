@@ -248,29 +248,3 @@ fn request_path_does_not_affect_the_result() {
         site.check("hans", &pin_and_otp(0), true);
     }
 }
-
-#[test]
-fn a_challenge_from_before_the_upgrade_can_be_answered_after_it() {
-    let mut site = site();
-    site.state.set_format_level(4);
-    site.add_phone("r1");
-    let verdict = site.verdict("hans", PIN);
-    site.state.set_format_level(5);
-    assert!(site.approve_push(verdict.challenges()));
-    let collect = answer("hans", "", &transaction(&verdict));
-    assert_eq!([(); 2].map(|()| site.state.run(&collect).unwrap().accepted()), [true, false]);
-}
-
-/// `TestState` asserts that no record key from format level 5 is used at a lower level.
-#[test]
-fn challenges_work_with_nodes_at_the_previous_format_level() {
-    let mut site = site();
-    site.state.set_format_level(4);
-    site.add_phone("r1");
-    site.init(&device_init_request("sms", "S1", "r1")).unwrap();
-    let id = transaction(&site.verdict("hans", PIN));
-    let code = site.received_code();
-    for check in [request("hans", PIN), answer("hans", &code, &id)] {
-        assert_ne!(site.state.decide(&check).reply.unwrap(), Verdict::default());
-    }
-}

@@ -5,7 +5,7 @@ use tessera_core::decide::decide;
 use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decision::Step;
 use tessera_core::decision::facts::{Answer, Facts, Question};
-use tessera_core::record::{Feature, RealmV1, ResolverKind, ResolverV1};
+use tessera_core::record::{RealmV1, ResolverKind, ResolverV1};
 
 use super::*;
 use crate::policies::site::{HOTP_CODES, answer, enrollment_policy, request};
@@ -215,14 +215,10 @@ fn ambiguous_input_is_tried_again_after_a_quarter_of_an_hour() {
 }
 
 #[test]
-fn whole_input_is_tried_at_once_without_ldap_or_during_an_upgrade() {
+fn whole_input_is_tried_at_once_without_ldap() {
     let mut file = site();
     file.set_password("Summer202612").policy(policy_with_action("otppin=password, challenge_response=*"));
-    let mut upgrading = directory("Summer202612", &["hotp"]);
-    upgrading.state.set_format_level(Feature::Guards.level() - 1);
-    for mut site in [file, upgrading] {
-        assert_eq!(site.attempts_until_challenged("Summer202612"), Some(1));
-    }
+    assert_eq!(file.attempts_until_challenged("Summer202612"), Some(1));
 }
 
 #[test]

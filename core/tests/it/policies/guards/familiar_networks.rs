@@ -33,6 +33,11 @@ impl Site {
         self.state.set(protection::GATEWAYS, GATEWAY);
     }
 
+    pub(super) fn disable_protection(&mut self) {
+        self.state.set(protection::FAMILIAR_NETWORKS, "False");
+        self.state.set(protection::BLOCK_SPRAYING, "False");
+    }
+
     pub(super) fn log_in_from(&mut self, station: &str, user: &str, pass: &str) -> bool {
         let check = with_calling_station(request(user, pass), station);
         self.with_client(GATEWAY).log_in_at(EntryPoint::Radius, check).accepted()
@@ -128,11 +133,10 @@ fn answers_to_a_challenge_share_the_limit() {
 #[test]
 fn the_ordinary_counter_applies_where_the_owner_cannot_be_told_apart() {
     type Setup = fn(&mut Site);
-    let cases: [(&str, Setup); 4] = [
+    let cases: [(&str, Setup); 3] = [
         (HOME, |_| ()),
         (ATTACKER, |site| site.state.now = site.state.now.plus_seconds(90 * DAY)),
         (ATTACKER, |site| site.state.set(protection::FAMILIAR_NETWORKS, "False")),
-        (ATTACKER, |site| site.state.set_format_level(4)),
     ];
     for (from, prepare) in cases {
         let mut site = protected_site();
@@ -317,7 +321,7 @@ fn a_lock_or_block_does_not_turn_the_user_into_one_without_a_token() {
 fn cached_and_repeated_logins_make_no_network_familiar() {
     for (policy, key) in [("auth_cache=1h", None), ("otppin=0", Some("key".to_owned()))] {
         let mut site = site();
-        site.policy(policy_with_action(policy)).with_client(HOME);
+        site.policy(policy_with_action(policy)).with_client(HOME).disable_protection();
         let check = Check { idempotency_key: key, ..request("hans", &pin_and_otp(0)) };
         assert!(site.state.run(&check).unwrap().accepted());
         site.enable_protection();

@@ -130,6 +130,7 @@ fn a_passkey_opens_the_admin_ui_alone_only_after_it_did_with_the_password() {
     assert!(site.opens_by_password("r1", &mut key) && site.opens_admin_ui_by_passkey(&mut key));
 
     // An application on the same domain must not be able to replay its user's answer.
+    site.state.set("security.passkey_origins", "False");
     site.state.set("selfservice.url", "https://otp.example.org");
     assert!(site.opens_by_passkey("r1", &mut key) && !site.opens_admin_ui_by_passkey(&mut key));
 }

@@ -9,12 +9,11 @@ use tessera_core::decide::oidc::sign_in::{InSignIn, OidcSignIn};
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::change_token::Change;
-use tessera_core::decide::system::doctor::{Finding, check_tokens};
 use tessera_core::decide::system::settings::DelConfig;
 use tessera_core::decide::tokens::lifecycle::{Assign, SetActive};
 use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decision::facts::{Answer, Question, RemoteReply};
-use tessera_core::record::{FORMAT_LEVEL, TokenType, UserSession};
+use tessera_core::record::{TokenType, UserSession};
 
 use super::applications::assert_reason;
 use super::browser_user::{Device, Held, PORTAL_POLICY, two_realms};
@@ -92,21 +91,17 @@ fn a_passkey_from_a_session_with_the_password_works_alone_until_it_changes_hands
 }
 
 #[test]
-fn a_passkey_of_an_earlier_version_keeps_its_standing_once_it_has_signed_in() {
+fn the_upgrade_keeps_the_standing_of_a_passkey_that_has_signed_in() {
     for has_signed_in in [false, true] {
         let mut site = two_realms();
         let mut key = site.accept_invitation("r1", TokenType::Fido2).unwrap();
         assert!(!has_signed_in || site.opens_by_password("r1", &mut key));
         site.state.change_token(&key.serial, |token| assert!(token.info.remove("password_shown").is_some()));
-        let is_listed =
-            |site: &Site| matches!(check_tokens(&site.state, true)[..], [Finding::UnprovenPasskeys(_)]);
+        assert_eq!([(); 2].map(|()| site.convert("passkey-standing")), [1, 0]);
+        assert_eq!(site.state.last_audit().action_detail.contains("confirm with its owner"), has_signed_in);
         for _ in 0..2 {
-            assert_eq!(
-                (site.opens_by_passkey("r1", &mut key), is_listed(&site)),
-                (has_signed_in, has_signed_in)
-            );
+            assert_eq!(site.opens_by_passkey("r1", &mut key), has_signed_in);
         }
-        assert!(site.opens_by_password("r1", &mut key) && !is_listed(&site));
     }
 }
 
@@ -252,9 +247,8 @@ fn a_password_manages_all_tokens_where_the_operator_asks_for_no_factor() {
 }
 
 #[test]
-fn a_session_from_before_the_upgrade_asks_again_before_a_change() {
+fn a_session_without_a_proof_asks_again_before_a_change() {
     let mut site = two_realms();
-    site.state.set_format_level(6);
     let mut app = site.issue_device("r1", TokenType::Totp, "hans").unwrap();
     share(&mut site, "H1");
     let mut session = site.portal_by_password("r1", &mut app).unwrap();
@@ -263,9 +257,9 @@ fn a_session_from_before_the_upgrade_asks_again_before_a_change() {
     let owner = site.state.token("H1").owner.clone().unwrap();
     let (_, keys) = site.state.index(&tessera_core::record::IndexKey::SessionsOfOwner(owner));
     let stored = site.state.record(&keys[0]).unwrap().record.into_session();
-    assert!(matches!(stored, Some((UserSession::SelfService(_), None))), "older nodes cannot read a proof");
+    let Some((UserSession::SelfService(record), Some(_))) = stored else { panic!("{stored:?}") };
+    site.state.put(keys[0].clone(), Record::Session(record));
 
-    site.state.set_format_level(FORMAT_LEVEL);
     assert!(is_open(&mut site, &session));
     assert_eq!(site.begin(&session, "totp", None).err(), Some(Refusal::StepUpRequired));
     assert!(site.step(&mut session, VerifyStep::Answer(HOTP_CODES[0].into()), Some("H1"), None).accepted);

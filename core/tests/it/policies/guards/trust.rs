@@ -7,10 +7,10 @@ use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, SetActive};
 use tessera_core::decide::tokens::losttoken::LostToken;
-use tessera_core::decide::tokens::trust::backfill::{Backfill, tokens_without_login, unrecorded_tokens};
+use tessera_core::decide::tokens::trust::owner_logins::{RecordLogins, tokens_without_login};
 use tessera_core::decide::users::resolver::MigrateResolver;
 use tessera_core::decision::facts::RemoteReply;
-use tessera_core::record::{Feature, InfoValue};
+use tessera_core::record::InfoValue;
 
 use super::familiar_networks::{ATTACKER, HOME};
 use super::forwarding::FORWARD;
@@ -153,27 +153,21 @@ fn token_in_another_realm_takes_over_only_if_its_issuer_had_authority_at_home() 
 
 #[test]
 fn upgrade_keeps_trusting_the_realm_of_the_oldest_token() {
-    for is_backfilled in [false, true] {
-        let mut site = site_with_lab();
-        site.state.delete(Key::TokenTrust("H1".into()));
-        site.state.set_format_level(Feature::Guards.level());
-        let stolen = StolenToken::enroll(&mut site);
-        issue(&mut site, "PHONE2", "r1");
-        site.state.set_format_level(Feature::Trust.level());
-        if is_backfilled {
-            site.state.unavailable_resolvers.insert(TestState::spec("res1"));
-            site.state
-                .run(&Backfill { serials: unrecorded_tokens(&site.state), ..Backfill::default() })
-                .unwrap();
-            site.state.unavailable_resolvers.clear();
-            let serials = tokens_without_login(&site.state);
-            assert_eq!((serials.len(), unrecorded_tokens(&site.state).len()), (3, 0));
-            site.state.run(&Backfill { serials, ..Backfill::default() }).unwrap();
-            assert_eq!(tokens_without_login(&site.state), []);
-        }
-        remove(&mut site, "H1");
-        assert_eq!([stolen.signs_in(&mut site), signs_in(&mut site, PIN, "PHONE2")], [false, true]);
+    let mut site = site_with_lab();
+    let stolen = StolenToken::enroll(&mut site);
+    issue(&mut site, "PHONE2", "r1");
+    for serial in ["H1", &stolen.serial, "PHONE2"] {
+        site.state.delete(Key::TokenTrust(serial.into()));
     }
+    site.state.unavailable_resolvers.insert(TestState::spec("res1"));
+    assert_eq!([(); 2].map(|()| site.convert("trust")), [3, 0]);
+    site.state.unavailable_resolvers.clear();
+    let serials = tokens_without_login(&site.state);
+    assert_eq!(serials.len(), 3);
+    site.state.run(&RecordLogins { serials, ..RecordLogins::default() }).unwrap();
+    assert_eq!(tokens_without_login(&site.state), []);
+    remove(&mut site, "H1");
+    assert_eq!([stolen.signs_in(&mut site), signs_in(&mut site, PIN, "PHONE2")], [false, true]);
 }
 
 #[test]
@@ -488,6 +482,7 @@ fn removal_exempts_a_user_who_has_moved() {
 #[test]
 fn stolen_token_does_not_make_a_network_familiar() {
     let mut site = site_with_lab();
+    site.disable_protection();
     let code = StolenToken::enroll(&mut site).code(&mut site);
     site.enable_protection();
     assert!(site.log_in_from(ATTACKER, "hans@lab", &[PASSWORD, &code].concat()));

@@ -5,7 +5,7 @@ use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::selfservice::verify_factor::{VerifyFactor, VerifyPurpose, VerifyStep};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::facts::{Question, RemoteReply};
-use tessera_core::record::{Feature, Key};
+use tessera_core::record::Key;
 
 use super::{FORWARD_AND_LEARN, slow_pin};
 use crate::policies::cases;
@@ -91,7 +91,6 @@ cases! {
     }
 
     an_exemption_survives_input_that_looks_like_an_otp(site) {
-        site.state.set_format_level(Feature::Trust.level());
         for (user, action, pass, keeps_exemption) in [
             ("a140385", "passthru", "pw-a140385", true),
             ("lotte", "passOnNoToken", "x123456", true),
@@ -106,7 +105,6 @@ cases! {
     }
 
     an_exemption_survives_a_made_up_transaction(site) {
-        site.state.set_format_level(Feature::Trust.level());
         site.policy(policy_with_action("passOnNoToken").name("exemption")).policy(policy_with_action(FORWARD_AND_LEARN));
         site.mock_old_server(("eva", "r1"), "x", RemoteReply::Accepted);
         if let (Question::ForwardLogin { login, .. }, _) = &mut site.state.answers[0] {
@@ -131,12 +129,6 @@ cases! {
         forward(site.policy(policy_with_action(FORWARD_AND_LEARN)), "eva", "1234000000");
         assert!(!format!("{:?}", site.state.questions).contains("//a.example.org"));
         assert_eq!(site.migration_status().unchecked_logins, 1);
-    }
-
-    counters_follow_during_a_rolling_upgrade(site) {
-        site.policy(policy_with_action(FORWARD_AND_LEARN)).state.set_format_level(4);
-        forward(&mut site, "hans", &pin_and_otp(0));
-        assert_eq!(site.state.usage("H1").next_counter, 1);
     }
 
     portal_sign_in_is_learned_too(site) {

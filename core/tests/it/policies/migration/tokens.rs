@@ -189,11 +189,8 @@ cases! {
         assert_eq!((page[1].next_counter, &page[1].changed[..]), (7, &[Field::Owner][..]));
     }
 
-    migration_needs_all_realms_and_an_upgraded_cluster(site) {
+    migration_needs_all_realms(site) {
         let request = MigrateTokens { tokens: vec![source(json!({}))], dry_run: false };
-        site.state.set_format_level(4);
-        assert!(site.state.run(&request).unwrap_err().to_string().contains("all nodes"));
-        site.state.set_format_level(5);
         site.policy(policy_with_action("*").scope("admin").realm("r1"));
         assert!(site.state.run(&request).unwrap_err().to_string().contains("all realms"));
     }

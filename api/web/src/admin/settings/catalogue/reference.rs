@@ -2,7 +2,7 @@
 
 use tessera_api_http::language::Language;
 use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, HIDE_CHECKLIST_KEY, LOGO_KEY};
-use tessera_core::settings::{OnWords, REVIEWED_LEVEL_KEY, Spec, TABLE, ValueType, find, stored_value};
+use tessera_core::settings::{OnWords, Spec, TABLE, ValueType, find, stored_value};
 
 use super::table::GROUPS;
 use super::{Input, SettingSpec};
@@ -13,7 +13,7 @@ const HEADER: &str = "\
 # Cluster settings
 
 All nodes share these settings, and changes apply immediately. Use the admin UI or `tessera config set KEY VALUE`.
-`tessera config delete KEY` restores the default, which can differ from a new cluster's initial value.
+`tessera config delete KEY` restores the default.
 Each node also has a [configuration file](configuration.md).
 
 ## Values
@@ -50,10 +50,6 @@ const OTHER_SETTINGS: &[(&str, &str)] = &[
     ("branding.EMAIL.body", "A body template of up to 5,000 characters. Set it with `tessera config mail`."),
     (HIDE_CHECKLIST_KEY, "`True` hides the dashboard's setup checklist."),
     (
-        REVIEWED_LEVEL_KEY,
-        "The format level up to which you have reviewed the [upgrade steps](upgrade-steps.md).",
-    ),
-    (
         "<TYPE>_CHALLENGE_PROMPT",
         "Replaces the challenge prompt of one token type, as in `PUSH_CHALLENGE_PROMPT`.",
     ),
@@ -89,7 +85,6 @@ fn type_and_values(row: &Spec) -> String {
         && stored_value(row.key, "yes") == "yes";
     let sentences = [
         Some(format!("Type: {}. Default: {default}.", row.value_type.expected())),
-        other(row.initial).map(|value| format!("A new cluster starts with {value}.")),
         is_strict.then(|| "Only `True` turns it on.".to_owned()),
         row.alias.map(|(value, meaning)| match value {
             "" => format!("An empty value means {}.", display(meaning)),

@@ -14,17 +14,17 @@ pub(crate) const SECURITY: Group = Group {
                 "If off, a password alone is enough to replace a token.",
                 "Aus: Zum Ersetzen eines Tokens genügt das Passwort.",
             ])
-        .details("New clusters turn it on, and `tessera doctor` warns you while it is off."),
+        .details("`tessera doctor` warns you while it is off."),
         setting("security.passkey_origins", ["Restrict passkeys to configured origins", "Passkeys auf festgelegte Origins beschränken"], [
                 "If off, a passkey works on any subdomain of its domain.",
                 "Andernfalls gilt ein Passkey für jede Subdomain seiner Domain.",
             ])
-        .details("New clusters turn it on, and `tessera doctor` warns you while it is off."),
+        .details("`tessera doctor` warns you while it is off."),
         setting("security.admin_token_pin", ["Administrators use their token PIN", "Administratoren benutzen die PIN ihres Tokens"], [
                 "If off, an otppin policy for all realms applies to them too.",
                 "Andernfalls gilt eine Realm-übergreifende otppin-Richtlinie auch für sie.",
             ])
-        .details("New clusters turn it on, and `tessera doctor` warns you while it is off."),
+        .details("`tessera doctor` warns you while it is off."),
         setting("security.admin_token_required", ["Administrators need a token to sign in", "Administratoren brauchen zur Anmeldung ein Token"], [
                 "Enroll their tokens first. Turning this on signs out all other administrators.",
                 "Richten Sie zuerst die Token ein. Beim Einschalten werden alle anderen Administratoren abgemeldet.",

@@ -6,7 +6,8 @@ use crate::decide::login::dry_run::{Acceptance, Outcome, Rejection};
 use crate::decide::system::doctor::{CheckConfiguration, Finding, LoginProblem};
 use crate::decide::system::issuer::IssuerProblem;
 use crate::decide::system::settings::{DelConfig, SetConfig};
-use crate::record::{GroupV1, SigningAlgorithm, token_info};
+use crate::decide::tokens::passkey_standing::{PASSWORD_SHOWN_KEY, Standing};
+use crate::record::{GroupV1, InfoValue, SigningAlgorithm, token_info};
 use crate::user::account::AccountRestriction;
 
 const ISSUER: &str = "https://login.example.com";
@@ -117,6 +118,7 @@ fn a_passkey_is_promised_only_in_its_domain_and_outlasts_the_password() {
     state.change_token("P1", |token| {
         token.token_type = TokenType::Fido2;
         token_info::set_text(&mut token.info, "fido2_credential", &credential.to_string());
+        token.info.insert(PASSWORD_SHOWN_KEY.into(), InfoValue::Integer(Standing::User as i64));
     });
     let outcome = |state: &mut TestState| {
         state.run(&UserApplications { user: UserParams::login("alice") }).unwrap().remove(0).outcome

@@ -50,6 +50,7 @@ impl World {
             history: vec![format!("world {seed}")],
         };
         world.generate_realms();
+        world.site.disable_protection();
         world.generate_tokens();
         world.generate_policies();
         for realm in REALMS {

@@ -1,11 +1,10 @@
-//! Binds the roles that come from an earlier version or from a file to their holders' IDs.
+//! Binds the roles that come from a file to their holders' IDs.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
 use tessera_core::decide::admins::roles::{BindRole, unbound_roles};
-use tessera_core::record::Feature;
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
@@ -31,9 +30,6 @@ impl LeaderJob for RoleBinding {
 }
 
 async fn bind_roles(node: &Node) -> StepResult {
-    if !Feature::Trust.is_supported_by(&*node.store().view()) {
-        return Ok(Progress::Idle);
-    }
     // The doctor reports these resolvers.
     let mut unavailable = BTreeSet::new();
     for role in unbound_roles(&node.configuration().policies) {

@@ -1,4 +1,4 @@
-//! Migration that moves records from the damaged IDs of SQL users ([`UserEntry::former_id`]) to their exact ones.
+//! Moves records from the damaged IDs of SQL users ([`UserEntry::former_id`]) to their exact ones.
 //!
 //! Several users can share a damaged ID. A token follows its recorded login, unless the audit log connects it with
 //! another of them, because a login under the wrong name has overwritten the recorded one. Other tokens are suspended.
@@ -22,8 +22,6 @@ use crate::decision::facts::SearchTerm;
 use crate::record::{BlocksV1, IndexKey, Key};
 use crate::resolver::resolver_name::name_of;
 use crate::user::{HAS_FORMER_ID, Owner, ResolverSpec, Serial, UserEntry};
-
-pub const EXACT_IDS_MIGRATION: &str = "exact-ids";
 
 /// Limit on the possible owners that an audit row names.
 const NAMES_MAX: usize = 10;

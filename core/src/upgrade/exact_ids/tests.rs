@@ -4,12 +4,11 @@ use crate::decide::fixtures::{add_token, exists, owner_of};
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::system::doctor::{Finding, check_tokens};
 use crate::decide::test_state::TestState;
-use crate::record::{BlockV1, Feature, Record, RequiredFactorV1, TokenTrustV1};
+use crate::record::{BlockV1, Record, RequiredFactorV1, TokenTrustV1};
 
 /// Alice and Bob share the damaged ID `u?`, and Dave has `v?` to himself.
 fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.set_format_level(Feature::ExactIds.level());
     state.add_user("staff", "Dave", "v1");
     for (position, former) in [(0, "u?"), (1, "u?"), (3, "v?")] {
         Arc::make_mut(&mut state.directory[position].entry).former_id = Some(former.into());

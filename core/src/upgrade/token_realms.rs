@@ -1,6 +1,6 @@
-//! Migration that fixes the realms of tokens.
+//! Fixes the realms of tokens.
 //!
-//! At format level 1, a token was added to every realm that shares its owner's resolver, not just the realm in which
+//! In 0.1.0, a token was added to every realm that shares its owner's resolver, not just the realm in which
 //! the owner was found. It could therefore be used and modified in unrelated realms. The correct realm is taken from
 //! the audit row of the enrollment or assignment.
 //!
@@ -15,6 +15,7 @@ use crate::audit::AuditRowV1;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::realms_of;
+use crate::decide::reports::recorded_counts::record_count_changes;
 use crate::decision::Stop;
 use crate::policy::PolicySet;
 use crate::policy::catalogue::authentication::{PASS_ON_NO_TOKEN, PASSTHRU};
@@ -117,7 +118,7 @@ impl RealmEvidence {
     }
 
     /// Returns each token with its origin. Tokens of unknown origin come last, so that an interrupted and restarted
-    /// migration is unlikely to report them twice.
+    /// conversion is unlikely to report them twice.
     #[must_use]
     pub fn tokens(mut self) -> Vec<(Serial, Option<RealmOrigin>)> {
         let origin = |serial: Serial| {
@@ -139,14 +140,15 @@ pub struct FixTokenRealms {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RealmFixCounts {
     /// Number of tokens removed from at least one realm.
-    pub moved: u64,
+    pub moved: usize,
     /// Number of tokens left in several realms for an administrator to resolve.
-    pub ambiguous: u64,
+    pub ambiguous: usize,
 }
 
 impl Request for FixTokenRealms {
     type Reply = RealmFixCounts;
     const AUDITED: bool = false;
+    const IS_CONVERSION: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<RealmFixCounts, Stop> {
         let mut counts = RealmFixCounts::default();
@@ -191,6 +193,7 @@ impl Request for FixTokenRealms {
                 cx.view.put_token(serial, changed);
             }
         }
+        record_count_changes(cx)?;
         Ok(counts)
     }
 }

@@ -1,0 +1,29 @@
+//! Keeps new keys and records out of the log until every member can decode them, so that no rule needs a gate.
+
+use crate::context::view::View;
+use crate::decision::{Refusal, Stop};
+use crate::record::Key;
+use crate::state::txn::{Dependency, Expectation};
+use crate::state::{StateRead, is_level_current};
+
+pub(super) fn check_writes(view: &View<'_>) -> Result<(), Stop> {
+    let is_new =
+        view.written_keys().any(Key::is_new) || view.pending_records().any(|(_, record)| record.is_new());
+    if is_new && !is_level_current(view.untracked_state()) {
+        return Err(Refusal::UpgradePending(
+            "this change has to wait until all nodes are upgraded".to_owned(),
+        )
+        .into());
+    }
+    Ok(())
+}
+
+/// Reads are logged too. A new key is absent for as long as the level stays, so that precondition serves instead.
+pub(super) fn hide_new_keys(state: &dyn StateRead, expects: &mut [Expectation]) {
+    for expect in expects {
+        if matches!(&expect.dependency, Dependency::Record(key) if key.is_new()) && !is_level_current(state) {
+            let revision = state.record_revision(&Key::FormatLevel);
+            *expect = Expectation { dependency: Dependency::Record(Key::FormatLevel), revision };
+        }
+    }
+}

@@ -1,0 +1,45 @@
+//! Aligns the counters of duplicate keys, and archives those of removed tokens that can still be restored. Before 0.3.0,
+//! used OTPs did not follow their key.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+
+use super::batch::Batch;
+use crate::context::Context;
+use crate::decide::otp_key::OtpKeys;
+use crate::decide::tokens::key_counters::archive::{Archive, Holder};
+use crate::decide::tokens::key_counters::{advance_duplicates, counters_of};
+use crate::decision::Stop;
+use crate::record::{IndexKey, Key, Record};
+use crate::state::StateRead;
+
+/// Returns the undo entries, and the tokens that share their type and user ID with another.
+pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
+    let (_, mut keys) = state.index(&IndexKey::Undo);
+    let (mut seen, mut repeated) = (BTreeSet::new(), BTreeSet::new());
+    state.tokens("", &mut |_, _, token, _| {
+        repeated.extend(token.owner.and_then(|owner| seen.replace((owner.user_id, token.token_type))));
+        ControlFlow::Continue(())
+    });
+    state.tokens("", &mut |serial, _, token, _| {
+        if token.owner.is_some_and(|owner| repeated.contains(&(owner.user_id, token.token_type))) {
+            keys.push(Key::Token(serial.into()));
+        }
+        ControlFlow::Continue(())
+    });
+    keys
+}
+
+pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
+    let mut archive = Archive::default();
+    for key in &batch.keys {
+        if let Key::Token(serial) = key {
+            advance_duplicates(cx, serial);
+        } else if let Some(Record::Undo(entry)) = cx.view.get(key) {
+            let keys = OtpKeys::of(cx.facts.keyring, &entry.serial, &entry.token);
+            let used = counters_of(&entry.token, &keys, &entry.usage);
+            archive.store(cx, &Holder::all(&entry.serial, &entry.token, None, &keys), &used)?;
+        }
+    }
+    Ok(())
+}

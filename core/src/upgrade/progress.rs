@@ -1,0 +1,55 @@
+//! Stores how far an upgrade has come: the completed conversions, and the format level.
+
+use std::sync::Arc;
+
+use crate::context::{Context, Request};
+use crate::decision::Stop;
+use crate::record::{Key, Record, UpgradesV1};
+use crate::state::{StateRead, level_of};
+
+pub(super) fn completed(state: &dyn StateRead) -> Option<Arc<UpgradesV1>> {
+    if let Record::Upgrades(list) = state.record(&Key::Upgrades)?.record { Some(list) } else { None }
+}
+
+pub(super) fn complete(cx: &mut Context<'_>, names: impl IntoIterator<Item = &'static str>) {
+    cx.view.read(&Key::Upgrades);
+    let mut list = Arc::unwrap_or_clone(completed(cx.view.untracked_state()).unwrap_or_default());
+    list.done.extend(names.into_iter().map(Into::into));
+    cx.view.put(Key::Upgrades, Record::Upgrades(Arc::new(list)));
+}
+
+/// Marks the conversion of this name as done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Complete(pub &'static str);
+
+impl Request for Complete {
+    type Reply = ();
+    const AUDITED: bool = false;
+    const IS_CONVERSION: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        complete(cx, [self.0]);
+        Ok(())
+    }
+}
+
+/// Raises the format level, which shuts out the nodes that do not support it. A level never falls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RaiseLevel(pub u32);
+
+impl Request for RaiseLevel {
+    type Reply = ();
+    const IS_CONVERSION: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        cx.view.read(&Key::FormatLevel);
+        let active = level_of(cx.view.untracked_state());
+        cx.skip_commit();
+        if self.0 > active {
+            cx.view.put(Key::FormatLevel, Record::FormatLevel(self.0));
+            cx.audit.success = true;
+            cx.note(&format!("format level {active} raised to {}", self.0));
+        }
+        Ok(())
+    }
+}
