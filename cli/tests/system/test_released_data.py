@@ -1,24 +1,23 @@
 """Data stored by released versions is still complete and usable. released/README.md lists the changes that are allowed."""
 
 import dataclasses
+import itertools
 
 import pytest
 
 from harness.client import Client
 from harness.paths import PROGRAM
 from harness.process import run
-from harness.wait import wait_for
-from released import archive
+from released import archive, conversions
 from released.login import RADIUS_PORT, Login, wrong_results
-from released.repairs import ON_LOAD, ON_UPGRADE, repaired
+from released.repairs import ALWAYS, WITH_AUDIT_LOG, repaired
 from released.servers import Servers
 from released.services import Services
 from released.tokens import SEED
 from released.view import differences, view
 
-pytestmark = pytest.mark.deploy
 # The data of the two releases named 0.2.0 has another layout, and its own tests.
-RELEASES = sorted({"0.1.0", *(path.name for path in archive.FROZEN.iterdir() if not path.name.startswith("0.2.0-"))})
+RELEASES = sorted(path.name for path in archive.FROZEN.iterdir() if not path.name.startswith("0.2.0-"))
 # The option that opens each backup, and its file.
 BACKUPS = {
     "key": ("--backup-key", "backup.key"),
@@ -32,17 +31,27 @@ NOT_IN_BACKUPS = {"audit trail", "reports", "nodes"}
 class DataSet:
     def __init__(self, release, directory):
         self.directory, self.expected = directory, archive.unpack(release, directory)
-        self.release = self.expected["version"]
-        self.view = self.expected["view"] | repaired(self.expected["view"], ON_LOAD, self.release)
+        self.release, self.cluster_key = self.expected["version"], directory / "cluster/cluster.key"
+        self.view = repaired(self.expected["view"], ALWAYS, self.release)
         self.logins = [Login(**login) for login in self.expected["logins"]]
 
-    def view_without(self, sections):
-        return {section: value for section, value in self.view.items() if section not in sections}
+    def backup(self, name):
+        option, secret = BACKUPS[name]
+        return [self.directory / f"{name}.backup", option, self.directory / secret]
+
+    def open(self, source):
+        """Returns a stopped cluster with its expected view and logins. `source` is "nodes" or the name of a backup."""
+        if source == "nodes":
+            return archive.stored_cluster(self.directory), repaired(self.view, WITH_AUDIT_LOG, self.release), self.logins
+        expected = {section: value for section, value in self.view.items() if section not in NOT_IN_BACKUPS}
+        expected["API keys"] = {name: key | {"invalidated": True} for name, key in expected["API keys"].items()}
+        logins = [one if one.restored is None else dataclasses.replace(one, accepted=one.restored) for one in self.logins]
+        return archive.restored_cluster(self.backup(source), self.cluster_key, RADIUS_PORT), expected, logins
 
 
 @pytest.fixture(scope="module", params=[*RELEASES, "unreleased"])
 def release(request, directory):
-    return archive.FROZEN / request.param if request.param in RELEASES else archive.freeze("data.tar.gz", directory).parent
+    return archive.FROZEN / request.param if request.param in RELEASES else archive.freeze(directory)
 
 
 @pytest.fixture
@@ -63,45 +72,57 @@ def check_state(cluster, servers, expected, logins):
     assert not failures, "\n".join(failures)
 
 
-def test_stored_cluster_opens_upgrades_and_restarts(data, servers):
-    later = repaired(data.view, ON_UPGRADE, data.release)
-    with archive.stored_cluster(data.directory) as cluster:
-        check_state(cluster.start_dev(), servers, data.view_without(later), data.logins)
+@pytest.mark.deploy
+def test_stored_cluster_opens_and_restarts(data, servers):
+    cluster, expected, logins = data.open("nodes")
+    with cluster:
+        check_state(cluster.start(), servers, expected, logins)
         key_client = Client(cluster.urls[1], key=data.expected["key"])
         assert key_client.get("/admin/show", serial="HOTP")["resultset"]["tokens"] == 1
         assert key_client.send("GET", "/system/getConfig")[0] == 403
 
         admin = cluster.administrator()
-        archive.wait_for_upgrade(admin)
-        wait_for(f"the repairs {later}", lambda: not list(differences(later, view(admin, "history" in later))))
         admin.post("/admin/init", type="hmac", serial="NEW", otpkey=SEED)
-        if data.release == "0.1.0":
-            archive.check_upgrade_reminder(cluster, 1)
         archive.check_consistency(cluster)
-        upgraded = view(admin, "history" in data.view)
+        converted = view(admin, "history" in expected)
         cluster.stop()
 
-        check_state(cluster.start_dev(), servers, upgraded, [login for login in data.logins if login.is_repeatable])
+        check_state(cluster.start(), servers, converted, [login for login in logins if login.is_repeatable])
         cluster.stop()
 
 
+@pytest.mark.deploy
 @pytest.mark.parametrize("name", BACKUPS)
 def test_backup_is_complete_and_starts_a_new_cluster(data, servers, name):
     assert data.expected["counts"].keys() == BACKUPS.keys()
-    option, secret = BACKUPS[name]
-    backup = [data.directory / f"{name}.backup", option, data.directory / secret]
-    key = data.directory / "cluster/cluster.key"
-    assert archive.verify_backup(backup, key)["counts"] == data.expected["counts"][name]
-    with archive.restored_cluster(backup, key, RADIUS_PORT) as cluster:
-        logins = [one if one.restored is None else dataclasses.replace(one, accepted=one.restored) for one in data.logins]
-        for api_key in data.view["API keys"].values():
-            api_key["invalidated"] = True
-        check_state(cluster.start(), servers, data.view_without(NOT_IN_BACKUPS), logins)
-        if (data.release, name) == ("0.1.0", "key"):
-            assert archive.unreviewed_level(cluster) == 1
+    assert archive.verify_backup(data.backup(name), data.cluster_key)["counts"] == data.expected["counts"][name]
+    cluster, expected, logins = data.open(name)
+    with cluster:
+        check_state(cluster.start(), servers, expected, logins)
         cluster.stop()
 
 
+def crash_cases():
+    """A backup needs only one node. The oldest release runs with three, because one of its conversions reads the audit log."""
+    quick = [(RELEASES[0], "nodes"), (RELEASES[-1], "key")]
+    for case in itertools.product(RELEASES, ("nodes", "key")):
+        yield pytest.param(*case, marks=pytest.mark.deploy if case in quick else pytest.mark.long)
+
+
+@pytest.mark.parametrize(("version", "source"), list(crash_cases()))
+def test_conversions_survive_crashes_and_leave_nothing_to_do(version, source, servers, tmp_path):
+    cluster, expected, logins = DataSet(archive.FROZEN / version, tmp_path).open(source)
+    with cluster:
+        interrupted = conversions.crash_in_each(cluster)
+        assert (version, source) != (RELEASES[0], "nodes") or interrupted == conversions.CONVERSIONS
+        conversions.start(cluster)
+        check_state(cluster, servers, expected, logins)
+        archive.check_consistency(cluster)
+        cluster.stop()
+        conversions.check_nothing_is_left(cluster)
+
+
+@pytest.mark.deploy
 def test_exported_audit_log_verifies(data):
     # 0.1.0 did not sign the log before an export.
     options = ["--allow-unsigned-tail"] if data.release == "0.1.0" else []

@@ -1,4 +1,4 @@
-"""The data of 98a997d is complete and usable: passkeys, phones, recovery codes, sessions, links and RADIUS clients."""
+"""The data of format level 4 is complete and usable: passkeys, phones, recovery codes, sessions, links and RADIUS clients."""
 
 import json
 import queue
@@ -8,21 +8,13 @@ import pytest
 from gateways.packets import STATE
 from harness.radius import ACCEPT, REJECT
 from harness.wait import TIMEOUT
-from released.archive import (
-    FROZEN,
-    check_consistency,
-    check_upgrade_reminder,
-    restored_cluster,
-    stored_cluster,
-    unpack,
-    wait_for_upgrade,
-)
+from released import conversions
+from released.archive import FROZEN, check_consistency, restored_cluster, stored_cluster, unpack
 from released.clients import OLD_SECRET, SECRET, Browser, admin_login_status, challenge, code, log_in, radius, use_token
 from released.devices import LinotpApp, Passkey, U2fKey, approve_in_privacyidea_app
 from released.servers import TcpServer, WebServer, serving
 from released.view import assert_unchanged, audit_rows, tokens
 
-pytestmark = pytest.mark.deploy
 HTTP, CLUSTER, RADIUS, PUSH = 27950, 27960, 27970, 27975
 CLASS, SESSION_TIMEOUT = 25, 27
 
@@ -134,23 +126,27 @@ def check_logins(admin, node, expected):
     assert [admin_login_status(node, "eve", "Eve-2026-geheim", **factor) for factor in factors] == [401, 401, 200]
 
 
-def test_stored_cluster_opens_upgrades_and_restarts(expected, tmp_path):
+@pytest.mark.parametrize("has_crashes", conversions.WITH_AND_WITHOUT_CRASHES)
+def test_stored_cluster_opens_and_restarts(expected, tmp_path, has_crashes):
     with stored_cluster(tmp_path, port=HTTP, cluster_port=CLUSTER) as cluster:
-        admin, client = cluster.start_dev().administrator(2), cluster.nodes[0].client()
+        if has_crashes:
+            conversions.crash_in_each(cluster)
+        conversions.start(cluster)
+        admin, client = cluster.administrator(2), cluster.nodes[0].client()
         assert_unchanged(expected["view"], view(admin))
-        wait_for_upgrade(admin)
         check_open_challenges(client, expected)
         check_sessions_and_links(cluster, expected)
         check_logins(admin, cluster.nodes[1], expected)
-        check_upgrade_reminder(cluster, 4)
         check_consistency(cluster)
         cluster.stop()
 
-        assert open_sessions(cluster.start_dev(), expected) == {"open", "behind"}
+        conversions.check_nothing_is_left(cluster)
+        assert open_sessions(cluster.start(), expected) == {"open", "behind"}
         assert accepted_recovery_codes(client, expected, 4, 6) == [6]
         cluster.stop()
 
 
+@pytest.mark.deploy
 def test_backup_is_complete_and_starts_a_new_cluster(expected, tmp_path):
     backup = [tmp_path / "tessera.backup", "--backup-key", tmp_path / "backup.key"]
     with restored_cluster(backup, tmp_path / "cluster/cluster.key", RADIUS) as cluster:

@@ -1,4 +1,4 @@
-"""The data of 57e2a245, from nodes that `tessera setup` created, is complete and usable."""
+"""The data of format level 5, from nodes that `tessera setup` created, is complete and usable."""
 
 import html
 import re
@@ -11,24 +11,20 @@ from harness.client import Client
 from harness.cluster import Cluster, Node
 from harness.radius import ACCEPT, REJECT
 from harness.wait import wait_for
-from released import clients
-from released.archive import FROZEN, check_consistency, check_upgrade_reminder, restored_cluster, unpack, wait_for_upgrade
+from released import clients, conversions
+from released.archive import FROZEN, check_consistency, restored_cluster, unpack
 from released.clients import ABROAD, BLOCKED, HOME, WATCHED, Browser, code, error_of, log_in, radius, use_token
 from released.configuration import ADMIN_PASSWORD
 from released.services import LDAP_PASSWORD, Services
 from released.view import assert_unchanged, audit_rows, history, tokens
 
-pytestmark = pytest.mark.deploy
 HTTP, CLUSTER, RADIUS = 28010, 28020, 28030
 NAS_IDENTIFIER = 32
 
 
 @pytest.fixture
 def expected(tmp_path):
-    expected = unpack(FROZEN / "0.2.0-57e2a245", tmp_path)
-    # The time of the last change, which an upgrade may set.
-    del expected["view"]["settings"]["Config"]
-    return expected
+    return unpack(FROZEN / "0.2.0-57e2a245", tmp_path)
 
 
 @pytest.fixture
@@ -147,15 +143,15 @@ def join_fourth_node(cluster):
     return node.client()
 
 
-def test_stored_cluster_opens_upgrades_and_grows(expected, services, tmp_path):
+@pytest.mark.parametrize("has_crashes", conversions.WITH_AND_WITHOUT_CRASHES)
+def test_stored_cluster_opens_and_grows(expected, services, tmp_path, has_crashes):
     with Cluster(tmp_path, 3, https=True, port=HTTP, password=ADMIN_PASSWORD) as cluster:
         shutil.copy(tmp_path / "node-1/ca.pem", cluster.ca)
-        for node in cluster.nodes:
-            node.spawn()
-        cluster.wait_until_ready()
+        if has_crashes:
+            conversions.crash_in_each(cluster)
+        conversions.start(cluster)
         admin, node = cluster.administrator(), cluster.nodes[1]
         assert_unchanged(expected["view"], view(admin))
-        wait_for_upgrade(admin)
         check_sinks_resume(admin, services)
         check_challenges_and_blocks(admin, node.client(), expected, services)
         check_invitations(admin, node, expected, services)
@@ -166,11 +162,12 @@ def test_stored_cluster_opens_upgrades_and_grows(expected, services, tmp_path):
         assert tokens(Client(node.url, key=expected["key"], ca=node.ca)).keys() == {"token T-SINA", "token T-SVEN"}
         fourth = join_fourth_node(cluster)
         assert [log_in(fourth, "frank", "p" + code(counter)) for counter in (2, 3)] == [False, True]
-        check_upgrade_reminder(cluster, 5)
         check_consistency(cluster)
         cluster.stop()
+        conversions.check_nothing_is_left(cluster)
 
 
+@pytest.mark.deploy
 def test_backup_is_complete_and_starts_a_new_cluster(expected, services, tmp_path):
     backup = [tmp_path / "tessera.backup", "--backup-key", tmp_path / "backup.key"]
     with restored_cluster(backup, tmp_path / "node-1/cluster.key", RADIUS) as cluster:

@@ -10,14 +10,14 @@ from harness.cluster import Cluster, Node
 from harness.otp import hotp
 from harness.radius import ACCEPT, REJECT
 from it.phones import sha, text_of
-from released.archive import FROZEN, unpack, unreviewed_level, wait_for_upgrade
+from released import conversions
+from released.archive import FROZEN, unpack
 from released.clients import ORIGIN, Browser, error_of, log_in, radius
 from released.configuration import ADMIN_PASSWORD
 from released.oidc import RelyingParty, verified
 from released.services import Services
 from released.view import assert_unchanged, audit_rows
 
-pytestmark = pytest.mark.deploy
 HTTP, CLUSTER, RADIUS, SCIM = 28110, 28120, 28130, 28140
 FILTER_ID = 11
 SIGNED_OUT = "https://wiki.example.org/signed-out"
@@ -33,14 +33,14 @@ def expected(tmp_path):
 
 @pytest.fixture
 def cluster(expected, tmp_path):
-    """A cluster without nodes; see `start_node`."""
+    """A cluster without nodes; see `add_node`."""
     with Services(web_port=SCIM), Cluster(tmp_path, https=True, port=HTTP, password=ADMIN_PASSWORD) as cluster:
         cluster.nodes.clear()
         yield cluster
 
 
-def start_node(cluster, name, *setup):
-    """Starts the node in the directory `name`, which these arguments of `tessera setup` create first."""
+def add_node(cluster, name, *setup):
+    """Adds the stopped node in the directory `name`, which these arguments of `tessera setup` create first."""
     index, directory = len(cluster.nodes), cluster.directory / name
     if setup:
         ports = [f"--http-port={HTTP + index}", f"--cluster-port={CLUSTER + index}", f"--radius-port={RADIUS + index}"]
@@ -48,7 +48,6 @@ def start_node(cluster, name, *setup):
     cluster.ca = directory / "ca.pem"
     node = Node(directory, f"https://127.0.0.1:{HTTP + index}", cluster.ca)
     cluster.nodes.append(node)
-    node.start()
     return node
 
 
@@ -178,10 +177,14 @@ def check_trust_and_used_otps(admin, node):
     assert [log_in(client, "bob", "p" + code("bob", counter)) for counter in (2, 3)] == [False, True]
 
 
-def test_stored_node_opens_serves_its_clients_and_grows(cluster, expected):
-    node, admin = start_node(cluster, "node"), cluster.administrator()
+@pytest.mark.parametrize("has_crashes", conversions.WITH_AND_WITHOUT_CRASHES)
+def test_stored_node_opens_serves_its_clients_and_grows(cluster, expected, has_crashes):
+    node = add_node(cluster, "node")
+    if has_crashes:
+        conversions.crash_in_each(cluster)
+    conversions.start(cluster)
+    admin = cluster.administrator()
     assert_unchanged(expected["view"], view(admin))
-    wait_for_upgrade(admin)
     cluster.tessera("login")
     cluster.account = {}
     check_stored_session(node, expected)
@@ -192,18 +195,20 @@ def test_stored_node_opens_serves_its_clients_and_grows(cluster, expected):
     check_trust_and_used_otps(admin, node)
     check_authorization_requests(node, expected)
     check_logout_requests(cluster, expected)
-    assert unreviewed_level(cluster) == 6
 
-    start_node(cluster, "second", "join", f"127.0.0.1:{HTTP}", "--token", expected["setup token"])
+    add_node(cluster, "second", "join", f"127.0.0.1:{HTTP}", "--token", expected["setup token"]).start()
     cluster.tessera("cluster", "compare")
     assert cluster.attempt("audit", "verify").returncode == 1, "the audit log has a gap"
     cluster.tessera("audit", "verify", f"--allow-gap=1-{expected['gap']}")
     cluster.stop()
+    conversions.check_nothing_is_left(cluster)
 
 
+@pytest.mark.deploy
 def test_backup_is_complete_and_ends_sessions(cluster, expected):
     backup = ["tessera.backup", "--backup-key=backup.key", "--cluster-key=node/cluster.key"]
-    node = start_node(cluster, "restored", "restore", *backup, "--nodes=1", "--advance-counters=0")
+    node = add_node(cluster, "restored", "restore", *backup, "--nodes=1", "--advance-counters=0")
+    node.start()
     admin, wiki = cluster.administrator(), relying_party(node, expected, "wiki", expected["cookies"])
     assert_unchanged(expected["view"], view(admin), ignored={"audit"})
     assert wiki.userinfo(expected["tokens"]) is None

@@ -10,21 +10,16 @@ from pathlib import Path
 from harness.cluster import Cluster
 from harness.paths import PROGRAM
 from harness.process import attempt, run
-from harness.wait import wait_for
 from released.configuration import ADMIN_PASSWORD
 
 FROZEN = Path(__file__).resolve().with_name("frozen")
 CHECKSUMS = FROZEN.with_suffix(".sha256")
 
 
-def freeze(part, directory):
-    """Runs `make.py` as for a release, and returns the file."""
-    run(sys.executable, Path(__file__).with_name("make.py"), "--output", directory, "--only", part)
-    return directory / part
-
-
-def current_lines(part, directory):
-    return set(freeze(part, directory).read_text().splitlines())
+def freeze(directory):
+    """Runs `make.py` as for a release."""
+    run(sys.executable, Path(__file__).with_name("make.py"), "--output", directory)
+    return directory
 
 
 def checksum_line(file):
@@ -37,16 +32,22 @@ def unpack(release, directory, file="data.tar.gz"):
     run("tar", "--extract", "--no-same-owner", "--file", release / file, "--directory", directory)
     expected = json.loads((directory / "expected.json").read_text())
     assert time.time() > expected["made"], "the clock is wrong: the data set was created in the future"
+    # The time of the last change to the settings, which a conversion sets.
+    expected["view"].get("settings", {}).pop("Config", None)
     return expected
 
 
 def stored_cluster(directory, **ports):
-    """Removes all certificates if any is about to expire. `tessera dev` then regenerates them."""
-    cluster = Cluster(directory / "cluster", 3, password=ADMIN_PASSWORD, **ports)
+    """Returns the three stopped nodes of a data set, with new certificates if any is about to expire."""
+    cluster_id = json.loads((directory / "cluster/dev.json").read_text())["cluster_id"]
+    cluster = Cluster(directory / "cluster", 3, cluster_id=cluster_id, password=ADMIN_PASSWORD, **ports)
     certificates = [cluster.ca, *(node.certificate for node in cluster.nodes)]
     if any(attempt("openssl", "x509", "-noout", "-checkend", "86400", "-in", file).returncode for file in certificates):
         for file in cluster.directory.rglob("*.pem"):
             file.unlink()
+        run(PROGRAM, "cert", "ca", "--cluster-id", cluster.id, "--out", cluster.ca, "--key-out", cluster.ca_key)
+        for node_id, node in enumerate(cluster.nodes, 1):
+            cluster.issue_certificate(node_id, node.certificate, node.private_key, cluster.host)
     return cluster
 
 
@@ -69,30 +70,7 @@ def restored_cluster(backup, cluster_key, radius_port):
     return cluster
 
 
-def wait_for_upgrade(admin):
-    """Waits until the cluster uses the newest format that its nodes support."""
-
-    def is_upgraded():
-        status = admin.get("/cluster/status")
-        return all(node["supported_level"] == status["format_level"] for node in status["nodes"])
-
-    wait_for("the upgrade", is_upgraded)
-
-
 def check_consistency(cluster):
     """Fails if two nodes differ or a row of the audit log was changed."""
     cluster.tessera("cluster", "compare")
     cluster.tessera("audit", "verify")
-
-
-def unreviewed_level(cluster):
-    """Returns the format level whose upgrade steps the doctor reminds of, if any."""
-    findings = json.loads(cluster.attempt("doctor", "--json").stdout)["findings"]
-    return next((int(finding["names"][0]) for finding in findings if finding["code"] == "upgrade_steps"), None)
-
-
-def check_upgrade_reminder(cluster, level):
-    """Checks that the doctor names the starting level, and stops once the steps are reviewed."""
-    assert unreviewed_level(cluster) == level
-    cluster.tessera("config", "set", "upgrade.reviewed_level", cluster.json("cluster", "status")["format_level"])
-    assert unreviewed_level(cluster) is None

@@ -29,6 +29,8 @@ SETTINGS = {
     "yubico.id": "87",
     "yubico.url": f"http://127.0.0.1:{WEB}/wsapi/2.0/verify",
 }
+# Deleted, so that the data set relies on their defaults.
+UNSET = ("security.userservice_factor", "QRMaxChallenges", "user_lookup_cache.expiration")
 GATEWAY = {
     "URL": f"http://127.0.0.1:{WEB}/sms",
     "USERNAME": "otp",
@@ -123,6 +125,8 @@ def settings(admin: Client) -> None:
     """Stores plaintext and encrypted settings."""
     for name, value in SETTINGS.items():
         admin.post("/system/setConfig", key=name, value=value)
+    for name in UNSET:
+        admin.post("/system/delConfig", key=name)
     admin.post("/system/setConfig", key="yubico.secret", value=YUBICO_KEY, type="password")
     admin.post("/system/setConfig", key="own.secret", value="geheim", type="password", description="mit Erklärung")
 

@@ -1,18 +1,20 @@
 """A login attempt and its expected result. The field names are stored in the archives and must not change."""
 
 import dataclasses
+import functools
 import itertools
 from typing import Any
 
+from gateways.packets import STATE
 from harness import otp
 from harness.client import Client
-from harness.radius import ACCEPT
+from harness.radius import ACCEPT, CHALLENGE
 from released.clients import Browser, challenge, radius
 from released.devices import LinotpApp, Passkey
 from released.oidc import RelyingParty, verified
 from released.servers import Servers
 
-RADIUS_PORT = 7680
+RADIUS_PORT, PROMPTING_CLIENT = 7680, "127.0.0.2"
 
 
 @dataclasses.dataclass
@@ -59,6 +61,14 @@ class Login:
                 # The data of 0.3.0 does not list its signing keys.
                 claims = verified(issued["id_token"], self.via.get("keys") or wiki.keys())
                 return claims["sub"] == wiki.userinfo(issued)["sub"] == subject
+            case {"prompt": secret}:
+                ask = functools.partial(radius, RADIUS_PORT, who["user"], secret=secret, source=PROMPTING_CLIENT)
+                kind, attributes = ask(self.pin)
+                return kind == CHALLENGE and ask(password.removeprefix(self.pin), (STATE, attributes[STATE]))[0] == ACCEPT
+            case {"refresh": secret, "lifetime": lifetime}:
+                board = RelyingParty(Browser(url), "board", secret)
+                issued = board.refresh(board.sign_in(who["user"], password))
+                return issued["expires_in"] == lifetime and "email" not in board.userinfo(issued)
             case {"portal": True}:
                 return Browser(url).opens_portal(who["user"], password)
             case {"passkey_counter": counter}:

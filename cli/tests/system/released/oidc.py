@@ -66,7 +66,12 @@ class RelyingParty:
         return self.redeem(query_of(self.browser.location)["code"])
 
     def redeem(self, code):
-        grant = {"grant_type": "authorization_code", "code": code, "code_verifier": VERIFIER}
+        return self.request_tokens(grant_type="authorization_code", code=code, code_verifier=VERIFIER)
+
+    def refresh(self, issued):
+        return self.request_tokens(grant_type="refresh_token", refresh_token=issued["refresh_token"])
+
+    def request_tokens(self, **grant):
         return json.loads(self.browser.send("POST", "/oidc/token", self.client | self.credentials | grant)[1])
 
     def userinfo(self, issued):

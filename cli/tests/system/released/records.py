@@ -11,7 +11,7 @@ from released import clients, services
 from released.clients import ABROAD, BLOCKED, HOME, ORIGIN, WATCHED, Browser, code, log_in, passwd, set_policy
 from released.configuration import ADMIN_PASSWORD
 from released.devices import RP_ID, LinotpApp, Passkey
-from released.login import RADIUS_PORT, Login
+from released.login import PROMPTING_CLIENT, RADIUS_PORT, Login
 from released.logins import by_serial, hotp
 from released.oidc import RelyingParty
 from released.tokens import SEED
@@ -91,6 +91,16 @@ class Records:
         self.expect(
             "an application's key selects its realm", True, "sam", 0, key=add("sso", "--type=api", "--first-factor=pin")
         )
+
+        secret = add("firewall", "--type=radius", f"--address={PROMPTING_CLIENT}", "--first-factor=pin", "--otp-prompt")
+        self.expect("RADIUS with a prompt for the OTP", True, "sam", 1, prompt=secret)
+
+        options = ["--refresh-tokens", "--token-lifetime=600", "--claim-email=false"]
+        secret = add("board", "--type=oidc", f"--redirect-uri={clients.CALLBACK}", *options)
+        board = RelyingParty(Browser(self.cluster.url), "board", secret)
+        assert board.userinfo(board.refresh(board.sign_in("busy", code(0))))
+        via = {"refresh": secret, "lifetime": 600}
+        self.logins.append(Login("OpenID Connect with a refresh token", True, {"user": "busy"}, "", *hotp(1), via=via))
 
         secret = add("wiki", "--type=oidc", f"--redirect-uri={clients.CALLBACK}")
         wiki = RelyingParty(Browser(self.cluster.url), "wiki", secret)

@@ -1,28 +1,37 @@
-"""Repairs that later versions apply to stored data, by originating release. No other changes are allowed."""
+"""What the conversions change in each release's data. No other changes are allowed."""
 
 from typing import Any
 
 # Maps a release to sections of `view.py` and their changed fields.
 Repairs = dict[str, dict[str, dict[str, Any]]]
 
-ON_LOAD: Repairs = {
+ALWAYS: Repairs = {
     "0.1.0": {
         # Passwords in URLs are masked.
         "token REMOTE": {
             "LinOtp.TokenInfo": '{\n"remote.local_checkpin": "1",\n"remote.serial": "THERE",\n'
             '"remote.server": "http://otp:********@127.0.0.1:8001"\n}'
         },
+        # An unset protection is on.
+        "settings": dict.fromkeys(
+            "protection.block_spraying protection.familiar_networks security.admin_token_pin security.passkey_origins "
+            "security.userservice_factor".split(),
+            "True",
+        ),
+    },
+    "0.4.0": {
+        # These are `UNSET` in configuration.py. The protection is on, and the others keep their release's default.
+        "settings": {"security.userservice_factor": "True", "QRMaxChallenges": "3", "user_lookup_cache.expiration": "129600"},
     },
 }
-ON_UPGRADE: Repairs = {
+# Backups do not contain the audit log.
+WITH_AUDIT_LOG: Repairs = {
     "0.1.0": {
-        # Tokens are removed from realms that merely share their owner's resolver. This requires the audit log,
-        # which backups do not contain.
+        # Tokens are removed from realms that merely share their owner's resolver.
         "token SHARED": {"LinOtp.RealmNames": ["staff"]},
     },
 }
 
 
 def repaired(view: dict[str, Any], repairs: Repairs, release: str) -> dict[str, Any]:
-    """Returns the expected contents of the repaired sections."""
-    return {section: view[section] | members for section, members in repairs.get(release, {}).items()}
+    return view | {section: view[section] | members for section, members in repairs.get(release, {}).items()}

@@ -1,5 +1,6 @@
 """Captures the cluster state visible to administrators, for comparison across versions."""
 
+import json
 from collections.abc import Container, Iterator
 from typing import Any
 
@@ -59,6 +60,8 @@ def assert_unchanged(expected: dict[str, Any], found: Any, ignored: Container[st
 
 def differences(expected: Any, found: Any, section: str = "") -> Iterator[str]:
     """Yields missing and changed values. Ignores additions."""
+    if section.endswith("/LinOtp.TokenInfo") and isinstance(expected, str) and isinstance(found, str):
+        expected, found = json.loads(expected or "{}"), json.loads(found or "{}")
     if isinstance(expected, dict) and isinstance(found, dict):
         for name, value in expected.items():
             if name in found:
