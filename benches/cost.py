@@ -138,7 +138,7 @@ def print_rows(
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", type=Path, nargs="+")
-    parser.add_argument("--logins", nargs="+", choices=LOGINS, default=LOGINS, help="before 0.3.0, there are no applications")
+    parser.add_argument("--logins", nargs="+", choices=LOGINS, default=LOGINS)
     parser.add_argument("--only", choices=["kernel", "valgrind"])
     parser.add_argument("--keep", type=Path, help="keep the dumps below this directory, for callgrind_annotate")
     parser.add_argument("--users", type=int, default=20_000, help="each logs in once per run; a twentieth under Valgrind")

@@ -68,6 +68,8 @@ pub struct Options {
     pub initial_program: Option<PathBuf>,
     /// Overrides `cluster.snapshot_log_mib`. Unlike a fault switch, this also shortens the log of a release build.
     pub log_mib: Option<u32>,
+    /// Makes the nodes claim this format level, until [`Cluster::upgrade`].
+    pub format_level: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -95,8 +97,6 @@ pub struct Cluster {
     event_receivers: Vec<EventReceiver>,
     layout: Layout,
     options: Options,
-    /// Overrides the format level that nodes claim to support. Takes effect when a node starts.
-    format_level: Option<i64>,
     zones: BTreeMap<u64, String>,
     // Declared last so that it is dropped after the processes and disks.
     directory: TempDir,
@@ -132,7 +132,7 @@ impl Cluster {
             members.insert(node_layout.id, Node { layout: node_layout, url, process, frozen, faults, disk });
         }
         let timeline = Arc::new(Timeline::default());
-        let (observers, level, options) = (Vec::new(), None, options.clone());
+        let (observers, options) = (Vec::new(), options.clone());
         let mut cluster = Self {
             program,
             node_programs: BTreeMap::new(),
@@ -143,7 +143,6 @@ impl Cluster {
             event_receivers: Vec::new(),
             layout,
             options,
-            format_level: level,
             zones: BTreeMap::new(),
             directory,
         };
@@ -164,9 +163,9 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Simulates an upgrade: nodes started from now on support this format level.
-    pub fn upgrade_to(&mut self, level: i64) {
-        self.format_level = Some(level);
+    /// Simulates an upgrade: nodes started from now on claim the format level of their program.
+    pub fn upgrade(&mut self) {
+        self.options.format_level = None;
     }
 
     /// Sets a node's binary, effective from its next start.

@@ -19,7 +19,6 @@ pub mod leader_partition;
 pub mod measure;
 pub mod membership;
 pub mod mixed;
-pub mod mixed_versions;
 pub mod push_logins;
 pub mod quorum_loss;
 pub mod readiness;

@@ -1,4 +1,4 @@
-"""Upgrades three hosts from a release's package, as docs/operations/upgrading.md says, while users log in."""
+"""Upgrades three hosts from the latest release's package, as docs/operations/upgrading.md says, while users log in."""
 
 import contextlib
 import json
@@ -14,7 +14,7 @@ import pytest
 from artefacts import files
 from artefacts.hosts import BRIDGE, Host, prepare_hosts
 from artefacts.logins import radius_result, write_users
-from artefacts.production import CREATE_WITH_OTHER_CLIENTS, PAGE, PASSWORD, PIN, create_cluster
+from artefacts.production import PAGE, PASSWORD, PIN, create_cluster
 from harness.client import ApiError
 from harness.otp import hotp
 from harness.paths import TARGET
@@ -22,8 +22,6 @@ from harness.process import attempt
 from harness.wait import wait_for
 
 pytestmark = pytest.mark.artefacts
-# The format level of each release, by its directory in `TARGET`. Keep one below `NEW_LEVEL`, so that a rise is tested.
-OLD_LEVELS, NEW_LEVEL = {"released": 6, "level-5": 5}, 8
 # In seconds. The pause keeps the replays within a user's rate limit, and the timeout is the manual's.
 PAUSE, CLIENT_TIMEOUT = 1, 15
 USERS_PER_PROTOCOL = 9
@@ -113,8 +111,8 @@ def logging_in(users):
         task.result()
 
 
-def levels(hosts, key):
-    return {host.client(key).metric("tessera_raft_format_level") for host in hosts}
+def levels(hosts, key, metric="tessera_raft_format_level"):
+    return {host.client(key).metric(metric) for host in hosts}
 
 
 def has_no_lag(host):
@@ -135,36 +133,35 @@ def prepared(directory):
 
 
 @pytest.fixture
-def hosts(prepared, release):
-    given = prepared, files.find(files.DEB, TARGET / release / "target/debian")
+def hosts(prepared):
+    given = prepared, files.find(files.DEB, TARGET / "released/target/debian")
     with Host(1, *given) as first, Host(2, *given) as second, Host(3, *given) as third:
         yield first, second, third
 
 
-@pytest.mark.parametrize("release", OLD_LEVELS)
-def test_upgrade_fails_no_login(hosts, release):
-    first, old_level = hosts[0], OLD_LEVELS[release]
-    has_steps = old_level < NEW_LEVEL
+def test_upgrade_fails_no_login(hosts):
+    first = hosts[0]
     for host in hosts:
         host.run(f"{PAGE['install']}; rm tessera_*.deb")
         host.upload(files.find(files.DEB))
-    # 0.2.0 has no --admin.
-    create_cluster(*hosts, create=CREATE_WITH_OTHER_CLIENTS.replace(" --admin olga", ""))
+    create_cluster(*hosts)
     users = enroll_users(hosts)
     key = re.search(r"tsk[.][!-~]+", first.tessera("admin api-key create metrics --scope monitoring"))[0]
     assert "leader" in examine_with_new_client(first)
     first.tessera("backup enable")
+    old_levels = levels(hosts, key)
     with logging_in(users) as wait_for_logins:
         wait_for_logins()
         for host in hosts:
-            assert levels(hosts, key) == {old_level}
+            assert levels(hosts, key) == old_levels
             old_process = host.service("MainPID")
             host.run(PAGE["install"])
             assert host.service("MainPID") != old_process
             host.wait_until_ready()
             wait_for("the nodes to catch up", lambda: has_no_lag(first))
             wait_for_logins()
-        wait_for("the new format level", lambda: levels(hosts, key) == {NEW_LEVEL})
+        supported = levels(hosts, key, "tessera_raft_supported_format_level")
+        wait_for("the new format level", lambda: levels(hosts, key) == supported)
         wait_for_logins()
     for user in users:
         assert not user.is_accepted(0, hosts), "an OTP from before the upgrade was accepted again"
@@ -173,7 +170,3 @@ def test_upgrade_fails_no_login(hosts, release):
     assert {node["version"] for node in nodes} == {first.run("./tessera --version").split()[1]}
     assert [host.service("NRestarts") for host in hosts] == ["0"] * 3
     first.run("systemctl is-active tessera-backup.timer; sudo systemctl start tessera-backup")
-    assert ("upgrade_steps" in first.attempt("sudo tessera doctor").stdout) == has_steps
-    first.tessera(f"config set upgrade.reviewed_level {NEW_LEVEL}")
-    report = first.attempt("sudo tessera doctor").stdout
-    assert report and "upgrade_steps" not in report

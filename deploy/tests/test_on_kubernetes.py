@@ -17,8 +17,6 @@ pytestmark = [pytest.mark.kubernetes, pytest.mark.no_namespaces]
 
 HOSTS, PARALLEL_SCENARIOS = 5, 3
 TOOLS = TARGET / "tools"
-# The release that a scenario starts from: its directory in `TARGET`, and the variable that can name its program.
-RELEASES = {scenarios.previous: ("previous", "TESSERA_PREVIOUS_BIN"), scenarios.level_4: ("level-4", "TESSERA_LEVEL_4_BIN")}
 
 
 @pytest.fixture(scope="module")
@@ -35,10 +33,9 @@ def import_images(cluster, selected):
         ["tessera", program, f"{repository}:0.5.0", f"{repository}:next"],
         ["tool", shutil.which("ls"), "docker.io/library/busybox:1.37"],
     ]
-    for scenario, (name, variable) in RELEASES.items():
-        if scenario in dict(selected):
-            released = os.environ.get(variable) or TARGET / name / "target/debug/tessera"
-            images.append(["tessera", released, f"{repository}:{name}"])
+    if scenarios.previous in dict(selected):
+        released = os.environ.get("TESSERA_PREVIOUS_BIN") or TARGET / "previous/target/debug/tessera"
+        images.append(["tessera", released, f"{repository}:previous"])
     for image in images:
         run(manual.HERE / "image", cluster, *image)
 

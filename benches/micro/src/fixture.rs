@@ -13,7 +13,7 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decision::facts::{Answer, Caller, Facts, Question};
 use tessera_core::decision::{Decision, Step};
-use tessera_core::record::{FORMAT_LEVEL, IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, UsageV1};
+use tessera_core::record::{IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, UsageV1};
 use tessera_core::secret::{KeyId, Keyring};
 use tessera_core::state::StateRead as _;
 use tessera_core::state::txn::{Outcome, Txn, TxnId};
@@ -81,7 +81,7 @@ impl Fixture {
             caller: Caller { action: "validate/check".to_owned(), ..Caller::default() },
             sequence: 0,
         };
-        fixture.run(&Bootstrap { level: Some(FORMAT_LEVEL), ..Bootstrap::default() });
+        fixture.run(&Bootstrap::default());
         let resolver = ResolverV1 { kind: directory.kind, parameters: BTreeMap::new(), readonly: false };
         let spec = ResolverSpec::from(directory.spec);
         let realm = RealmV1 { resolvers: vec![spec.clone()] };

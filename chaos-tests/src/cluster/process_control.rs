@@ -226,7 +226,7 @@ impl Cluster {
         }
         command.envs(self.options.log_mib.map(|mib| ("TESSERA_CLUSTER_SNAPSHOT_LOG_MIB", mib.to_string())));
         command.envs(self.zones.get(&id).map(|zone| ("TESSERA_NODE_ZONE", zone)));
-        if let Some(level) = self.format_level {
+        if let Some(level) = self.options.format_level {
             command.env("TESSERA_TEST_FORMAT_LEVEL", level.to_string());
         }
         Ok(command)

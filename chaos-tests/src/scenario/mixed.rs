@@ -20,7 +20,7 @@ use crate::timeline::{Outcome, Record};
 use crate::wait;
 
 /// The default rounds. The faults of a round are injected in order and healed together.
-pub(super) const FAULT_SEQUENCE: [&[Fault]; 15] = [
+const FAULT_SEQUENCE: [&[Fault]; 15] = [
     &[Fault::LeaderKilled],
     &[Fault::FollowerKilled, Fault::Snapshot],
     &[Fault::ClockStep, Fault::LeaderFrozen],
@@ -39,7 +39,7 @@ pub(super) const FAULT_SEQUENCE: [&[Fault]; 15] = [
 ];
 
 /// Number of logins that must be accepted before each round, and after the last one.
-pub(super) const LOGINS_PER_ROUND: usize = 50;
+const LOGINS_PER_ROUND: usize = 50;
 
 /// Default for `TESSERA_CHAOS_NODES`.
 const NODES: u64 = 3;
@@ -83,7 +83,7 @@ pub async fn run() -> Result<ScenarioReport> {
     Ok(report)
 }
 
-pub(super) fn options() -> Options {
+fn options() -> Options {
     Options {
         faults: vec![KEEP_ENTRIES.to_owned()],
         disks: Disks::LastSmall,
@@ -93,7 +93,7 @@ pub(super) fn options() -> Options {
 }
 
 /// Runs `inject_faults` under every workload, then checks all invariants.
-pub(super) async fn check_under_load(
+async fn check_under_load(
     cluster: &mut Cluster,
     rng: &mut SeededRng,
     summary: &mut ScenarioReport,
@@ -255,7 +255,7 @@ async fn run_random_rounds(cluster: &mut Cluster, rng: &mut SeededRng, duration:
 }
 
 /// Injects faults, heals them after `fault_duration`, and waits until the cluster accepts logins again.
-pub(super) async fn run_round(
+async fn run_round(
     cluster: &mut Cluster,
     rng: &mut SeededRng,
     faults: &[Fault],

@@ -7,9 +7,10 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 
-use crate::cluster::Cluster;
+use super::upgrade;
+use crate::cluster::{Cluster, Options};
 use crate::environment::SeededRng;
 use crate::invariant;
 use crate::load::{self, Load};
@@ -18,28 +19,27 @@ use crate::wait;
 
 const CONNECTIONS: usize = 32;
 const TOKENS_PER_CLIENT: usize = 4;
+/// The format level before that of the program under test.
+const PREVIOUS_LEVEL: u64 = 7;
 
 /// Restarts the leader first, then the others.
 pub async fn run() -> Result<ScenarioReport> {
     scenario::run("rolling_restart", 3, scenario).await
 }
 
-/// Restarts all nodes with a version that supports the next format level.
+/// Starts the nodes with the previous format level, and restarts them with the current one.
 pub async fn run_rolling_upgrade() -> Result<ScenarioReport> {
-    let upgrade = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
-        let observer = cluster.cluster_client().await?;
-        let level = async || anyhow::Ok(observer.client().cluster_status().await?.format_level);
-        let old = level().await?.context("the cluster reports no format level")?;
-        cluster.upgrade_to(old + 1);
+    let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
+        upgrade::ensure_level(cluster, PREVIOUS_LEVEL).await?;
+        cluster.upgrade();
         scenario(cluster, rng, summary).await?;
-        wait::until("the new format level", || async {
-            (level().await.ok()? == Some(old + 1)).then_some(())
-        })
-        .await?;
-        summary.add("format level", format!("{old}, then {}", old + 1));
+        let level = upgrade::wait_for_newest_level(cluster).await?;
+        ensure!(level == PREVIOUS_LEVEL + 1, "the format level is {level}; update PREVIOUS_LEVEL");
+        summary.add("format level", format!("{PREVIOUS_LEVEL}, then {level}"));
         Ok(())
     };
-    scenario::run("rolling_upgrade", 3, upgrade).await
+    let options = Options { format_level: Some(PREVIOUS_LEVEL), ..Options::default() };
+    scenario::run_with("rolling_upgrade", 3, &options, body).await
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {

@@ -18,7 +18,7 @@ from kube.logins import PIN, User
 
 # In seconds. They only guard against hangs.
 COMMAND_TIMEOUT, WAIT_TIMEOUT = 700, 300
-USERS = "alice:*:1001:1001::/:/bin/sh\nbob:*:1002:1002::/:/bin/sh\n"
+USERS = "alice:*:1001:1001::/:/bin/sh\nbob:*:1002:1002::/:/bin/sh\ncarol:*:1003:1003::/:/bin/sh\n"
 # Poll slowly, because most conditions start a process.
 wait_for = functools.partial(wait.wait_for, timeout=WAIT_TIMEOUT, interval=2)
 
@@ -110,8 +110,11 @@ class Release:
         self.shell("tessera resolver add-passwd files /srv/tessera/users")
         self.shell("tessera realm set office --resolver files; tessera realm default office")
         for user in self.users:
-            self.shell(f"tessera token init --otpkey {user.seed} --owner {user.name} --pin {PIN}")
+            self.give_token(user)
         return self.wait_for_voters(3)
+
+    def give_token(self, user):
+        self.shell(f"tessera token init --otpkey {user.seed} --owner {user.name} --pin {PIN}")
 
     def status(self):
         return json.loads(self.shell("tessera cluster status --json"))

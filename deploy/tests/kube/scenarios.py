@@ -1,11 +1,13 @@
 """The scenarios of `./test kubernetes`. Each gets a release that is not installed yet."""
 
+import contextlib
 import fcntl
 import json
 import re
 from concurrent.futures import ThreadPoolExecutor
 
 from kube import faults, manual
+from kube.logins import User
 from kube.release import is_ready, wait_for
 
 REPOSITORY = "registry.example.com/tessera"
@@ -124,34 +126,48 @@ def upgrade(release):
 
 
 def previous(release):
-    upgrade_from(release, "previous")
+    """Upgrades all pods but one from the latest release, rolls them back, and then upgrades all."""
+    release.use_checkout(release.options.sources / "previous")
+    release.set_values(image={"repository": REPOSITORY, "tag": "previous"})
+    voters, secrets, old_level = release.install(), release.secrets(), release.status()["format_level"]
+    idle_user = User(release, "carol", keep_alive=False)
+    release.give_token(idle_user)
+    release.use_checkout(manual.ROOT)
+    check_generated_secrets(release)
 
+    @contextlib.contextmanager
+    def step(name, *tags):
+        """Ends when the pods run these images. No login may fail, and an OTP used before the step must stay used."""
+        password = idle_user.next_password()
+        assert idle_user.login(password)
+        with release.logins(name):
+            yield
+            wait_for(f"the images {tags}", lambda: image_tags(release) == set(tags))
+            assert release.wait_for_voters(3) == voters
+        assert not idle_user.login(password), "a used OTP was accepted"
 
-def level_4(release):
-    """That release has a lower format level, and its chart has a mutable Secret."""
-    old_level = upgrade_from(release, "level-4")
-    assert release.status()["format_level"] > old_level
+    # Kubernetes leaves the pods below the partition as they are.
+    set_partition = """patch statefulset otp --type merge -p '{"spec": {"updateStrategy": {"rollingUpdate": %s}}}'"""
+    release.kubectl(set_partition % '{"partition": 1}')
+    with step("upgrade of two pods from the latest release", "previous", "next"):
+        release.shell("helm upgrade otp deploy/helm/tessera -n login --reuse-values --set-string image.tag=next --wait")
+        wait_for("two upgraded pods", lambda: release.get("statefulset otp")["status"].get("updatedReplicas") == 2)
+    assert release.status()["format_level"] == old_level
+    with step("rollback to the latest release", "previous"):
+        release.follow("rollback")
+    assert release.status()["format_level"] == old_level
+    release.kubectl(set_partition % "null")
+    with step("upgrade of all pods", "next"), release.recorded_logs():
+        release.follow("upgrade", version="next")
+        wait_for("the newest format level", lambda: has_newest_level(release))
+        release.shell("helm test otp -n login")
+    print(f"{release.namespace}: format level {old_level}, then {release.status()['format_level']}")
+    assert release.secrets() == secrets
 
 
 def has_newest_level(release):
     status = release.status()
     return all(node["level"] == status["format_level"] for node in status["nodes"])
-
-
-def upgrade_from(release, name):
-    """Returns the format level before the upgrade. `name` is the image's tag and the directory of the sources."""
-    release.use_checkout(release.options.sources / name)
-    release.set_values(image={"repository": REPOSITORY, "tag": name})
-    voters, secrets, level = release.install(), release.secrets(), release.status()["format_level"]
-    release.use_checkout(manual.ROOT)
-    check_generated_secrets(release)
-    with release.logins(f"upgrade from the {name} release"), release.recorded_logs():
-        release.follow("upgrade", version="next")
-        assert image_tags(release) == {"next"} and release.wait_for_voters(3) == voters
-        wait_for("the newest format level", lambda: has_newest_level(release))
-        release.shell("helm test otp -n login")
-    assert release.secrets() == secrets
-    return level
 
 
 def scaling(release):
@@ -334,7 +350,7 @@ def hosts(release):
 
 
 # Scenarios with their Helm versions, longest first.
-PARALLEL = [(scenario, helm) for scenario in (scaling, gitops, upgrade, install, backup, previous, level_4) for helm in (4, 3)]
+PARALLEL = [(scenario, helm) for scenario in (scaling, gitops, upgrade, install, backup, previous) for helm in (4, 3)]
 # `volumes` and `hosts` use Helm only to install the chart, so one version is enough.
 PARALLEL.insert(4, (volumes, 4))
 PARALLEL += [(recovery, 4), (configuration, 4)]
