@@ -18,8 +18,9 @@ use crate::timeline::Outcome;
 use crate::{invariant, load, operator, wait};
 
 const LOGINS_PER_STEP: usize = 500;
-/// A login writes over 200 bytes, so these steps exceed the one MiB of log that the nodes keep.
-const STEPS_TO_FILL_LOG: usize = 11;
+/// More than the one MiB of log that the nodes keep.
+const BYTES_TO_FILL_LOG: u64 = 1_300_000;
+const WRITTEN_METRIC: &str = "tessera_raft_log_written_bytes_total";
 /// A node checks the size of its log once a second.
 const PURGE_DELAY: Duration = Duration::from_secs(3);
 const SNAPSHOT_ATTEMPTS: usize = 5;
@@ -133,7 +134,8 @@ async fn restart_from_snapshot(cluster: &mut Cluster, leader: u64, follower: u64
     for _ in 0..SNAPSHOT_ATTEMPTS {
         operator::transfer_leadership(cluster, leader).await?;
         cluster.terminate(follower).await?;
-        for _ in 0..STEPS_TO_FILL_LOG {
+        let full = cluster.metric(leader, WRITTEN_METRIC).await? + BYTES_TO_FILL_LOG;
+        while cluster.metric(leader, WRITTEN_METRIC).await? < full {
             cluster.wait_for_logins(LOGINS_PER_STEP).await?;
         }
         operator::run_ok(cluster, &[leader], &["cluster", "snapshot", &leader.to_string()]).await?;
