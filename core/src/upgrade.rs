@@ -6,7 +6,8 @@
 //!
 //! 1. Data below [`PREVIOUS_LEVEL`] is raised to it. That shuts out the releases which cannot run beside this one.
 //! 2. The conversions in [`BEFORE_SERVING`] run, while requests and the leader's jobs wait. They write only what the
-//!    previous release reads in the same way, so its nodes keep serving, and this node can go back to it.
+//!    previous release reads in the same way, so its nodes keep serving, and this node can go back to it. A
+//!    [recurring](Conversion::recurs) one runs again whenever those nodes have written something for it.
 //! 3. Once all members run this release, the level rises to [`FORMAT_LEVEL`].
 //! 4. The conversions in [`AFTER_RISE`] run while the nodes serve.
 //!
@@ -15,7 +16,8 @@
 //! Suppose that it stores each user's language in a record of its own, which used to be a token's info.
 //!
 //! 1. The first change after a release raises [`FORMAT_LEVEL`] and empties both `is_new` methods in `record/level.rs`.
-//!    It deletes the gates that call [`is_level_current`], and moves [`AFTER_RISE`] to the end of [`BEFORE_SERVING`].
+//!    It deletes the gates that call [`is_level_current`] and `is_misread`, makes no conversion recur any longer, and moves
+//!    [`AFTER_RISE`] to the end of [`BEFORE_SERVING`].
 //! 2. Append `Key::Language` and `Record::Language`, as [`crate::record`] describes, and declare the key as new:
 //!
 //!    ```text
@@ -38,7 +40,6 @@
 //! [`Key::Upgrades`]: crate::record::Key::Upgrades
 //! [`PREVIOUS_LEVEL`]: crate::record::PREVIOUS_LEVEL
 //! [`FORMAT_LEVEL`]: crate::record::FORMAT_LEVEL
-//! [`is_level_current`]: crate::state::is_level_current
 
 pub mod batch;
 mod defaults;
@@ -52,29 +53,33 @@ mod trust;
 mod url_passwords;
 
 use self::batch::{Convert, Find};
+pub(crate) use self::defaults::is_misread;
 use crate::context::Context;
 use crate::decide::admins::session::SIGNING_KEY_NAME;
-use crate::record::Key;
-use crate::state::StateRead;
+use crate::record::{Key, UpgradesV1};
+use crate::state::{StateRead, is_level_current};
 
 /// In the order in which they run.
 pub const BEFORE_SERVING: [Conversion; 7] = [
     Conversion::records("url-passwords", url_passwords::find, url_passwords::convert),
-    Conversion { name: "token-realms", work: Work::TokenRealms },
+    Conversion::new("token-realms", Work::TokenRealms),
     Conversion::records("key-counters", key_counters::find, key_counters::convert),
     Conversion::records("resolver-links", resolver_links::find, resolver_links::convert),
     Conversion::records("trust", trust::find, trust::convert),
     Conversion::records("passkey-standing", passkey_standing::find, passkey_standing::convert),
-    Conversion::records("defaults", defaults::find, defaults::convert),
+    Conversion { recurs: true, ..Conversion::records("defaults", defaults::find, defaults::convert) },
 ];
 
 /// The conversions whose results the previous release would misread.
-pub const AFTER_RISE: [Conversion; 1] = [Conversion { name: "exact-ids", work: Work::ExactIds }];
+pub const AFTER_RISE: [Conversion; 1] = [Conversion::new("exact-ids", Work::ExactIds)];
 
 #[derive(Clone, Copy, Debug)]
 pub struct Conversion {
     pub name: &'static str,
     pub work: Work,
+    /// Whether nodes of the previous release keep writing what it converts. Until the level rises, every request then
+    /// calls its `find`, which must be quick and return only what needs a change.
+    pub recurs: bool,
 }
 
 /// The last two also search the audit log, which only a node can do.
@@ -86,13 +91,24 @@ pub enum Work {
 }
 
 impl Conversion {
+    const fn new(name: &'static str, work: Work) -> Self {
+        Self { name, work, recurs: false }
+    }
+
     const fn records(name: &'static str, find: Find, convert: Convert) -> Self {
-        Self { name, work: Work::Records(find, convert) }
+        Self::new(name, Work::Records(find, convert))
     }
 
     #[must_use]
     pub fn is_done(&self, state: &dyn StateRead) -> bool {
-        progress::completed(state).is_some_and(|list| list.done.contains(self.name))
+        progress::completed(state).is_some_and(|list| self.is_done_in(&list, state))
+    }
+
+    fn is_done_in(&self, list: &UpgradesV1, state: &dyn StateRead) -> bool {
+        let has_recurred = self.recurs
+            && !is_level_current(state)
+            && matches!(self.work, Work::Records(find, _) if !find(state).is_empty());
+        list.done.contains(self.name) && !has_recurred
     }
 }
 
@@ -100,7 +116,7 @@ impl Conversion {
 #[must_use]
 pub fn is_pending(state: &dyn StateRead) -> bool {
     let is_converted = progress::completed(state)
-        .is_some_and(|list| BEFORE_SERVING.iter().all(|conversion| list.done.contains(conversion.name)));
+        .is_some_and(|list| BEFORE_SERVING.iter().all(|conversion| conversion.is_done_in(&list, state)));
     !is_converted && state.record(&Key::ClusterSecret(SIGNING_KEY_NAME.into())).is_some()
 }
 

@@ -5,11 +5,18 @@ use crate::decision::{Refusal, Stop};
 use crate::record::Key;
 use crate::state::txn::{Dependency, Expectation};
 use crate::state::{StateRead, is_level_current};
+use crate::upgrade::is_misread;
 
+/// Also refuses a change after which members would disagree on a record's meaning.
 pub(super) fn check_writes(view: &View<'_>) -> Result<(), Stop> {
-    let is_new =
-        view.written_keys().any(Key::is_new) || view.pending_records().any(|(_, record)| record.is_new());
-    if is_new && !is_level_current(view.untracked_state()) {
+    let state = view.untracked_state();
+    let becomes_misread = |key: &Key| {
+        is_misread(key, view.peek(key)) && !is_misread(key, state.record(key).map(|slot| slot.record))
+    };
+    if !is_level_current(state)
+        && (view.written_keys().any(|key| key.is_new() || becomes_misread(key))
+            || view.pending_records().any(|(_, record)| record.is_new()))
+    {
         return Err(Refusal::UpgradePending(
             "this change has to wait until all nodes are upgraded".to_owned(),
         )

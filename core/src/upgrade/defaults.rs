@@ -1,6 +1,6 @@
 //! Stores the values that unset settings had up to 0.4.0, where today's default differs.
 //!
-//! The protections are missing on purpose: an unset one is now on.
+//! The protections are not converted, because an unset one is now on.
 
 use super::batch::Batch;
 use crate::context::Context;
@@ -29,6 +29,23 @@ const SETTINGS: [(&str, Option<&str>); 15] = [
     ("user_lookup_cache.expiration", Some("129600")),
     ("upgrade.reviewed_level", None),
 ];
+
+/// 0.4.0 reads these as off while they are unset.
+const PROTECTIONS: [&str; 6] = [
+    "policy_action_validation",
+    "protection.block_spraying",
+    "protection.familiar_networks",
+    "security.admin_token_pin",
+    "security.passkey_origins",
+    "security.userservice_factor",
+];
+
+/// Returns true if 0.4.0 would give this setting, stored or not, another value than we do.
+pub(crate) fn is_misread(key: &Key, stored: Option<Record>) -> bool {
+    let Key::Setting(name) = key else { return false };
+    let mut old = SETTINGS.into_iter().chain(PROTECTIONS.map(|name| (name, Some("False"))));
+    old.find(|(own, _)| *own == name.as_str()).is_some_and(|(name, value)| is_pending(name, value, stored))
+}
 
 pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
     let pending = SETTINGS.into_iter().filter_map(|(name, value)| {

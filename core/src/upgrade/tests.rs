@@ -35,6 +35,62 @@ fn a_cluster_serves_only_after_the_last_conversion() {
     assert!(!is_pending(&state));
 }
 
+/// Returns a converted cluster of 0.4.0, which has stored a protection.
+fn half_upgraded() -> TestState {
+    let mut state = TestState::new();
+    state.run(&Bootstrap { level: Some(PREVIOUS_LEVEL), ..Bootstrap::default() }).unwrap();
+    state.set("security.userservice_factor", "True");
+    run(&mut state, defaults::find, defaults::convert);
+    state
+}
+
+#[test]
+fn a_setting_that_an_old_node_deletes_is_converted_again() {
+    let (mut state, key) = (half_upgraded(), Key::Setting("audit.retention_rows".into()));
+    for _ in 0..2 {
+        assert!(!is_pending(&state));
+        state.delete(key.clone());
+        assert!(is_pending(&state));
+        assert_eq!(run(&mut state, defaults::find, defaults::convert), 1);
+    }
+    state.run(&RaiseLevel(FORMAT_LEVEL)).unwrap();
+    state.delete(key);
+    assert!(!is_pending(&state));
+}
+
+struct Store(&'static str, Option<&'static str>);
+
+impl Request for Store {
+    type Reply = ();
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        match self.1 {
+            Some(value) => crate::decide::stored::settings::set_plaintext_setting(cx, self.0, value),
+            None => cx.view.delete(Key::Setting(self.0.into())),
+        }
+        Ok(())
+    }
+}
+
+#[test]
+fn a_setting_is_not_unset_while_old_nodes_have_another_default() {
+    for (name, value, waits) in [
+        ("security.userservice_factor", None, true),
+        ("security.userservice_factor", Some(""), true),
+        ("security.userservice_factor", Some("False"), false),
+        ("security.passkey_origins", None, false),
+        ("audit.retention_rows", None, true),
+        ("audit.retention_rows", Some("5000000"), false),
+        ("DefaultOtpLen", None, false),
+    ] {
+        let mut state = half_upgraded();
+        let reply = state.run(&Store(name, value));
+        assert_eq!(matches!(reply, Err(Refusal::UpgradePending(_))), waits, "{name} {value:?}");
+        state.run(&RaiseLevel(FORMAT_LEVEL)).unwrap();
+        assert_eq!(state.run(&Store(name, value)), Ok(()));
+    }
+}
+
 #[test]
 fn the_level_never_falls() {
     let mut state = TestState::new();

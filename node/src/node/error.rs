@@ -74,7 +74,9 @@ pub enum NotReady {
     /// The cluster is not bootstrapped yet, or this node has not applied the bootstrap.
     #[error("cluster bootstrap is not complete on this node")]
     Bootstrapping,
-    #[error("the cluster is too old for a rolling upgrade, so all nodes must run this version first")]
+    #[error(
+        "the cluster is too old for a rolling upgrade: start most nodes with this version, and no older one"
+    )]
     OldCluster,
     #[error("the stored data is being converted")]
     Converting,

@@ -19,7 +19,7 @@ use crate::config::NodeConfig;
 use crate::keys::entropy::{self, NoEntropy};
 use crate::keys::secret_file::{self, FileError};
 use crate::keys::{KeyFileError, StoredKeys, hex};
-use crate::node::Node;
+use crate::node::{Node, NotReady};
 
 const REQUEST: &str = "admin-request";
 const REPLY: &str = "admin-reply";
@@ -167,7 +167,12 @@ async fn recover(node: &Node, request: RecoverAdmin) -> Reply {
             Reply::Recovered(recovered)
         }
         Ok(Err(refusal)) => Reply::Rejected(refusal.to_string()),
-        Err(error) => Reply::Unavailable(error.to_string()),
+        Err(error) => match node.readiness() {
+            Err(reason @ (NotReady::OldCluster | NotReady::Converting)) => {
+                Reply::Rejected(reason.to_string())
+            }
+            _ => Reply::Unavailable(error.to_string()),
+        },
     }
 }
 

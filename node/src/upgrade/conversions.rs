@@ -31,7 +31,7 @@ pub(super) async fn run(node: &Node, conversions: &[Conversion]) -> Result<()> {
     Ok(())
 }
 
-async fn run_one(node: &Node, &Conversion { name, work }: &Conversion) -> Result<()> {
+async fn run_one(node: &Node, &Conversion { name, work, .. }: &Conversion) -> Result<()> {
     let records = match work {
         Work::Records(find, convert) => convert_records(node, name, find, convert).await?,
         Work::TokenRealms => fix_token_realms(node).await?,
