@@ -120,6 +120,14 @@ pub fn is_pending(state: &dyn StateRead) -> bool {
     !is_converted && state.record(&Key::ClusterSecret(SIGNING_KEY_NAME.into())).is_some()
 }
 
+/// Returns true once every conversion has run. One that recurs takes only a moment, for which requests wait, so it must
+/// not make all nodes unready at once.
+#[must_use]
+pub fn has_been_converted(state: &dyn StateRead) -> bool {
+    progress::completed(state)
+        .is_some_and(|list| BEFORE_SERVING.iter().all(|conversion| list.done.contains(conversion.name)))
+}
+
 /// Marks all conversions as done, for a new cluster.
 pub(crate) fn skip_all(cx: &mut Context<'_>) {
     progress::complete(cx, BEFORE_SERVING.iter().chain(&AFTER_RISE).map(|conversion| conversion.name));

@@ -425,11 +425,13 @@ impl Node {
         }
         let state = self.store().view();
         match keys::check(&*state, &self.keyring()) {
-            KeyCheck::Match if upgrade::is_pending(&*state) => Err(if status.format_level < PREVIOUS_LEVEL {
-                NotReady::OldCluster
-            } else {
-                NotReady::Converting
-            }),
+            KeyCheck::Match if !upgrade::has_been_converted(&*state) => {
+                Err(if status.format_level < PREVIOUS_LEVEL {
+                    NotReady::OldCluster
+                } else {
+                    NotReady::Converting
+                })
+            }
             KeyCheck::Match => Ok(()),
             KeyCheck::Mismatch => Err(Fatal::WrongKeys.into()),
             KeyCheck::Unknown => Err(NotReady::Bootstrapping),

@@ -30,6 +30,7 @@ fn a_cluster_serves_only_after_the_last_conversion() {
     state.delete(Key::Upgrades);
     for conversion in BEFORE_SERVING {
         assert!(is_pending(&state) && !conversion.is_done(&state), "{}", conversion.name);
+        assert!(!has_been_converted(&state));
         state.run(&Complete(conversion.name)).unwrap();
     }
     assert!(!is_pending(&state));
@@ -50,7 +51,7 @@ fn a_setting_that_an_old_node_deletes_is_converted_again() {
     for _ in 0..2 {
         assert!(!is_pending(&state));
         state.delete(key.clone());
-        assert!(is_pending(&state));
+        assert!(is_pending(&state) && has_been_converted(&state));
         assert_eq!(run(&mut state, defaults::find, defaults::convert), 1);
     }
     state.run(&RaiseLevel(FORMAT_LEVEL)).unwrap();
