@@ -13,6 +13,11 @@ import { fetchTrusting } from "./tls.js";
 const NODES = 3;
 /** Only guards against hangs. No test depends on timing. */
 export const TIMEOUT_MS = 120_000;
+/**
+ * Tests kill one leader after another, and elections in quick succession wait up to four times as long. With WAN timing,
+ * that alone takes the default five seconds.
+ */
+const COMMIT_TIMEOUT_MS = "20000";
 
 /** The client address that appears in the audit log. */
 const CLIENT = "10.4.2.17";
@@ -49,7 +54,7 @@ export class Cluster {
   /** WAN timing sends fewer heartbeats, which are expensive in a debug build. */
   static async start({ nodes = NODES, hasRadius = false } = {}) {
     const cluster = new Cluster();
-    cluster.#environment = { ...process.env, TESSERA_CLUSTER_TIMING: "wan" };
+    cluster.#environment = { ...process.env, TESSERA_CLUSTER_TIMING: "wan", TESSERA_CLUSTER_COMMIT_TIMEOUT_MS: COMMIT_TIMEOUT_MS };
     // Stop the nodes when this process exits, even after a failure.
     process.on("exit", () => cluster.#cleanUp());
     for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => process.exit(1));
