@@ -10,7 +10,7 @@ use crate::decide::otp_key::OtpKeys;
 use crate::decide::tokens::key_counters::archive::{Archive, Holder};
 use crate::decide::tokens::key_counters::{advance_duplicates, counters_of};
 use crate::decision::Stop;
-use crate::record::{IndexKey, Key, Record};
+use crate::record::{IndexKey, Key, Record, UsedOtpsV1};
 use crate::state::StateRead;
 
 /// Returns the undo entries, and the tokens that share their type and user ID with another.
@@ -41,5 +41,16 @@ pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
             archive.store(cx, &Holder::all(&entry.serial, &entry.token, None, &keys), &used)?;
         }
     }
+    // An archived counter that is already right keeps its expiry, so that repeating this on a later day writes nothing.
+    let renewed = cx.view.pending_records().filter(|(key, record)| is_only_renewed(cx, key, record));
+    for key in renewed.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+        cx.view.discard_write(&key);
+    }
     Ok(())
+}
+
+fn is_only_renewed(cx: &Context<'_>, key: &Key, written: &Record) -> bool {
+    let stored = cx.view.untracked_state().record(key).map(|slot| slot.record);
+    let (Some(Record::UsedOtps(old)), Record::UsedOtps(new)) = (stored, written) else { return false };
+    old.expires_at > cx.facts.now && UsedOtpsV1 { expires_at: old.expires_at, ..*new } == old
 }

@@ -215,6 +215,8 @@ fn aligning_covers_existing_duplicates_and_removed_tokens() {
     site.init(&token("B", KEY, "max@r12")).unwrap();
     site.state.change_usage("B", |usage| usage.next_counter = 2);
     assert_eq!([(); 2].map(|()| site.convert("key-counters") > 0), [true, false]);
+    site.state.now = site.state.now.plus_seconds(2 * 86_400);
+    assert_eq!(site.convert("key-counters"), 0);
     assert_continues_at(&mut site, "A", 2);
     import(&mut site, &format!("FOB,{KEY}\n"));
     assert_continues_at(&mut site, "FOB", 1);
