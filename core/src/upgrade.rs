@@ -48,12 +48,14 @@ mod key_counters;
 mod passkey_standing;
 pub mod progress;
 mod resolver_links;
+mod switches;
 pub mod token_realms;
 mod trust;
 mod url_passwords;
 
 use self::batch::{Convert, Find};
 pub(crate) use self::defaults::is_misread;
+pub(crate) use self::switches::is_retired;
 use crate::context::Context;
 use crate::decide::admins::session::SIGNING_KEY_NAME;
 use crate::record::{Key, UpgradesV1};
@@ -71,7 +73,11 @@ pub const BEFORE_SERVING: [Conversion; 7] = [
 ];
 
 /// The conversions whose results the previous release would misread.
-pub const AFTER_RISE: [Conversion; 1] = [Conversion::new("exact-ids", Work::ExactIds)];
+pub const AFTER_RISE: [Conversion; 2] = [
+    Conversion::new("exact-ids", Work::ExactIds),
+    // Last, because the others read the settings that it deletes.
+    Conversion::records("switches", switches::find, switches::convert),
+];
 
 #[derive(Clone, Copy, Debug)]
 pub struct Conversion {

@@ -12,6 +12,7 @@ use crate::decision::Refusal;
 use crate::record::{Channel, Key, ResolverKind};
 use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER};
 use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, find, parse_bool};
+use crate::upgrade::is_retired;
 
 /// The history stores the names of the variants, so never rename one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -113,6 +114,7 @@ impl ItemId {
         let name = self.name.as_str();
         let is_internal_setting = [MODIFIED_KEY, "sql_data_model_version", "license", "license_duration"]
             .contains(&name)
+            || is_retired(name)
             || name.starts_with("SecretKey.Partition.")
             || name.starts_with("PublicKey.Partition.");
         (self.kind == Kind::Setting && is_internal_setting)

@@ -23,6 +23,7 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Channel, Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
 use crate::time::time_zone::{WallTime, Zone};
+use crate::upgrade::is_retired;
 use crate::user::SettingKey;
 
 const KEY_LEN_MAX: usize = 255;
@@ -213,6 +214,8 @@ fn writable_key(key: &str) -> Result<&str, Refusal> {
         "the key must not exceed 255 characters"
     } else if let Some((_, hint)) = reserved_prefix {
         hint
+    } else if is_retired(stored) {
+        "this setting no longer exists"
     } else {
         return Ok(stored);
     };
