@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measure the login rate with one syslog sink and the protections, relative to the rate without them.
+"""Measure the login rate with one syslog sink, relative to the rate without it.
 
 Both configurations alternate on one three-node cluster, and their order changes in each round. The receiver only counts
 lines. Two bursts of wrong logins follow, under the default timeouts. Takes about two minutes.
@@ -21,8 +21,6 @@ from statistics import median
 from harness.wait import wait_for
 from servers import RELEASE, BenchCluster, cluster, ratio
 
-SWITCHES = ("protection.familiar_networks", "protection.block_spraying")
-
 
 class Receiver:
     """A syslog server that counts newline-delimited messages."""
@@ -41,15 +39,13 @@ class Receiver:
                     self.messages += data.count(b"\n")
 
 
-def measure(nodes: BenchCluster, receiver: Receiver, clients: int, seconds: int, protected: bool) -> float:
-    """Return the accepted logins per second. Fails if the sink or the protections were not in effect."""
-    for switch in SWITCHES:
-        nodes.tessera("config", "set", switch, protected)
-    if protected:
+def measure(nodes: BenchCluster, receiver: Receiver, clients: int, seconds: int, has_sink: bool) -> float:
+    """Return the accepted logins per second. Fails if the sink or the protection was not in effect."""
+    if has_sink:
         nodes.tessera("sink", "add", "bench", f"--to={receiver.url}", "--framing=newline")
     before = receiver.messages
     logins: int = nodes.load(clients, seconds)["good"]
-    if protected:
+    if has_sink:
         # A sink that falls behind would do its work outside the measurement.
         if receiver.messages - before < logins:
             print(f"warning: the sink had received only {receiver.messages - before:,} events for {logins:,} logins")
@@ -71,8 +67,7 @@ async def guess(port: int, user: str, station: str) -> str:
 
 async def bursts(nodes: BenchCluster, port: int, size: int) -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (size + 1000, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
-    for key, value in (dict.fromkeys(SWITCHES, "True") | {"protection.gateways": "127.0.0.1"}).items():
-        nodes.tessera("config", "set", key, value)
+    nodes.tessera("config", "set", "protection.gateways", "127.0.0.1")
     why = ("why", "bench000000", "--realm=bench")
     nodes.tessera("token", "set", nodes.json(*why)["tokens"][0]["serial"], "--fail-limit=10")
     for name, user in (("one user", "bench000000"), ("many users", "user{}")):
@@ -97,7 +92,7 @@ def main() -> None:
         print("| round | logins/s without | logins/s with | ratio |\n|---|---|---|---|")
         for number in range(1, args.rounds + 1):
             order = (False, True) if number % 2 else (True, False)
-            rates = {protected: measure(nodes, receiver, args.clients, args.seconds, protected) for protected in order}
+            rates = {has_sink: measure(nodes, receiver, args.clients, args.seconds, has_sink) for has_sink in order}
             ratios.append(ratio(rates[True], rates[False]))
             print(f"| {number} | {rates[False]:,.0f} | {rates[True]:,.0f} | {ratios[-1]:.3f} |", flush=True)
         print(f"\nmedian ratio {median(ratios):.3f}, range {min(ratios):.3f} to {max(ratios):.3f}")

@@ -9,8 +9,6 @@ use crate::error::ClientError;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct BlockedSources {
-    /// Whether blocking is turned on.
-    pub enabled: bool,
     /// The blocked sources, newest first.
     pub sources: Vec<BlockedSource>,
 }

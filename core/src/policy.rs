@@ -26,6 +26,7 @@ pub mod radius_reply;
 pub mod role;
 mod scope;
 mod set;
+pub mod step_up;
 pub mod unknown_realms;
 pub mod validate;
 pub mod value;

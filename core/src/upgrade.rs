@@ -45,6 +45,7 @@ pub mod batch;
 mod defaults;
 pub mod exact_ids;
 mod key_counters;
+mod pairings;
 mod passkey_standing;
 pub mod progress;
 mod resolver_links;
@@ -52,23 +53,26 @@ mod switches;
 pub mod token_realms;
 mod trust;
 mod url_passwords;
+mod userservice;
 
 use self::batch::{Convert, Find};
 pub(crate) use self::defaults::is_misread;
 pub(crate) use self::switches::is_retired;
 use crate::context::Context;
 use crate::decide::admins::session::SIGNING_KEY_NAME;
-use crate::record::{Key, UpgradesV1};
+use crate::record::Key;
 use crate::state::{StateRead, is_level_current};
 
 /// In the order in which they run.
-pub const BEFORE_SERVING: [Conversion; 7] = [
+pub const BEFORE_SERVING: [Conversion; 9] = [
     Conversion::records("url-passwords", url_passwords::find, url_passwords::convert),
     Conversion::new("token-realms", Work::TokenRealms),
     Conversion::records("key-counters", key_counters::find, key_counters::convert),
     Conversion::records("resolver-links", resolver_links::find, resolver_links::convert),
     Conversion::records("trust", trust::find, trust::convert),
     Conversion::records("passkey-standing", passkey_standing::find, passkey_standing::convert),
+    Conversion::records("pairings", pairings::find, pairings::convert),
+    Conversion::records("userservice", userservice::find, userservice::convert),
     Conversion { recurs: true, ..Conversion::records("defaults", defaults::find, defaults::convert) },
 ];
 
@@ -76,7 +80,7 @@ pub const BEFORE_SERVING: [Conversion; 7] = [
 pub const AFTER_RISE: [Conversion; 2] = [
     Conversion::new("exact-ids", Work::ExactIds),
     // Last, because the others read the settings that it deletes.
-    Conversion::records("switches", switches::find, switches::convert),
+    Conversion::records(switches::NAME, switches::find, switches::convert),
 ];
 
 #[derive(Clone, Copy, Debug)]
@@ -107,23 +111,21 @@ impl Conversion {
 
     #[must_use]
     pub fn is_done(&self, state: &dyn StateRead) -> bool {
-        progress::completed(state).is_some_and(|list| self.is_done_in(&list, state))
+        progress::is_complete(state, self.name) && !self.has_recurred(state)
     }
 
-    fn is_done_in(&self, list: &UpgradesV1, state: &dyn StateRead) -> bool {
-        let has_recurred = self.recurs
+    fn has_recurred(&self, state: &dyn StateRead) -> bool {
+        self.recurs
             && !is_level_current(state)
-            && matches!(self.work, Work::Records(find, _) if !find(state).is_empty());
-        list.done.contains(self.name) && !has_recurred
+            && matches!(self.work, Work::Records(find, _) if !find(state).is_empty())
     }
 }
 
 /// Returns true if the rules would misread this state. One that has not been bootstrapped has nothing to convert.
 #[must_use]
 pub fn is_pending(state: &dyn StateRead) -> bool {
-    let is_converted = progress::completed(state)
-        .is_some_and(|list| BEFORE_SERVING.iter().all(|conversion| conversion.is_done_in(&list, state)));
-    !is_converted && state.record(&Key::ClusterSecret(SIGNING_KEY_NAME.into())).is_some()
+    (!has_been_converted(state) || BEFORE_SERVING.iter().any(|conversion| conversion.has_recurred(state)))
+        && state.record(&Key::ClusterSecret(SIGNING_KEY_NAME.into())).is_some()
 }
 
 /// Returns true once every conversion has run. One that recurs takes only a moment, for which requests wait, so it must

@@ -83,9 +83,7 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         Finding::KeysWithoutNode { node, at, client, .. } => {
             cluster::describe_keys_without_node(language, *node, *at, client)
         }
-        Finding::SafeDefaultOff { setting, .. } => access::describe_safe_default(language, *setting),
         Finding::UnsignedRadius(client) => access::describe_unsigned_radius(language, client),
-        Finding::UnlimitedPairing(tokens) => access::describe_unlimited_pairing(language, tokens),
         Finding::StaticTokens(tokens) => access::describe_static_tokens(language, tokens),
         Finding::UnknownOwners(tokens) => access::describe_unknown_owners(language, tokens),
         Finding::PasskeysSelfEnrolled(name) => {

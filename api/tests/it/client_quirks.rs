@@ -35,7 +35,6 @@ async fn pins_work_whether_they_are_encoded_once_or_twice() {
 async fn an_ambiguously_encoded_password_is_one_guess() {
     let server = Server::with_all_endpoints().await;
     let admin = server.admin_with_realm().await;
-    admin.post("/system/setConfig", "protection.familiar_networks=False").await.value();
     admin.enroll("A", "pin=x%2521y&user=alice").await;
     let fail = async |pass: &str| {
         assert!(!is_accepted(&server, "portal", "validate/check", format!("user=alice&pass={pass}")).await);

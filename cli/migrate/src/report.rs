@@ -114,6 +114,11 @@ impl Entry {
     pub fn affect(&mut self, direction: Direction, logins: Logins) -> &mut Self {
         self.outcome = self.outcome.max(Outcome::Partial);
         self.weakens_security |= direction != Direction::MayReject;
+        self.announce(direction, logins)
+    }
+
+    /// Like [`Self::affect`], for a difference that every site has. It needs no `--accept`.
+    pub(crate) fn announce(&mut self, direction: Direction, logins: Logins) -> &mut Self {
         let effect = Effect { direction, logins };
         if !self.affects.contains(&effect) {
             self.affects.push(effect);
@@ -130,6 +135,13 @@ impl Entry {
 pub struct Report(BTreeMap<(Kind, String), Entry>);
 
 impl Report {
+    /// For an old server on which a lock lasts until it is reset.
+    pub(crate) fn announce_expiring_locks(&mut self) {
+        self.entry(Kind::Setting, "DefaultLockEnds")
+            .note("locks now expire, including those that exist; disable the tokens that must stay unusable")
+            .announce(Direction::MayAccept, Logins::with_locked_tokens());
+    }
+
     /// Returns the entry for an item, creating it if needed. A new entry defaults to "copied unchanged".
     pub fn entry(&mut self, kind: Kind, name: &str) -> &mut Entry {
         self.0.entry((kind, name.to_owned())).or_default()

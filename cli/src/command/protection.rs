@@ -4,7 +4,6 @@ use anyhow::ensure;
 use clap::Subcommand;
 use serde_json::json;
 use tessera_client::{BlockedSources, Client};
-use tessera_core::settings::protection::BLOCK_SPRAYING;
 
 use super::timestamp::format_seconds;
 use crate::output::{self, Format};
@@ -52,9 +51,7 @@ impl Protection {
 }
 
 fn print(list: &BlockedSources) {
-    if !list.enabled {
-        output::line(&format!("blocking is off; set {BLOCK_SPRAYING} to True to turn it on"));
-    } else if list.sources.is_empty() {
+    if list.sources.is_empty() {
         output::line("no source is blocked");
     } else {
         let rows = list.sources.iter().map(|block| {

@@ -43,11 +43,9 @@ fn codes(findings: &[Value]) -> Vec<&str> {
 }
 
 /// Commands that weaken the configuration, each paired with the finding that it triggers.
-const MISCONFIGURATIONS: [(&str, &str); 13] = [
+const MISCONFIGURATIONS: [(&str, &str); 11] = [
     ("config set PassOnUserNotFound True", "pass_on_user_not_found"),
     ("config set PassOnUserNoToken True", "pass_on_user_no_token"),
-    ("config set security.userservice_factor False", "userservice_factor_off"),
-    ("config set security.passkey_origins False", "passkey_origins_off"),
     ("config set security.admin_token_pin False", "admin_token_pin_off"),
     ("policy set a --scope authentication --action passthru", "passthru"),
     ("policy set b --scope authentication --action passOnNoToken", "pass_on_no_token"),

@@ -47,7 +47,7 @@ def test_generated_site(seed, tmp_path, stores):
         alone, side_by_side = site.logins(LOGINS), site.logins(LOGINS)
         with migrated(old.configuration) as (cluster, findings):
             # These tests fail many logins from few addresses.
-            cluster.tessera("config", "set", "protection.block_spraying", "False")
+            cluster.tessera("config", "set", "protection.gateways", "0.0.0.0/0")
             old_server, new_server = Caller(old.url), Caller(cluster.url)
             for step in alone:
                 step["linotp"] = [old_server.verdict(step)]

@@ -5,6 +5,8 @@ use std::fmt;
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
 
+use ipnet::IpNet;
+
 use super::login_rules::LoginRules;
 use crate::algo::radius::user_address::parse_station;
 use crate::audit::detail::Step;
@@ -17,7 +19,7 @@ use crate::user::{Owner, Serial};
 
 /// Maximum stored length of a host name or MAC address, in bytes.
 const NAME_BYTES_MAX: usize = 64;
-/// A RADIUS client's range identifies gateways only up to this size. A range such as 0.0.0.0/0 includes users too.
+/// A range identifies gateways only up to this size. A range such as 0.0.0.0/0 includes users too.
 const GATEWAY_HOST_BITS_MAX: u8 = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,8 +30,7 @@ pub struct LoginOrigin {
 }
 
 impl LoginOrigin {
-    /// `station` is the client's claim about its user. Returns `None` if the protections are off or the request has no
-    /// client address.
+    /// `station` is the client's claim about its user. Returns `None` if the request has no client address.
     #[must_use]
     pub fn new(
         configuration: &Configuration,
@@ -37,9 +38,6 @@ impl LoginOrigin {
         entry: EntryPoint,
         station: Option<&str>,
     ) -> Option<Self> {
-        if !configuration.protection.is_enabled() {
-            return None;
-        }
         let client = caller.client.parse::<IpAddr>().ok()?.to_canonical();
         let is_trusted = entry == EntryPoint::Radius || configuration.protection.is_gateway(client);
         let (address, is_end_user) = match station
@@ -81,9 +79,12 @@ pub(crate) fn is_gateway(configuration: &Configuration, address: IpAddr) -> bool
     let mut radius = configuration.radius_clients.iter().flat_map(|client| &client.networks);
     address.is_loopback()
         || configuration.protection.is_gateway(address)
-        || radius.any(|range| {
-            range.contains(&address) && range.max_prefix_len() - range.prefix_len() <= GATEWAY_HOST_BITS_MAX
-        })
+        || radius.any(|range| identifies(range, address))
+}
+
+/// Returns true if the range contains the address, and is too small to contain users as well.
+pub(crate) fn identifies(range: &IpNet, address: IpAddr) -> bool {
+    range.contains(&address) && range.max_prefix_len() - range.prefix_len() <= GATEWAY_HOST_BITS_MAX
 }
 
 impl LoginNetwork {
@@ -159,7 +160,7 @@ pub(crate) enum Familiarity {
 /// What a decision has found out about a login so far.
 #[derive(Debug, Default)]
 pub struct LoginObservations {
-    /// `None` if the request checks no credential or the protections are off.
+    /// `None` if the request checks no credential.
     pub(crate) origin: Option<LoginOrigin>,
     /// A RADIUS gateway's own addresses, which differ from the client's behind a proxy or NAT.
     pub(crate) nas_addresses: [Option<IpAddr>; 2],
@@ -180,7 +181,7 @@ pub struct LoginObservations {
     /// The tokens that the login could have used. Not recorded in a familiar network, where there is nothing to refund.
     pub(crate) candidates: Vec<Serial>,
     /// Whether the failure is committed without its audit row.
-    pub(crate) is_unaudited: bool,
+    pub is_unaudited: bool,
     /// Set by the rate limiter during a flood, when an unaudited failure counts for spraying only if its user exists.
     pub ignores_unknown_user: bool,
     /// Whether a sign-in was rejected despite a correct password. That is no guess, so its address is not charged.

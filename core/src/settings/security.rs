@@ -1,11 +1,5 @@
 //! Keys of the settings that protect logins.
 
-/// If enabled, changes through `/userservice` require a recently verified second factor, as in the portal.
-pub const USERSERVICE_FACTOR: &str = "security.userservice_factor";
-
-/// If enabled, passkeys are accepted only from the configured web origins.
-pub const PASSKEY_ORIGINS: &str = "security.passkey_origins";
-
 /// If enabled, an `otppin` policy applies to administrators only if it lists their realm explicitly.
 pub const ADMIN_TOKEN_PIN: &str = "security.admin_token_pin";
 

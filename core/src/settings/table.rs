@@ -67,8 +67,6 @@ table! {
     row("linotpPolicy.pin_s", formats::PATTERN, "[.:,;-_<>+*!/()=?$§%&#~^]").no_fallback() => pin_symbols: &str;
 
     // Security
-    safeguard(security::USERSERVICE_FACTOR) => userservice_needs_factor: bool;
-    safeguard(security::PASSKEY_ORIGINS) => restricts_passkey_origins: bool;
     safeguard(security::ADMIN_TOKEN_PIN) => admins_use_token_pin: bool;
     // Off if invalid, because nothing has checked that an Owner could still sign in.
     row(security::ADMIN_TOKEN_REQUIRED, SWITCH, "False") => admins_need_token: bool;
@@ -79,8 +77,6 @@ table! {
     row("security.max_messages", USER_LIMIT, "10").clamped() => messages_max: usize;
     row("security.max_open_challenges", USER_LIMIT, "10").clamped() => open_challenges_max: usize;
     row("security.pairing_time", DURATION, "3600").alias("0", "3600") => pairing_timeout_seconds: u64;
-    safeguard(protection::FAMILIAR_NETWORKS) => separates_failures: bool;
-    safeguard(protection::BLOCK_SPRAYING) => blocks_spraying: bool;
     row(protection::SPRAYING_USERS, Number(2, 100), "20").clamped() => spraying_users: u32;
     row("protection.spraying_window", UP_TO_A_WEEK, "600") => spraying_window_seconds: u64;
     row("protection.block_time", UP_TO_A_WEEK, "900") => block_seconds: u64;
@@ -95,7 +91,7 @@ table! {
     row("totp.timeShift", Number(i64::MIN, i64::MAX), "0").listed() => totp_time_shift_seconds: i64;
     row("totp.timeWindow", COUNT, "300").listed() => totp_time_window_seconds: u32;
     row("DefaultMaxFailCount", POSITIVE, "10").listed() => default_fail_count_max: u32;
-    row("DefaultLockEnds", DURATION, "15m").listed() => lock_duration: Option<u64>;
+    row("DefaultLockEnds", Duration(1, u64::MAX), "15m").listed() => lock_duration: Option<u64>;
     row("DefaultResetFailCount", Switch(ExactlyTrue), "True").listed().alias("", "False").if_invalid("False") => resets_fail_count: bool;
     row("DefaultCountWindow", WINDOW, "10").listed().clamped() => default_count_window: u32;
     row("DefaultSyncWindow", WINDOW, "1000").listed().clamped() => default_sync_window: u32;

@@ -71,9 +71,10 @@ impl ValueType {
             Self::Number(i64::MIN, _) => "a whole number".to_owned(),
             Self::Number(min, max) if max >= u32::MAX.into() => format!("a whole number, at least {min}"),
             Self::Number(min, max) => format!("a number from {min} to {max}"),
-            Self::Duration(_, u64::MAX) => {
+            Self::Duration(0, u64::MAX) => {
                 "a duration such as '1d 3h', 'P1DT3H' or a number of seconds".to_owned()
             }
+            Self::Duration(min, u64::MAX) => format!("a duration of at least '{}'", format_duration(min)),
             Self::Duration(min, max) => {
                 format!("a duration from '{}' to '{}'", format_duration(min), format_duration(max))
             }

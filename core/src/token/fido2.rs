@@ -12,7 +12,7 @@ mod response;
 
 use serde_json::{Value, json};
 
-pub(crate) use self::credential::{has_signed_in, identifies_user};
+pub(crate) use self::credential::identifies_user;
 pub(crate) use self::login::{Fido2Challenge, PASSWORDLESS_VERIFICATION, require_allowed_model};
 pub(crate) use self::origins::is_foreign_at;
 pub(crate) use self::registration::domain_of;

@@ -1,6 +1,4 @@
 //! Stores the values that unset settings had up to 0.4.0, where today's default differs.
-//!
-//! The protections are not converted, because an unset one is now on.
 
 use super::batch::Batch;
 use crate::context::Context;
@@ -11,9 +9,8 @@ use crate::settings;
 use crate::state::StateRead;
 
 /// Each setting with the value to store. `None` removes a setting that no longer exists.
-const SETTINGS: [(&str, Option<&str>); 15] = [
+const SETTINGS: [(&str, Option<&str>); 14] = [
     ("AutoResyncTimeout", Some("300")),
-    ("DefaultLockEnds", Some("0")),
     ("DefaultResetFailCount", Some("False")),
     // An empty value keeps following `DefaultChallengeValidityTime`.
     ("EmailChallengeValidityTime", Some("")),
@@ -30,21 +27,11 @@ const SETTINGS: [(&str, Option<&str>); 15] = [
     ("upgrade.reviewed_level", None),
 ];
 
-/// 0.4.0 reads these as off while they are unset.
-const PROTECTIONS: [&str; 6] = [
-    "policy_action_validation",
-    "protection.block_spraying",
-    "protection.familiar_networks",
-    "security.admin_token_pin",
-    "security.passkey_origins",
-    "security.userservice_factor",
-];
-
 /// Returns true if 0.4.0 would give this setting, stored or not, another value than we do.
 pub(crate) fn is_misread(key: &Key, stored: Option<Record>) -> bool {
     let Key::Setting(name) = key else { return false };
-    let mut old = SETTINGS.into_iter().chain(PROTECTIONS.map(|name| (name, Some("False"))));
-    old.find(|(own, _)| *own == name.as_str()).is_some_and(|(name, value)| is_pending(name, value, stored))
+    let old = SETTINGS.into_iter().find(|(own, _)| *own == name.as_str());
+    old.is_some_and(|(name, value)| is_pending(name, value, stored))
 }
 
 pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
@@ -106,7 +93,7 @@ mod tests {
         for mut entries in [Vec::new(), all(""), all("banana")] {
             entries.push(("DefaultChallengeValidityTime", "77"));
             let read = converted(&entries);
-            assert_eq!((read.audit_retention().rows, read.lock_duration()), (None, None));
+            assert_eq!((read.audit_retention().rows, read.lock_duration()), (None, Some(900)));
             assert_eq!((read.auto_resync_timeout_seconds(), read.totp_time_window_seconds()), (300, 180));
             assert_eq!((read.qr_wrong_answers_max(), read.push_wrong_answers_max()), (3, 3));
             assert_eq!((read.sms_cooldown_seconds(), read.user_cache_lifetime()), (60, 129_600));
@@ -115,7 +102,6 @@ mod tests {
                 assert_eq!(read.challenge_validity_seconds(token_type), 77, "{token_type}");
             }
             assert!(read.entry("upgrade.reviewed_level").is_none());
-            assert!(read.userservice_needs_factor() && read.blocks_spraying());
         }
     }
 
@@ -126,7 +112,6 @@ mod tests {
             ("audit.retention_rows", "1m"),
             ("EmailChallengeValidityTime", "600"),
             ("QrChallengeValidityTime", "33"),
-            ("protection.block_spraying", "False"),
         ];
         let read = converted(&entries);
         for (key, value) in entries {

@@ -1,24 +1,16 @@
 //! Stores whether each passkey from before 0.4.0 replaces the password.
 //!
-//! One that its owner enrolled does. One from a link or an administrator does if it has signed in, so that the upgrade
-//! locks nobody out. Nobody has shown the password with those, so each gets an audit row.
+//! One that its owner enrolled does. One from a link or an administrator needs the password once.
 
 use std::sync::Arc;
 
 use super::batch::Batch;
-use crate::audit::AuditRowV1;
 use crate::context::Context;
 use crate::decide::tokens::passkey_standing::{PASSWORD_SHOWN_KEY, Standing};
 use crate::decision::Stop;
-use crate::record::{
-    IndexKey, InfoValue, Key, Record, TokenIssuer, TokenType, TokenV1, UndoEntryV1, UsageV1,
-};
+use crate::record::{IndexKey, InfoValue, Key, Record, TokenIssuer, TokenType, TokenV1, UndoEntryV1};
 use crate::state::StateRead;
-use crate::token::fido2;
 use crate::user::Serial;
-
-const UNPROVEN: &str = "this passkey came from a link or an administrator, and signs in without the password: \
-                        confirm with its owner that it is theirs";
 
 /// Undo can bring back a removed passkey.
 pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
@@ -33,13 +25,12 @@ pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
     for key in &batch.keys {
         match (key, cx.view.get(key)) {
             (Key::Token(serial), Some(Record::Token(token))) => {
-                let usage = cx.view.usage(serial);
-                if let Some(token) = with_standing(cx, serial, &token, &usage) {
+                if let Some(token) = with_standing(cx, serial, &token) {
                     cx.view.put_token(serial, token);
                 }
             }
             (_, Some(Record::Undo(entry))) => {
-                if let Some(token) = with_standing(cx, &entry.serial, &entry.token, &entry.usage) {
+                if let Some(token) = with_standing(cx, &entry.serial, &entry.token) {
                     let entry = UndoEntryV1 { token, ..UndoEntryV1::clone(&entry) };
                     cx.view.put(key.clone(), Record::Undo(Arc::new(entry)));
                 }
@@ -51,7 +42,7 @@ pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
 }
 
 /// Returns `None` if the token needs no change.
-fn with_standing(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1, usage: &UsageV1) -> Option<TokenV1> {
+fn with_standing(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) -> Option<TokenV1> {
     if token.token_type != TokenType::Fido2
         || token.credential_id().is_none()
         || token.info.contains_key(PASSWORD_SHOWN_KEY)
@@ -62,15 +53,7 @@ fn with_standing(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1, usage: 
     let was_issued = cx.view.stored_trust(serial).is_some_and(|trust| {
         matches!(trust.issuer, TokenIssuer::Administrator | TokenIssuer::RealmAdministrator(_))
     });
-    let standing = if !was_issued || fido2::has_signed_in(usage) { Standing::User } else { Standing::None };
-    if was_issued && standing == Standing::User {
-        cx.rows.push(AuditRowV1 {
-            serial: serial.as_str().into(),
-            token_type: token.token_type.stored_name().into(),
-            action_detail: UNPROVEN.into(),
-            ..AuditRowV1::default()
-        });
-    }
+    let standing = if was_issued { Standing::None } else { Standing::User };
     let mut token = token.clone();
     token.info.insert(PASSWORD_SHOWN_KEY.into(), InfoValue::Integer(standing as i64));
     Some(token)

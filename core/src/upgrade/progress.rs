@@ -11,6 +11,10 @@ pub(super) fn completed(state: &dyn StateRead) -> Option<Arc<UpgradesV1>> {
     if let Record::Upgrades(list) = state.record(&Key::Upgrades)?.record { Some(list) } else { None }
 }
 
+pub(super) fn is_complete(state: &dyn StateRead, name: &str) -> bool {
+    completed(state).is_some_and(|list| list.done.contains(name))
+}
+
 pub(super) fn complete(cx: &mut Context<'_>, names: impl IntoIterator<Item = &'static str>) {
     cx.view.read(&Key::Upgrades);
     let mut list = Arc::unwrap_or_clone(completed(cx.view.untracked_state()).unwrap_or_default());

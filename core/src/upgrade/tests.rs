@@ -36,11 +36,10 @@ fn a_cluster_serves_only_after_the_last_conversion() {
     assert!(!is_pending(&state));
 }
 
-/// Returns a converted cluster of 0.4.0, which has stored a protection.
+/// Returns a converted cluster of 0.4.0.
 fn half_upgraded() -> TestState {
     let mut state = TestState::new();
     state.run(&Bootstrap { level: Some(PREVIOUS_LEVEL), ..Bootstrap::default() }).unwrap();
-    state.set("security.userservice_factor", "True");
     run(&mut state, defaults::find, defaults::convert);
     state
 }
@@ -76,11 +75,8 @@ impl Request for Store {
 #[test]
 fn a_setting_is_not_unset_while_old_nodes_have_another_default() {
     for (name, value, waits) in [
-        ("security.userservice_factor", None, true),
-        ("security.userservice_factor", Some(""), true),
-        ("security.userservice_factor", Some("False"), false),
-        ("security.passkey_origins", None, false),
         ("audit.retention_rows", None, true),
+        ("totp.timeWindow", Some(""), true),
         ("audit.retention_rows", Some("5000000"), false),
         ("DefaultOtpLen", None, false),
     ] {

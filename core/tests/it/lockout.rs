@@ -109,7 +109,7 @@ fn guess_while_locked_does_not_extend_the_lock() {
 #[test]
 fn lock_without_a_duration_lasts_until_reset() {
     let mut state = alice_with_token();
-    state.set("DefaultLockEnds", "0");
+    policy(&mut state, "p", "lock_ends=0", "*", "*");
     submit_wrong_guesses(&mut state, 10);
     wait(&mut state, 1000 * DAY);
     assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
@@ -124,9 +124,9 @@ fn lock_without_a_duration_lasts_until_reset() {
 #[test]
 fn permanent_lock_gets_an_expiry_at_the_next_login() {
     let mut state = alice_with_token();
-    state.set("DefaultLockEnds", "0");
+    policy(&mut state, "p", "lock_ends=0", "*", "*");
     submit_wrong_guesses(&mut state, 10);
-    state.set("DefaultLockEnds", "15m");
+    policy(&mut state, "p", "lock_ends=15m", "*", "*");
     wait(&mut state, DAY);
     assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
     assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(15 * MINUTE));

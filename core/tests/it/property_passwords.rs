@@ -84,7 +84,7 @@ impl Harness {
             ..init("A", "", "pin", "alice")
         });
         state.change_token("A", |token| token.fail_count_max = FAILURES_MAX);
-        state.set("DefaultLockEnds", "0");
+        crate::tokens::add_policy(&mut state, "locks", "authentication", "lock_ends=0", "*");
         state.set("yubico.url", "https://one.example/verify");
         state.set("yubico.id", "87");
         // The value is the Base64 encoding of `secret`.

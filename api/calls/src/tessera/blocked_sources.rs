@@ -12,7 +12,7 @@ use tessera_core::decide::system::blocked_sources::{ListBlockedSources, UnblockS
 
 #[derive(Serialize, JsonSchema)]
 struct BlockedSources {
-    /// Whether `protection.block_spraying` is in effect.
+    /// Always true.
     enabled: bool,
     /// Newest first; at most 10,000.
     sources: Vec<BlockedSource>,
@@ -33,13 +33,13 @@ pub(crate) const LIST: Doc =
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let list = call.run(ListBlockedSources).await?;
-    let sources = list.blocks.iter().map(|(source, block)| BlockedSource {
+    let sources = list.iter().map(|(source, block)| BlockedSource {
         source: source.to_string(),
         users: block.users,
         blocked_at: timestamp(block.blocked_at),
         blocked_until: timestamp(block.expires_at),
     });
-    Ok(reply::value(BlockedSources { enabled: list.is_enabled, sources: sources.collect() }))
+    Ok(reply::value(BlockedSources { enabled: true, sources: sources.collect() }))
 }
 
 pub(crate) const UNBLOCK: Doc = Doc::new("Lifts the block on a source.", &[value::<bool>()])

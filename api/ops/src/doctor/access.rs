@@ -2,7 +2,7 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::system::doctor::{Administrators, AffectedTokens, SafeDefault};
+use tessera_core::decide::system::doctor::{Administrators, AffectedTokens};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::text::shell::shell_quote;
 use tessera_core::user::{PolicyName, RadiusClientName, ResolverName};
@@ -32,49 +32,6 @@ fn describe_bypass_setting(language: Language, key: &str, effect: &str) -> Descr
         message: say!(language, "{key} is on: {effect}.", "{key} ist eingeschaltet: {effect}."),
         fix: language.say("Turn the setting off.", "Schalten Sie die Einstellung aus.").to_owned(),
         command: Some(format!("tessera config set {key} False")),
-    }
-}
-
-pub(crate) fn describe_safe_default(language: Language, setting: SafeDefault) -> Description {
-    let (effect, fix) = match setting {
-        SafeDefault::UserserviceFactor => (
-            language.say(
-                "/userservice can change tokens without recent verification",
-                "/userservice kann Token ändern, ohne den zweiten Faktor erneut abzufragen",
-            ),
-            language.say(
-                "Turn the setting on. Users of LinOTP's self-service application then need their token to make changes.",
-                "Schalten Sie die Einstellung ein. Im LinOTP-Self-Service brauchen Benutzer für Änderungen dann ihr Token.",
-            ),
-        ),
-        SafeDefault::PasskeyOrigins => (
-            language.say(
-                "passkeys are accepted from every site under their domain",
-                "Passkeys werden von jeder Website unterhalb ihrer Domain akzeptiert",
-            ),
-            language.say(
-                "List your login pages in the `fido2_origins` policy action, then turn the setting on.",
-                "Tragen Sie Ihre Anmeldeseiten in der Aktion `fido2_origins` ein und aktivieren Sie dann die Einstellung.",
-            ),
-        ),
-        SafeDefault::AdminTokenPin => (
-            language.say(
-                "a policy that replaces the token PIN in all realms also applies to administrators",
-                "Eine Richtlinie, die die Token-PIN in allen Realms ersetzt, gilt auch für Administratoren",
-            ),
-            language.say(
-                "Make sure that administrators know their own token PINs, then turn the setting on.",
-                "Stellen Sie sicher, dass Administratoren die PIN ihrer Token kennen, und schalten Sie dann die Einstellung ein.",
-            ),
-        ),
-    };
-    let key = setting.key();
-    Description {
-        object: AffectedObject::Setting,
-        names: names(&[key]),
-        message: say!(language, "{key} is off: {effect}.", "{key} ist ausgeschaltet: {effect}."),
-        fix: fix.to_owned(),
-        command: Some(format!("tessera config set {key} True")),
     }
 }
 
@@ -214,18 +171,6 @@ pub(crate) fn describe_unsigned_radius(language: Language, client: &RadiusClient
             shell_quote(client.as_str())
         )),
     }
-}
-
-pub(crate) fn describe_unlimited_pairing(language: Language, tokens: &AffectedTokens) -> Description {
-    let problem = language.say(
-        "Pairing with the LinOTP app never expires for these tokens, so anyone who knows the serial can pair a phone",
-        "Token lassen sich unbefristet mit der LinOTP-App koppeln; dazu genügt die Seriennummer",
-    );
-    let fix = language.say(
-        "Re-enroll these tokens, or remove them with `tessera token remove SERIAL`.",
-        "Richten Sie diese Token neu ein oder entfernen Sie sie mit `tessera token remove SERIAL`.",
-    );
-    token_finding(language, tokens, problem, fix)
 }
 
 pub(crate) fn describe_static_tokens(language: Language, tokens: &AffectedTokens) -> Description {

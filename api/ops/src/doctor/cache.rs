@@ -70,10 +70,7 @@ impl DoctorCache {
         last.finished = Some((Instant::now(), revision));
         // Remove the serials, because the cache is shared with administrators who may not list tokens.
         for finding in &mut last.findings {
-            if let Finding::UnlimitedPairing(tokens)
-            | Finding::StaticTokens(tokens)
-            | Finding::UnknownOwners(tokens) = finding
-            {
+            if let Finding::StaticTokens(tokens) | Finding::UnknownOwners(tokens) = finding {
                 tokens.serials.clear();
             }
         }

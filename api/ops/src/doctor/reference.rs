@@ -8,7 +8,6 @@ use tessera_core::configuration::fields::ignored_settings::{IgnoredSetting, Reas
 use tessera_core::configuration::fields::proxy::UnusedProxy;
 use tessera_core::decide::system::doctor::{
     Administrators, AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk,
-    SafeDefault,
 };
 use tessera_core::decide::system::issuer::IssuerProblem;
 use tessera_core::policy::role::Holder;
@@ -31,7 +30,6 @@ Inactive policies are ignored. An active policy is reported even if it applies t
 type Example = (Finding, &'static str);
 
 fn settings() -> Vec<Example> {
-    let off = |setting| Finding::SafeDefaultOff { setting, is_relevant: false };
     vec![
         (Finding::PassOnUserNotFound, ""),
         (Finding::PassOnUserNoToken, ""),
@@ -43,9 +41,6 @@ fn settings() -> Vec<Example> {
             "See [values](settings.md#values).",
         ),
         (Finding::PublicUrlPath, ""),
-        (off(SafeDefault::UserserviceFactor), "It is serious if a self-service policy is active."),
-        (off(SafeDefault::PasskeyOrigins), "It is serious if a policy sets `fido2_rp_id`."),
-        (off(SafeDefault::AdminTokenPin), "It is serious if a policy sets `otppin` for all realms."),
     ]
 }
 
@@ -182,7 +177,6 @@ fn tokens() -> Vec<Example> {
     let affected = || AffectedTokens { count: 3, serials: Vec::new() };
     let serials = "The message lists up to 20 serials if you have the `show` permission in all realms.";
     vec![
-        (Finding::UnlimitedPairing(affected()), serials),
         (Finding::StaticTokens(affected()), serials),
         (Finding::UnknownOwners(affected()), serials),
         (

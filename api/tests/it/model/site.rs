@@ -26,8 +26,8 @@ pub(super) const RADIUS_SECRET: &str = "sixteen-letters!";
 pub(super) const RESOLVER_CLASS: &str = "useridresolver.SQLIdResolver.IdResolver";
 
 /// Locks and blocks would hide holes, because most attempts are meant to fail.
-pub(super) const SETTINGS: &str = "DefaultMaxFailCount=10000&protection.familiar_networks=False&protection.block_spraying=False\
-    &user_lookup_cache.enabled=False";
+pub(super) const SETTINGS: &str =
+    "DefaultMaxFailCount=10000&protection.gateways=0.0.0.0/0&user_lookup_cache.enabled=False";
 const FIXED_POLICIES: [&str; 3] = [
     "name=admins&scope=authentication&realm=linotp_admins&action=mfa_login",
     "name=expiry&scope=authentication&realm=*&action=delete_on_authentication_exceed",

@@ -30,8 +30,6 @@ impl<'a> Browser<'a> {
         std::fs::write(file, users).unwrap();
         let admin = first.admin().await;
         first.realm(&admin).await;
-        // Most test cases only check the replies, so let users make changes without a second factor, as LinOTP does.
-        admin.post("/system/setConfig", "security.userservice_factor=False").await.value();
         Self { nodes, next_node: Cell::new(0), cookie: RefCell::new(("none", String::new())), admin }
     }
 
@@ -45,8 +43,10 @@ impl<'a> Browser<'a> {
         self.admin.post("/system/setPolicy", &form).await.value();
     }
 
+    /// Most cases only check the replies, so users make changes without a second factor, as in LinOTP.
     pub(crate) async fn allow(&self, action: &str) {
-        self.policy("selfservice", action).await;
+        let waiver = if action.contains("fresh_factor") { "" } else { ", fresh_factor=0" };
+        self.policy("selfservice", &format!("{action}{waiver}")).await;
     }
 
     pub(super) fn session(&self) -> String {

@@ -6,9 +6,8 @@ use super::browser::Browser;
 use crate::server::OTPS;
 
 pub(super) async fn a_change_needs_a_second_factor_unless_a_policy_waives_it(browser: &Browser<'_>) {
-    browser.admin.post("/system/setConfig", "security.userservice_factor=True").await.value();
     browser.admin.enroll("OWN", "user=alice").await;
-    browser.allow("delete").await;
+    browser.policy("selfservice", "delete").await;
     browser.sign_in().await;
     let delete = || browser.post("delete", json!({ "serial": "OWN" }));
     let (code, message, _) = delete().await.error();

@@ -38,9 +38,8 @@ const HARMLESS: [&str; 9] = [
 ];
 
 /// What LinOTP does without a stored value, where Tessera has another default.
-const DEFAULTS: [(&str, &str); 6] = [
+const DEFAULTS: [(&str, &str); 5] = [
     ("AutoResyncTimeout", "300"),
-    ("DefaultLockEnds", "0"),
     ("DefaultResetFailCount", "False"),
     ("PushMaxChallenges", "3"),
     ("QRMaxChallenges", "3"),
@@ -110,9 +109,7 @@ fn add_defaults(installation: &Installation, plan: &mut Plan) {
     for (key, value) in DEFAULTS.into_iter().filter(|(key, _)| is_unset(*key)) {
         plan.add_setting(key, value, false);
     }
-    plan.report
-        .entry(Kind::Setting, "DefaultLockEnds")
-        .note("as in LinOTP, a locked token stays locked until it is reset");
+    plan.report.announce_expiring_locks();
     for token_type in ["Email", "QR", "Push", "FIDO2"] {
         let key = format!("{token_type}ChallengeValidityTime");
         if installation.setting(&key).is_none() {

@@ -8,7 +8,7 @@ use tessera_client::migration::MigratedToken;
 use crate::database::Row;
 use crate::names::split_list;
 use crate::plan::Plan;
-use crate::report::{Direction, Effect, Kind, Logins};
+use crate::report::{Direction, Kind, Logins};
 
 /// With so few attempts left, ordinary typing errors decide whether a token locks.
 const FEW_ATTEMPTS: u32 = 3;
@@ -50,11 +50,8 @@ fn failure_counting(plan: &mut Plan) {
         let serials = if serials.len() <= SERIALS_MAX { serials } else { Vec::new() };
         entry.affect(Direction::Either, Logins { serials, ..Logins::with_locked_tokens() });
     }
-    // Enough failures show the difference with any token. That is true of every site, so it needs no `--accept`.
-    let general = Effect { direction: Direction::Either, logins: Logins::with_locked_tokens() };
-    if !entry.affects.contains(&general) {
-        entry.affects.push(general);
-    }
+    // Enough failures show the difference with any token.
+    entry.announce(Direction::Either, Logins::with_locked_tokens());
 }
 
 /// Both servers require two consecutive OTPs and the right PIN with the second, so this needs no `--accept`.
@@ -65,7 +62,7 @@ fn resync(plan: &mut Plan) {
              Tessera records that OTP before checking a resolver password",
         );
         let logins = Logins { only_resync: true, ..Logins::all() };
-        entry.affects.push(Effect { direction: Direction::Either, logins });
+        entry.announce(Direction::Either, logins);
     }
 }
 

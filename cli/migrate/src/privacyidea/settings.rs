@@ -99,7 +99,6 @@ fn add_defaults(installation: &Installation, product: &str, plan: &mut Plan) {
         plan.add_setting(new, filled(installation, old).unwrap_or(default), false);
     }
     let validity = filled(installation, "DefaultChallengeValidityTime").unwrap_or("120");
-    let lock = lock_seconds(installation);
     for (key, value) in [
         ("PushChallengeValidityTime", validity),
         ("FIDO2ChallengeValidityTime", validity),
@@ -107,16 +106,14 @@ fn add_defaults(installation: &Installation, product: &str, plan: &mut Plan) {
         ("SMSBlockingTimeout", "0"),
         ("EmailBlockingTimeout", "0"),
         ("RADIUS_NAS_IDENTIFIER", product),
-        ("DefaultLockEnds", lock.unwrap_or(0).to_string().as_str()),
     ] {
         plan.add_setting(key, value, false);
     }
-    plan.report.entry(Kind::Setting, "DefaultLockEnds").note(match lock {
-        Some(_) => {
-            "after a lock ends, Tessera allows three attempts and then locks the token for twice as long"
-        }
-        None => "as on the old server, a token stays locked until it is reset",
-    });
+    let Some(seconds) = lock_seconds(installation) else { return plan.report.announce_expiring_locks() };
+    plan.add_setting("DefaultLockEnds", &seconds.to_string(), false);
+    plan.report
+        .entry(Kind::Setting, "DefaultLockEnds")
+        .note("after a lock ends, Tessera allows three attempts and then locks the token for twice as long");
 }
 
 fn translate_one(key: &str, value: &str, is_secret: bool, installation: &Installation, plan: &mut Plan) {

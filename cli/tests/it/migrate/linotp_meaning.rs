@@ -128,17 +128,14 @@ async fn without_a_user_list_owners_are_named_by_id() {
 }
 
 #[tokio::test]
-async fn self_service_policies_without_a_way_to_verify_are_named() {
+async fn self_service_policies_that_allow_changes_get_a_way_to_verify() {
     // The sample's `self_basic` allows enrollment in all realms.
-    for (action, realm, is_named) in [
-        ("history", "*", true),
-        ("verify", "werk", true),
-        ("verify", "*", false),
-        ("mfa_login", "werk", false),
-    ] {
+    for (action, realm, is_added) in
+        [("history", "*", true), ("verify", "werk", true), ("verify", "*", false)]
+    {
         let mut plan = plan_with(action, &[("scope", "selfservice"), ("realm", realm)]).await;
-        let notes = plan.report.entry(Kind::Policy, "self_basic").notes.concat();
-        assert_eq!(notes.contains("add mfa_login or verify"), is_named, "{action} {realm}");
+        let names = &plan.report.entry(Kind::Policy, "self_basic").new_names;
+        assert_eq!(names.contains(&"self_basic_verify".to_owned()), is_added, "{action} {realm}");
         assert!(plan.report.entry(Kind::Policy, "p").notes.is_empty());
     }
 }
@@ -188,7 +185,7 @@ async fn logins_that_linotp_rejected_stay_rejected() {
     add_policy(old, "inside", "passOnNoToken", &[("realm", "archiv"), ("client", "127.0.0.0/8")]).await;
     add_policy(old, "serial", "serial=^OATH", &[AUTHORIZATION, ("realm", "archiv"), ("user", "linus")]).await;
     migration.run();
-    assert_eq!(migration.client.config().await.unwrap()["DefaultLockEnds"], "0");
+    assert_eq!(migration.client.config().await.unwrap()["DefaultLockEnds"], "15m");
     assert!(!migration.can_log_in("notoken", "hauptsitz", "x").await);
     assert!(migration.can_log_in("aylin", "archiv", "x").await);
     assert!(!migration.can_log_in("linus", "archiv", "x").await);
@@ -237,7 +234,7 @@ async fn lost_tokens_do_not_hide_warnings_on_the_terminal() {
         ["migrate", "check", "--from", &sample.path("old.cfg"), "--report", &sample.path("report.csv")];
     let output = crate::support::stdout(&crate::dev::run(&arguments, sample.path("home").as_ref()));
     for part in
-        ["and 10 more tokens", "user ID 1001, token OATH0001", "mayOverwriteClient", "mfa_login or verify"]
+        ["and 10 more tokens", "user ID 1001, token OATH0001", "mayOverwriteClient", "locks now expire"]
     {
         assert!(output.contains(part), "{part}: {output}");
     }

@@ -42,7 +42,6 @@ async fn missing_settings_get_the_old_defaults() {
         ("PrependPin", "True"),
         ("AutoResync", "False"),
         ("AutoResyncTimeout", "300"),
-        ("DefaultLockEnds", "0"),
         ("SMSBlockingTimeout", "0"),
         ("EmailChallengeValidityTime", "120"),
         ("SmsChallengeValidityTime", "300"),

@@ -52,6 +52,8 @@ def covers(effect, step):
     flags = {
         # Tests follow the report's advice for running side by side.
         "only_side_by_side": False,
+        # No site runs for long enough that a lock expires.
+        "only_locked_tokens": False,
         "only_by_serial": "user" not in parameters,
         "only_other_case": True,
         "only_without_token": not who.get("serials_in_realm", who["serials"]),

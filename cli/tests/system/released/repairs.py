@@ -12,16 +12,10 @@ ALWAYS: Repairs = {
             "LinOtp.TokenInfo": '{\n"remote.local_checkpin": "1",\n"remote.serial": "THERE",\n'
             '"remote.server": "http://otp:********@127.0.0.1:8001"\n}'
         },
-        # An unset protection is on.
-        "settings": dict.fromkeys(
-            "protection.block_spraying protection.familiar_networks security.admin_token_pin security.passkey_origins "
-            "security.userservice_factor".split(),
-            "True",
-        ),
     },
     "0.4.0": {
-        # These are `UNSET` in configuration.py. The protection is on, and the others keep their release's default.
-        "settings": {"security.userservice_factor": "True", "QRMaxChallenges": "3", "user_lookup_cache.expiration": "129600"},
+        # These are `UNSET` in configuration.py. They keep their release's default.
+        "settings": {"QRMaxChallenges": "3", "user_lookup_cache.expiration": "129600"},
     },
 }
 # Backups do not contain the audit log.

@@ -6,6 +6,13 @@ from typing import Any
 
 from harness.client import Client
 
+# The upgrade deletes these settings, and `DefaultLockEnds` if it is 0.
+RETIRED = (
+    "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR applications.reject_other_clients policy_action_validation protection.block_spraying "
+    "protection.familiar_networks security.admin_token_pin security.admin_token_required security.passkey_origins "
+    "security.strict_admin_accounts security.userservice_factor"
+).split()
+
 
 def view(admin: Client, has_history: bool = True) -> dict[str, Any]:
     """Returns the state by section, excluding volatile values."""
@@ -64,6 +71,8 @@ def differences(expected: Any, found: Any, section: str = "") -> Iterator[str]:
         expected, found = json.loads(expected or "{}"), json.loads(found or "{}")
     if isinstance(expected, dict) and isinstance(found, dict):
         for name, value in expected.items():
+            if name in RETIRED or (name, value) == ("DefaultLockEnds", "0"):
+                continue
             if name in found:
                 yield from differences(value, found[name], f"{section}/{name}")
             else:

@@ -126,8 +126,6 @@ mod tests {
             ("EmailChallengeValidityTime", "600"),
             ("user_lookup_cache.expiration", "64800"),
             ("security.admin_token_pin", "True"),
-            ("security.passkey_origins", "True"),
-            ("security.userservice_factor", "True"),
             ("sql_data_model_version", "4.0.0.0"),
             ("Config", "2026-11-21 20:30:00.000000"),
             (

@@ -199,9 +199,6 @@ impl Diagnose {
 }
 
 fn protection_status(cx: &mut Context<'_>, user: &KnownUser, client: Option<IpAddr>) -> ProtectionStatus {
-    if !cx.view.configuration().protection.is_enabled() {
-        return ProtectionStatus::default();
-    }
     let serials = tokens_of(cx, user);
     // Networks are learned for a token's owner, who may be the user's entry in another resolver.
     let owner = serials.first().and_then(|serial| cx.view.token(serial)?.owner.clone());

@@ -46,11 +46,11 @@ const GUESSES: [FailureReason; 18] = [
 ];
 
 /// Returns the end user's address, if this login is subject to blocking.
-pub(super) fn watched_address(cx: &mut Context<'_>) -> Option<IpAddr> {
+pub(super) fn watched_address(cx: &Context<'_>) -> Option<IpAddr> {
     let address = cx.login.origin.as_ref()?.end_user?;
     let is_exempt =
         cx.login.is_familiar() || cx.login.is_from_phone || cx.login.nas_addresses.contains(&Some(address));
-    (!is_exempt && cx.view.configuration().protection.blocks_spraying).then_some(address)
+    (!is_exempt).then_some(address)
 }
 
 pub(crate) fn block_key(source: Source) -> Key {

@@ -37,12 +37,10 @@ impl ProtectionStatus {
         serials: &[Serial],
         client: Option<IpAddr>,
     ) -> Self {
-        let configuration = cx.view.configuration();
         let networks = familiar::networks(cx.view.untracked_state(), owner, cx.facts.now);
         let familiar_networks: Vec<_> = networks.into_iter().rev().map(|(network, _)| network).collect();
         let client = client.filter(|address| !familiar_networks.contains(&LoginNetwork::from(*address)));
-        let is_separate = configuration.protection.separates_failures && !familiar_networks.is_empty();
-        let serials = serials.iter().filter(|_| is_separate);
+        let serials = serials.iter().filter(|_| !familiar_networks.is_empty());
         Self {
             tokens: serials.filter_map(|serial| UnfamiliarAttempts::load(cx, serial)).collect(),
             familiar_networks,

@@ -25,7 +25,6 @@ impl UnfamiliarFailuresV1 {
 /// Returns true if this login's failures count towards the token's second counter.
 pub(crate) fn applies(cx: &mut Context<'_>, token: &TokenV1) -> bool {
     token.owner.as_ref().and_then(|owner| familiar::look_up(cx, owner)) == Some(Familiarity::Unfamiliar)
-        && cx.view.configuration().protection.separates_failures
 }
 
 pub(crate) fn load(cx: &mut Context<'_>, serial: &Serial) -> Option<UnfamiliarFailuresV1> {

@@ -386,11 +386,6 @@ impl Session {
     /// Returns for how long a second factor allows changes, or `None` if they need none.
     fn fresh_seconds(&self, cx: &mut Context<'_>) -> Result<Option<u64>, Stop> {
         Ok(match value(cx, &FRESH_FACTOR, self.policy_subject())? {
-            None if self.kind == SessionKind::Userservice
-                && !cx.view.configuration().settings.userservice_needs_factor() =>
-            {
-                None
-            }
             Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0)) => None,
             // An action without a value is parsed as 1.
             None | Some(IntOrDuration::Int(1)) => Some(STEP_UP_GRACE_SECONDS),

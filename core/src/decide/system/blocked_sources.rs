@@ -14,20 +14,13 @@ use crate::record::{Key, Record, SourceBlockV1};
 #[derive(Clone, Copy, Debug)]
 pub struct ListBlockedSources;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BlockedSources {
-    /// If false, no block has any effect.
-    pub is_enabled: bool,
-    /// Each source with its block, newest first.
-    pub blocks: Vec<(Arc<str>, SourceBlockV1)>,
-}
-
 impl Request for ListBlockedSources {
-    type Reply = BlockedSources;
+    /// Each source with its block, newest first.
+    type Reply = Vec<(Arc<str>, SourceBlockV1)>;
     const NEEDS_READ_BARRIER: bool = true;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<BlockedSources, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let mut blocks = Vec::new();
         cx.view.untracked_state().scan(&Key::SourceBlock("".into()), &mut |key, slot| {
             let (Key::SourceBlock(source), Record::SourceBlock(block)) = (key, &slot.record) else {
@@ -40,8 +33,7 @@ impl Request for ListBlockedSources {
         });
         blocks.sort_by_key(|(_, block)| Reverse(block.blocked_at));
         cx.audit.success = true;
-        let is_enabled = cx.view.configuration().protection.blocks_spraying;
-        Ok(BlockedSources { is_enabled, blocks })
+        Ok(blocks)
     }
 }
 

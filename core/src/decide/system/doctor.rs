@@ -25,8 +25,8 @@ pub use self::cluster::{
 pub use self::conditions::CheckConditions;
 pub use self::faults::{Fault, FaultKind, check_connection_faults, check_member_faults};
 pub use self::finding::{
-    Administrators, AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk,
-    SafeDefault, Severity, SharedResolver,
+    Administrators, AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk, Severity,
+    SharedResolver,
 };
 pub use self::leavers::check_leavers;
 pub use self::tokens::check_tokens;
@@ -103,7 +103,6 @@ fn check_stored(cx: &mut Context<'_>, admin_resolvers: &[ResolverSpec]) -> Resul
     findings.extend(has_path(configuration.settings.selfservice_url()).then_some(Finding::PublicUrlPath));
     findings.extend(policies::risky_actions(&configuration));
     findings.extend(administrators::check_second_factor(cx, admin_resolvers)?);
-    findings.extend(policies::missing_defaults(&configuration));
     findings.extend(unsigned_radius_clients(&configuration));
     findings.extend(self_enrolled_passkeys(&configuration));
     findings.extend(resolvers::unstable_user_ids(&configuration));

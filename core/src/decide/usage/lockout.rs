@@ -1,7 +1,7 @@
 //! Token lockout after too many failures.
 //!
-//! A token is locked while its fail counter is at the limit. By default, the lock lasts until the counter is reset. If
-//! a policy makes locks temporary, the failure that locks the token also stores an expiry time. After that time the
+//! A token is locked while its fail counter is at the limit. Unless a policy makes locks permanent,
+//! the failure that locks the token also stores an expiry time. After that time the
 //! counter is treated as a few attempts below the limit, although the stored value is not updated. All code that reads
 //! a fail counter must therefore use [`effective_fail_count`].
 //!

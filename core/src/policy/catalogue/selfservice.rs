@@ -79,9 +79,7 @@ actions! { SETTINGS in Selfservice;
     /// Users without a token log in with just their password, even if an OTP is otherwise required.
     MFA_PASS_ON_NO_TOKEN: bool = "mfa_passOnNoToken";
     /// Users may add, remove or unlock tokens and set PINs only if they have verified a second factor within this
-    /// period (for example, 10m). A value of 0 disables the check.
-    ///
-    /// The default is five minutes, but no check for /userservice while `security.userservice_factor` is off.
+    /// period (for example, 10m). The default is five minutes, and 0 disables the check.
     FRESH_FACTOR: IntOrDuration = "fresh_factor";
     /// Helpdesk contact details shown to users.
     HELPDESK_TEXT: Text = "helpdesk_text";

@@ -49,10 +49,6 @@ pub(crate) fn identifies_user(token: &TokenV1) -> bool {
     StoredCredential::from_token(token).is_ok_and(|stored| stored.resident_key && stored.user_verified_at_reg)
 }
 
-pub(crate) fn has_signed_in(usage: &UsageV1) -> bool {
-    usage.info.contains_key(LAST_AUTH_AT)
-}
-
 impl StoredCredential {
     /// Fails if the credential is not registered yet or is corrupt.
     pub(super) fn from_token(token: &TokenV1) -> Result<Self, TokenError> {

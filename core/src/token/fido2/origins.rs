@@ -1,7 +1,7 @@
 //! The web origins at which a passkey may be registered and used.
 //!
 //! Browsers let any subdomain use a passkey, so a malicious script on a subdomain could obtain and relay a signature.
-//! With `security.passkey_origins`, only the configured origins are accepted.
+//! Only the configured origins are therefore accepted.
 
 use super::credential::StoredCredential;
 use crate::algo::webauthn::origin;
@@ -28,12 +28,8 @@ impl Origins {
         let mut allowed: Vec<String> =
             configured.map(|url| origin::from_url(&url).unwrap_or_else(|| url.into())).collect();
         let configuration = cx.view.configuration();
-        let is_restricted = configuration.settings.restricts_passkey_origins();
-        if is_restricted {
-            allowed.extend(configuration.settings.selfservice_base_url().and_then(origin::from_url));
-        }
-        let allows_subdomains =
-            !is_restricted || !allowed.iter().any(|site| origin::is_within_domain(site, rp_id));
+        allowed.extend(configuration.settings.selfservice_base_url().and_then(origin::from_url));
+        let allows_subdomains = !allowed.iter().any(|site| origin::is_within_domain(site, rp_id));
         Ok(Self { listed: allowed, allows_subdomains })
     }
 
@@ -44,7 +40,7 @@ impl Origins {
         stored: &StoredCredential,
     ) -> Result<Self, Stop> {
         let mut origins = Self::for_registration(cx, subject, &stored.rp_id)?;
-        if origins.allows_subdomains && cx.view.configuration().settings.restricts_passkey_origins() {
+        if origins.allows_subdomains {
             origins.allows_subdomains = false;
             origins.listed.extend(stored.origin.clone());
         }

@@ -21,8 +21,7 @@ use crate::time::UnixMillis;
 
 const PARTITION_KEY: &str = "partition";
 
-/// The token info key that stores the pairing deadline, in Unix seconds. It is specific to Tessera. Tokens from earlier
-/// versions have no deadline.
+/// The token info key that stores the pairing deadline, in Unix seconds. It is specific to Tessera.
 pub(crate) const PAIRING_EXPIRY_KEY: &str = "pairing_until";
 
 /// The first private partition number, and also the size of the private range. Every number fits in an `i32`.
@@ -69,11 +68,9 @@ pub(super) fn reset(token: &mut TokenV1) {
 /// Returns true if `partition` matches the token's pairing partition and the token is either within its pairing
 /// deadline or already paired.
 pub(crate) fn accepts_pairing_response(token: &TokenV1, partition: u32, now: UnixMillis) -> bool {
-    let is_unexpired = match token_info::integer(&token.info, PAIRING_EXPIRY_KEY) {
-        Ok(None) => true,
-        Ok(Some(until)) => u64::try_from(until).is_ok_and(|until| now.seconds() <= until),
-        Err(_) => false,
-    };
+    let until = token_info::integer(&token.info, PAIRING_EXPIRY_KEY).ok().flatten();
+    let is_unexpired =
+        until.is_some_and(|until| u64::try_from(until).is_ok_and(|until| now.seconds() <= until));
     // A paired phone may report its new address at any time.
     partition == partition_of(token)
         && (is_unexpired || token.token_type.rules().pending_state(&token.info).is_none())

@@ -6,7 +6,7 @@ use serde_json::json;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::config::RollbackTarget;
 use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
-use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig, SetConfig};
+use tessera_core::decide::system::settings::{DelConfig, SetConfig};
 use tessera_core::record::{Key, Record, SettingV1, SettingValue};
 use tessera_core::secret::Purpose;
 use tessera_core::settings::{Settings, TABLE};
@@ -30,28 +30,24 @@ fn unreadable(state: &mut TestState) -> Vec<String> {
 }
 
 #[test]
-fn a_protection_is_on_unless_it_is_turned_off() {
-    let cases: &[Case] = &[
-        ("security.userservice_factor", "False", Settings::userservice_needs_factor),
-        ("security.passkey_origins", "False", Settings::restricts_passkey_origins),
-        ("security.admin_token_pin", "False", Settings::admins_use_token_pin),
-        ("protection.familiar_networks", "False", Settings::separates_failures),
-        ("protection.block_spraying", "False", Settings::blocks_spraying),
-        ("policy_action_validation", "False", Settings::validates_policy_actions),
-    ];
+fn a_safeguard_has_no_setting() {
     let mut state = cluster();
-    for (key, off, is_on) in cases {
-        for (value, expected) in [("", true), ("Flase", true), (*off, false)] {
-            state.set(key, value);
-            assert_eq!(is_on(&Configuration::load(&state).settings), expected, "{key}={value}");
+    for key in ["security.userservice_factor", "linotp.security.passkey_origins", "protection.block_spraying"]
+    {
+        let stored = key.trim_start_matches("linotp.");
+        state.set(stored, "True");
+        for result in [
+            state.run(&form(&[(key, "False")])).map(drop),
+            state.run(&DelConfig { key: Some(key.into()) }).map(drop),
+        ] {
+            assert!(result.unwrap_err().to_string().contains("no longer exists"), "{key}");
         }
-        let name = (*key).to_owned();
-        state.run(&DelConfig { key: Some(name.clone()) }).unwrap();
-        assert!(is_on(&Configuration::load(&state).settings), "{key}");
-        let shown = state.run(&GetConfig { key: Some(name.clone()), has_other_parameters: false });
-        assert_eq!(shown, Ok(ConfigView::SingleEntry(name, Some("True".to_owned()))));
-        assert_eq!(export(&mut state)["settings"][*key], "True");
+        let exported = export(&mut state);
+        assert!(exported["settings"].get(stored).is_none(), "{key}");
+        apply(&mut state, &exported).unwrap();
     }
+    let refusal = state.run(&form(&[("DefaultLockEnds", "0")])).unwrap_err();
+    assert!(refusal.to_string().contains("at least '1s'"), "{refusal}");
 }
 
 #[test]
@@ -84,7 +80,7 @@ fn nonsense_is_rejected_for_every_setting() {
 fn misread_value_is_rejected_and_if_stored_is_safe_and_reported() {
     let cases: &[Case] = &[
         (VERIFY, "enabled", Settings::verifies_remote_certificates),
-        ("security.userservice_factor", "Ture", Settings::userservice_needs_factor),
+        ("DefaultLockEnds", "0", |read| read.lock_duration() == Some(900)),
         ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "no", Settings::requires_message_authenticator),
         ("PassOnUserNoToken", "yes", |read| !read.allows_users_without_token()),
         ("PassOnUserNotFound", "1", |read| !read.accepts_unknown_users()),

@@ -74,9 +74,6 @@ const RECOMMENDED_POLICY: &str =
 /// Creates a site with the settings of a new cluster, two RADIUS clients, and no administrator signed in.
 fn site() -> Site {
     let mut site = Site::new();
-    for switch in [security::USERSERVICE_FACTOR, security::ADMIN_TOKEN_PIN] {
-        site.state.set(switch, "True");
-    }
     for (name, address) in [("vpn", "192.0.2.1"), ("wlan", "192.0.2.2")] {
         let client = SetRadiusClient {
             name: name.to_owned(),

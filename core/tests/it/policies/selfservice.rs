@@ -15,7 +15,6 @@ use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
-use tessera_core::settings::security::USERSERVICE_FACTOR;
 use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
@@ -149,9 +148,9 @@ cases! {
     }
 
     fresh_factor_policy_enables_or_disables_step_up(site) {
-        site.state.set(USERSERVICE_FACTOR, "False");
         for (more, door, is_refused) in [
-            ("", SessionKind::Userservice, false),
+            ("", SessionKind::Userservice, true),
+            (", fresh_factor=0", SessionKind::Userservice, false),
             (", fresh_factor", SessionKind::Userservice, true),
             (", fresh_factor=10m", SessionKind::Userservice, true),
             (", fresh_factor=0", SessionKind::Portal, false),
@@ -163,12 +162,11 @@ cases! {
     }
 
     wildcard_grants_nothing_and_specific_policies_only_narrow_the_list(site) {
-        site.state.set(USERSERVICE_FACTOR, "False");
         site.state.set("policy_action_validation", "False");
         site.allow("*");
         let session = site.sign_in(SessionKind::Userservice, "hans");
         assert!(matches!(site.change(&session, Change::Reset), Err(Refusal::NotAllowed(_))));
-        site.allow("reset");
+        site.allow("reset, fresh_factor=0");
         site.policy(policy_with_action("history").scope("selfservice").user("hans"));
         assert_eq!(site.run_action(&session, ShowAccount).unwrap().advertised_actions, ["history"]);
         assert_eq!(site.change(&session, Change::Reset), Ok(true));
@@ -308,7 +306,6 @@ cases! {
     }
 
     pins_follow_the_rules_of_linotps_manual(site) {
-        site.state.set(USERSERVICE_FACTOR, "False");
         site.allow("setOTPPIN");
         let session = site.sign_in(SessionKind::Userservice, "hans");
         let accepts = |site: &mut Site, pin: &str| site.change(&session, Change::Pin(Some(pin.into()))).is_ok();
@@ -320,7 +317,7 @@ cases! {
             ("contents=-cn", &["abc1"], &["abcd", "abc1!"]),
             ("contents=o", &["ä", "-"], &["a1!"]),
         ] {
-            site.allow(&format!("setOTPPIN, otp_pin_{rule}"));
+            site.allow(&format!("setOTPPIN, fresh_factor=0, otp_pin_{rule}"));
             assert!(right.iter().all(|pin| accepts(&mut site, pin)) && !wrong.iter().any(|pin| accepts(&mut site, pin)), "{rule}");
         }
         site.state.set("linotpPolicy.pin_c", "[a-zä]");

@@ -10,12 +10,6 @@ use crate::tokens::add_policy;
 const OTP_SERVER_ORIGIN: &str = "https://otp.example.org";
 const WIKI_ORIGIN: &str = "https://wiki.example.org";
 
-fn strict_state() -> TestState {
-    let mut state = state();
-    state.set("security.passkey_origins", "True");
-    state
-}
-
 fn set_origins(state: &mut TestState, origins: &str) {
     add_policy(state, "origins", "enrollment", &format!("fido2_origins={origins}"), "*");
 }
@@ -45,7 +39,7 @@ fn assert_origin_results(state: &mut TestState, device: &mut Authenticator, case
 
 #[test]
 fn passkey_defaults_to_its_registration_origin() {
-    let mut state = strict_state();
+    let mut state = state();
     set_origins(&mut state, "https://portal.example.net");
     let mut device = register(&mut state, OTP_SERVER_ORIGIN).unwrap();
     let others = [("https://otp.example.org:8443", false), ("https://a.otp.example.org", false)];
@@ -64,7 +58,7 @@ fn passkey_defaults_to_its_registration_origin() {
 
 #[test]
 fn a_migrated_passkey_works_only_at_configured_origins() {
-    let mut state = strict_state();
+    let mut state = state();
     let mut device = register(&mut state, OTP_SERVER_ORIGIN).unwrap();
     // The old server has not recorded the origin of the registration.
     state.change_token("F1", |token| {
@@ -88,7 +82,7 @@ fn configured_origins_replace_the_default() {
     let by_policy: fn(&mut TestState) = |state| set_origins(state, "https://OTP.example.org:443/");
     let by_setting: fn(&mut TestState) = |state| state.set("selfservice.url", "https://otp.example.org/mfa");
     for name in [by_policy, by_setting] {
-        let mut state = strict_state();
+        let mut state = state();
         let mut device = register(&mut state, WIKI_ORIGIN).unwrap();
         name(&mut state);
         assert_origin_results(
@@ -97,7 +91,7 @@ fn configured_origins_replace_the_default() {
             &[(OTP_SERVER_ORIGIN, true), (WIKI_ORIGIN, false), ("https://example.org", true)],
         );
 
-        let mut state = strict_state();
+        state = self::state();
         name(&mut state);
         assert!(register(&mut state, WIKI_ORIGIN).is_none());
         assert!(register(&mut state, OTP_SERVER_ORIGIN).is_some());
@@ -106,7 +100,7 @@ fn configured_origins_replace_the_default() {
 
 #[test]
 fn other_origin_is_accepted_only_while_configured() {
-    let mut state = strict_state();
+    let mut state = state();
     set_origins(&mut state, "https://portal.example.net");
     let mut device = register(&mut state, "https://portal.example.net").unwrap();
     set_origins(&mut state, "https://other.example.net");
@@ -118,43 +112,32 @@ fn other_origin_is_accepted_only_while_configured() {
 }
 
 #[test]
-fn subdomains_are_accepted_only_while_the_protection_is_off() {
-    let mut state = state();
-    state.set("security.passkey_origins", "False");
-    let mut device = register(&mut state, OTP_SERVER_ORIGIN).unwrap();
-    assert_origin_results(&mut state, &mut device, &[(WIKI_ORIGIN, true)]);
-    state.set("security.passkey_origins", "True");
-    assert_origin_results(&mut state, &mut device, &[(WIKI_ORIGIN, false), (OTP_SERVER_ORIGIN, true)]);
-}
-
-#[test]
 fn bare_host_name_from_windows_is_accepted() {
-    for mut state in [state(), strict_state()] {
-        set_origins(&mut state, OTP_SERVER_ORIGIN);
-        let foreign = [
-            "",
-            "null",
-            "NULL",
-            "http://example.org",
-            "http://LAPTOP-7",
-            "https://example.net",
-            "https://example.org:x@example.net",
-            "android:apk-key-hash:AAAA",
-            "chrome-extension://abc",
-            "file://",
-            "//example.org",
-        ];
-        for origin in foreign {
-            assert!(register(&mut state, origin).is_none(), "{origin}");
-        }
-        let mut device = register(&mut state, "example.org").unwrap();
-        assert_origin_results(
-            &mut state,
-            &mut device,
-            &[("LAPTOP-7", true), ("BÜRO_2", true), (OTP_SERVER_ORIGIN, true)],
-        );
-        assert_origin_results(&mut state, &mut device, &foreign.map(|origin| (origin, false)));
+    let mut state = state();
+    set_origins(&mut state, OTP_SERVER_ORIGIN);
+    let foreign = [
+        "",
+        "null",
+        "NULL",
+        "http://example.org",
+        "http://LAPTOP-7",
+        "https://example.net",
+        "https://example.org:x@example.net",
+        "android:apk-key-hash:AAAA",
+        "chrome-extension://abc",
+        "file://",
+        "//example.org",
+    ];
+    for origin in foreign {
+        assert!(register(&mut state, origin).is_none(), "{origin}");
     }
+    let mut device = register(&mut state, "example.org").unwrap();
+    assert_origin_results(
+        &mut state,
+        &mut device,
+        &[("LAPTOP-7", true), ("BÜRO_2", true), (OTP_SERVER_ORIGIN, true)],
+    );
+    assert_origin_results(&mut state, &mut device, &foreign.map(|origin| (origin, false)));
 }
 
 #[test]

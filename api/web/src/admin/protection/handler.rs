@@ -25,16 +25,15 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Protection).await?;
     let mut list = call.run_as_action("system/getBlockedSources", ListBlockedSources).await?;
     let query = call.params.text("q").unwrap_or_default().trim().to_lowercase();
-    list.blocks.retain(|(source, _)| source.contains(&query));
-    let rows = list.blocks.iter().take(ROWS_MAX).map(|(source, block)| BlockRow {
+    list.retain(|(source, _)| source.contains(&query));
+    let rows = list.iter().take(ROWS_MAX).map(|(source, block)| BlockRow {
         source,
         users: block.users,
         until: ctx.timestamp(&call, block.expires_at),
     });
     let page = ProtectionPage {
-        is_enabled: list.is_enabled,
         rows: rows.collect(),
-        total: list.blocks.len(),
+        total: list.len(),
         query: &query,
         may_write: ctx.has_right("system/write"),
         csrf: &ctx.csrf,

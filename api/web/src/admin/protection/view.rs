@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use crate::components::{Form, Icon, Note, Timestamp, Tone, button, hidden_input};
+use crate::components::{Form, Icon, Timestamp, button, hidden_input};
 use crate::layout::Section;
 
 pub(super) struct BlockRow<'a> {
@@ -14,7 +14,6 @@ pub(super) struct BlockRow<'a> {
 }
 
 pub(super) struct ProtectionPage<'a> {
-    pub(super) is_enabled: bool,
     pub(super) rows: Vec<BlockRow<'a>>,
     /// The number of blocks that match `query`.
     pub(super) total: usize,
@@ -35,21 +34,12 @@ impl ProtectionPage<'_> {
                     "An address whose logins fail for many users is blocked for a while. Users who have logged in from its network before are not affected.",
                     "Eine Adresse, deren Anmeldungen für viele Benutzer fehlschlagen, wird vorübergehend blockiert. Wer sich schon aus ihrem Netz angemeldet hat, ist nicht betroffen.",
                 )) }
-                @if !self.is_enabled {
-                    (Note {
-                        tone: Tone::Warn,
-                        title: language.say("Blocking is off", "Das Blockieren ist ausgeschaltet"),
-                        text: language.say("Turn it on in the protection settings.", "Schalten Sie es in den Schutzeinstellungen ein."),
-                        buttons: None,
-                    }.inline())
+                @if self.total > self.rows.len() || !self.query.is_empty() { (self.search(language)) }
+                @if self.rows.is_empty() {
+                    div.empty { h2 { (language.say("No blocked addresses", "Keine blockierten Adressen")) } }
                 } @else {
-                    @if self.total > self.rows.len() || !self.query.is_empty() { (self.search(language)) }
-                    @if self.rows.is_empty() {
-                        div.empty { h2 { (language.say("No blocked addresses", "Keine blockierten Adressen")) } }
-                    } @else {
-                        h2 { (language.say("Blocked addresses", "Blockierte Adressen")) }
-                        ul.card.items.lines { @for row in &self.rows { (self.row(language, row)) } }
-                    }
+                    h2 { (language.say("Blocked addresses", "Blockierte Adressen")) }
+                    ul.card.items.lines { @for row in &self.rows { (self.row(language, row)) } }
                 }
             }
         }

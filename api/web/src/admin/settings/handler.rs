@@ -308,7 +308,7 @@ mod tests {
             ("DefaultMaxFailCount", &[], "10", false),
             ("DefaultMaxFailCount", &[("DefaultMaxFailCount", "8")], "8", true),
             ("DefaultLockEnds", &[], "15m", false),
-            ("DefaultLockEnds", &[("DefaultLockEnds", "0")], "0", true),
+            ("DefaultLockEnds", &[("DefaultLockEnds", "3600")], "1h", true),
             ("EmailChallengeValidityTime", &[("EmailChallengeValidityTime", "")], "", true),
             ("DefaultLockEnds", &[("DefaultLockEnds", "900")], "15m", false),
             ("PrependPin", &[("PrependPin", "no")], "False", true),

@@ -31,7 +31,7 @@ mod tests {
             ("user_lookup_cache.expiration", "64800", "18h"),
             ("user_lookup_cache.expiration", "P1DT3H4M5S", "1d 3h 4m 5s"),
             ("user_lookup_cache.expiration", "soon", "soon"),
-            ("DefaultLockEnds", "0", "0"),
+            ("autopilot.remove_dead_after", "0", "0"),
             ("AutoResync", "yes", "True"),
             ("splitAtSign", "yes", "yes"),
             ("splitAtSign", "TRUE", "True"),

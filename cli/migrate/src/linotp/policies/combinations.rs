@@ -1,6 +1,7 @@
 //! What a policy meant in LinOTP together with other policies.
 
 use regex::Regex;
+use tessera_core::policy::step_up::verify_policy;
 use tessera_core::policy::{Policy, Scope};
 use tessera_core::record::PolicyV1;
 
@@ -8,19 +9,10 @@ use crate::plan::Plan;
 use crate::policies::{active_text, turns_on};
 use crate::report::{Direction, Kind, Logins};
 
-/// Self-service actions that need a recently verified second factor. Each name is a prefix.
-const STEP_UP_ACTIONS: [&str; 9] =
-    ["enroll", "activate", "assign", "unassign", "enable", "delete", "reset", "setOTPPIN", "setMOTPPIN"];
-
 /// The plan must already have its policies and settings.
 pub(crate) fn translate(plan: &mut Plan) {
     prohibit_tokenless_logins(plan);
-    for policy in plan.policies.iter().filter(|policy| lacks_step_up(plan, policy)).collect::<Vec<_>>() {
-        plan.report.entry(Kind::Policy, plan.policies.origin(policy.name.as_str())).note(
-            "add mfa_login or verify, or users who have a token cannot make changes through /userservice \
-             while security.userservice_factor is on",
-        );
-    }
+    allow_verify(plan);
 }
 
 /// LinOTP matches `serial` against an empty string if a login uses no token, whereas Tessera skips the action.
@@ -62,24 +54,17 @@ fn prohibit_tokenless_logins(plan: &mut Plan) {
     }
 }
 
-/// Returns true if the policy's users cannot present the second factor that `/userservice` requires for changes.
-fn lacks_step_up(plan: &Plan, policy: &Policy) -> bool {
-    let (Some(Scope::Selfservice), Ok(actions)) = (policy.scope, policy.parsed_actions()) else {
-        return false;
-    };
-    let allows_changes = actions.iter().any(|(name, _)| {
-        STEP_UP_ACTIONS.iter().any(|prefix| name.starts_with(prefix)) && turns_on(policy, name)
-    });
-    let provides_factor = |other: &Policy| {
-        let covers =
-            |wide: &str, narrow: &str| wide == narrow || ["*", "* * * * * *;"].contains(&wide.trim());
-        let (wide, narrow) = (&other.fields, &policy.fields);
-        let covers_users = covers(&wide.realm, &narrow.realm) && covers(&wide.user, &narrow.user);
-        // `mfa_login` applies before the user is known.
-        other.scope == policy.scope
-            && (turns_on(other, "mfa_login") || (turns_on(other, "verify") && covers_users))
-            && covers(&wide.client, &narrow.client)
-            && covers(&wide.time, &narrow.time)
-    };
-    allows_changes && !plan.policies.iter().any(provides_factor)
+/// Unlike LinOTP, Tessera lets no password alone change a user's tokens.
+fn allow_verify(plan: &mut Plan) {
+    let all: Vec<&Policy> = plan.policies.iter().collect();
+    let added = all.iter().filter_map(|policy| Some((policy.name.clone(), verify_policy(policy, &all)?)));
+    for (source, (name, record)) in added.collect::<Vec<_>>() {
+        let origin = plan.policies.origin(source.as_str()).to_owned();
+        let entry = plan.report.entry(Kind::Policy, &origin);
+        match plan.policies.add(&origin, &name, record) {
+            Ok(()) => entry.translate_to(name),
+            Err(reason) => entry.note(reason),
+        };
+        entry.note("users who have a token must verify it before they make changes in self-service");
+    }
 }

@@ -6,7 +6,6 @@ use crate::configuration::fields::proxy::UnusedProxy;
 use crate::decide::system::issuer::IssuerProblem;
 use crate::policy::role::Holder;
 use crate::record::Channel;
-use crate::settings::security;
 use crate::time::UnixMillis;
 use crate::user::{
     AdminLogin, ApplicationName, PolicyName, ProviderName, RadiusClientName, RealmName, ResolverName, Serial,
@@ -79,16 +78,8 @@ pub enum Finding {
         client: Box<str>,
         can_still_join: bool,
     },
-    /// A protection has been turned off.
-    SafeDefaultOff {
-        setting: SafeDefault,
-        /// Whether a policy uses the feature that the setting protects.
-        is_relevant: bool,
-    },
     /// A RADIUS client may send requests without a Message-Authenticator over UDP.
     UnsignedRadius(RadiusClientName),
-    /// Tokens are waiting to be paired with LinOTP's app and have no pairing deadline.
-    UnlimitedPairing(AffectedTokens),
     /// Users have static password tokens that never expire.
     StaticTokens(AffectedTokens),
     /// Tokens are suspended because their stored user ID does not show whose they are.
@@ -309,28 +300,6 @@ pub struct AffectedTokens {
     pub serials: Vec<Serial>,
 }
 
-/// A protection that is on by default, and can be turned off.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SafeDefault {
-    /// The [`security::USERSERVICE_FACTOR`] setting.
-    UserserviceFactor,
-    /// The [`security::PASSKEY_ORIGINS`] setting.
-    PasskeyOrigins,
-    /// The [`security::ADMIN_TOKEN_PIN`] setting.
-    AdminTokenPin,
-}
-
-impl SafeDefault {
-    #[must_use]
-    pub const fn key(self) -> &'static str {
-        match self {
-            Self::UserserviceFactor => security::USERSERVICE_FACTOR,
-            Self::PasskeyOrigins => security::PASSKEY_ORIGINS,
-            Self::AdminTokenPin => security::ADMIN_TOKEN_PIN,
-        }
-    }
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Certificate {
     Ca,
@@ -360,13 +329,7 @@ impl Finding {
             Self::RoleHolderGone(_) => "role_holder_gone",
             Self::RoleHoldersUnknown(_) => "role_holders_unknown",
             Self::KeysWithoutNode { .. } => "keys_without_node",
-            Self::SafeDefaultOff { setting, .. } => match setting {
-                SafeDefault::UserserviceFactor => "userservice_factor_off",
-                SafeDefault::PasskeyOrigins => "passkey_origins_off",
-                SafeDefault::AdminTokenPin => "admin_token_pin_off",
-            },
             Self::UnsignedRadius(_) => "radius_unsigned",
-            Self::UnlimitedPairing(_) => "pairing_never_expires",
             Self::StaticTokens(_) => "static_tokens",
             Self::UnknownOwners(_) => "token_owner_unknown",
             Self::PasskeysSelfEnrolled(_) => "passkeys_self_enrolled",
@@ -423,10 +386,8 @@ impl Finding {
             | Self::AuditLog { .. }
             | Self::ProviderFailing(_)
             | Self::RadiusClientDropped { .. }
-            | Self::TokenRequestsFailing { .. }
-            | Self::UnlimitedPairing(_) => true,
+            | Self::TokenRequestsFailing { .. } => true,
             Self::Policy { risk, shared_resolver: shared, .. } => risk.is_serious() || shared.is_some(),
-            Self::SafeDefaultOff { is_relevant: relevant, .. } => *relevant,
             Self::Member { problem, .. } => {
                 !matches!(problem, MemberProblem::Behind | MemberProblem::AddressUnconfirmed(_))
             }

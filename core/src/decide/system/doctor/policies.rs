@@ -1,7 +1,7 @@
 //! Checks the active policies. A risk is reported even if it affects only one user, because an attacker needs only one
 //! account without MFA.
 
-use super::finding::{Finding, PolicyRisk, SafeDefault, SharedResolver};
+use super::finding::{Finding, PolicyRisk, SharedResolver};
 use crate::configuration::Configuration;
 use crate::policy::action_syntax::ActionMap;
 use crate::policy::catalogue::{Action, authentication, enrollment, selfservice};
@@ -11,7 +11,6 @@ use crate::policy::condition::user::UserCoverage;
 use crate::policy::nondefault_otp_parameters::nondefault_otp_actions;
 use crate::policy::value::{ActionValue, IntOrDuration, words};
 use crate::policy::{Policy, PolicySet, Scope};
-use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::PolicyName;
 
 /// The `autoenrollment` values that select a token type.
@@ -192,24 +191,4 @@ fn shared_resolver(configuration: &Configuration, policy: &Policy) -> Option<Sha
         })?;
         Some(SharedResolver { policy_realm: name.clone(), other_realm: other.clone() })
     })
-}
-
-/// Reports secure defaults that are disabled in this cluster.
-pub(super) fn missing_defaults(Configuration { settings, policies, .. }: &Configuration) -> Vec<Finding> {
-    let has_passkeys =
-        active_policies(policies).any(|policy| value(policy, &enrollment::FIDO2_RP_ID).is_some());
-    let has_global_otppin = active_policies(policies).any(|policy| {
-        value(policy, &authentication::OTPPIN).is_some()
-            && policy.realm().specificity(ADMIN_REALM) == Some(Specificity::Wildcard)
-    });
-    let has_selfservice = policies.has_active_policy(Scope::Selfservice);
-    [
-        (SafeDefault::UserserviceFactor, settings.userservice_needs_factor(), has_selfservice),
-        (SafeDefault::PasskeyOrigins, settings.restricts_passkey_origins(), has_passkeys),
-        (SafeDefault::AdminTokenPin, settings.admins_use_token_pin(), has_global_otppin),
-    ]
-    .into_iter()
-    .filter(|(_, is_on, _)| !is_on)
-    .map(|(setting, _, relevant)| Finding::SafeDefaultOff { setting, is_relevant: relevant })
-    .collect()
 }

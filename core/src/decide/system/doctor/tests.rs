@@ -13,15 +13,9 @@ use crate::settings::security;
 use crate::time::UnixMillis;
 use crate::user::Owner;
 
-const SECURE_DEFAULTS: [&str; 3] =
-    [security::USERSERVICE_FACTOR, security::PASSKEY_ORIGINS, security::ADMIN_TOKEN_PIN];
-
-/// Returns a state with the secure defaults, the policy `admin_mfa`, and `root` owning the token `ROOT`.
+/// Returns a state with the policy `admin_mfa` and `root` owning the token `ROOT`.
 fn hardened_state() -> TestState {
     let mut state = state_with_admins();
-    for key in SECURE_DEFAULTS {
-        state.set(key, "True");
-    }
     add_policy(&mut state, "admin_mfa", "authentication", "mfa_login", ADMIN_REALM);
     add_token(&mut state, "ROOT", None, &[ADMIN_REALM]);
     let root = Owner { resolver: spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), user_id: "root".into() };
@@ -174,25 +168,6 @@ fn settings_that_accept_any_password_are_serious_findings() {
 }
 
 #[test]
-fn disabled_secure_default_is_serious_if_a_policy_relies_on_it() {
-    let [userservice, passkeys, pin] = SECURE_DEFAULTS;
-    for (key, [scope, action, realm], expected) in [
-        (userservice, ["selfservice", "history", "corp"], "userservice_factor_off!"),
-        (userservice, ["enrollment", "maxtoken=2", "*"], "userservice_factor_off"),
-        (passkeys, ["enrollment", "fido2_rp_id=example.org", "corp"], "passkey_origins_off!"),
-        (passkeys, ["enrollment", "maxtoken=2", "*"], "passkey_origins_off"),
-        (pin, ["authentication", "otppin=1", "*"], "admin_token_pin_off!"),
-        (pin, ["authentication", "otppin=1", "corp"], "admin_token_pin_off"),
-    ] {
-        let mut state = hardened_state();
-        add_policy(&mut state, "p", scope, action, realm);
-        assert_eq!(finding_codes(&mut state), "", "{action}");
-        state.set(key, "False");
-        assert_eq!(finding_codes(&mut state), expected, "{action}");
-    }
-}
-
-#[test]
 fn admin_mfa_policy_must_be_unconditional() {
     let required = || policy("authentication", "mfa_login");
     for (changed, expected) in [
@@ -284,15 +259,9 @@ fn unsigned_radius_is_reported_only_for_udp_clients() {
 }
 
 #[test]
-fn reports_non_expiring_pairings_and_static_passwords() {
-    let (waiting, deadline) = (("state", "unpaired"), ("pairing_until", "1795296600"));
+fn reports_static_passwords() {
     for (token_type, info, expected) in [
-        (TokenType::Qr, vec![("state", "pairing_url_sent")], "pairing_never_expires!"),
-        (TokenType::Qr, vec![("state", "pairing_url_sent"), deadline], ""),
-        (TokenType::Push, vec![waiting], "pairing_never_expires!"),
-        (TokenType::Push, vec![waiting, ("push_app", "privacyidea")], ""),
-        (TokenType::Push, vec![("state", "active")], ""),
-        (TokenType::Hmac, vec![waiting], ""),
+        (TokenType::Hmac, vec![], ""),
         (TokenType::Spass, vec![], "static_tokens"),
         (TokenType::Pw, vec![], "static_tokens"),
         (TokenType::Pw, vec![("validity_period_end", "01/12/26 10:00")], ""),

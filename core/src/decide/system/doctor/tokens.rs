@@ -1,14 +1,12 @@
-//! Checks for static password tokens, unknown owners and pairings that never expire.
+//! Checks for static password tokens and unknown owners.
 
 use std::ops::ControlFlow;
 
 use super::finding::{AffectedTokens, Finding};
 use crate::decide::person::departure::has_unknown_owner;
 use crate::decide::tokens::verify_enrollment::is_unverified;
-use crate::record::{Key, PAIRING_STATE_KEY, Record, TokenInfo, TokenType, TokenV1, token_info};
+use crate::record::{TokenType, TokenV1};
 use crate::state::StateRead;
-use crate::token::phone::pairing::PAIRING_EXPIRY_KEY;
-use crate::token::push;
 
 /// Maximum number of serials listed in a finding.
 const SERIALS_MAX: usize = 20;
@@ -25,19 +23,10 @@ pub(crate) fn is_second_factor(token: &TokenV1) -> bool {
         && token.token_type.rules().pending_state(&token.info).is_none()
 }
 
-/// Returns true if a `qr` or `push` token is waiting to be paired with LinOTP's app and has no pairing deadline.
-fn pairing_never_expires(info: &TokenInfo) -> bool {
-    matches!(token_info::text(info, PAIRING_STATE_KEY), Some("pairing_url_sent" | "unpaired"))
-        && !push::uses_privacyidea_app(info)
-        && !info.contains_key(PAIRING_EXPIRY_KEY)
-}
-
-/// Scans all tokens. `include_serials` must be false unless the caller may list tokens, because the serial is the only
-/// secret that protects such a pairing.
+/// Scans all tokens. `include_serials` must be false unless the caller may list tokens.
 #[must_use]
 pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding> {
-    let (mut pairings, mut passwords) = (AffectedTokens::default(), AffectedTokens::default());
-    let mut suspended = AffectedTokens::default();
+    let (mut passwords, mut suspended) = (AffectedTokens::default(), AffectedTokens::default());
     let add = |tokens: &mut AffectedTokens, serial: &str| {
         tokens.count += 1;
         if include_serials && tokens.serials.len() < SERIALS_MAX {
@@ -56,17 +45,9 @@ pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding
         if has_unknown_owner(state, &serial.into()) {
             add(&mut suspended, serial);
         }
-        if matches!(head.token_type, TokenType::Qr | TokenType::Push)
-            && let Some(Record::Token(token)) =
-                state.record(&Key::Token(serial.into())).map(|slot| slot.record)
-            && pairing_never_expires(&token.info)
-        {
-            add(&mut pairings, serial);
-        }
         ControlFlow::Continue(())
     });
-    let pairings = (pairings.count > 0).then_some(Finding::UnlimitedPairing(pairings));
     let passwords = (passwords.count > 0).then_some(Finding::StaticTokens(passwords));
     let suspended = (suspended.count > 0).then_some(Finding::UnknownOwners(suspended));
-    pairings.into_iter().chain(passwords).chain(suspended).collect()
+    passwords.into_iter().chain(suspended).collect()
 }

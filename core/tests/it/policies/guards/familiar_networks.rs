@@ -20,22 +20,14 @@ const DAY: u64 = 86_400;
 /// Creates a site on which hans has logged in from home with his first code.
 pub(super) fn protected_site() -> Site {
     let mut site = site();
-    site.enable_protection();
-    site.state.set("DefaultLockEnds", "15m");
+    site.list_gateway();
     assert!(site.log_in_from(HOME, "hans", &pin_and_otp(0)));
     site
 }
 
 impl Site {
-    pub(super) fn enable_protection(&mut self) {
-        self.state.set(protection::FAMILIAR_NETWORKS, "True");
-        self.state.set(protection::BLOCK_SPRAYING, "True");
+    pub(super) fn list_gateway(&mut self) {
         self.state.set(protection::GATEWAYS, GATEWAY);
-    }
-
-    pub(super) fn disable_protection(&mut self) {
-        self.state.set(protection::FAMILIAR_NETWORKS, "False");
-        self.state.set(protection::BLOCK_SPRAYING, "False");
     }
 
     pub(super) fn log_in_from(&mut self, station: &str, user: &str, pass: &str) -> bool {
@@ -133,11 +125,8 @@ fn answers_to_a_challenge_share_the_limit() {
 #[test]
 fn the_ordinary_counter_applies_where_the_owner_cannot_be_told_apart() {
     type Setup = fn(&mut Site);
-    let cases: [(&str, Setup); 3] = [
-        (HOME, |_| ()),
-        (ATTACKER, |site| site.state.now = site.state.now.plus_seconds(90 * DAY)),
-        (ATTACKER, |site| site.state.set(protection::FAMILIAR_NETWORKS, "False")),
-    ];
+    let cases: [(&str, Setup); 2] =
+        [(HOME, |_| ()), (ATTACKER, |site| site.state.now = site.state.now.plus_seconds(90 * DAY))];
     for (from, prepare) in cases {
         let mut site = protected_site();
         prepare(&mut site);
@@ -321,10 +310,11 @@ fn a_lock_or_block_does_not_turn_the_user_into_one_without_a_token() {
 fn cached_and_repeated_logins_make_no_network_familiar() {
     for (policy, key) in [("auth_cache=1h", None), ("otppin=0", Some("key".to_owned()))] {
         let mut site = site();
-        site.policy(policy_with_action(policy)).with_client(HOME).disable_protection();
+        site.policy(policy_with_action(policy)).with_client(HOME);
         let check = Check { idempotency_key: key, ..request("hans", &pin_and_otp(0)) };
         assert!(site.state.run(&check).unwrap().accepted());
-        site.enable_protection();
+        let owner = site.state.token("H1").owner.clone().unwrap();
+        site.state.delete(Key::FamiliarNetworks(owner.key_text()));
         assert!(site.state.run(&check).unwrap().accepted());
         assert!(site.familiar_networks().is_empty());
     }

@@ -16,7 +16,7 @@ use super::applications::assert_reason;
 use super::browser_user::{Held, PORTAL_POLICY, hans_as_administrator, two_realms};
 use super::single_sign_on::{add_client, has_code};
 use super::*;
-use crate::policies::site::HOTP_CODES;
+use crate::policies::site::{HOTP_CODES, enrollment_policy};
 
 /// Returns a site at which hans has no token, and whose portal has these actions besides the usual ones.
 fn unenrolled(actions: &str) -> Site {
@@ -130,7 +130,7 @@ fn a_passkey_opens_the_admin_ui_alone_only_after_it_did_with_the_password() {
     assert!(site.opens_by_password("r1", &mut key) && site.opens_admin_ui_by_passkey(&mut key));
 
     // An application on the same domain must not be able to replay its user's answer.
-    site.state.set("security.passkey_origins", "False");
+    site.policy(enrollment_policy("fido2_origins=https://portal.example.org").name("origins"));
     site.state.set("selfservice.url", "https://otp.example.org");
     assert!(site.opens_by_passkey("r1", &mut key) && !site.opens_admin_ui_by_passkey(&mut key));
 }

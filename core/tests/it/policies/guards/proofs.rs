@@ -91,18 +91,14 @@ fn a_passkey_from_a_session_with_the_password_works_alone_until_it_changes_hands
 }
 
 #[test]
-fn the_upgrade_keeps_the_standing_of_a_passkey_that_has_signed_in() {
-    for has_signed_in in [false, true] {
-        let mut site = two_realms();
-        let mut key = site.accept_invitation("r1", TokenType::Fido2).unwrap();
-        assert!(!has_signed_in || site.opens_by_password("r1", &mut key));
-        site.state.change_token(&key.serial, |token| assert!(token.info.remove("password_shown").is_some()));
-        assert_eq!([(); 2].map(|()| site.convert("passkey-standing")), [1, 0]);
-        assert_eq!(site.state.last_audit().action_detail.contains("confirm with its owner"), has_signed_in);
-        for _ in 0..2 {
-            assert_eq!(site.opens_by_passkey("r1", &mut key), has_signed_in);
-        }
-    }
+fn after_the_upgrade_a_passkey_from_a_link_needs_the_password_once() {
+    let mut site = two_realms();
+    let mut key = site.accept_invitation("r1", TokenType::Fido2).unwrap();
+    assert!(site.opens_by_password("r1", &mut key));
+    site.state.change_token(&key.serial, |token| assert!(token.info.remove("password_shown").is_some()));
+    assert_eq!([(); 2].map(|()| site.convert("passkey-standing")), [1, 0]);
+    assert!(!site.opens_by_passkey("r1", &mut key));
+    assert!(site.opens_by_password("r1", &mut key) && site.opens_by_passkey("r1", &mut key));
 }
 
 /// Without passwords, a realm's help desk can sign in to that realm, but to no other.

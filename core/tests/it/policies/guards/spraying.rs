@@ -24,13 +24,7 @@ impl Site {
     }
 
     pub(super) fn blocked_sources(&mut self) -> Vec<String> {
-        self.state
-            .run(&ListBlockedSources)
-            .unwrap()
-            .blocks
-            .iter()
-            .map(|(source, _)| source.to_string())
-            .collect()
+        self.state.run(&ListBlockedSources).unwrap().iter().map(|(source, _)| source.to_string()).collect()
     }
 }
 

@@ -482,9 +482,8 @@ fn removal_exempts_a_user_who_has_moved() {
 #[test]
 fn stolen_token_does_not_make_a_network_familiar() {
     let mut site = site_with_lab();
-    site.disable_protection();
     let code = StolenToken::enroll(&mut site).code(&mut site);
-    site.enable_protection();
+    site.list_gateway();
     assert!(site.log_in_from(ATTACKER, "hans@lab", &[PASSWORD, &code].concat()));
     assert!(site.log_in_from(HOME, "hans", &pin_and_otp(0)));
     assert_eq!(site.familiar_networks(), ["198.51.100.0/24"]);

@@ -186,11 +186,8 @@ fn login_fallbacks_do_not_apply_to_self_service() {
 
 #[test]
 fn userservice_changes_need_a_second_factor_unless_waived() {
-    for (setting, action, is_guarded) in
-        [("True", "", true), ("True", ", fresh_factor=0", false), ("False", "", false)]
-    {
+    for (action, is_guarded) in [("", true), (", fresh_factor=0", false)] {
         let mut site = site();
-        site.state.set(security::USERSERVICE_FACTOR, setting);
         site.allow(&format!("enrollTOTP, delete{action}"));
         let (session, _) = site.start_sign_in(SessionKind::Userservice, "hans", "", false).unwrap();
         let params = Box::new(Init { token_type: Some("totp".to_owned()), ..Init::default() });
@@ -199,11 +196,7 @@ fn userservice_changes_need_a_second_factor_unless_waived() {
             site.run_action(&session, EnrollmentStep::Enroll(params)).err(),
             site.run_action(&session, delete).err(),
         ];
-        assert_eq!(
-            refusals,
-            [(); 2].map(|()| is_guarded.then_some(Refusal::StepUpRequired)),
-            "{setting}{action}"
-        );
+        assert_eq!(refusals, [(); 2].map(|()| is_guarded.then_some(Refusal::StepUpRequired)), "{action}");
     }
 }
 

@@ -1,6 +1,6 @@
-//! Settings for familiar networks and against password spraying.
+//! Settings against password spraying.
 
-use tessera_core::settings::protection::{BLOCK_SPRAYING, FAMILIAR_NETWORKS, GATEWAYS, SPRAYING_USERS};
+use tessera_core::settings::protection::{GATEWAYS, SPRAYING_USERS};
 
 use super::{Group, Input, setting};
 
@@ -9,25 +9,6 @@ pub(crate) const PROTECTION: Group = Group {
     names: ["Attack protection", "Angriffsschutz"],
     description: ["", ""],
     settings: &[
-        setting(
-            FAMILIAR_NETWORKS,
-            [
-                "Count failures from unfamiliar networks separately",
-                "Fehlversuche aus fremden Netzen getrennt zählen",
-            ],
-            [
-                "During an attack, users can still log in from networks they have used before.",
-                "Während eines Angriffs können sich Benutzer weiter aus vertrauten Netzen anmelden.",
-            ],
-        ),
-        setting(
-            BLOCK_SPRAYING,
-            ["Block password spraying", "Password Spraying blockieren"],
-            [
-                "Blocks an address whose logins fail for many users.",
-                "Blockiert eine Adresse, deren Anmeldungen für viele Benutzer fehlschlagen.",
-            ],
-        ),
         setting(
             SPRAYING_USERS,
             ["Spraying threshold", "Schwelle für Spraying"],

@@ -7,19 +7,6 @@ pub(crate) const SECURITY: Group = Group {
     names: ["Security", "Sicherheit"],
     description: ["", ""],
     settings: &[
-        setting("security.userservice_factor", [
-                "Require a second factor for changes via /userservice",
-                "/userservice verlangt für Änderungen einen zweiten Faktor",
-            ], [
-                "If off, a password alone is enough to replace a token.",
-                "Aus: Zum Ersetzen eines Tokens genügt das Passwort.",
-            ])
-        .details("`tessera doctor` warns you while it is off."),
-        setting("security.passkey_origins", ["Restrict passkeys to configured origins", "Passkeys auf festgelegte Origins beschränken"], [
-                "If off, a passkey works on any subdomain of its domain.",
-                "Andernfalls gilt ein Passkey für jede Subdomain seiner Domain.",
-            ])
-        .details("`tessera doctor` warns you while it is off."),
         setting("security.admin_token_pin", ["Administrators use their token PIN", "Administratoren benutzen die PIN ihres Tokens"], [
                 "If off, an otppin policy for all realms applies to them too.",
                 "Andernfalls gilt eine Realm-übergreifende otppin-Richtlinie auch für sie.",

@@ -72,10 +72,7 @@ pub(super) const LOCKOUT: Group = Group {
         setting(
             "DefaultLockEnds",
             ["Initial lockout duration", "Dauer der ersten Sperre"],
-            [
-                "Repeated lockouts last longer. Use 0 to require a manual unlock.",
-                "Weitere Sperren dauern länger. Bei 0 muss manuell entsperrt werden.",
-            ],
+            ["Repeated lockouts last longer.", "Weitere Sperren dauern länger."],
         ),
         setting(
             "DefaultResetFailCount",

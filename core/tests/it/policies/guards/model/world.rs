@@ -50,16 +50,15 @@ impl World {
             history: vec![format!("world {seed}")],
         };
         world.generate_realms();
-        world.site.disable_protection();
         world.generate_tokens();
         world.generate_policies();
         for realm in REALMS {
             single_sign_on::add_client(&mut world.site, realm, realm, None);
         }
+        world.site.list_gateway();
         if world.random_below(4) > 0 {
-            world.site.enable_protection();
             world.site.state.set(SPRAYING_USERS, "3");
-            world.log("the protections are on".to_owned());
+            world.log("three users block a source".to_owned());
         }
         world
     }
