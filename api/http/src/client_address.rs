@@ -10,6 +10,8 @@ use tessera_core::decision::facts::{ClientKind, NO_ADDRESS};
 use tessera_core::settings::{Settings, parse_address};
 
 static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+const OTHER_FORWARDING_HEADERS: [&str; 6] =
+    ["forwarded", "via", "x-real-ip", "x-client-ip", "true-client-ip", "cf-connecting-ip"];
 
 /// An address or a network in CIDR form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,6 +89,15 @@ impl<'a> AddressSources<'a> {
             (_, ClientKind::Unreadable) => NO_ADDRESS,
             (address, _) => address,
         }
+    }
+
+    /// Returns the proxy's address if the request shows that it has passed one, but its client is unknown.
+    pub(crate) fn opaque_proxy(self) -> Option<IpAddr> {
+        let is_forwarding =
+            |name: &str| name.starts_with("x-forwarded") || OTHER_FORWARDING_HEADERS.contains(&name);
+        self.headers.keys().find(|name| is_forwarding(name.as_str()))?;
+        let (address, kind) = self.behind_proxies();
+        (kind != ClientKind::Forwarded).then_some(address)
     }
 
     pub(crate) fn behind_proxies(self) -> (IpAddr, ClientKind) {

@@ -209,6 +209,11 @@ impl FailureLimiter {
         if self.limits.trusted_networks.iter().any(|network| network.contains(address)) {
             return Vec::new();
         }
+        Self::address_keys(address)
+    }
+
+    /// Like [`Self::client_keys`], whether or not the address is trusted.
+    pub(crate) fn address_keys(address: IpAddr) -> Vec<LimitKey> {
         match address.to_canonical() {
             IpAddr::V6(address) => {
                 let network = |prefix: u8| address.to_bits() >> (128 - prefix) << (128 - prefix);

@@ -29,7 +29,7 @@ use crate::endpoint::Endpoint;
 use crate::metrics::Limit;
 use crate::params::{Params, user_params};
 use crate::rate_limit::in_flight::Slot;
-use crate::rate_limit::{self, LimitKey, writes};
+use crate::rate_limit::{self, FailureLimiter, LimitKey, writes};
 use crate::reply::{Reply, ReplyOutcome};
 use crate::state::SharedState;
 
@@ -136,11 +136,14 @@ pub(crate) fn begin(
     params: &Params,
 ) -> (LimitState, Vec<LimitKey>) {
     let mut networks = shared.failure_limiter.client_keys(&caller.client);
-    if networks.is_empty() && params.control().client.is_some() {
-        // An address passed as a parameter never exempts the client from the limits.
-        networks = shared
-            .failure_limiter
-            .client_keys(&client_address(shared, configuration, (peer, parts), None).to_string());
+    if networks.is_empty() {
+        let sources = address_sources(shared, configuration, (peer, parts), None);
+        if let Some(proxy) = sources.opaque_proxy() {
+            networks = FailureLimiter::address_keys(proxy);
+        } else if params.control().client.is_some() {
+            // An address passed as a parameter never exempts the client from the limits.
+            networks = shared.failure_limiter.client_keys(&sources.address().to_string());
+        }
     }
     let path = endpoint.metrics.path;
     let has_guess = || ["password", "otp", "otp1"].iter().any(|name| params.non_empty(name).is_some());

@@ -180,3 +180,41 @@ async fn noise_at_a_gateway_hides_no_spraying_and_leaves_a_summary() {
     };
     tokio::time::timeout(TEST_TIMEOUT, summary).await.unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_proxy_on_the_same_machine_does_not_lift_the_limits() {
+    for header in [None, Some("x-forwarded-for"), Some("forwarded"), Some("x-real-ip")] {
+        let limits = Limits { refusals_per_user: 1, ..Limits::default() };
+        let server = Server::start_with_settings(ApiSettings { limits, ..ApiSettings::default() }).await;
+        let mut is_limited = false;
+        for _ in 0..5 {
+            let request =
+                header.into_iter().fold(form_request("/admin/login"), |to, name| to.header(name, ATTACKER));
+            let request = request.body(Body::from("username=admin&password=guess")).unwrap();
+            is_limited |=
+                server.send_from(Ipv4Addr::LOCALHOST, request).await.status == StatusCode::TOO_MANY_REQUESTS;
+        }
+        assert_eq!(is_limited, header.is_some(), "{header:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn failures_beyond_the_daily_allowance_count_without_a_row_and_hide_no_other_user() {
+    let server = start_with_client_limit(1).await;
+    let admin = server.admin_with_realm().await;
+    admin
+        .post("/system/setConfig", &format!("protection.gateways={APPLICATION}&DefaultMaxFailCount=25"))
+        .await
+        .value();
+    admin.enroll("H1", "user=alice").await;
+    admin.enroll("H2", "user=bob").await;
+    for user in ["alice"; 25].into_iter().chain(["bob"]) {
+        assert_eq!(log_in_at_application(&server, user, "000000", "").await.value(), false);
+    }
+    assert_eq!(admin.get("/admin/show?serial=H1").await.value()["data"][0]["LinOtp.FailCount"], 25);
+    for (query, rows) in
+        [("validate/check&user=alice", 20), ("validate/check&user=bob", 1), ("token/lock", 1)]
+    {
+        assert_eq!(audit_count(&admin, &format!("action={query}")).await, rows, "{query}");
+    }
+}

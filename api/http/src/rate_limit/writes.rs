@@ -19,6 +19,9 @@ const USER_WRITES_MIN: u64 = 120;
 /// How many reported addresses of one client can use their full allowance at once.
 const REPORTED_SOURCES: u64 = 4;
 
+/// A day's audit rows for failures, as a multiple of the failures that an address may have per minute.
+const DAILY_FAILURES: u64 = 20;
+
 /// A kind of write, with the affected user if known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum WriteKind {
@@ -37,6 +40,15 @@ pub(crate) enum WriteKind {
     AuditRow(Option<LimitKey>),
     /// A state change.
     Change(Option<LimitKey>),
+    /// The audit row of any failure, which also counts as one of the other kinds. This allowance lasts for a day.
+    Failure(Option<LimitKey>),
+}
+
+impl WriteKind {
+    /// Returns the microseconds in which the allowance refills.
+    const fn period(self) -> u64 {
+        if matches!(self, Self::Failure(_)) { 24 * 60 * MICROS_PER_MINUTE } else { MICROS_PER_MINUTE }
+    }
 }
 
 /// A write rate limiter. For each key, it stores the time at which the write allowance will be fully replenished, in
@@ -68,7 +80,7 @@ impl WriteLimiter {
         keys.filter_map(move |(network, write)| {
             let factor =
                 if let LimitKey::Client(_, prefix) = network { allowance_multiplier(*prefix) } else { 1 };
-            let per_minute = match write {
+            let per_period = match write {
                 WriteKind::AuditRow(Some(_)) | WriteKind::Change(Some(_)) => per_user,
                 WriteKind::FailedLogin | WriteKind::ReportedLogin(_) | WriteKind::BlockedLogin => {
                     client_refusals.saturating_mul(factor * 2)
@@ -77,8 +89,9 @@ impl WriteLimiter {
                 WriteKind::SprayingCount => client_refusals.max(USER_WRITES_MIN).saturating_mul(factor),
                 WriteKind::Change(None) => client_refusals.saturating_mul(factor),
                 WriteKind::AuditRow(None) => client_refusals.div_ceil(5).saturating_mul(factor),
+                WriteKind::Failure(_) => client_refusals.saturating_mul(factor * DAILY_FAILURES),
             };
-            Some(((*network, write), MICROS_PER_MINUTE.checked_div(per_minute)?))
+            Some(((*network, write), write.period().checked_div(per_period)?))
         })
     }
 
@@ -91,7 +104,7 @@ impl WriteLimiter {
         let refilled_at = self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner);
         self.allowances(client, write).find_map(|(key, weight)| {
             let used = refilled_at.get(&key)?.saturating_sub(self.now());
-            let excess = used.saturating_add(weight).saturating_sub(MICROS_PER_MINUTE);
+            let excess = used.saturating_add(weight).saturating_sub(write.period());
             (excess > 0).then(|| Duration::from_micros(excess))
         })
     }
@@ -126,4 +139,26 @@ impl WriteLimiter {
 /// Builds a 429 reply with `Retry-After`.
 pub(crate) fn throttled_reply(wait: Duration) -> Reply {
     too_many_requests("requests from this address", wait)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_has_twelve_thousand_failure_rows_a_day_and_a_relayed_user_has_their_own() {
+        let mut limiter = WriteLimiter::new(Limits::default());
+        let client = [LimitKey::Client([192, 0, 2, 1].into(), 32)];
+        let use_up = |limiter: &WriteLimiter| {
+            let rows =
+                (0..20_000).take_while(|_| limiter.retry_after(&client, WriteKind::Failure(None)).is_none());
+            rows.map(|_| limiter.record_write(&client, WriteKind::Failure(None))).count()
+        };
+        // One more row is earned every 7.2 seconds.
+        assert!((12_000..12_010).contains(&use_up(&limiter)));
+        assert_eq!(limiter.retry_after(&client, WriteKind::Failure(Some(LimitKey::User([1; 16])))), None);
+        let an_hour = 60 * MICROS_PER_MINUTE;
+        limiter.refilled_at.get_mut().unwrap().values_mut().for_each(|time| *time -= an_hour);
+        assert!((500..510).contains(&use_up(&limiter)));
+    }
 }

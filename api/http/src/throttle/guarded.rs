@@ -6,10 +6,11 @@
 //! | comes from an administrator, or logs in with a verified credential | is never limited |
 //! | writes only an audit row | is answered as usual, and counted in a summary row |
 //! | changes the state | is discarded, and the client has to wait |
+//! | fails, after a day's worth of failures from its address | takes effect as usual, and is counted in a summary row |
 
 use tessera_core::context::dyn_request::{DynRequest, PendingReply, RequestMeta};
 use tessera_core::context::{Context, Request};
-use tessera_core::decide::protection::dropped_rows::Sender;
+use tessera_core::decide::protection::dropped_rows::{Sender, is_from_known_relay};
 use tessera_core::decision::facts::{Caller, Question};
 use tessera_core::decision::{Refusal, Stop};
 use tessera_core::user::{Owner, TransactionId};
@@ -88,6 +89,8 @@ struct Attempt {
     /// The write that was counted, and whether it was within the limit. Each request is counted once.
     counted_write: Option<(WriteKind, bool)>,
     is_refunded: bool,
+    /// Whether the failure was within the daily allowance, once it has been counted.
+    keeps_failure_row: Option<bool>,
     /// Whether the flood is so large that even the allowance for [`WriteKind::SprayingCount`] is used up.
     ignores_unknown_user: bool,
 }
@@ -147,6 +150,12 @@ fn failed_login_kind(cx: &Context<'_>, client: &[LimitKey]) -> WriteKind {
         }
         _ => WriteKind::FailedLogin,
     }
+}
+
+fn count_dropped_row(shared: &SharedState, cx: &Context<'_>) {
+    shared.metrics.record_limit_exceeded(Limit::Audit);
+    let client = cx.facts.caller.client.parse().ok();
+    shared.node.dropped_rows().count(Sender { client, source: cx.login.source() });
 }
 
 impl Attempt {
@@ -251,7 +260,35 @@ impl Attempt {
         if !self.charge_write(shared, &limit_state.client, cx, write) {
             cx.login.ignores_unknown_user = self.ignores_unknown_user;
             cx.skip_commit();
+        } else if is_audited
+            && !is_success
+            && !self.issues_challenge
+            && (limit_state.may_be_guess || user.is_none())
+        {
+            self.charge_failure(shared, &limit_state.client, cx, user);
         }
+    }
+
+    /// Drops a failure's audit row beyond the daily allowance. Each user of a known gateway or application has their own,
+    /// so that a flood through it hides nobody else's failures.
+    fn charge_failure(
+        &mut self,
+        shared: &SharedState,
+        client: &[LimitKey],
+        cx: &mut Context<'_>,
+        user: Option<LimitKey>,
+    ) {
+        let keeps_row = *self.keeps_failure_row.get_or_insert_with(|| {
+            let write = WriteKind::Failure(user.filter(|_| is_from_known_relay(cx)));
+            let is_allowed = shared.write_limiter.retry_after(client, write).is_none();
+            if is_allowed {
+                shared.write_limiter.record_write(client, write);
+            } else {
+                count_dropped_row(shared, cx);
+            }
+            is_allowed
+        });
+        cx.login.is_unaudited = !keeps_row;
     }
 
     const fn is_over_limit(&self) -> bool {
@@ -276,12 +313,10 @@ impl Attempt {
         if is_allowed {
             shared.write_limiter.record_write(client, write);
         } else {
-            shared.metrics.record_limit_exceeded(Limit::Audit);
-            let source = cx.login.source();
-            shared.node.dropped_rows().count(Sender { client: cx.facts.caller.client.parse().ok(), source });
+            count_dropped_row(shared, cx);
             self.ignores_unknown_user =
                 shared.write_limiter.retry_after(client, WriteKind::SprayingCount).is_some();
-            if source.is_some() && !cx.login.is_blocked() && !self.ignores_unknown_user {
+            if cx.login.source().is_some() && !cx.login.is_blocked() && !self.ignores_unknown_user {
                 shared.write_limiter.record_write(client, WriteKind::SprayingCount);
             }
         }

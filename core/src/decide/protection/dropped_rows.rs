@@ -3,6 +3,8 @@
 use std::net::IpAddr;
 
 use crate::audit::{AuditLogRow, AuditRowV1};
+use crate::configuration::application::LoginClient;
+use crate::context::login_origin::identifies;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 
@@ -16,6 +18,18 @@ pub struct Sender {
     pub client: Option<IpAddr>,
     /// The end user's address, if the client is a gateway that reported it.
     pub source: Option<IpAddr>,
+}
+
+/// Returns true if a gateway or an application relays this login. An application that admits a wide range of addresses
+/// without a key does not count, because any stranger there belongs to it.
+#[must_use]
+pub fn is_from_known_relay(cx: &mut Context<'_>) -> bool {
+    let caller = cx.facts.caller;
+    // A RADIUS client has no connection, and has proved its secret.
+    let Some(address) = caller.connection else { return true };
+    let is_application = matches!(cx.login.client(), Some(LoginClient::Application(application))
+        if caller.application_key.is_some() || application.networks.iter().any(|range| identifies(range, address)));
+    is_application || cx.view.configuration().protection.is_gateway(address)
 }
 
 /// The number of dropped rows per sender.
