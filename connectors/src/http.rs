@@ -2,11 +2,11 @@
 
 mod builder;
 
-use std::net::IpAddr;
 use std::time::{Duration, SystemTime};
 
 use reqwest::Url;
 use reqwest::header::{DATE, HeaderMap, HeaderName, RETRY_AFTER};
+use tessera_core::configuration::transport::is_local;
 
 pub(crate) use self::builder::{ProxyUrl, Route, client_builder};
 use crate::error::causes;
@@ -14,12 +14,7 @@ use crate::tls::describe_tls_error;
 
 /// Returns true if requests to `url` are encrypted or stay on this host.
 pub(crate) fn is_confidential(url: &Url) -> bool {
-    url.scheme() == "https" || (url.scheme() == "http" && url.host_str().is_some_and(is_loopback))
-}
-
-pub(crate) fn is_loopback(host: &str) -> bool {
-    host == "localhost"
-        || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
+    url.scheme() == "https" || (url.scheme() == "http" && url.host_str().is_some_and(is_local))
 }
 
 /// Parses `Retry-After`, which is a number of seconds or a date (RFC 9110, section 10.2.3).

@@ -10,6 +10,7 @@ pub mod application;
 pub mod fields;
 pub mod radius_client;
 pub mod subscription_file;
+pub mod transport;
 pub mod web_url;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -157,6 +157,8 @@ pub struct Context<'a> {
     pub(crate) token_permissions: BTreeSet<Vec<String>>,
     /// Whether the caller asked for an assigned token to become valid in all realms.
     pub(crate) may_clear_realms: bool,
+    /// Whether definitions are restored exactly, and keep nothing of the ones that they replace.
+    pub(crate) is_rollback: bool,
     pub(crate) counter_rule: CounterRule,
     /// Additional questions to run concurrently with the one that the decision is waiting for.
     pub(crate) concurrent_questions: Vec<Question>,
@@ -192,6 +194,7 @@ impl<'a> Context<'a> {
             revokes_sessions: true,
             token_permissions: BTreeSet::new(),
             may_clear_realms: false,
+            is_rollback: false,
             counter_rule: CounterRule::Continue,
             concurrent_questions: Vec::new(),
             assumption: None,

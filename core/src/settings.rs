@@ -233,12 +233,6 @@ impl Settings {
         AuditRetention { days: self.audit_days_max(), rows: self.audit_rows_max() }
     }
 
-    /// `RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR`: whether all replies from RADIUS servers need a Message-Authenticator.
-    #[must_use]
-    pub fn requires_message_authenticator(&self) -> bool {
-        parse_auto(self.authenticator_mode()) != Some(false)
-    }
-
     /// `selfservice.url`: the cluster's public base URL, without the portal path.
     #[must_use]
     pub fn selfservice_base_url(&self) -> Option<&str> {
@@ -270,14 +264,6 @@ pub(crate) fn parse_switch(text: &str) -> Option<bool> {
         "off" => Some(false),
         other => parse_bool(other),
     }
-}
-
-/// Returns `Some(true)` if the option is enabled, `Some(false)` if it is `auto` or empty, and `None` otherwise.
-pub(crate) fn parse_auto(text: &str) -> Option<bool> {
-    if text.trim().is_empty() || text.trim().eq_ignore_ascii_case("auto") {
-        return Some(false);
-    }
-    parse_switch(text).filter(|always| *always)
 }
 
 #[cfg(test)]

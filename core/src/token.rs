@@ -28,7 +28,7 @@ mod profile;
 pub(crate) mod push;
 pub(crate) mod pw;
 mod qr;
-mod radius;
+pub mod radius;
 mod remote;
 mod rule_types;
 pub mod serial;

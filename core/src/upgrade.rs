@@ -42,6 +42,7 @@
 //! [`FORMAT_LEVEL`]: crate::record::FORMAT_LEVEL
 
 pub mod batch;
+mod connections;
 mod defaults;
 pub mod exact_ids;
 mod key_counters;
@@ -64,8 +65,9 @@ use crate::record::Key;
 use crate::state::{StateRead, is_level_current};
 
 /// In the order in which they run.
-pub const BEFORE_SERVING: [Conversion; 9] = [
+pub const BEFORE_SERVING: [Conversion; 10] = [
     Conversion::records("url-passwords", url_passwords::find, url_passwords::convert),
+    Conversion::records("connections", connections::find, connections::convert),
     Conversion::new("token-realms", Work::TokenRealms),
     Conversion::records("key-counters", key_counters::find, key_counters::convert),
     Conversion::records("resolver-links", resolver_links::find, resolver_links::convert),

@@ -92,7 +92,7 @@ fn remote_token_params(params: &Params) -> Result<UpstreamParams, Refusal> {
         realm: params.get_owned("remote.realm"),
         res_conf: params.get_owned("remote.resConf"),
         checks_pin: params.flag("remote.local_checkpin")?,
-        secret: None,
+        ..UpstreamParams::default()
     })
 }
 
@@ -102,6 +102,7 @@ fn radius_token_params(params: &Params) -> Result<UpstreamParams, Refusal> {
         user: params.get_owned("radius.user"),
         secret: params.get_owned("radius.secret").map(SecretText::new),
         checks_pin: params.flag("radius.local_checkpin")?,
+        allows_unsigned: params.flag("radius.allow_unsigned")?,
         ..UpstreamParams::default()
     })
 }

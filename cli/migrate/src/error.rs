@@ -22,6 +22,11 @@ pub enum MigrationError {
     #[error("failed to read the old database: {0}")]
     Database(sqlx::Error),
     #[error(
+        "failed to connect securely to the old database: {0}; add its CA to the URL as sslrootcert (MySQL: ssl-ca), or \
+         turn TLS off with sslmode=disable (MySQL: ssl-mode=disabled)"
+    )]
+    DatabaseTls(sqlx::Error),
+    #[error(
         "the table {0} is missing or hidden from this account; check the database name and grant SELECT on all tables"
     )]
     MissingTable(&'static str),
@@ -42,6 +47,9 @@ pub enum MigrationError {
 // The error is not exposed as a `source`, because sqlx repeats the cause in its own message.
 impl From<sqlx::Error> for MigrationError {
     fn from(error: sqlx::Error) -> Self {
-        Self::Database(error)
+        // The drivers report a rejected certificate as invalid data.
+        let is_tls = matches!(error, sqlx::Error::Tls(_))
+            || matches!(&error, sqlx::Error::Io(cause) if cause.kind() == std::io::ErrorKind::InvalidData);
+        if is_tls { Self::DatabaseTls(error) } else { Self::Database(error) }
     }
 }

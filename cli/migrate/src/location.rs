@@ -2,7 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
+use sqlx::mysql::MySqlConnectOptions;
+use sqlx::postgres::PgConnectOptions;
 use tessera_client::Secret;
+use tessera_core::configuration::transport::is_local;
 
 use crate::error::MigrationError;
 use crate::server_config::{ServerConfig, read_first_mib};
@@ -19,16 +22,21 @@ impl Address {
     pub(crate) fn parse(url: &str) -> Result<Self, MigrationError> {
         let (scheme, rest) = url.split_once(':').ok_or(MigrationError::InvalidUrl)?;
         match scheme.split('+').next() {
-            Some("postgres" | "postgresql") => Ok(Self::Postgres(Secret::new(format!(
-                "postgres:{rest}{}",
-                tls_mode(rest, "&sslmode=verify-full")
-            )))),
+            Some("postgres" | "postgresql") => {
+                let url = format!("postgres:{rest}");
+                let is_remote = url.parse().is_ok_and(|options: PgConnectOptions| {
+                    options.get_socket().is_none() && !is_local(options.get_host())
+                });
+                Ok(Self::Postgres(with_tls_mode(&url, is_remote, "sslmode=verify-full")))
+            }
             Some("mysql" | "mariadb") => {
-                let rest = rest.replace("unix_socket=", "socket=").replace("ssl_ca=", "ssl-ca=");
-                Ok(Self::MySql(Secret::new(format!(
-                    "mysql:{rest}{}",
-                    tls_mode(&rest, "&ssl-mode=verify_identity")
-                ))))
+                let url =
+                    format!("mysql:{rest}").replace("unix_socket=", "socket=").replace("ssl_ca=", "ssl-ca=");
+                let url = url.replace("ssl_mode=", "ssl-mode=");
+                let is_remote = url.parse().is_ok_and(|options: MySqlConnectOptions| {
+                    options.get_socket().is_none() && !is_local(options.get_host())
+                });
+                Ok(Self::MySql(with_tls_mode(&url, is_remote, "ssl-mode=verify_identity")))
             }
             Some("sqlite") => {
                 let path = rest.strip_prefix("///").unwrap_or(rest);
@@ -39,15 +47,15 @@ impl Address {
     }
 }
 
-/// Returns `full`, which overrides the URL's mode, if the URL asks for any verification. The drivers ignore a CA in weaker
-/// modes, and always trust the system's CAs too, so without the name any public certificate would pass.
-fn tls_mode(url: &str, full: &'static str) -> &'static str {
+/// Appends `full`, which overrides the URL's mode, if another machine has no mode or the URL asks for any verification.
+/// The drivers ignore a CA in weaker modes, and always trust the system's CAs too, so without the name any public
+/// certificate would pass.
+fn with_tls_mode(url: &str, is_remote: bool, full: &str) -> Secret {
     let options = url.rsplit_once('?').unwrap_or_default().1.to_lowercase().replace(['-', '_'], "");
-    if ["sslca=", "sslrootcert=", "=verifyca"].iter().any(|option| options.contains(option)) {
-        full
-    } else {
-        ""
-    }
+    let verifies = ["sslca=", "sslrootcert=", "=verifyca"].iter().any(|option| options.contains(option))
+        || (is_remote && !options.contains("sslmode="));
+    let separator = if url.contains('?') { '&' } else { '?' };
+    Secret::new(if verifies { format!("{url}{separator}{full}") } else { url.to_owned() })
 }
 
 /// The old server's database and configuration file.
@@ -82,13 +90,18 @@ mod tests {
     use super::Address;
 
     #[test]
-    fn a_ca_means_that_the_name_is_verified() {
+    fn other_machines_are_verified_unless_the_url_names_a_mode() {
         for (url, is_verified) in [
-            ("postgresql://db/otp", false),
+            ("postgresql://db/otp", true),
+            ("postgresql://localhost/otp", false),
+            ("postgresql://localhost/otp?host=db", true),
+            ("postgresql:///otp?host=/run/postgresql", false),
             ("postgresql://db/otp?sslmode=require", false),
             ("postgresql://db/otp?sslmode=require&sslrootcert=/ca.pem", true),
             ("postgresql+psycopg2://db/otp?sslmode=verify-ca", true),
-            ("mysql://db/otp?charset=utf8", false),
+            ("mysql://db/otp?charset=utf8", true),
+            ("mysql://db/otp?ssl-mode=disabled", false),
+            ("mysql://db/otp?unix_socket=/run/mysqld.sock", false),
             ("mysql+pymysql://db/otp?ssl_ca=/ca.pem", true),
             ("mysql://db/otp?ssl-ca=/ca.pem&ssl-mode=REQUIRED", true),
         ] {

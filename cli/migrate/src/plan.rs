@@ -8,12 +8,14 @@ use tessera_client::migration::{ForeignHash, ListedUsers, MigratedAdmin, Migrate
 use tessera_client::{NewProvider, ProviderType, Secret};
 use tessera_core::configuration::fields::ignored_settings::ignored_settings;
 use tessera_core::configuration::fields::{Presence, by_key, resolver};
+use tessera_core::configuration::transport::{self, SQL_OPTIONS, SQL_UNVERIFIED};
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::{Channel, ResolverKind};
 use tessera_core::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, type_name};
 use tessera_core::secret::url_password::UrlParts;
 use tessera_core::settings;
 use tessera_core::settings::masking::{Syntax, mask};
+use tessera_core::token::radius::ALLOW_UNSIGNED;
 
 use crate::database::is_true;
 use crate::names::resolver_name;
@@ -141,6 +143,13 @@ impl Plan {
             ];
             parameters.extend(moved.map(|(key, value)| (key.to_owned(), Secret::new(value))));
         }
+        let parameter = |key: &str| parameters.get(key).map_or("", Secret::expose);
+        if let Some(options) = transport::with_sql_mode(parameter, SQL_UNVERIFIED) {
+            parameters.insert(SQL_OPTIONS.to_owned(), Secret::new(options));
+            self.report
+                .entry(Kind::Resolver, name)
+                .note(format!("the database stays unverified ({SQL_UNVERIFIED})"));
+        }
         let fields = resolver::fields(kind);
         parameters.retain(|key, _| by_key(fields, key).is_some());
         for field in fields.iter().filter(|field| matches!(field.presence, Presence::MayBeEmpty)) {
@@ -169,7 +178,7 @@ impl Plan {
         };
         let entry = self.report.entry(Kind::Provider, &format!("{}/{name}", sends.name()));
         let logins = || Logins::with_token_types(&[sends.name()]);
-        let ProviderDefinition { class, timeout, mut config } = match definition {
+        let ProviderDefinition { class, timeout, config } = match definition {
             Ok(definition) => definition,
             Err(reason) => return entry.mark_left_out(reason).affect(Direction::MayReject, logins()),
         };
@@ -178,14 +187,20 @@ impl Plan {
                 .mark_left_out(format!("Tessera has no provider class {class}"))
                 .affect(Direction::MayReject, logins());
         };
-        for setting in ignored_settings(known_class, &Value::Object(config.clone())) {
-            if !setting.reason.is_tolerated() {
-                config.remove(&setting.key);
+        // Waive TLS first, because a certificate has no effect without it, and again if an invalid switch was removed.
+        let mut config = Value::Object(config);
+        let waived = transport::waive_provider_tls(known_class, &mut config);
+        for setting in ignored_settings(known_class, &config) {
+            if let Some(members) = config.as_object_mut().filter(|_| !setting.reason.is_tolerated()) {
+                members.remove(&setting.key);
                 entry.mark_partial(setting.to_string()).affect(Direction::MayReject, logins());
             }
         }
+        if let Some(switch) = waived.or_else(|| transport::waive_provider_tls(known_class, &mut config)) {
+            entry.note(format!("the connection stays unencrypted ({switch}=false)"));
+        }
         let timeout = if timeout.is_empty() { DEFAULT_PROVIDER_TIMEOUT.to_owned() } else { timeout };
-        let config = Secret::new(Value::Object(config).to_string());
+        let config = Secret::new(config.to_string());
         self.providers.push(NewProvider { sends, name: name.to_owned(), class, timeout, config, is_default });
         entry
     }
@@ -220,7 +235,12 @@ impl Plan {
     }
 
     /// Adds a token, or reports why its translation failed.
-    pub(crate) fn add_token(&mut self, row_id: &str, token: MigratedToken, translation: Result<(), String>) {
+    pub(crate) fn add_token(
+        &mut self,
+        row_id: &str,
+        mut token: MigratedToken,
+        translation: Result<(), String>,
+    ) {
         let entry = self.report.entry(Kind::Token, &token.serial);
         if let Err(reason) = translation {
             entry
@@ -228,6 +248,11 @@ impl Plan {
                 .affect(Direction::MayReject, Logins::with_token(&token.serial, token.owner.as_ref()));
             self.affected_owners.extend(token.owner.map(|owner| (token.serial, (owner, token.realms))));
             return;
+        }
+        let radius_server = token.info.get("radius.server").and_then(Value::as_str);
+        if token.token_type == "radius" && radius_server.is_some_and(|server| !transport::is_local(server)) {
+            token.info.insert(ALLOW_UNSIGNED.to_owned(), "1".into());
+            entry.note(format!("unsigned RADIUS replies stay accepted ({ALLOW_UNSIGNED})"));
         }
         self.counters.row_ids.extend(row_id.parse().ok().map(|id| (token.serial.clone(), id)));
         self.tokens.push(token);

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use tessera_core::policy::action_syntax::{RawValue, quoted};
 use tessera_core::policy::catalogue;
+use tessera_core::policy::forward_server::allow_unsigned;
 use tessera_core::policy::validate::normalize_policy;
 use tessera_core::policy::value::ActionValue as _;
 use tessera_core::policy::{ColumnError, Policy, Scope};
@@ -41,6 +42,8 @@ impl Policies {
         if self.iter().any(|policy| policy.name.as_str() == name) {
             return Err(format!("another policy is already named {name}"));
         }
+        // The old servers accept RADIUS replies without a Message-Authenticator.
+        let record = PolicyV1 { action: allow_unsigned(&record.action, |_| true).into(), ..record };
         let record = normalize_policy(record).map_err(|error| error.to_string())?;
         let policy = Policy::compile(name.into(), Arc::new(record));
         match policy.first_error() {

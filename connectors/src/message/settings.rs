@@ -9,13 +9,13 @@ use tessera_core::configuration::fields::number_format::format_number;
 use tessera_core::configuration::fields::provider::supported_fields;
 use tessera_core::configuration::fields::secret_masking::redact_response;
 use tessera_core::configuration::fields::{self, Field};
+use tessera_core::configuration::transport::Encryption;
 use tessera_core::decide::sealed_fields::provider_encryption_context;
 use tessera_core::message::ProviderRef;
 use tessera_core::message::phone_number::NumberError;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 use tessera_core::secret::{Keyring, Purpose, SecretText};
-use tessera_core::settings::is_off;
 use tokio::time::Instant;
 
 use super::{Concern, ProviderError, recipient_error, refused_error, rejection};
@@ -131,9 +131,8 @@ impl Settings {
         }
     }
 
-    /// Returns true if a boolean is unset or clearly off. An invalid value is neither on nor off.
-    pub(super) fn is_off(&self, key: &str) -> bool {
-        self.value(key).map(as_text).is_none_or(|text| text.trim().is_empty() || is_off(text.trim()))
+    pub(super) fn encryption(&self) -> Encryption {
+        Encryption::of(self.class, &Value::Object(self.values.clone()))
     }
 
     /// Reads a port, given as a number or a string.

@@ -26,13 +26,14 @@ use tessera_core::audit::event::Event;
 use tessera_core::audit::event::destination::Destination;
 use tessera_core::audit::event::syslog::frames;
 use tessera_core::record::{SinkFormat, SinkFraming, SinkV1};
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
 
 use super::{CONNECT_TIMEOUT, SinkError};
+use crate::tls::Stream;
 
 const SETTLE_TIME: Duration = Duration::from_secs(1);
 /// How long one connection carries events. Longer means fewer handshakes, but more repeats after a failure.
@@ -45,10 +46,6 @@ const CLOSE_DELAY_MAX: Duration = Duration::from_millis(500);
 const REJECTION_TIMEOUT: Duration = Duration::from_secs(2);
 /// Long enough for a slow server to empty the socket buffers, which can hold thousands of events.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
-
-trait Stream: AsyncRead + AsyncWrite + Send + Sync + Unpin {}
-
-impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin> Stream for T {}
 
 pub(super) struct Syslog {
     destination: Destination,

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 pub(crate) use self::error::ForwardError;
 use self::http::HttpServer;
-use super::radius::{self, Outcome, RadiusState, Request, Server};
+use super::radius::{self, Outcome, Request, Server};
 use super::{TIMEOUT, host_and_port, spawn_with_timeout};
 use crate::http::Route;
 use crate::tls::Trust;
@@ -50,7 +50,7 @@ impl ForwardServers {
 /// Holds the HTTP clients, which are created lazily, and tracks server health.
 #[derive(Debug, Default)]
 struct Servers {
-    radius: RadiusState,
+    radius: ServerHealth,
     health: ServerHealth,
     verifying_client: Mutex<Option<reqwest::Client>>,
     insecure_client: Mutex<Option<reqwest::Client>>,

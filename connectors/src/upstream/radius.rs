@@ -1,17 +1,14 @@
 //! A RADIUS client for password authentication (RFC 2865, RFC 3579 section 3.2 for Message-Authenticator).
 //!
 //! An attacker who can modify packets can turn an Access-Reject without a Message-Authenticator into an Access-Accept
-//! (CVE-2024-3596). Old servers do not send a Message-Authenticator, so the attribute is required only from servers
-//! that have sent it before.
+//! (CVE-2024-3596). So such replies are ignored, unless the definition of the server allows them.
 
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
 mod packet;
 
-use std::collections::HashSet;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use tessera_core::algo::radius::PACKET_MAX;
@@ -29,47 +26,14 @@ use crate::upstream_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_
 const RETRY_INTERVAL: Duration = UNRESPONSIVE_AFTER;
 /// Limit on the addresses tried per host name.
 const ADDRESSES_MAX: usize = 8;
-/// Maximum number of entries in `SigningServers`.
-const SIGNING_SERVERS_MAX: usize = 10_000;
-
-/// Information that this node has gathered about RADIUS servers since it started.
-#[derive(Debug, Default)]
-pub(crate) struct RadiusState {
-    servers_known_to_sign: ServersKnownToSign,
-    /// Tracked per address, because some addresses of a host may be unreachable.
-    health: ServerHealth,
-}
-
-/// The servers that have sent a Message-Authenticator.
-#[derive(Debug, Default)]
-struct ServersKnownToSign(Mutex<HashSet<(String, u16)>>);
-
-impl ServersKnownToSign {
-    fn add(&self, server: &Server<'_>) {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if state.len() < SIGNING_SERVERS_MAX {
-            state.insert(server.name());
-        }
-    }
-
-    fn contains(&self, server: &Server<'_>) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).contains(&server.name())
-    }
-}
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Server<'a> {
     pub(crate) host: &'a str,
     pub(crate) port: u16,
     pub(crate) secret: &'a SecretText,
-    /// Whether the server's replies must always have a Message-Authenticator.
+    /// Whether the server's replies must have a Message-Authenticator.
     pub(crate) must_sign: bool,
-}
-
-impl Server<'_> {
-    fn name(&self) -> (String, u16) {
-        (self.host.to_ascii_lowercase(), self.port)
-    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,22 +45,23 @@ pub(crate) enum Outcome {
     Unsigned,
 }
 
-/// Sends an Access-Request to each of the server's addresses until one replies or the deadline passes.
+/// Sends an Access-Request to each of the server's addresses until one replies or the deadline passes. `health` is
+/// tracked per address, because some addresses of a host may be unreachable.
 pub(super) async fn authenticate(
     server: &Server<'_>,
-    state: &RadiusState,
+    health: &ServerHealth,
     request: &Request<'_>,
     deadline: Instant,
 ) -> Result<Outcome, RadiusError> {
     let lookup = lookup_host((server.host, server.port));
     let Ok(Ok(found)) = timeout_at(deadline, lookup).await else { return Ok(Outcome::NoResponse) };
-    authenticate_at(found.take(ADDRESSES_MAX).collect(), server, state, request, deadline).await
+    authenticate_at(found.take(ADDRESSES_MAX).collect(), server, health, request, deadline).await
 }
 
 async fn authenticate_at(
     addresses: Vec<SocketAddr>,
     server: &Server<'_>,
-    state: &RadiusState,
+    health: &ServerHealth,
     request: &Request<'_>,
     deadline: Instant,
 ) -> Result<Outcome, RadiusError> {
@@ -106,22 +71,18 @@ async fn authenticate_at(
     let secret = server.secret.expose().as_bytes();
     let packet = Zeroizing::new(encode(identifier, &authenticator, secret, request)?);
     let pending = PendingRequest { identifier, authenticator: &authenticator, secret };
-    let policy = SignaturePolicy {
-        server,
-        signers: &state.servers_known_to_sign,
-        saw_unsigned: AtomicBool::new(false),
-    };
+    let policy = SignaturePolicy { server, saw_unsigned: AtomicBool::new(false) };
     let is_only_address = addresses.len() == 1;
     let named = addresses.into_iter().map(|address| {
-        let name: ServerKey = state.health.key(address.to_string(), Some(server.secret));
+        let name: ServerKey = health.key(address.to_string(), Some(server.secret));
         (name, address)
     });
-    let addresses = state.health.sort_by_health(named.collect());
+    let addresses = health.sort_by_health(named.collect());
     let attempts = addresses.iter().map(|(name, address)| {
         (name, RETRY_INTERVAL, exchange(*address, &packet, &pending, &policy, (deadline, is_only_address)))
     });
     if let Some(Some(reply)) =
-        state.health.query(attempts.collect(), request.state.is_some(), Option::is_some).await
+        health.query(attempts.collect(), request.state.is_some(), Option::is_some).await
     {
         return Ok(Outcome::Reply(reply));
     }
@@ -156,19 +117,12 @@ async fn exchange(
 /// Decides whether to accept replies without a Message-Authenticator.
 struct SignaturePolicy<'a> {
     server: &'a Server<'a>,
-    signers: &'a ServersKnownToSign,
     saw_unsigned: AtomicBool,
 }
 
 impl SignaturePolicy<'_> {
-    /// Returns true if a reply is acceptable, given whether it is signed. Checks the latest state, because a concurrent
-    /// request may have discovered that the server signs its replies.
     fn accepts(&self, is_signed: bool) -> bool {
-        if is_signed {
-            self.signers.add(self.server);
-            return true;
-        }
-        if !self.server.must_sign && !self.signers.contains(self.server) {
+        if is_signed || !self.server.must_sign {
             return true;
         }
         if !self.saw_unsigned.swap(true, Ordering::Relaxed) {
@@ -233,7 +187,7 @@ mod tests {
         }
         let [unresponsive, answering] = &sockets[..] else { panic!() };
         let addresses = vec![unresponsive.local_addr().unwrap(), answering.local_addr().unwrap()];
-        let (secret, known) = (SecretText::from("geheim"), RadiusState::default());
+        let (secret, known) = (SecretText::from("geheim"), ServerHealth::default());
         let server = Server { host: "radius.test", port: 1812, secret: &secret, must_sign: false };
         let request =
             Request { user: "eva", password: &secret, state: None, nas_identifier: "otp", client: None };

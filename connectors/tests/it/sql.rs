@@ -307,17 +307,24 @@ async fn resolves_postgresql_users() {
     check_config_errors(driver, server.port, &cases).await;
     check_certificates(driver, &server).await;
 
-    // With only obsolete cipher suites, the default mode falls back to plaintext.
+    // With only obsolete cipher suites, TLS has to be turned off.
     server.run(
         "ALTER SYSTEM SET ssl_max_protocol_version = 'TLSv1.2'; ALTER SYSTEM SET ssl_ciphers = 'AES256-SHA256';
          SELECT pg_reload_conf();",
     );
     server.restart();
-    assert!(sql_resolver(driver, server.port, &[]).by_login("alice").await.unwrap().is_some());
-    let tls_required = sql_resolver(driver, server.port, &[("conParams", "sslmode=require")]);
-    assert!(tls_required.by_login("alice").await.is_err());
+    let plain = sql_resolver(driver, server.port, &[("conParams", "sslmode=disable")]);
+    assert!(plain.by_login("alice").await.unwrap().is_some());
+    assert!(
+        sql_resolver(driver, server.port, &[])
+            .by_login("alice")
+            .await
+            .unwrap_err()
+            .contains("sslmode=disable")
+    );
 
     // The restart breaks all pooled connections.
+    server.run("ALTER SYSTEM RESET ssl_ciphers;");
     server.restart();
     assert!(unfiltered.by_login("alice").await.unwrap().is_some());
     check_locked_table(&clock, driver, &server).await;
@@ -520,45 +527,27 @@ async fn lookups_on_stale_connections_are_retried() {
     assert_eq!(resolver.connectors.status().blocked_servers, 0);
 }
 
-/// The server offers only an obsolete cipher suite. Single-threaded, because log capture is per thread.
+/// A fallback would let an attacker force plaintext by disturbing the handshake.
 #[tokio::test]
-#[ignore = "servers: needs MariaDB"]
-async fn tls_failure_falls_back_to_plaintext_with_a_warning() {
+async fn a_failed_handshake_does_not_downgrade_to_plaintext() {
     let _clock = Clock::stop();
-    let mut server = SqlServer::start(DatabaseKind::MariaDb);
-    server.run(&format!("SET sql_mode = 'ANSI_QUOTES'; {USERS}"));
-    server.restart_with(&["--tls-version=TLSv1.2", "--ssl-cipher=AES256-SHA256"]);
-    let (log, _guard) = Log::capture();
-    let tls_preferred = sql_resolver("mysql", server.port, &[]);
-    assert!(tls_preferred.by_login("alice").await.unwrap().is_some());
-    assert_eq!(tls_preferred.test().await, expected_test_result());
-    assert_eq!(log.lines_containing("without encryption").len(), 1);
-    let tls_required = sql_resolver("mysql", server.port, &[("conParams", "sslmode=require")]);
-    assert!(tls_required.by_login("alice").await.unwrap_err().contains("TLS"));
-
-    // The error must mention the failed handshake, which is the real cause.
-    server.run(&format!("ALTER USER {} REQUIRE SSL;", ACCOUNT.0));
-    let resolver = sql_resolver("mysql", server.port, &[]);
-    let problem = resolver.by_login("alice").await.unwrap_err();
-    assert!(problem.contains("TLS") && problem.contains("Access denied"), "{problem}");
-    assert_eq!(resolver.connectors.status().blocked_servers, 1);
-}
-
-/// A fallback here would let an attacker force plaintext by cutting the encrypted connection.
-#[tokio::test]
-async fn broken_connection_does_not_downgrade_to_plaintext() {
-    let _clock = Clock::stop();
-    // The server agrees to TLS or starts its greeting, then closes the connection.
-    let greeting = b"\x4a\x00\x00\x00\x0a11.8";
-    for (driver, answer) in [("postgresql", &b"S"[..]), ("mysql", &greeting[..])] {
+    // PostgreSQL's answers that agree to TLS and decline it, each followed by garbage.
+    for (answer, mode) in [(b"S garbage", "sslmode=prefer"), (b"N garbage", "sslmode=verify-full")] {
         let times = Arc::new(AtomicUsize::new(0));
         let counted = Arc::clone(&times);
         let port = mock_server(move |mut stream| {
             counted.fetch_add(1, Ordering::Relaxed);
-            let _ = stream.write_all(answer);
+            let mut request = [0; 8];
+            for part in [&answer[..1], &answer[1..]] {
+                let _ = std::io::Read::read(&mut stream, &mut request);
+                let _ = stream.write_all(part);
+            }
+            let _ = std::io::copy(&mut stream, &mut std::io::sink());
         });
-        assert!(sql_resolver(driver, port, &[]).by_login("alice").await.is_err());
-        assert_eq!(times.load(Ordering::Relaxed), 1, "{driver}");
+        let problem =
+            sql_resolver("postgresql", port, &[("conParams", mode)]).by_login("alice").await.unwrap_err();
+        assert!(problem.contains("sslmode=disable"), "{problem}");
+        assert_eq!(times.load(Ordering::Relaxed), 1, "{mode}");
     }
 }
 

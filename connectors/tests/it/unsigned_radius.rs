@@ -101,38 +101,7 @@ fn check_unsigned(answer: Answer) {
 }
 
 #[tokio::test]
-async fn server_that_signed_once_must_keep_signing() {
-    let clock = Clock::stop();
-    let (server, other) = (Server::start().await, Server::start().await);
-    let connectors = Connectors::new(PathBuf::new());
-    let keys = keyring();
-    let ask = async |server: &Server, user| connectors.answer(&server.question(user, false), &keys).await;
-    assert_eq!(ask(&server, "eva").await, accepted(), "unsigned replies should be accepted at first");
-    assert_eq!(ask(&server, "signed").await, accepted());
-    check_unsigned(clock.fast_forward_through(ask(&server, "eva")).await);
-    assert_eq!(ask(&server, "signed").await, accepted(), "signed replies should still be accepted");
-    assert_eq!(ask(&other, "eva").await, accepted(), "other servers should be unaffected");
-}
-
-/// Once a server is known to sign its replies, unsigned replies are rejected even for requests already in flight.
-#[tokio::test]
-async fn signature_requirement_applies_to_in_flight_requests() {
-    let clock = Clock::stop();
-    let server = Server::start().await;
-    let connectors = Arc::new(Connectors::new(PathBuf::new()));
-    let (query, question) = (Arc::clone(&connectors), server.question("eva-w", false));
-    let early = tokio::spawn(async move { query.answer(&question, &keyring()).await });
-    while server.pending_replies.lock().unwrap().is_empty() {
-        assert!(!early.is_finished(), "the request has not arrived");
-        tokio::task::yield_now().await;
-    }
-    assert_eq!(connectors.answer(&server.question("signed", false), &keyring()).await, accepted());
-    server.release().await;
-    check_unsigned(clock.fast_forward_through(early).await.unwrap());
-}
-
-#[tokio::test]
-async fn signature_can_be_required_from_the_start() {
+async fn unsigned_replies_count_only_if_they_are_allowed() {
     let clock = Clock::stop();
     let server = Server::start().await;
     let connectors = Connectors::new(PathBuf::new());
@@ -140,4 +109,5 @@ async fn signature_can_be_required_from_the_start() {
         clock.fast_forward_through(connectors.answer(&server.question("eva", true), &keyring())).await,
     );
     assert_eq!(connectors.answer(&server.question("signed", true), &keyring()).await, accepted());
+    assert_eq!(connectors.answer(&server.question("eva", false), &keyring()).await, accepted());
 }

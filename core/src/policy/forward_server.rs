@@ -9,9 +9,10 @@ use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 
 use super::action_syntax::{ActionParseError, RawValue, parse_items, quoted, split};
 use super::catalogue::authentication::FORWARD_SERVER;
+use crate::configuration::transport::needs_signed_replies;
 use crate::secret::Sealed;
 use crate::secret::url_password::UrlParts;
-use crate::settings::parse_auto;
+use crate::settings::parse_switch;
 use crate::text::url::Url;
 
 /// The associated data that the encrypted secrets are bound to.
@@ -19,7 +20,7 @@ pub const SEAL_CONTEXT: &str = "forward_server";
 
 const SECRET: &str = "secret";
 const SEALED_SECRET_PARAM: &str = "encsecret";
-const REQUIRE_AUTHENTICATOR: &str = "require_message_authenticator";
+const ALLOW_UNSIGNED: &str = "allow_unsigned";
 
 /// An error from rewriting the secrets in an action field.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -58,13 +59,40 @@ pub(crate) fn unseal_secrets<S: AsRef<[u8]>>(action: &str, open: impl Fn(&Sealed
 
 /// Returns the URLs that carry an encrypted secret.
 pub(crate) fn sealed_urls(action: &str) -> Vec<String> {
+    urls_where(action, |url| parse_sealed_secret(url).is_some())
+}
+
+fn urls_where(action: &str, applies: impl Fn(&str) -> bool) -> Vec<String> {
     let mut urls = Vec::new();
     let collect = |url: &str| {
-        urls.extend(parse_sealed_secret(url).map(|_| url.to_owned()));
+        urls.extend(applies(url).then(|| url.to_owned()));
         Ok::<_, Infallible>(None)
     };
     // A malformed action forwards nothing.
     rewrite(action, collect).map(|_| urls).unwrap_or_default()
+}
+
+/// Accepts unsigned replies from the RADIUS servers that must sign only by default, if `applies` to their URL.
+#[must_use]
+pub fn allow_unsigned(action: &str, applies: impl Fn(&str) -> bool) -> String {
+    let waive = |url: &str| {
+        let (base, query) = url.split_once('?').unwrap_or((url, ""));
+        let separator = if query.is_empty() { "" } else { "&" };
+        (must_sign(url) == Some(true) && query_parameter(query, ALLOW_UNSIGNED).is_none() && applies(url))
+            .then(|| format!("{base}?{ALLOW_UNSIGNED}=true{separator}{query}"))
+    };
+    rewrite(action, |url| Ok::<_, Infallible>(waive(url))).unwrap_or_else(|_| action.to_owned())
+}
+
+/// Keeps `allow_unsigned` for the servers that the `stored` action names too.
+pub(crate) fn keep_exceptions(action: &str, stored: &str) -> String {
+    let waived = urls_where(stored, |url| must_sign(url) == Some(false));
+    allow_unsigned(action, |url| waived.iter().any(|old| old.split('?').next() == url.split('?').next()))
+}
+
+fn must_sign(url: &str) -> Option<bool> {
+    let Server::Radius { require_message_authenticator, .. } = parse_server(url)? else { return None };
+    Some(require_message_authenticator)
 }
 
 /// A server named by `forward_server`.
@@ -86,8 +114,7 @@ pub enum Server {
         port: u16,
         /// `None` if the secret is missing or malformed.
         secret: Option<Sealed>,
-        /// Whether replies must have a Message-Authenticator. If false, the attribute becomes mandatory only once the
-        /// server has sent it in a reply.
+        /// Whether replies must have a Message-Authenticator.
         require_message_authenticator: bool,
     },
 }
@@ -113,14 +140,14 @@ fn parse_server(url: &str) -> Option<Server> {
         }
         "radius" if matches!(tail, "" | "/") => {
             let (host, port) = host_and_port(authority)?;
-            // Fail closed: an unrecognized value may be a typo.
-            let must_sign = query_parameter(query, REQUIRE_AUTHENTICATOR)
-                .is_some_and(|word| parse_auto(word) != Some(false));
+            let allows_unsigned =
+                query_parameter(query, ALLOW_UNSIGNED).map(|word| parse_switch(word) == Some(true));
+            let require_message_authenticator = needs_signed_replies(&host, allows_unsigned);
             Some(Server::Radius {
                 host,
                 port,
                 secret: parse_sealed_secret(url),
-                require_message_authenticator: must_sign,
+                require_message_authenticator,
             })
         }
         _ => None,
@@ -322,6 +349,19 @@ mod tests {
     }
 
     #[test]
+    fn an_exception_stays_with_its_server() {
+        let stored = "forward_server=radius://a/?allow_unsigned=true&encsecret=1 radius://b/?encsecret=1";
+        for (urls, expected) in [
+            ("radius://a/?secret=x", "radius://a/?allow_unsigned=true&secret=x"),
+            ("radius://a/?allow_unsigned=false", "radius://a/?allow_unsigned=false"),
+            ("radius://b/?secret=x radius://c/", "radius://b/?secret=x radius://c/"),
+        ] {
+            let action = keep_exceptions(&format!("forward_server={urls}"), stored);
+            assert_eq!(action, format!("forward_server={expected}"));
+        }
+    }
+
+    #[test]
     fn parses_server_urls() {
         let http = |url: &str, verifies| {
             vec![Server::Http { url: url.to_owned(), verify_tls: verifies, password: None }]
@@ -334,7 +374,7 @@ mod tests {
                 require_message_authenticator: signs,
             }]
         };
-        let radius = |host: &str, port| server(host, port, false);
+        let radius = |host: &str, port| server(host, port, true);
         for (value, expected) in [
             ("https://a.example/validate/check", http("https://a.example/validate/check", true)),
             ("http://a:8080?x=1", http("http://a:8080", true)),
@@ -344,11 +384,10 @@ mod tests {
             ("radius://a", radius("a", 1812)),
             ("radius://a:1645/?secret=x", radius("a", 1645)),
             ("radius://[2001:db8::1]:1813", radius("2001:db8::1", 1813)),
-            ("radius://[::1]/", radius("::1", 1812)),
-            ("radius://a?require_message_authenticator=auto", radius("a", 1812)),
-            ("radius://a?x&require_message_authenticator=Yes", server("a", 1812, true)),
-            ("radius://a?require_message_authenticator=true", server("a", 1812, true)),
-            ("radius://a?require_message_authenticator=alwys", server("a", 1812, true)),
+            ("radius://[::1]/", server("::1", 1812, false)),
+            ("radius://a?x&allow_unsigned=True", server("a", 1812, false)),
+            ("radius://a?allow_unsigned=ture", radius("a", 1812)),
+            ("radius://[::1]?allow_unsigned=false", radius("::1", 1812)),
             ("ftp://x radius:// radius://a:0 radius://a:port radius://a/path https://", Vec::new()),
         ] {
             assert_eq!(servers(value), expected, "{value}");

@@ -4,8 +4,8 @@ use std::net::{IpAddr, SocketAddr};
 
 use super::leavers::parse_period;
 use super::notifications::is_event_list;
+use super::parse_switch;
 use super::value_type::ValueType::{self, Format, List};
-use super::{parse_auto, parse_switch};
 use crate::algo::ocra::Suite;
 use crate::text::url::Url;
 use crate::time::time_zone::Zone;
@@ -13,7 +13,6 @@ use crate::time::time_zone::Zone;
 pub(super) const ADDRESSES: ValueType = List("a comma-separated list of IP addresses and networks", |item| {
     parse_address(item).is_some() || is_network(item)
 });
-pub(super) const AUTO_OR_YES: ValueType = Format("auto or yes", |text| parse_auto(text).is_some());
 pub(super) const ERROR_CODES: ValueType =
     List("a comma-separated list of error numbers", |item| item.parse::<i32>().is_ok());
 pub(super) const EVENTS: ValueType =

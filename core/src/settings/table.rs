@@ -146,7 +146,6 @@ table! {
     // Unlike in LinOTP, this is on by default, because those servers receive PINs and OTPs.
     row("remote.verify_ssl_certificate", SWITCH, "True") => verifies_remote_certificates: bool;
     row("RADIUS_NAS_IDENTIFIER", Text, "LinOTP").alias("", "") => radius_nas_identifier: &str;
-    row("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", formats::AUTO_OR_YES, "auto").if_invalid("yes") => authenticator_mode: &str;
 
     // Policies, the API and the cluster
     row("policy_time_zone", formats::ZONE, "UTC") => time_zone_name: &str;

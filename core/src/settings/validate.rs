@@ -100,9 +100,6 @@ mod tests {
             ("token.last_access", "sometimes", false),
             ("policy_time_zone", "CET-1CEST,M3.5.0,M10.5.0/3", true),
             ("policy_time_zone", "Europe/Berlin", true),
-            ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "Yes", true),
-            ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "auto", true),
-            ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "no", false),
             ("DefaultOtpLen", "anything", false),
             ("my.own", "anything", true),
         ];

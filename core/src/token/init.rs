@@ -103,6 +103,8 @@ pub struct UpstreamParams {
     pub secret: Option<SecretText>,
     /// `local_checkpin`: whether the PIN is checked locally.
     pub checks_pin: Option<bool>,
+    /// `allow_unsigned`: whether a RADIUS server may reply without a Message-Authenticator.
+    pub allows_unsigned: Option<bool>,
 }
 
 #[derive(Clone, Debug, Default)]

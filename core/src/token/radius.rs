@@ -4,6 +4,7 @@ use data_encoding::HEXLOWER;
 
 use super::remote::{Upstream, remote_transaction_id, set};
 use super::{Attempt, TokenDraft, TokenError, seed_text};
+use crate::configuration::transport::needs_signed_replies;
 use crate::decision::Refusal;
 use crate::decision::facts::{ForwardedLogin, Question, RemoteServer};
 use crate::policy::forward_server::host_and_port;
@@ -17,6 +18,8 @@ pub(super) struct Radius;
 const SERVER: &str = "radius.server";
 const USER: &str = "radius.user";
 const SECRET: &str = "radius.secret";
+/// The token info key that waives the Message-Authenticator of replies if it is 1.
+pub const ALLOW_UNSIGNED: &str = "radius.allow_unsigned";
 
 impl Upstream for Radius {
     const NAME_AND_PREFIX: (&'static str, &'static str) = ("radius", "LSRA");
@@ -24,7 +27,7 @@ impl Upstream for Radius {
 
     /// The shared secret is hex-encoded and stored as the seed.
     fn set_up(&self, request: &Init, draft: &mut TokenDraft) -> Result<Option<bool>, Refusal> {
-        let UpstreamParams { server, user, secret, checks_pin, .. } = &request.radius;
+        let UpstreamParams { server, user, secret, checks_pin, allows_unsigned, .. } = &request.radius;
         let server = server.as_deref().ok_or(Refusal::MissingParameter(SERVER))?;
         let user = user.as_deref().ok_or(Refusal::MissingParameter(USER))?;
         let secret = secret.as_ref().ok_or(Refusal::MissingParameter(SECRET))?;
@@ -32,6 +35,9 @@ impl Upstream for Radius {
             return Err(Refusal::invalid(SERVER, "expected host or host:port"));
         }
         let info = &mut draft.token.info;
+        if allows_unsigned.is_some() || token_info::text(info, SERVER) != Some(server) {
+            set(info, ALLOW_UNSIGNED, allows_unsigned.map(|is_allowed| if is_allowed { "1" } else { "0" }));
+        }
         set(info, SERVER, Some(server));
         set(info, USER, Some(user));
         draft.seed = Some(SecretText::new(HEXLOWER.encode(secret.expose().as_bytes())));
@@ -57,7 +63,7 @@ impl Upstream for Radius {
             timeout_seconds: None,
             http: Default::default(),
         };
-        let must_sign = attempt.settings.requires_message_authenticator();
+        let must_sign = needs_signed_replies(&host, text(ALLOW_UNSIGNED).map(|flag| flag == "1"));
         let secret = SecretText::new(secret);
         let server = RemoteServer::Radius {
             host,

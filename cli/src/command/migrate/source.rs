@@ -1,11 +1,11 @@
 //! The options that locate the old database and its key file.
 
-use std::net::IpAddr;
 use std::path::PathBuf;
 
 use anyhow::ensure;
 use clap::Args;
 use tessera_client::Secret;
+use tessera_core::configuration::transport::is_local;
 use tessera_core::secret::url_password::with_masked_password;
 use tessera_migrate::{KeyFile, Location, MigrationError, Plan, ServerConfig};
 
@@ -102,12 +102,7 @@ fn password(file: Option<&str>, variable: &str) -> anyhow::Result<Option<Secret>
 }
 
 fn is_remote_http(url: &str) -> bool {
-    reqwest::Url::parse(url).is_ok_and(|url| {
-        let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
-        url.scheme() == "http"
-            && host != "localhost"
-            && !host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
-    })
+    reqwest::Url::parse(url).is_ok_and(|url| url.scheme() == "http" && !url.host_str().is_some_and(is_local))
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use tessera_core::configuration::fields::provider::{
     OAUTH_CLIENT_ID, OAUTH_CLIENT_SECRET, OAUTH_URL, fields, supported_fields,
 };
 use tessera_core::configuration::fields::{Field, FieldType, Presence, Role, by_key, by_role};
+use tessera_core::configuration::transport::tls_switch;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 
@@ -85,7 +86,7 @@ pub(crate) struct Add {
     /// SMS: prefix of the gateway's response on success [default: accept any 2xx response]
     #[arg(long, value_name = "TEXT")]
     success: Option<String>,
-    /// Email: connect without TLS
+    /// Connect to the mail server or SMS centre without TLS
     #[arg(long)]
     plain: bool,
     /// PEM file with the CA certificates to trust instead of each node's trust store
@@ -254,10 +255,9 @@ impl Add {
         for field in fields(class) {
             match (field.role, &self.ca_certificate) {
                 _ if field.is_secret() => self.fill_password(settings, class, field)?,
-                (Some(Role::StartTls | Role::ImplicitTls), _) if self.plain => settings.remove(field.key),
-                (Some(Role::StartTls), _) if class == ProviderClass::SmtpEmail && !exists => {
-                    settings.set(field.key, true);
-                }
+                _ if tls_switch(class) == Some(field.key) && self.plain => settings.set(field.key, false),
+                (Some(Role::ImplicitTls), _) if self.plain => settings.remove(field.key),
+                (Some(Role::StartTls), _) if !exists => settings.set(field.key, true),
                 (Some(Role::CaCertificate), Some(path)) => {
                     // Remove the upper-case form of the key, which would take precedence in every provider class.
                     settings.remove(&field.key.to_uppercase());

@@ -8,15 +8,19 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
+use rustls::pki_types::ServerName;
+use tessera_core::configuration::transport::Encryption;
+use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, interval, sleep, timeout, timeout_at};
+use tokio_rustls::TlsConnector;
 use zeroize::Zeroizing;
 
 use super::super::ProviderError;
 use super::super::settings::Settings;
 use super::{Concern, put_c_string, refused_error, rejection, status_error};
+use crate::tls::{self, client_config, describe_tls_error};
 
 /// Command IDs. A response has the request's ID with the highest bit set.
 const BIND_TRANSMITTER: u32 = 0x02;
@@ -62,6 +66,7 @@ const ACCOUNTS_MAX: usize = 100;
 #[derive(Default)]
 pub(crate) struct Sessions(Mutex<Vec<(Arc<Account>, SharedSlot)>>);
 
+type Stream = BufReader<Box<dyn tls::Stream>>;
 type SharedSlot = Arc<tokio::sync::Mutex<SessionSlot>>;
 
 struct SessionSlot {
@@ -94,6 +99,7 @@ impl std::fmt::Debug for Sessions {
 struct Account {
     host: String,
     port: u16,
+    uses_tls: bool,
     login: Zeroizing<Vec<u8>>,
 }
 
@@ -107,7 +113,12 @@ impl Account {
         // unspecified.
         login.extend([SMPP_VERSION, 0, 0, 0]);
         let host = settings.required("server")?.to_owned();
-        Ok(Self { host, port: settings.port_or_default("port"), login })
+        Ok(Self {
+            host,
+            port: settings.port_or_default("port"),
+            uses_tls: settings.encryption() != Encryption::None,
+            login,
+        })
     }
 }
 
@@ -215,11 +226,12 @@ impl Session {
         let mut refusal = None;
         loop {
             let connect_future = TcpStream::connect((account.host.as_str(), account.port));
-            let mut stream = timeout(settings.connect_timeout, connect_future)
+            let socket = timeout(settings.connect_timeout, connect_future)
                 .await
                 .map_err(|_| ProviderError::Unavailable("connection timed out".to_owned()))?
                 .map_err(|error| ProviderError::Unavailable(error.to_string()))?;
             // Nothing has been sent yet, so another provider can safely be tried.
+            let mut stream = open_stream(settings, account, socket).await?;
             let status = log_in(&mut stream, *bind, &account.login)
                 .await
                 .map_err(|error| ProviderError::Unavailable(format!("connection lost: {error}")))?;
@@ -254,7 +266,25 @@ impl Session {
 /// Command ID, status and sequence number.
 type PduHeader = (u32, u32, u32);
 
-async fn log_in(stream: &mut TcpStream, bind: u32, login: &[u8]) -> std::io::Result<u32> {
+async fn open_stream(
+    settings: &Settings,
+    account: &Account,
+    socket: TcpStream,
+) -> Result<Stream, ProviderError> {
+    if !account.uses_tls {
+        return Ok(BufReader::new(Box::new(socket)));
+    }
+    let config = client_config(settings.trust_setting().await?.as_trust()).map_err(refused_error)?;
+    let name = ServerName::try_from(account.host.clone()).map_err(refused_error)?;
+    let handshake = timeout(IO_TIMEOUT, TlsConnector::from(Arc::new(config)).connect(name, socket));
+    let stream = handshake.await.unwrap_or_else(|elapsed| Err(elapsed.into())).map_err(|error| {
+        let cause = describe_tls_error(&error).unwrap_or_else(|| format!("TLS failed: {error}"));
+        ProviderError::Unavailable(format!("{cause}; set use_ssl=false if the SMSC has no TLS"))
+    })?;
+    Ok(BufReader::new(Box::new(stream)))
+}
+
+async fn log_in(stream: &mut Stream, bind: u32, login: &[u8]) -> std::io::Result<u32> {
     stream.write_all(&pdu(bind, 1, login)).await?;
     loop {
         let header = read(stream).await?;
@@ -265,7 +295,7 @@ async fn log_in(stream: &mut TcpStream, bind: u32, login: &[u8]) -> std::io::Res
 }
 
 /// Runs a session until it expires or fails. Requests that are still queued move to the next session.
-async fn serve(mut stream: TcpStream, mut requests: mpsc::Receiver<Request>) {
+async fn serve(mut stream: Stream, mut requests: mpsc::Receiver<Request>) {
     let mut waiting = BTreeMap::new();
     let cooldown = run_session(&mut stream, &mut requests, &mut waiting).await;
     for answer in waiting.into_values() {
@@ -278,7 +308,7 @@ async fn serve(mut stream: TcpStream, mut requests: mpsc::Receiver<Request>) {
 /// Relays requests and responses. Returns how long to wait before binding again, which gives other nodes a chance to
 /// use the SMPP account.
 async fn run_session(
-    stream: &mut TcpStream,
+    stream: &mut Stream,
     requests: &mut mpsc::Receiver<Request>,
     waiting: &mut BTreeMap<u32, oneshot::Sender<RequestOutcome>>,
 ) -> Duration {
@@ -301,7 +331,7 @@ async fn run_session(
                     return Duration::ZERO;
                 }
             }
-            _ = stream.peek(&mut next) => {
+            _ = stream.fill_buf() => {
                 let Ok(Ok(message)) = timeout(IO_TIMEOUT, read(stream)).await else { return Duration::ZERO };
                 last_received = Instant::now();
                 if let Some((number, status)) = as_response(message) {
@@ -330,7 +360,7 @@ async fn run_session(
 }
 
 /// Responds to a request from the SMSC. Returns false if the session has ended.
-async fn reply(stream: &mut TcpStream, (command, _, number): PduHeader) -> bool {
+async fn reply(stream: &mut Stream, (command, _, number): PduHeader) -> bool {
     match command {
         ENQUIRE_LINK => write(stream, &pdu(ENQUIRE_LINK | RESPONSE_BIT, number, &[])).await,
         // A delivery receipt or an inbound SMS. Acknowledge it with an empty message ID, or the SMSC keeps resending
@@ -350,7 +380,7 @@ pub(super) fn as_response((command, status, sequence): PduHeader) -> Option<(u32
     (command & RESPONSE_BIT != 0).then_some((sequence, if is_unexpected { u32::MAX } else { status }))
 }
 
-async fn write(stream: &mut TcpStream, bytes: &[u8]) -> bool {
+async fn write(stream: &mut Stream, bytes: &[u8]) -> bool {
     matches!(timeout(IO_TIMEOUT, stream.write_all(bytes)).await, Ok(Ok(())))
 }
 

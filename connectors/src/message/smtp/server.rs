@@ -8,12 +8,12 @@ use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::extension::ClientId;
 use rustls::ClientConfig;
 use tessera_core::configuration::fields::provider::OAUTH_URL;
+use tessera_core::configuration::transport;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::secret::SecretText;
 use tokio::time::Instant;
 
 use crate::error::error_chain;
-use crate::http::is_loopback;
 use crate::message::mime::sender;
 use crate::message::settings::{Settings, as_text};
 use crate::message::{ProviderError, refused_error};
@@ -28,6 +28,8 @@ pub(super) struct Server {
     pub(super) deadline: Instant,
     pub(super) helo_name: ClientId,
     pub(super) encryption: Encryption,
+    /// The name of the setting that turns STARTTLS off.
+    pub(super) tls_switch: &'static str,
     /// Empty for [`Login::Anonymous`].
     pub(super) user: String,
     pub(super) login: Login,
@@ -93,19 +95,17 @@ impl Server {
             Some((host, port)) if !host.contains(':') => (host, port.parse().ok()),
             _ => (server, None),
         };
-        let (encryption, default_port) = if settings.is_on(names.use_ssl) {
-            (Encryption::Implicit(tls_config(settings).await?), 465)
-        } else if settings.is_on(names.start_tls) {
-            (Encryption::StartTls(tls_config(settings).await?), 587)
-        } else if settings.is_off(names.use_ssl) && settings.is_off(names.start_tls) {
-            (Encryption::None, 25)
-        } else {
-            // A stored typo must not send passwords and OTPs in plaintext. STARTTLS works on the same port.
-            (Encryption::StartTls(tls_config(settings).await?), 25)
+        let (encryption, default_port) = match settings.encryption() {
+            transport::Encryption::None => (Encryption::None, 25),
+            transport::Encryption::Implicit => (Encryption::Implicit(tls_config(settings).await?), 465),
+            transport::Encryption::StartTls => {
+                let port = if settings.is_on(names.start_tls) { 587 } else { 25 };
+                (Encryption::StartTls(tls_config(settings).await?), port)
+            }
         };
         let sender = sender(settings)?.email;
         let (user, login) = login(settings, names, &sender);
-        if matches!((&login, &encryption), (Login::Oauth, Encryption::None)) && !is_loopback(host) {
+        if matches!((&login, &encryption), (Login::Oauth, Encryption::None)) && !transport::is_local(host) {
             return Err(refused_error(format!("OAuth requires {} or {}", names.start_tls, names.use_ssl)));
         }
         Ok(Self {
@@ -115,6 +115,7 @@ impl Server {
             deadline: settings.deadline,
             helo_name: ehlo_name(settings, &sender).await,
             encryption,
+            tls_switch: names.start_tls,
             user,
             login,
         })

@@ -84,7 +84,10 @@ async fn request_tls(server: &Server, socket: TcpStream) -> Result<TcpStream, Pr
         socket.try_clone().and_then(TcpStream::from_std).map_err(|error| connect_error(&error))?;
     let mut connection = greet_in_plain_text(server, duplicate).await?;
     if !connection.can_starttls() {
-        return Err(refused_error("the server does not offer STARTTLS"));
+        let switch = server.tls_switch;
+        return Err(refused_error(format!(
+            "the server does not offer STARTTLS; set {switch}=false to send in plaintext"
+        )));
     }
     connection.command(Starttls).await.map_err(classify_error)?;
     drop(connection);

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use percent_encoding::percent_decode_str;
 use reqwest::Url;
+use tessera_core::configuration::transport::is_local;
 use tessera_core::secret::SecretText;
 
 use super::super::definition::{Definition, DefinitionError, file_path};
@@ -126,7 +127,7 @@ impl Server {
             database,
             user: url_or_param(&url.user, "User"),
             password: SecretText::new(percent_decoded(definition.secret("Password")?.expose())),
-            encryption: Encryption::Preferred,
+            encryption: Encryption::VerifyFull,
             ignores_login_case: false,
             ca_certificates: match definition.text("CACERTIFICATE") {
                 "" => CaCertificates::None,
@@ -157,7 +158,8 @@ impl Server {
             }
         }
         self.encryption = match (encryption, &self.ca_certificates) {
-            (mode, CaCertificates::None) => mode.unwrap_or(Encryption::Preferred),
+            (None, CaCertificates::None) if is_local(&self.host) => Encryption::Preferred,
+            (Some(mode), CaCertificates::None) => mode,
             (None | Some(Encryption::Required | Encryption::VerifyFull), _) => Encryption::VerifyFull,
             (Some(Encryption::Off | Encryption::Preferred), _) => {
                 let problem = "this sslmode would ignore the CA certificate; remove one of them";
@@ -268,4 +270,37 @@ fn parse_column_map(text: &str) -> Result<BTreeMap<String, String>, DefinitionEr
         }
     }
     Ok(map)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn other_machines_are_verified_unless_a_mode_is_named() {
+        for (host, options, expected) in [
+            ("db.example", "charset=utf8", Encryption::VerifyFull),
+            ("db.example", "sslmode=prefer", Encryption::Preferred),
+            ("db.example", "ssl_mode=DISABLED", Encryption::Off),
+            ("db.example", "unix_socket=/run/mysqld.sock", Encryption::Preferred),
+            ("localhost", "", Encryption::Preferred),
+        ] {
+            let server = Server {
+                dialect: Dialect::MySql,
+                host: host.to_owned(),
+                port: 3306,
+                database: String::new(),
+                user: String::new(),
+                password: "".into(),
+                encryption: Encryption::Off,
+                ca_certificates: CaCertificates::None,
+                ignores_login_case: false,
+            };
+            assert_eq!(
+                server.with_options(options, Path::new("")).unwrap().encryption,
+                expected,
+                "{host} {options}"
+            );
+        }
+    }
 }

@@ -1,6 +1,5 @@
 //! A connection to any supported database.
 
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use sqlx::mysql::{MySqlConnectOptions, MySqlSslMode};
@@ -14,7 +13,6 @@ use sqlx::{
 
 use super::config::{CaCertificates, Encryption, Server};
 use super::dialect::{Dialect, is_binary_type};
-use super::error::to_failure;
 use super::queries::Statement;
 use super::rows::Row;
 
@@ -22,14 +20,7 @@ use super::rows::Row;
 const BUSY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Connection options. Does not implement `Debug`, because the drivers' implementations print the password.
-pub(super) struct Options {
-    driver: Driver,
-    /// Options for retrying without TLS. Set only if TLS is preferred but not required.
-    plaintext_fallback: Option<Driver>,
-    warned_about_fallback: AtomicBool,
-}
-
-enum Driver {
+pub(super) enum Options {
     Postgres(Box<PgConnectOptions>),
     MySql(Box<MySqlConnectOptions>),
     Sqlite(Box<SqliteConnectOptions>),
@@ -44,57 +35,9 @@ pub(super) enum Connection {
 
 impl Options {
     pub(super) fn new(server: &Server) -> Self {
-        let tls_optional = server.encryption == Encryption::Preferred && server.dialect != Dialect::Sqlite;
-        let fallback = tls_optional.then(|| Driver::new(server, Encryption::Off));
-        Self {
-            driver: Driver::new(server, server.encryption),
-            plaintext_fallback: fallback,
-            warned_about_fallback: AtomicBool::new(false),
-        }
-    }
-
-    /// Connects to the database. If TLS is only preferred and the handshake fails, falls back to plaintext like `psql`.
-    ///
-    /// Old servers support only obsolete cipher suites. If the fallback also fails, the handshake error is returned,
-    /// because the server may simply refuse unencrypted connections.
-    pub(super) async fn connect(&self, resolver: &str) -> Result<Connection, sqlx::Error> {
-        let problem = match (self.driver.connect().await, &self.plaintext_fallback) {
-            (Err(problem), Some(_)) if is_tls_error(&problem) => problem,
-            (connected, _) => return connected,
-        };
-        let Some(open) = &self.plaintext_fallback else { return Err(problem) };
-        let connection = match open.connect().await {
-            Ok(connection) => connection,
-            Err(other) => {
-                let text = format!("{}; without encryption: {}", to_failure(&problem), to_failure(&other));
-                return Err(sqlx::Error::Tls(text.into()));
-            }
-        };
-        if !self.warned_about_fallback.swap(true, Ordering::Relaxed) {
-            tracing::warn!(
-                resolver.name = resolver,
-                error = %to_failure(&problem),
-                "TLS failed, connecting to the database without encryption; set sslmode=require to prevent this"
-            );
-        }
-        Ok(connection)
-    }
-}
-
-/// Returns true if the error comes from TLS itself. A dropped connection does not count, because an attacker could
-/// cause one. The drivers report both as I/O errors.
-fn is_tls_error(error: &sqlx::Error) -> bool {
-    if let sqlx::Error::Io(error) = error {
-        return error.get_ref().is_some_and(|inner| inner.is::<rustls::Error>());
-    }
-    matches!(error, sqlx::Error::Tls(_))
-}
-
-impl Driver {
-    fn new(server: &Server, encryption: Encryption) -> Self {
         match server.dialect {
-            Dialect::Postgres => Self::Postgres(Box::new(postgres_options(server, encryption))),
-            Dialect::MySql => Self::MySql(Box::new(mysql_connect_options(server, encryption))),
+            Dialect::Postgres => Self::Postgres(Box::new(postgres_options(server))),
+            Dialect::MySql => Self::MySql(Box::new(mysql_connect_options(server))),
             Dialect::Sqlite => {
                 let options = SqliteConnectOptions::new().filename(&server.database).read_only(true);
                 Self::Sqlite(Box::new(options.busy_timeout(BUSY_TIMEOUT).disable_statement_logging()))
@@ -102,7 +45,7 @@ impl Driver {
         }
     }
 
-    async fn connect(&self) -> Result<Connection, sqlx::Error> {
+    pub(super) async fn connect(&self) -> Result<Connection, sqlx::Error> {
         Ok(match self {
             Self::Postgres(options) => Connection::Postgres(options.connect().await?),
             Self::MySql(options) => {
@@ -116,7 +59,7 @@ impl Driver {
     }
 }
 
-fn postgres_options(server: &Server, encryption: Encryption) -> PgConnectOptions {
+fn postgres_options(server: &Server) -> PgConnectOptions {
     let mut options = PgConnectOptions::new_without_pgpass()
         .host(&server.host)
         .port(server.port)
@@ -127,7 +70,7 @@ fn postgres_options(server: &Server, encryption: Encryption) -> PgConnectOptions
         .extra_float_digits(None)
         // Cached statements do not work behind PgBouncer, which may switch server connections.
         .statement_cache_capacity(0)
-        .ssl_mode(match encryption {
+        .ssl_mode(match server.encryption {
             Encryption::Off => PgSslMode::Disable,
             Encryption::Preferred => PgSslMode::Prefer,
             Encryption::Required => PgSslMode::Require,
@@ -144,7 +87,7 @@ fn postgres_options(server: &Server, encryption: Encryption) -> PgConnectOptions
     options.disable_statement_logging()
 }
 
-fn mysql_connect_options(server: &Server, encryption: Encryption) -> MySqlConnectOptions {
+fn mysql_connect_options(server: &Server) -> MySqlConnectOptions {
     let mut options = MySqlConnectOptions::new()
         .port(server.port)
         .username(&server.user)
@@ -152,7 +95,7 @@ fn mysql_connect_options(server: &Server, encryption: Encryption) -> MySqlConnec
         .pipes_as_concat(false)
         .no_engine_substitution(false)
         .timezone(None)
-        .ssl_mode(match encryption {
+        .ssl_mode(match server.encryption {
             Encryption::Off => MySqlSslMode::Disabled,
             Encryption::Preferred => MySqlSslMode::Preferred,
             Encryption::Required => MySqlSslMode::Required,

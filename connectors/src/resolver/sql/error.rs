@@ -30,7 +30,8 @@ impl DatabaseError {
 /// Describes and classifies a driver's error.
 pub(super) fn to_failure(error: &sqlx::Error) -> ResolverFailure {
     if let sqlx::Error::Io(source) = error {
-        return io_failure(source);
+        let is_tls = source.get_ref().is_some_and(|inner| inner.is::<rustls::Error>());
+        return if is_tls { with_tls_advice(io_failure(source)) } else { io_failure(source) };
     }
     if let sqlx::Error::Database(db_error) = error {
         return ResolverFailure::new(database_cause(&**db_error), db_error.message());
@@ -42,9 +43,16 @@ pub(super) fn to_failure(error: &sqlx::Error) -> ResolverFailure {
         );
     }
     if let sqlx::Error::Tls(source) = error {
-        return ResolverFailure::new(source.downcast_ref().map_or(FailureCause::TlsFailed, tls_cause), text);
+        let cause = source.downcast_ref().map_or(FailureCause::TlsFailed, tls_cause);
+        return with_tls_advice(ResolverFailure::new(cause, text));
     }
     ResolverFailure::other(text)
+}
+
+fn with_tls_advice(failure: ResolverFailure) -> ResolverFailure {
+    let advice =
+        "set CACERTIFICATE, or in conParams sslmode=require (unverified) or sslmode=disable (unencrypted)";
+    ResolverFailure::new(failure.cause, format!("{}; {advice}", failure.message))
 }
 
 /// Like `to_failure`, but for the query that lists the table's columns. `SQLite` has no error code for a missing table,

@@ -264,7 +264,7 @@ impl Database {
 
     async fn connect(&self) -> Result<Session, DatabaseError> {
         let open_session = async {
-            let mut connection = self.options.connect(&self.config.name).await?;
+            let mut connection = self.options.connect().await?;
             let columns = describe_columns(&mut connection, &self.config).await;
             Ok((connection, columns))
         };

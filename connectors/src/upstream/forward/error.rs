@@ -27,7 +27,8 @@ pub(crate) enum ForwardError {
     #[error("{server} cannot be reached: {problem}")]
     Unreachable { server: String, problem: String },
     #[error(
-        "ignored a reply from RADIUS server {0}: it has no Message-Authenticator and may be forged (CVE-2024-3596)"
+        "ignored a reply from RADIUS server {0}: it has no Message-Authenticator and may be forged (CVE-2024-3596); \
+         update the server, or set allow_unsigned=true in its URL or radius.allow_unsigned on the token"
     )]
     Unsigned(String),
     #[error("no server can be reached")]

@@ -8,6 +8,7 @@ use super::provider::{
     DEFAULT_COUNTRY_CODE, MAX_CONNECTIONS, OAUTH_URL, PROXY_KEYS, fields, supported_fields,
 };
 use super::{Field, FieldType, Role, by_role};
+use crate::configuration::transport::{Encryption, tls_switch};
 use crate::message::phone_number::DefaultCountry;
 use crate::message::provider_class::ProviderClass;
 use crate::settings::is_off;
@@ -210,13 +211,12 @@ fn check_combination(class: ProviderClass, field: &Field, config: &Value) -> Opt
 }
 
 fn is_unencrypted(class: ProviderClass, config: &Value) -> bool {
-    let text = |role| {
-        let value = by_role(fields(class), role).and_then(|field| config.get(field.key));
-        value.map(lowercase_text).unwrap_or_default()
-    };
-    if class.uses_smtp() {
-        return text(Role::StartTls) != "true" && text(Role::ImplicitTls) != "true";
+    if tls_switch(class).is_some() {
+        return Encryption::of(class, config) == Encryption::None;
     }
+    let url = by_role(fields(class), Role::Server).and_then(|field| config.get(field.key));
     // If a proxy is set, the connection to the proxy may use TLS even for an `http://` URL.
-    text(Role::Server).starts_with("http://") && !is_set(config, "PROXY") && !is_set(config, "proxy")
+    url.is_some_and(|url| lowercase_text(url).starts_with("http://"))
+        && !is_set(config, "PROXY")
+        && !is_set(config, "proxy")
 }

@@ -147,6 +147,15 @@ pub const OAUTH_SCOPE: Field = Field::new("OAUTH_SCOPE", Text, "OAuth scope")
 pub const OAUTH_PROXY: Field =
     Field::new("OAUTH_PROXY", Text, "Proxy for the OAuth token endpoint").mark_as_destination().advanced();
 
+const START_TLS: Field = Field::new("START_TLS", Switch, "Use STARTTLS").role(Role::StartTls).details(
+    "It is on unless the server is on a loopback address, and nothing is sent to a server that does not offer it. \
+     Once `false`, it stays so until you set it again or change the server.",
+);
+pub const SMPP_TLS: Field = Field::new("use_ssl", Switch, "Use TLS").mark_as_destination().details(
+    "It is on unless the server is on a loopback address. Once `false`, it stays so until you set it again or \
+     change the server.",
+);
+
 const UNLISTED_HTTP_FIELDS: &[Field] = &[
     USERNAME,
     PASSWORD,
@@ -258,7 +267,7 @@ const SMTP_SMS: &[Field] = &[
         .required()
         .role(Role::Server)
         .help("For example mail.example.com"),
-    Field::new("start_tls", Switch, "Use STARTTLS").role(Role::StartTls),
+    Field { key: "start_tls", ..START_TLS },
     Field::new("use_ssl", Switch, "Use implicit TLS").role(Role::ImplicitTls),
     Field { key: "mailuser", ..USERNAME },
     Field::new("mailpassword", Secret, "Password").role(Role::Password),
@@ -292,6 +301,7 @@ const SMPP_SMS: &[Field] = &[
         .role(Role::Server)
         .help("For example smsc.example.com"),
     Field::new("port", Number, "Port").mark_as_destination().with_default("5100"),
+    SMPP_TLS,
     Field::new("system_id", Text, "System ID").required().role(Role::Account).details(
         "Each node opens one session and keeps it for at most three seconds, so nodes can take turns. \
          Under steady load, ask the carrier for one session per node, or messages wait for seconds. A \
@@ -315,6 +325,7 @@ const SMPP_SMS: &[Field] = &[
     DEFAULT_COUNTRY_CODE,
     MSISDN,
     SUPPRESS_PREFIX_FIELD,
+    CA,
 ];
 
 const DEVICE_SMS: &[Field] = &[
@@ -337,10 +348,7 @@ const SMTP_EMAIL: &[Field] = &[
         .required()
         .role(Role::Server)
         .help("For example mail.example.com"),
-    Field::new("START_TLS", Switch, "Use STARTTLS").role(Role::StartTls).details(
-        "Nothing is sent to a server that does not offer it. `tessera provider add` turns it on by \
-         default.",
-    ),
+    START_TLS,
     Field::new("USE_SSL", Switch, "Use implicit TLS").role(Role::ImplicitTls),
     Field { key: "SMTP_USER", ..USERNAME }
         .details("With OAuth, this is the mailbox and defaults to the sender."),
@@ -352,7 +360,7 @@ const SMTP_EMAIL: &[Field] = &[
     Field::new("SMTP_PORT", Number, "Port")
         .mark_as_destination()
         .advanced()
-        .help("If empty: 587 with STARTTLS, 465 with implicit TLS, otherwise 25."),
+        .help("If empty: 587 if STARTTLS is chosen, 465 with implicit TLS, otherwise 25."),
     Field::new("TEMPLATE", Multiline, "Template")
         .advanced()
         .help("A complete e-mail that contains ${otp}, or file://otp.eml.")

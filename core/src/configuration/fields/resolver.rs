@@ -178,12 +178,13 @@ const SQL: &[Field] = &[
     ),
     Field::new("conParams", Text, "Connection parameters")
         .advanced()
-        .help("For example sslmode=verify-full")
+        .help("For example sslmode=disable for a server without TLS")
         .details(
             "Join `sslmode`, `sslrootcert` and `unix_socket` with `&`; other parameters are ignored. By \
-             default, the connection uses TLS 1.2 or later if possible, and is otherwise unencrypted. The \
-             mode `require` insists on encryption, `verify-full` and `verify-ca` also verify the certificate and \
-             its name, and `disable` turns TLS off. With SQLite, `collation=nocase` makes logins case-insensitive.",
+             default, a server on another machine needs TLS 1.2 or later and a trusted certificate for its name, as \
+             with `verify-full` or `verify-ca`. The mode `require` encrypts without verifying, `prefer` does so only \
+             if the server offers TLS, and `disable` turns TLS off. A mode stays until you name another, add a CA or \
+             change the server. With SQLite, `collation=nocase` makes logins case-insensitive.",
         ),
     Field::new("Connect", Text, "Connection URL")
         .advanced()

@@ -37,6 +37,7 @@ impl Request for RollbackConfig {
     const QUESTIONS_MAX: usize = QUESTIONS_MAX;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeReport, Stop> {
+        cx.is_rollback = true;
         let newest = history::extent(cx).current;
         let mut later_renames = Vec::new();
         let changes = match self.target {

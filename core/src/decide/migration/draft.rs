@@ -167,6 +167,7 @@ fn enrollment_request(source: &SourceToken, info: &TokenInfo) -> Result<Init, Re
             user: text("radius.user"),
             secret: source.seed.clone(),
             checks_pin: flag(info, "radius.local_checkpin")?,
+            allows_unsigned: flag(info, "radius.allow_unsigned")?,
             ..UpstreamParams::default()
         },
         ..Init::default()

@@ -24,7 +24,7 @@ use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::admin_lockout::lockout_risk;
 use crate::policy::catalogue::access::SystemRight;
-use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, seal_secrets, sealed_urls};
+use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, keep_exceptions, seal_secrets, sealed_urls};
 use crate::policy::masking::{mask_actions, unmask_actions, with_actions};
 use crate::policy::validate::{InvalidAction, check_actions, normalize_policy};
 use crate::policy::{Policy, PolicyChanges, Scope, import_export};
@@ -162,7 +162,10 @@ impl PolicyWriter {
             check_actions(&policy.fields.scope, items, strict)
                 .map_err(|error| invalid(redacted_error(&error, &policy.record.action)))?;
         }
-        let action = unmask_actions(&policy.record.action, &name, &self.configuration.policies)?;
+        let stored = self.configuration.policies.iter().find(|stored| stored.name == name && !cx.is_rollback);
+        let action =
+            keep_exceptions(&policy.record.action, stored.map_or("", |stored| &stored.record.action));
+        let action = unmask_actions(&action, &name, &self.configuration.policies)?;
         self.check_sealed_urls(cx, &action)?;
         let action = seal(cx, &action)?;
         cx.note(&format!("name: {name}, scope: {}, action: {}", policy.fields.scope, mask_actions(&action)));

@@ -17,6 +17,7 @@ use self::validation::check_settings;
 pub use self::validation::config_warnings;
 use crate::configuration::fields::ignored_settings::ignored_settings;
 use crate::configuration::fields::secret_masking::{mask, unmask};
+use crate::configuration::transport::keep_provider_exception;
 use crate::context::{Context, Request};
 use crate::decide::messages::compose::policies_using_provider;
 use crate::decide::sealed_fields::{provider_encryption_context, provider_password_context};
@@ -156,7 +157,11 @@ impl SetProvider {
         };
         let before: Value =
             before.and_then(|before| serde_json::from_slice(&before).ok()).unwrap_or_default();
-        let config = self.config(&before)?;
+        let mut config = self.parse_config()?;
+        if !cx.is_rollback {
+            keep_provider_exception(known_class, &mut config, &before);
+        }
+        unmask(&mut config, &before).map_err(|needed| Refusal::invalid("config", needed.to_string()))?;
         // Legacy scripts set the provider class in a separate request, possibly after the settings, so accept settings
         // that are valid for any class.
         let fits_any_class = || {
@@ -178,21 +183,19 @@ impl SetProvider {
         Ok(ProviderV1 { class: class.into(), timeout: timeout.trim().into(), config, managed })
     }
 
-    /// Parses the configuration and restores masked passwords from `before`.
-    fn config(&self, before: &Value) -> Result<Value, Refusal> {
+    fn parse_config(&self) -> Result<Value, Refusal> {
         let text = self.config.as_ref().map_or("{}", SecretText::expose);
         let invalid = |problem: &str| Refusal::invalid("config", problem);
         if text.len() > CONFIG_BYTES_MAX {
             return Err(invalid("must not exceed 64 KiB"));
         }
-        let mut config: Value = serde_json::from_str(if text.trim().is_empty() { "{}" } else { text })
-            .map_err(|error| {
+        let config: Value =
+            serde_json::from_str(if text.trim().is_empty() { "{}" } else { text }).map_err(|error| {
                 invalid(&format!("invalid JSON (line {}, column {})", error.line(), error.column()))
             })?;
         if !config.is_object() {
             return Err(invalid("must be a JSON object"));
         }
-        unmask(&mut config, before).map_err(|needed| invalid(&needed.to_string()))?;
         Ok(config)
     }
 }

@@ -59,8 +59,8 @@ actions! { DEFINITIONS in Authentication;
     /// Such a URL cannot also have `user:password@`. Without a service account, Tessera challenges its own tokens.
     ///
     /// A RADIUS server receives a PAP request, and the `State` of its challenge becomes the `transactionid`.
-    /// Percent-encode commas, spaces, `&` and `%` in the secret. Add `&require_message_authenticator=yes` to reject
-    /// unsigned replies.
+    /// Percent-encode commas, spaces, `&` and `%` in the secret. Replies from another machine need a
+    /// Message-Authenticator, unless the URL has `allow_unsigned=true`. That stays until you set it to `false`.
     ///
     /// The next server is tried if one is unreachable, returns HTTP 502 or 503, or sends no RADIUS reply within its
     /// share of the timeout. A late Access-Accept still counts, so a rejection from the next server waits until the

@@ -81,7 +81,6 @@ fn misread_value_is_rejected_and_if_stored_is_safe_and_reported() {
     let cases: &[Case] = &[
         (VERIFY, "enabled", Settings::verifies_remote_certificates),
         ("DefaultLockEnds", "0", |read| read.lock_duration() == Some(900)),
-        ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "no", Settings::requires_message_authenticator),
         ("PassOnUserNoToken", "yes", |read| !read.allows_users_without_token()),
         ("PassOnUserNotFound", "1", |read| !read.accepts_unknown_users()),
         ("allowSamlAttributes", "true", |read| !read.returns_saml_attributes()),

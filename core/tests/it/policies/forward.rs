@@ -39,7 +39,7 @@ fn radius_forward_question(host: &str, secret: &str, login: ForwardedLogin) -> Q
         port: 1812,
         secret: secret.into(),
         nas_identifier: "LinOTP".to_owned(),
-        require_message_authenticator: false,
+        require_message_authenticator: true,
     };
     Question::ForwardLogin { servers: vec![server], login: Box::new(login) }
 }
@@ -119,12 +119,8 @@ cases! {
         assert!(refusal.contains("%2C") && !refusal.contains("geheim2"), "{refusal}");
     }
 
-    /// The global setting applies to all servers, whereas the URL parameter applies only to the server in that URL.
-    message_authenticator_can_be_required(site) {
-        for (setting, parameter, expected) in
-            [("auto", "", false), ("yes", "", true), ("auto", "&require_message_authenticator=yes", true)]
-        {
-            site.state.set("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", setting);
+    message_authenticator_is_required_unless_the_url_waives_it(site) {
+        for (parameter, expected) in [("", true), ("&allow_unsigned=true", false), ("", false), ("&allow_unsigned=false", true)] {
             site.policy(policy_with_action(&format!("forward_server=radius://h/?secret=x{parameter}")));
             site.state.questions.clear();
             site.check("hans", "x", false);
@@ -133,7 +129,7 @@ cases! {
                 let [RemoteServer::Radius { require_message_authenticator: signs, .. }] = &servers[..] else { return None };
                 Some(*signs)
             });
-            assert_eq!(signs, Some(expected), "{setting} {parameter}");
+            assert_eq!(signs, Some(expected), "{parameter}");
         }
     }
 

@@ -230,7 +230,7 @@ fn radius_question(pass: &str, state: Option<&str>) -> Question {
         port: 1645,
         secret: "geheim".into(),
         nas_identifier: "LinOTP".to_owned(),
-        require_message_authenticator: false,
+        require_message_authenticator: true,
     };
     let transaction = state.map(str::to_owned);
     let login = ForwardedLogin {

@@ -137,6 +137,11 @@ const UPSTREAM_PARAMS: &[Param] = &[
     optional("radius.server", Text, "`radius`: `host` or `host:port`"),
     optional("radius.user", Text, "`radius`: user on the RADIUS server"),
     optional("radius.secret", Secret, "`radius`: the shared secret for the server"),
+    optional(
+        "radius.allow_unsigned",
+        Flag,
+        "`radius`: accept replies without a Message-Authenticator. Tessera extension",
+    ),
     optional("radius.local_checkpin", Flag, "`radius`: check the PIN locally (default: false)"),
 ];
 

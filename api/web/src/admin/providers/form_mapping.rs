@@ -5,6 +5,7 @@ use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::configuration::fields::ignored_settings::is_set;
 use tessera_core::configuration::fields::provider::{OAUTH_CLIENT_SECRET, OAUTH_URL};
 use tessera_core::configuration::fields::{Field, FieldType, Role};
+use tessera_core::configuration::transport::{Encryption, tls_switch};
 use tessera_core::decision::Refusal;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::secret::url_password::{SECRET_MASK, with_masked_password};
@@ -20,8 +21,8 @@ pub(crate) fn default_config(kind: ProviderClass) -> Value {
         }),
         ProviderClass::SmtpEmail => json!({ "START_TLS": true }),
         ProviderClass::SmtpSms => json!({ "start_tls": true }),
-        ProviderClass::SmppSms
-        | ProviderClass::TwilioSms
+        ProviderClass::SmppSms => json!({ "use_ssl": true }),
+        ProviderClass::TwilioSms
         | ProviderClass::VonageSms
         | ProviderClass::DeviceSms
         | ProviderClass::FileSms
@@ -122,13 +123,15 @@ fn to_plain_text(value: &Value) -> String {
 }
 
 fn text(kind: ProviderClass, config: &Value, field: &Field) -> String {
-    let is_enabled = |role| is_flag_enabled(config, key_of(kind, role));
     match (field.value_type, find(config, field.key)) {
-        _ if field.key == ENCRYPTION => match (is_enabled(Role::ImplicitTls), is_enabled(Role::StartTls)) {
-            (true, _) => "tls".to_owned(),
-            (false, true) => "starttls".to_owned(),
-            (false, false) => "none".to_owned(),
+        _ if field.key == ENCRYPTION => match Encryption::of(kind, config) {
+            Encryption::Implicit => "tls".to_owned(),
+            Encryption::StartTls => "starttls".to_owned(),
+            Encryption::None => "none".to_owned(),
         },
+        _ if tls_switch(kind) == Some(field.key) => {
+            (Encryption::of(kind, config) != Encryption::None).to_string()
+        }
         (FieldType::Switch, _) => is_flag_enabled(config, field.key).to_string(),
         // HTTP methods and authentication schemes are case-insensitive.
         (FieldType::Choice(all), Some(value)) => {
@@ -177,7 +180,7 @@ fn apply_fields(kind: ProviderClass, mut config: Value, params: &Params) -> (Val
             set_at_path(
                 &mut config,
                 key_of(kind, Role::StartTls),
-                (input == "starttls").then_some(Value::Bool(true)),
+                (input != "tls").then_some(Value::Bool(input == "starttls")),
             );
             set_at_path(
                 &mut config,

@@ -23,7 +23,7 @@ pub(crate) fn usable_servers(cx: &mut Context<'_>, urls: &str) -> Result<Vec<Rem
                     UrlParts::parse(&url).map_or(url.clone(), |parts| parts.with_password(password.expose()));
                 RemoteServer::Http { url, verify_tls }
             }
-            Server::Radius { host, port, secret, require_message_authenticator: must_sign } => {
+            Server::Radius { host, port, secret, require_message_authenticator } => {
                 let Some(sealed) = secret else {
                     cx.note(&format!("RADIUS server {host} has no secret"));
                     continue;
@@ -32,14 +32,7 @@ pub(crate) fn usable_servers(cx: &mut Context<'_>, urls: &str) -> Result<Vec<Rem
                     continue;
                 };
                 let nas_identifier = nas_identifier.to_owned();
-                let must_sign = must_sign || configuration.settings.requires_message_authenticator();
-                RemoteServer::Radius {
-                    host,
-                    port,
-                    secret,
-                    nas_identifier,
-                    require_message_authenticator: must_sign,
-                }
+                RemoteServer::Radius { host, port, secret, nas_identifier, require_message_authenticator }
             }
         });
     }

@@ -10,6 +10,7 @@ use super::parameters::{
 };
 use super::{application_groups, is_valid_name, required};
 use crate::configuration::fields::secret_masking::resolver_syntax;
+use crate::configuration::transport::keep_sql_mode;
 use crate::context::{Context, Request};
 use crate::decide::admins::roles;
 use crate::decide::directory::{resolver_history, subject};
@@ -164,14 +165,18 @@ impl SetResolver {
         previous: Option<&(ResolverName, Arc<ResolverV1>)>,
     ) -> Result<Arc<ResolverV1>, Stop> {
         let previous = previous.map(|(name, definition)| PreviousResolver { name, definition });
-        let mut submitted = self.parameters.clone();
+        let mut sent = self.parameters.clone();
+        if let Some(previous) = previous.filter(|_| !cx.is_rollback) {
+            keep_sql_mode(&mut sent, previous.definition);
+        }
+        let mut submitted = sent.clone();
         for (key, text) in &mut submitted {
             let stored = previous.map_or("", |previous| plain_text(previous.definition, key));
             *text = unmask(key, text, stored, resolver_syntax(key))?.to_owned();
         }
         let reader =
             ParameterReader { name, kind, submitted_params: &submitted, previous, keyring: cx.facts.keyring };
-        let restored = submitted.iter().find(|(key, text)| self.parameters.get(*key) != Some(*text));
+        let restored = submitted.iter().find(|(key, text)| sent.get(*key) != Some(*text));
         if let Some((key, _)) = restored.filter(|_| reader.destination_changed()) {
             return Err(secret_required(key).into());
         }

@@ -105,19 +105,5 @@ pub(super) const VALIDATION_SERVERS: Group = Group {
         ),
         setting("RADIUS_NAS_IDENTIFIER", ["RADIUS NAS identifier", "NAS-Identifier für RADIUS"], ["", ""])
             .details("The name that Tessera sends to external RADIUS servers."),
-        setting(
-            "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR",
-            ["Require signed RADIUS responses", "Signierte RADIUS-Antworten verlangen"],
-            ["Checks the Message-Authenticator attribute.", "Prüft das Attribut Message-Authenticator."],
-        )
-        .input(Input::Choice(&[
-            ("auto", ["from servers that have signed before", "von Servern, die schon signiert haben"]),
-            ("yes", ["from all servers", "von allen Servern"]),
-        ]))
-        .details(
-            "Applies to forwarded logins and `radius` tokens. Old servers do not sign, so with `auto`, a \
-             node requires the attribute from a server's first signed reply until the node restarts. A \
-             rejected reply is logged and counts as no reply.",
-        ),
     ],
 };
