@@ -18,6 +18,7 @@ use tessera_core::user::user_input::trim_secret_line;
 use tessera_node::NodeConfig;
 use tessera_node::backup::{self, BackupContents, BackupKey, BackupSecret, BackupWriter, RestoreOptions};
 use tessera_node::keys::{StoredKeys, secret_file};
+use tessera_node::recovery::stopped_node::DEFAULT_OTPS_TO_SKIP;
 use tessera_node::recovery::stopped_node::StoppedNode;
 
 use self::enable::Enable;
@@ -93,8 +94,7 @@ pub(crate) enum Backup {
         after_help = "Example:\n  tessera backup restore tessera.backup --backup-key backup.key \\\n    \
         --config node.toml\n\n\
         The configuration must describe a new cluster, with its own cluster ID and certificates and an \
-        empty data directory. OTPs used after the backup was taken are accepted again unless you skip them \
-        with --advance-counters."
+        empty data directory."
     )]
     Restore(Restore),
 }
@@ -171,13 +171,40 @@ pub(crate) struct Restore {
     /// Configuration file of the new cluster's first node
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Skip the next N OTPs of every token, and all time steps up to the present
+    #[command(flatten)]
+    skip: SkipOptions,
+}
+
+/// Counters never go back, so a typing error must not make the tokens unusable.
+const OTPS_TO_SKIP_MAX: u64 = 1000;
+
+#[derive(Args, Debug)]
+pub(super) struct SkipOptions {
+    /// Skip the next N OTPs of counter-based tokens, which may have been used since the data was saved
     ///
-    /// A token in Yubico OTP mode is rejected until it has been plugged in N times since the backup. A device that is
-    /// still more than `DefaultCountWindow` OTPs ahead needs a resync. Time-based tokens lose at most one time step,
-    /// but an OTP from a device whose clock runs fast may still be accepted once more.
-    #[arg(long, value_name = "N")]
-    advance_counters: Option<u64>,
+    /// Users have to step past them, which does not count as failures; in Yubico OTP mode, by plugging the key in N
+    /// times. A device that is still more than `DefaultCountWindow` OTPs ahead needs a resync. All recovery codes end
+    /// unless N is 0. Time-based tokens always skip to the next time step, but an OTP from a device whose clock runs
+    /// fast may be accepted once more.
+    ///
+    /// Choose N to cover each user's logins since then, and 0 only if there were none. You cannot change N afterwards.
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_OTPS_TO_SKIP)]
+    #[arg(value_parser = clap::value_parser!(u64).range(..=OTPS_TO_SKIP_MAX))]
+    pub(super) advance_counters: u64,
+}
+
+impl SkipOptions {
+    pub(super) fn restore_options(&self) -> RestoreOptions {
+        RestoreOptions { now: now(), otps_to_skip: self.advance_counters }
+    }
+
+    pub(super) fn describe(&self) -> String {
+        let count = self.advance_counters;
+        let codes = if count > 0 { ", and recovery codes no longer work" } else { "" };
+        format!(
+            "Time-based tokens skip to their next OTP. Counter-based tokens skip {count} OTPs{codes} (--advance-counters)."
+        )
+    }
 }
 
 impl SecretOptions {
@@ -283,7 +310,7 @@ impl Create {
         show(format, file, &content)?;
         output::note(&format!(
             "warning: this backup may be stale. The node's last entry is from {}, and a follower may lack the newest \
-             writes. Restore it with --advance-counters, or use `tessera cluster recover`, which keeps the audit log.",
+             writes. Prefer `tessera cluster recover`, which keeps the audit log.",
             display_time(&format_rfc3339(node.last_entry_at()))
         ));
         note_missing_key(format, &content);
@@ -323,9 +350,8 @@ impl Restore {
     fn run(self, format: Format) -> anyhow::Result<()> {
         let secret = self.secret.read(prompt::secret_from_stdin)?;
         let config = NodeConfig::load(&self.config, std::env::vars())?;
-        let options = RestoreOptions { now: now(), otps_to_skip: self.advance_counters };
         restrict_umask();
-        let report = backup::restore(&self.file, &secret, &config, options)?;
+        let report = backup::restore(&self.file, &secret, &config, self.skip.restore_options())?;
         let (header, restored) = (&report.header, report.restored);
         if format == Format::Json {
             return output::json(&json!({
@@ -356,16 +382,11 @@ impl Restore {
         if report.wrote_key_file {
             output::line(&format!("cluster key file written: {}", config.cluster.key_file.display()));
         }
-        match self.advance_counters {
-            Some(count) => output::line(&format!(
-                "{} tokens advanced by {count} (time-based tokens to the current time); {} unusable \
-                 tokens skipped",
-                restored.counters_advanced, restored.unusable_tokens
-            )),
-            None => output::note(
-                "OTPs used after the backup was taken can be used again; see --advance-counters.",
-            ),
-        }
+        output::line(&format!(
+            "{} tokens advanced; {} unusable tokens skipped",
+            restored.counters_advanced, restored.unusable_tokens
+        ));
+        output::note(&self.skip.describe());
         output::note(LATER_SEEDS_WARNING);
         if restored.invalidated_keys > 0 {
             output::note(&format!(

@@ -107,7 +107,7 @@ fn back_up_and_restore(tokens: usize) {
     assert!(message.contains("the cluster that the backup was taken from"), "{message}");
 
     let mut target = empty_cluster(temp.path(), "target", 3, &source);
-    let arguments = restore(&target.path("node-1/node.toml"), &[]);
+    let arguments = restore(&target.path("node-1/node.toml"), &["--advance-counters", "0"]);
     let report = timed("restore", || target.run_for_json(&as_arguments(&arguments)));
     assert_eq!(report["from_cluster"], content["cluster"]);
     assert_ne!(report["cluster"], content["cluster"]);
@@ -138,7 +138,7 @@ fn as_arguments(list: &[String]) -> Vec<&str> {
     list.iter().map(String::as_str).collect()
 }
 
-/// With `--advance-counters`, OTPs used after the backup are not accepted again.
+/// By default, OTPs used after the backup are not accepted again.
 fn restore_with_advanced_counters(
     runtime: &tokio::runtime::Runtime,
     temp: &Path,
@@ -147,7 +147,7 @@ fn restore_with_advanced_counters(
     restore: &dyn Fn(&str, &[&str]) -> Vec<String>,
 ) {
     let mut advanced = empty_cluster(temp, "careful", 1, source);
-    let arguments = restore(&advanced.path("node-1/node.toml"), &["--advance-counters", "2"]);
+    let arguments = restore(&advanced.path("node-1/node.toml"), &[]);
     let report = advanced.run_for_json(&as_arguments(&arguments));
     assert_eq!(report["advanced"], tokens);
     advanced.resume();
@@ -156,7 +156,7 @@ fn restore_with_advanced_counters(
         for number in 0..4 {
             let next = used_otp_count(number);
             assert!(!try_login(&client, number, next).await, "{} may have been used", serial(number));
-            assert!(try_login(&client, number, next + 2).await, "{}", serial(number));
+            assert!(try_login(&client, number, next + 10).await, "{}", serial(number));
         }
     });
     advanced.stop();

@@ -143,7 +143,16 @@ async fn a_stopped_node_with_a_wrapped_key_yields_a_backup_and_its_audit_log() {
     assert!(created.status.success() && stderr(&created).contains("may be stale"), "{}", stderr(&created));
     fs::remove_dir_all(cluster.path("node-1/data")).unwrap();
     change_cluster_id(&cluster);
-    cluster.run_ok(&["backup", "restore", &backup, "--backup-key", &key, "--config", &config]);
+    cluster.run_ok(&[
+        "backup",
+        "restore",
+        "--advance-counters=0",
+        &backup,
+        "--backup-key",
+        &key,
+        "--config",
+        &config,
+    ]);
     cluster.resume();
     assert!(try_login(&cluster.client().await, 0, 0).await);
     let keys = cluster.run_ok(&["admin", "api-key", "list"]);

@@ -312,7 +312,7 @@ def restore(name, backup):
     node.create("--key-wrap hsm.toml")
     node.key.unlink()
     shutil.rmtree(node.directory / "data")
-    tessera(f"backup restore {backup} --backup-key backup.key --config {node.config}")
+    tessera(f"backup restore {backup} --advance-counters 0 --backup-key backup.key --config {node.config}")
     assert "method pkcs11" in node.key.read_text()
     node.start()
     return node

@@ -134,7 +134,7 @@ def test_keys_are_created_once_rotate_and_survive_a_restore(cluster, new_cluster
     restored.create({"admin.password": None, "members": None})
     node, faults = restored.nodes[0], tmp_path / "faults"
     shutil.move(cluster.key, restored.key)
-    restored.tessera("backup", "restore", *backup, "--config", node.config)
+    restored.tessera("backup", "restore", "--advance-counters=0", *backup, "--config", node.config)
     faults.write_text(f"clock-step-ms {89 * DAY * 1000}\n")
     node.start(TESSERA_TEST_FAULTS=str(faults))
     wait_for("the scheduled rotation", lambda: len(published(node)) == 4)

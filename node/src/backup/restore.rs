@@ -24,8 +24,8 @@ use crate::keys::{ClusterKeys, StoredKeys, entropy, hex, is_missing, secret_file
 #[derive(Clone, Copy, Debug)]
 pub struct RestoreOptions {
     pub now: UnixMillis,
-    /// Number of OTPs to skip per token; TOTP tokens advance to the current time. `None` leaves counters unchanged.
-    pub otps_to_skip: Option<u64>,
+    /// Number of OTPs to skip per token; TOTP tokens advance to the current time.
+    pub otps_to_skip: u64,
 }
 
 #[derive(Clone, Debug)]

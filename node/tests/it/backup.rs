@@ -117,7 +117,7 @@ fn restore_golden(
     config: &NodeConfig,
     dir: &Path,
 ) -> Result<RestoreReport, BackupError> {
-    let options = RestoreOptions { now: UnixMillis::from_seconds(1_900_000_000), otps_to_skip: None };
+    let options = RestoreOptions { now: UnixMillis::from_seconds(1_900_000_000), otps_to_skip: 0 };
     restore(Path::new(backup.path), &backup_secret(dir, backup), config, options)
 }
 

@@ -14,12 +14,13 @@ use tessera_client::{ClientError, ClusterStatus, JoinToken};
 use tessera_node::backup::{BackupKey, BackupSecret, RestoreOptions};
 use tessera_node::keys::secret_file;
 use tessera_node::membership::start_request::{self, StartRequest};
-use tessera_node::recovery::stopped_node::{self, DEFAULT_OTPS_TO_SKIP};
+use tessera_node::recovery::stopped_node;
 use tessera_node::{Discovery, NodeConfig, backup, certificates};
 use tokio::time::{Instant, sleep};
 
 use super::bootstrap_marker::{self, Marker};
 use super::recover::describe;
+use crate::command::backup::SkipOptions;
 use crate::command::cert::read_ca;
 use crate::command::connection::Connection;
 use crate::command::server::restrict_umask;
@@ -58,9 +59,8 @@ pub(crate) struct Provision {
     /// Key file that decrypts the backup
     #[arg(long, value_name = "FILE")]
     backup_key: Option<PathBuf>,
-    /// Skip the next N OTPs of every token, and all time steps up to the present [default with --recover: 10]
-    #[arg(long, value_name = "N", requires = "source")]
-    advance_counters: Option<u64>,
+    #[command(flatten)]
+    skip: SkipOptions,
     /// Name of a Kubernetes `ConfigMap` to create before bootstrapping; while it exists, no second cluster is
     /// bootstrapped
     #[arg(long, value_name = "NAME")]
@@ -102,7 +102,7 @@ impl Provision {
             .as_ref()
             .is_some_and(|name| name.as_ref().is_none_or(|name| *name == machine.config.node.name));
         if is_survivor {
-            machine.recover(existing_id, self.advance_counters.unwrap_or(DEFAULT_OTPS_TO_SKIP))?;
+            machine.recover(existing_id, self.skip.advance_counters)?;
         }
         anyhow::ensure!(
             !stopped_node::has_unfinished_recovery(&machine.config.node.data_dir),
@@ -128,7 +128,7 @@ impl Provision {
         }
         if let (Membership::Bootstrap, Some(file), Some(key)) = (&membership, &self.restore, &self.backup_key)
         {
-            machine.restore(file, key, self.advance_counters)?;
+            machine.restore(file, key, self.skip.restore_options())?;
         }
         let (id, description) = match &membership {
             Membership::Existing(id) => (*id, "keeps its place; its certificate is renewed"),
@@ -256,13 +256,12 @@ impl Machine {
     }
 
     /// Restores a backup into the empty data directory.
-    fn restore(&self, backup: &Path, key: &Path, advance: Option<u64>) -> anyhow::Result<()> {
+    fn restore(&self, backup: &Path, key: &Path, options: RestoreOptions) -> anyhow::Result<()> {
         let mut config = self.config.clone();
         config.node.id = 1;
         remove_directory(&config.node.data_dir)?;
         let secret = BackupSecret::Key(BackupKey::load(key)?);
-        let report =
-            backup::restore(backup, &secret, &config, RestoreOptions { now: now(), otps_to_skip: advance })?;
+        let report = backup::restore(backup, &secret, &config, options)?;
         output::note(&format!("{}: {} records restored", backup.display(), report.header.records));
         Ok(())
     }

@@ -4,15 +4,15 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use clap::{Args, value_parser};
+use clap::Args;
 use serde_json::json;
 use tessera_core::decide::cluster::node_registry::NodeInvitation;
 use tessera_core::decide::cluster::recover::InvitationKind;
 use tessera_node::NodeConfig;
 use tessera_node::membership::setup_token::SetupToken;
-use tessera_node::recovery::stopped_node::{DEFAULT_OTPS_TO_SKIP, Recovery, StoppedNode, invitation_kind};
+use tessera_node::recovery::stopped_node::{Recovery, StoppedNode, invitation_kind};
 
-use crate::command::backup::{LATER_SEEDS_WARNING, display_time, format_rfc3339};
+use crate::command::backup::{LATER_SEEDS_WARNING, SkipOptions, display_time, format_rfc3339};
 use crate::command::prompt;
 use crate::command::server::restrict_umask;
 use crate::command::setup::service;
@@ -21,28 +21,18 @@ use crate::command::timestamp::now;
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 
-/// Counters never go back, so a typing error must not make the tokens unusable.
-const OTPS_TO_SKIP_MAX: u64 = 1000;
-
 #[derive(Args, Debug)]
 pub(crate) struct Recover {
     /// Configuration file of the surviving node
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
     /// Confirm that all other nodes are off and will stay off; required without a terminal
+    ///
+    /// Without it, the command first shows the time of this node's last entry.
     #[arg(long)]
     other_nodes_are_off: bool,
-    /// Skip the next N OTPs of every token, which the lost nodes may have accepted
-    ///
-    /// Users of counter-based tokens have to step past them, which does not count as failures; in Yubico OTP mode, by
-    /// plugging the key in N times. All recovery codes end unless N is 0. Time-based tokens always skip to the next
-    /// time step, but an OTP from a device whose clock runs fast may be accepted once more.
-    ///
-    /// Raise N if this node was cut off for long. Use 0 only if it cannot have missed a login. You cannot change N
-    /// afterwards, so first run the command without --other-nodes-are-off to see the time of the last entry.
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_OTPS_TO_SKIP)]
-    #[arg(value_parser = value_parser!(u64).range(..=OTPS_TO_SKIP_MAX))]
-    advance_counters: u64,
+    #[command(flatten)]
+    skip: SkipOptions,
     /// Do not start the systemd service
     #[arg(long)]
     no_start: bool,
@@ -57,13 +47,13 @@ impl Recover {
         if !node.is_recovered() {
             self.confirm(&node)?;
         }
-        let recovery = node.recover(self.advance_counters, now())?;
+        let recovery = node.recover(self.skip.advance_counters, now())?;
         let invitations: Vec<_> =
             recovery.invitations.iter().map(|issued| invitation(&config, &ca_pem, issued)).collect();
         // Print first, because the command cannot be repeated once the node is running.
         if format == Format::Text {
             let lines =
-                [describe(&config, &recovery, self.advance_counters), join_steps(&config, &invitations)];
+                [describe(&config, &recovery, self.skip.advance_counters), join_steps(&config, &invitations)];
             lines.iter().flatten().for_each(|line| output::line(line));
         }
         let (ready, status) = self.start(&config).await?;
@@ -96,7 +86,7 @@ impl Recover {
         output::note(&format!("This node's last entry is from {last_entry}. Later changes will be lost."));
         output::note(&format!(
             "Each token will skip {} OTPs; see --advance-counters.",
-            self.advance_counters
+            self.skip.advance_counters
         ));
         for (id, address) in node.other_members() {
             output::note(&format!("Node {id} at {address} will be removed for good."));

@@ -5,19 +5,18 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use tessera_core::decision::facts::Caller;
-use tessera_node::backup::{self, BackupSecret, RestoreOptions, RestoreReport};
+use tessera_node::backup::{self, BackupSecret, RestoreReport};
 use tessera_node::certificates::{self, IssuedCertificate};
 use tessera_node::jobs::certificate_renewal;
 use tessera_node::keys::StoredKeys;
 use tessera_node::keys::key_wrap::KeyWrap;
-use tessera_node::recovery::stopped_node::DEFAULT_OTPS_TO_SKIP;
 
 use super::finish::{ADMIN, NewNode};
 use super::first_node::{self, ClusterOptions, INVITE_ACTION};
 use super::installation::Installation;
 use super::interruption::InterruptSignals;
 use super::machine::{MachineOptions, key_wrap_missing};
-use crate::command::backup::SecretOptions;
+use crate::command::backup::{SecretOptions, SkipOptions};
 use crate::command::connection::{self, Connection};
 use crate::command::prompt;
 use crate::command::timestamp::now;
@@ -41,12 +40,8 @@ pub(super) struct Restore {
     /// Private key for --ca-cert
     #[arg(long, value_name = "FILE", requires = "ca_cert")]
     ca_key: Option<PathBuf>,
-    /// Skip the next N OTPs of every token, all time steps up to the present, and all recovery codes
-    ///
-    /// Choose N to cover each user's logins since the backup. The limits of `tessera backup restore` apply. 0 skips
-    /// nothing, so OTPs used since the backup are accepted once more.
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_OTPS_TO_SKIP)]
-    advance_counters: u64,
+    #[command(flatten)]
+    skip: SkipOptions,
     #[command(flatten)]
     machine: MachineOptions,
     #[command(flatten)]
@@ -83,9 +78,7 @@ impl Restore {
             installation.prepare(&machine)?;
             let config =
                 installation.write_configuration(&machine, &self.cluster.settings(&id, &key, &ca))?;
-            let otps_to_skip = Some(self.advance_counters).filter(|count| *count > 0);
-            let report =
-                backup::restore(&self.file, &secret, &config, RestoreOptions { now: now(), otps_to_skip })?;
+            let report = backup::restore(&self.file, &secret, &config, self.skip.restore_options())?;
             certificate_renewal::renew(&config)?;
             let caller = Caller {
                 action: INVITE_ACTION.to_owned(),
@@ -135,12 +128,7 @@ impl Restore {
             report.header.taken_at.format("%F %T")
         ));
         output::note(crate::command::backup::LATER_SEEDS_WARNING);
-        output::note(&match self.advance_counters {
-            0 => "OTPs used since then are accepted once more.".to_owned(),
-            count => format!(
-                "Counter-based tokens skip {count} OTPs, and recovery codes no longer work (--advance-counters)."
-            ),
-        });
+        output::note(&self.skip.describe());
         if report.restored.invalidated_keys > 0 {
             output::note("All API keys have expired; see `tessera admin api-key list`.");
         }

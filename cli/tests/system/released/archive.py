@@ -66,7 +66,7 @@ def restored_cluster(backup, cluster_key, radius_port):
     cluster.create({"admin.password": None, "members": None, "radius.listen": f"127.0.0.1:{radius_port}"}).key.unlink()
     if not verify_backup(backup, cluster_key)["included_keys"]:
         shutil.copy(cluster_key, cluster.key)
-    cluster.tessera("backup", "restore", *backup, "--config", cluster.nodes[0].config)
+    cluster.tessera("backup", "restore", "--advance-counters=0", *backup, "--config", cluster.nodes[0].config)
     return cluster
 
 

@@ -14,7 +14,7 @@ use crate::context::{Context, Request};
 use crate::decide::admins::session::{SIGNING_KEY_NAME, signing_key};
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decision::Stop;
-use crate::record::{InvitationV1, Key, NodeEntry, TokenType};
+use crate::record::{InvitationV1, Key, NodeEntry};
 use crate::secret::{Keyring, SecretText, constant_time_eq, hmac_sha256};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -66,8 +66,7 @@ impl Request for Recover {
         let signing_key: [u8; 32] = cx.random.bytes();
         put_cluster_secret(cx, SIGNING_KEY_NAME, &signing_key)?;
         self.replace_members(cx, &signing_key);
-        let count = self.otps_to_skip;
-        Ok(unseen_otps::skip(cx, count, |token| count > 0 || token.token_type != TokenType::Tan))
+        Ok(unseen_otps::skip(cx, self.otps_to_skip))
     }
 }
 

@@ -1,8 +1,7 @@
 //! Prepares state restored from a backup for use in a new cluster.
 //!
-//! Counters are advanced only at the operator's request. If they are not, an OTP used after the backup was taken can be
-//! replayed. Open challenges, administrator sessions and API keys are always invalidated, because they may have been
-//! answered or revoked since the backup.
+//! OTPs that may have been used since the backup are skipped. Open challenges, administrator sessions and API keys are
+//! invalidated, because they may have been answered or revoked since then.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -10,7 +9,7 @@ use std::sync::Arc;
 use super::audit_signing::generate_signing_secret;
 use super::bootstrap::KEY_CHECK;
 use super::unseen_otps;
-use crate::context::{Context, CounterRule, Request};
+use crate::context::{Context, Request};
 use crate::decide::admins::session::SIGNING_KEY_NAME;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decision::{Refusal, Stop};
@@ -20,8 +19,8 @@ use crate::record::{ApiKeyV1, Key, Record};
 pub struct Restore {
     /// A description of the backup for the audit log.
     pub origin: String,
-    /// Number of OTPs to skip per token. If set, past time steps are also invalidated. `None` changes no counters.
-    pub otps_to_skip: Option<u64>,
+    /// The number of OTPs to skip per token. 0 also keeps recovery codes valid.
+    pub otps_to_skip: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -44,7 +43,6 @@ impl Request for Restore {
             let problem = "the backup was taken before the cluster finished bootstrapping";
             return Err(Refusal::Invalid(problem.to_owned()).into());
         }
-        cx.counter_rule = CounterRule::Unaffected;
         let mut restored = RestoreSummary::default();
         let mut dropped = Vec::new();
         let mut api_keys = Vec::new();
@@ -79,10 +77,8 @@ impl Request for Restore {
         generate_signing_secret(cx)?;
         cx.audit.success = true;
         cx.note(&self.origin);
-        if let Some(counters) = self.otps_to_skip {
-            let skipped = unseen_otps::skip(cx, counters, |_| true);
-            (restored.counters_advanced, restored.unusable_tokens) = (skipped.advanced, skipped.unusable);
-        }
+        let skipped = unseen_otps::skip(cx, self.otps_to_skip);
+        (restored.counters_advanced, restored.unusable_tokens) = (skipped.advanced, skipped.unusable);
         Ok(restored)
     }
 }
@@ -196,21 +192,8 @@ mod tests {
         state.run(&CheckSerial(Check { serial, pass, ..Check::default() })).unwrap().accepted()
     }
 
-    fn restore(advance: Option<u64>) -> Restore {
+    fn restore(advance: u64) -> Restore {
         Restore { origin: "from a backup".to_owned(), otps_to_skip: advance }
-    }
-
-    #[test]
-    fn counters_are_unchanged_by_default() {
-        let mut state = state();
-        assert!(check(&mut state, "H1", "755224"));
-        let before = [state.usage("H1"), state.usage("H2"), state.usage("T1")];
-        assert_eq!(state.run(&restore(None)), Ok(RestoreSummary::default()));
-        assert_eq!([state.usage("H1"), state.usage("H2"), state.usage("T1")], before);
-        assert!(!check(&mut state, "H1", "755224"));
-        assert!(check(&mut state, "H1", "287082"));
-        let row = state.audit.iter().rev().nth(2).unwrap();
-        assert!(row.success && &*row.info == "from a backup", "{row:?}");
     }
 
     /// The OTPs at counters 1 to 3 may have been used after the backup.
@@ -222,7 +205,7 @@ mod tests {
             usage.auto_resync = Some(AutoResync { counter: 3, due_at: None });
         });
         let expected = RestoreSummary { counters_advanced: 3, ..RestoreSummary::default() };
-        assert_eq!(state.run(&restore(Some(3))), Ok(expected));
+        assert_eq!(state.run(&restore(3)), Ok(expected));
         for used_otp in ["287082", "359152", "969429"] {
             assert!(!check(&mut state, "H1", used_otp), "{used_otp}");
         }
@@ -235,8 +218,8 @@ mod tests {
     #[test]
     fn skipped_otps_are_not_failures_until_the_next_login() {
         let mut state = state();
-        state.run(&restore(Some(2))).unwrap();
-        state.run(&restore(Some(1))).unwrap();
+        state.run(&restore(2)).unwrap();
+        state.run(&restore(1)).unwrap();
         for (otp, failures) in [("755224", 0), ("287082", 0), ("359152", 0), ("000000", 1)] {
             assert!(!check(&mut state, "H1", otp));
             assert_eq!(state.usage("H1").fail_count, failures, "{otp}");
@@ -262,7 +245,7 @@ mod tests {
             enroll(&mut state, "a1");
             state.change_usage("K", |usage| usage.next_counter = 5);
             enroll(&mut state, "b2");
-            state.run(&restore(Some(3))).unwrap();
+            state.run(&restore(3)).unwrap();
             assert_eq!(enroll(&mut state, "a1"), expected, "{token_type}");
             assert_eq!(enroll(&mut state, "c3"), 0, "{token_type}");
             assert_eq!(enroll(&mut state, "a1"), expected, "{token_type} skips only once");
@@ -276,7 +259,8 @@ mod tests {
         state.now = UnixMillis::from_seconds(1_111_111_109);
         let before = state.usage("T1").next_counter;
         assert_eq!(before, 0);
-        state.run(&restore(Some(0))).unwrap();
+        state.run(&restore(0)).unwrap();
+        assert!(state.last_audit().success && state.last_audit().info.starts_with("from a backup"));
         assert!(!check(&mut state, "T1", "081804"), "the current time step is used up");
         state.now = UnixMillis::from_seconds(1_111_111_111);
         assert!(check(&mut state, "T1", "050471"), "the next time step is valid");
@@ -297,7 +281,7 @@ mod tests {
         init.seed.provided = Some("0123456789abcdef".into());
         state.run(&init).unwrap();
         state.now = UnixMillis::from_seconds(1_296_121_200);
-        state.run(&restore(Some(0))).unwrap();
+        state.run(&restore(0)).unwrap();
         assert!(!check(&mut state, "M1", "6ed4e4"), "the current time slot is used up");
         state.now = UnixMillis::from_seconds(1_296_121_300);
         assert!(check(&mut state, "M1", "502a59"), "a later time slot is valid");
@@ -318,7 +302,7 @@ mod tests {
         init.seed.provided = Some("9163508031b20d2fbb1868954e041729".into());
         state.run(&init).unwrap();
         assert!(check(&mut state, "Y1", "fcniufvgvjturjgvinhebbbertjnihit"));
-        state.run(&restore(Some(1))).unwrap();
+        state.run(&restore(1)).unwrap();
         assert!(!check(&mut state, "Y1", "hutbgchjucnjnhlcnfijckbniegbglrt"));
         assert_eq!(state.usage("Y1").fail_count, 0);
         assert!(check(&mut state, "Y1", "vneienejjnedbfnjnnrfhhjudjgghckl"));
@@ -332,7 +316,7 @@ mod tests {
         });
         let expected =
             RestoreSummary { counters_advanced: 2, unusable_tokens: 1, ..RestoreSummary::default() };
-        assert_eq!(state.run(&restore(Some(1))), Ok(expected));
+        assert_eq!(state.run(&restore(1)), Ok(expected));
     }
 
     #[test]
@@ -342,7 +326,7 @@ mod tests {
         let revocation = RevocationV1 { expires_at: state.now.plus_seconds(60) };
         state.put(Key::Revocation("jti".into()), Record::Revocation(revocation));
         let key = signing_key(&state, &state.keyring).unwrap().unwrap();
-        assert_eq!(state.run(&restore(None)).unwrap().dropped, 2);
+        assert_eq!(state.run(&restore(0)).unwrap().dropped, 2);
         assert_ne!(signing_key(&state, &state.keyring).unwrap().unwrap(), key);
         assert!(state.record(&Key::Challenge("1".into())).is_none());
         assert!(state.record(&Key::Revocation("jti".into())).is_none());
@@ -361,7 +345,7 @@ mod tests {
         let before = state.run(&ListApiKeys).unwrap();
         assert!(VerifiedApiKey::verify(&state, key.expose(), state.now).is_some());
         state.caller.administrator = None;
-        assert_eq!(state.run(&restore(None)).unwrap().invalidated_keys, 1);
+        assert_eq!(state.run(&restore(0)).unwrap().invalidated_keys, 1);
         assert!(VerifiedApiKey::verify(&state, key.expose(), state.now).is_none());
         state.caller.administrator = Some(root_admin());
         let after = state.run(&ListApiKeys).unwrap();
@@ -377,7 +361,7 @@ mod tests {
     #[test]
     fn rejects_backup_taken_before_bootstrap() {
         let mut state = TestState::with_users();
-        let refusal = state.run(&restore(None)).unwrap_err();
+        let refusal = state.run(&restore(0)).unwrap_err();
         assert!(refusal.to_string().contains("bootstrapping"), "{refusal}");
     }
 }

@@ -18,9 +18,10 @@ pub struct SkipSummary {
     pub code_lists: u64,
 }
 
-/// Skips `counters` OTPs and all past time steps of each token that `applies`. That includes removed tokens and archived
-/// keys, which may have been restored or enrolled again.
-pub(super) fn skip(cx: &mut Context<'_>, counters: u64, applies: impl Fn(&TokenV1) -> bool) -> SkipSummary {
+/// Skips `counters` OTPs and all past time steps of each token. That includes removed tokens and archived keys, which
+/// may have been restored or enrolled again. Recovery codes end unless `counters` is 0.
+pub(super) fn skip(cx: &mut Context<'_>, counters: u64) -> SkipSummary {
+    let applies = |token: &TokenV1| counters > 0 || token.token_type != TokenType::Tan;
     cx.counter_rule = CounterRule::Unaffected;
     // Nothing runs concurrently, so the many reads need not be recorded as preconditions.
     let (state, configuration) = (cx.view.untracked_state(), cx.view.configuration());

@@ -80,7 +80,7 @@ cases! {
         let codes = recovery_codes(&mut site);
         site.run_in("a", &remove("H1"));
         site.run_in("a", &remove("N1"));
-        site.state.run(&Restore { otps_to_skip: Some(5), ..Restore::default() }).unwrap();
+        site.state.run(&Restore { otps_to_skip: 5, ..Restore::default() }).unwrap();
         assert_eq!(site.undo("a"), ["restored", "restored"]);
         site.check("eva", &codes[0], false).check("hans", &pin_and_otp(4), false).check("hans", &pin_and_otp(5), true);
     }
