@@ -114,6 +114,11 @@ pub trait TokenRules: Sync {
     /// Verifies an OTP without changing any state.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError>;
 
+    /// Like [`Self::verify`], for a login. It may accept less than a search for the token that has made an OTP.
+    fn verify_login(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
+        self.verify(attempt)
+    }
+
     /// Returns true if the OTP is the most recently accepted one. Token types that cannot determine this return false.
     fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         let _ = attempt;

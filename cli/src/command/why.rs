@@ -409,6 +409,9 @@ fn failure_hint(code: Option<&str>) -> &'static str {
         Some(FailureReason::WorkstationNotAllowed) => {
             ": the account is restricted to certain workstations; add the domain controllers to that list"
         }
+        Some(FailureReason::OtpOutsideWindow) => {
+            ": the OTP was typed late or the device's clock has changed; the next OTP will work"
+        }
         Some(FailureReason::WrongOtp) => {
             ": the OTP was mistyped or already used, or the device is out of sync \
              (fix that with `tessera token resync`)"

@@ -137,6 +137,8 @@ reasons! {
     TokenSuspended = "token_suspended", "the token is suspended because its owner has left";
     /// The row's `info` has the cause, such as the origin or the signature counter.
     PasskeyRejected = "passkey_rejected", "the response of the passkey was rejected";
+    /// The TOTP is the token's own, but too early or too late. The next one resynchronizes the token.
+    OtpOutsideWindow = "otp_outside_window", "the OTP is outside the time window";
 }
 
 impl FailureReason {

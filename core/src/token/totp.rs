@@ -24,6 +24,8 @@ pub(super) struct Totp;
 
 /// Maximum number of time steps between the two OTPs of an automatic resync.
 const AUTO_RESYNC_STEPS_MAX: u64 = 3;
+/// How long the drift that a login has measured is relied on. Hardware tokens drift by a few seconds in that time.
+const DRIFT_LIFETIME_SECONDS: u64 = 30 * 86_400;
 
 impl TokenRules for Totp {
     fn profile(&self) -> &'static Profile {
@@ -68,6 +70,35 @@ impl TokenRules for Totp {
             Some(step) => clock.accept(step, ResyncUpdate::Keep),
             None if attempt.settings.auto_resync_enabled() => auto_resync(attempt, &hotp, &clock),
             None => Verification::Refused(ResyncUpdate::Keep),
+        })
+    }
+
+    /// While the drift is known, an OTP may be one step off. One from the rest of the window needs a second that follows
+    /// it, as after the device's clock was corrected.
+    fn verify_login(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
+        let (clock, usage) = (Clock::from_attempt(attempt)?, attempt.usage);
+        let idle_seconds = clock.current.saturating_sub(usage.next_counter).saturating_mul(clock.step);
+        let knows_drift = usage.next_counter > 0 && idle_seconds < DRIFT_LIFETIME_SECONDS;
+        let proof = match self.verify(attempt)? {
+            Verification::Accepted(proof) if knows_drift => proof,
+            other => return Ok(other),
+        };
+        if proof.counter.abs_diff(clock.current) <= 1 {
+            // An OTP cannot be typed early, but a late one may only have been typed slowly, so it counts half.
+            let floor = usage.time_shift.saturating_sub_unsigned(clock.step / 2);
+            return Ok(Verification::Accepted(Proof {
+                time_shift: proof.time_shift.max(Some(floor)),
+                ..proof
+            }));
+        }
+        Ok(match usage.auto_resync.and_then(|first| proof.counter.checked_sub(first.counter)) {
+            Some(1..=AUTO_RESYNC_STEPS_MAX) => {
+                Verification::Accepted(Proof { resync: ResyncUpdate::Clear, ..proof })
+            }
+            _ => Verification::Refused(ResyncUpdate::Remember(AutoResync {
+                counter: proof.counter,
+                due_at: None,
+            })),
         })
     }
 

@@ -3,6 +3,7 @@
 //! The clock is set to 1111111109, at the end of step 37037036. Expected OTPs come from RFC 6238 where it lists them,
 //! otherwise from `oathtool --totp -d 8 -N @<time> 3132…3930`.
 
+use tessera_core::audit::reason::FailureReason;
 use tessera_core::record::{AutoResync, InfoValue, TokenType};
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::Init;
@@ -56,7 +57,7 @@ fn assert_result_at_distance(state: &mut TestState, distance: i32, accepted: boo
 #[test]
 fn device_clock_drift_is_tracked() {
     let mut state = state();
-    for (distance, shift) in [(0, 0), (1, 30), (4, 120)] {
+    for (distance, shift) in [(0, 0), (1, 30), (2, 60)] {
         assert_result_at_distance(&mut state, distance, true);
         assert_eq!(state.usage("T").time_shift, shift);
         assert_result_at_distance(&mut state, distance, false);
@@ -64,14 +65,61 @@ fn device_clock_drift_is_tracked() {
     for older in [0, 1, 2] {
         assert_result_at_distance(&mut state, older, false);
     }
-    assert_eq!(state.usage("T").next_counter, STEP + 5);
+    assert_eq!(state.usage("T").next_counter, STEP + 3);
 }
 
 #[test]
-fn window_reaches_ten_steps_back_and_nine_ahead() {
+fn the_first_window_reaches_ten_steps_back_and_nine_ahead() {
     for (distance, accepted) in [(-11, false), (-10, true), (9, true), (10, false)] {
         assert_result_at_distance(&mut state(), distance, accepted);
     }
+}
+
+/// Returns a token whose last login was this many steps ago, with this drift.
+fn used_token(steps_ago: u64, drift: i64) -> TestState {
+    let mut state = state();
+    state.change_usage("T", |usage| (usage.next_counter, usage.time_shift) = (STEP - steps_ago + 1, drift));
+    state
+}
+
+#[test]
+fn after_a_login_the_window_is_one_step_around_the_drift() {
+    for (drift, accepted, rejected) in [(0, &[-1, 0, 1][..], &[-10, 2, 9][..]), (300, &[9, 10, 11], &[0, 4])]
+    {
+        for distance in accepted {
+            assert_result_at_distance(&mut used_token(100, drift), *distance, true);
+        }
+        for distance in rejected {
+            let mut state = used_token(100, drift);
+            assert_result_at_distance(&mut state, *distance, false);
+            assert_eq!(state.last_audit().failure_reason(), Some(FailureReason::OtpOutsideWindow));
+        }
+    }
+}
+
+#[test]
+fn the_window_is_wide_again_after_a_month() {
+    for (days, accepted) in [(29, false), (31, true)] {
+        assert_result_at_distance(&mut used_token(days * 2880, 0), 9, accepted);
+    }
+}
+
+#[test]
+fn a_corrected_clock_costs_one_otp() {
+    let mut state = used_token(100, 120);
+    assert_result_at_distance(&mut state, 0, false);
+    assert_result_at_distance(&mut state, 0, false);
+    state.now = state.now.plus_seconds(30);
+    assert_result_at_distance(&mut state, 1, true);
+    assert_eq!((state.usage("T").time_shift, state.usage("T").auto_resync), (0, None));
+}
+
+#[test]
+fn a_slow_typist_moves_the_window_by_half_a_step() {
+    let mut state = used_token(100, 0);
+    assert_result_at_distance(&mut state, -1, true);
+    assert_eq!(state.usage("T").time_shift, -15);
+    assert_result_at_distance(&mut state, 1, true);
 }
 
 #[test]

@@ -31,6 +31,7 @@ pub fn failure_label(language: Language, action: &str) -> String {
 pub const fn reason_label(language: Language, reason: FailureReason) -> &'static str {
     use FailureReason as R;
     let (english, german) = match reason {
+        R::OtpOutsideWindow => ("Code too early or too late", "Code zu früh oder zu spät"),
         R::WrongOtp => ("Wrong code", "Falscher Code"),
         R::WrongPin => ("Wrong PIN or code", "Falsche PIN oder falscher Code"),
         R::WrongPassword => ("Wrong password or code", "Falsches Passwort oder falscher Code"),

@@ -473,7 +473,7 @@ impl<'a> TokenChecker<'a> {
             }
             attempt.answer = Some(answer);
         }
-        let verification = match rules.verify(&attempt) {
+        let verification = match rules.verify_login(&attempt) {
             Err(error @ TokenError::Unusable(_)) if attempt.answer.is_some() => {
                 return Err(Interruption::Unavailable(error));
             }

@@ -55,13 +55,13 @@ impl Request for TestOtp {
         // Ignore any auto-resync in progress. Otherwise the OTP that completes it would be reported as valid.
         let usage = UsageV1 { auto_resync: None, ..cx.view.usage(serial).as_ref().clone() };
         let next = usage.next_counter;
-        let result = match self.find(cx, &token, &usage)? {
+        let result = match self.find(cx, &token, &usage, true)? {
             Some(_) => OtpTestResult::Valid,
             None => {
                 let wide_token =
                     TokenV1 { count_window: token.sync_window.max(LOOK_AHEAD), ..TokenV1::clone(&token) };
                 let earlier = UsageV1 { next_counter: next.saturating_sub(LOOK_BEHIND), ..usage };
-                match self.find(cx, &wide_token, &earlier)? {
+                match self.find(cx, &wide_token, &earlier, false)? {
                     Some(counter) if counter < next => OtpTestResult::Stale,
                     Some(_) => OtpTestResult::OutOfSync,
                     None => OtpTestResult::Wrong,
@@ -75,7 +75,13 @@ impl Request for TestOtp {
 
 impl TestOtp {
     /// Returns the OTP's counter if a token in the given state accepts it.
-    fn find(&self, cx: &mut Context<'_>, token: &TokenV1, usage: &UsageV1) -> Result<Option<u64>, Stop> {
+    fn find(
+        &self,
+        cx: &mut Context<'_>,
+        token: &TokenV1,
+        usage: &UsageV1,
+        is_login: bool,
+    ) -> Result<Option<u64>, Stop> {
         let (rules, configuration) = (token.token_type.rules(), cx.view.configuration());
         let otp = rules.normalize_otp(self.otp.expose().trim());
         let attempt = Attempt::standalone(
@@ -84,7 +90,8 @@ impl TestOtp {
             &cx.facts,
             &configuration.settings,
         );
-        match rules.verify(&attempt) {
+        let verification = if is_login { rules.verify_login(&attempt) } else { rules.verify(&attempt) };
+        match verification {
             Ok(Verification::Accepted(proof)) => Ok(Some(proof.counter)),
             Ok(_) => Ok(None),
             Err(TokenError::Seal(error)) => Err(error.into()),

@@ -251,7 +251,9 @@ fn last_login(recent: &RecentEvents) -> LastLogin {
     match events.first().map(|event| &event.kind) {
         None => LastLogin::NotRecorded,
         Some(EventKind::LoggedIn(_)) => LastLogin::Accepted,
-        Some(EventKind::Failed(FailureReason::WrongOtp)) => LastLogin::WrongCode,
+        Some(EventKind::Failed(FailureReason::WrongOtp | FailureReason::OtpOutsideWindow)) => {
+            LastLogin::WrongCode
+        }
         Some(EventKind::Failed(FailureReason::WrongPin)) => LastLogin::WrongPin,
         Some(EventKind::Failed(FailureReason::WrongPassword)) => LastLogin::WrongCodeOrPassword,
         Some(_) => LastLogin::Other,

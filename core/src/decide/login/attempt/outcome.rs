@@ -21,7 +21,8 @@ use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, FirstFactor, Key, Record, TokenV1};
+use crate::record::{EntryPoint, FirstFactor, Key, Record, TokenType, TokenV1};
+use crate::token::ResyncUpdate;
 use crate::token::fido2::Assertion;
 
 impl TokenChecker<'_> {
@@ -213,6 +214,12 @@ impl TokenChecker<'_> {
         }
         let reason = match (pin_matched, self.pin_check.mode()) {
             _ if Assertion::read(self.login.submitted.expose()).is_some() => FailureReason::PasskeyRejected,
+            _ if candidates
+                .iter()
+                .any(|candidate| has_failed(candidate) && candidate.awaits_next_totp(cx)) =>
+            {
+                FailureReason::OtpOutsideWindow
+            }
             (true, _) => FailureReason::WrongOtp,
             (false, OtpPinMode::Password) => password_failure(cx, self.login.auth.user),
             (false, _) => FailureReason::WrongPin,
@@ -323,6 +330,20 @@ impl FailureScope {
 }
 
 impl CheckedToken {
+    /// Returns true if this login's OTP was remembered as the first of two that resynchronize a TOTP token.
+    fn awaits_next_totp(&self, cx: &mut Context<'_>) -> bool {
+        match &self.target {
+            Some(target) => {
+                target.token.token_type == TokenType::Totp
+                    && matches!(target.resync, ResyncUpdate::Remember(_))
+            }
+            None => {
+                self.token.token_type == TokenType::Totp
+                    && self.usage.auto_resync != cx.view.usage(&self.serial).auto_resync
+            }
+        }
+    }
+
     /// Advances the token's counter if the OTP was correct.
     fn advance_counter(&mut self) -> Option<()> {
         let CheckResult::Valid { proof, .. } = &self.result else { return None };
