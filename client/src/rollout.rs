@@ -63,6 +63,8 @@ pub struct UserStatusList {
     pub unavailable_resolvers: Vec<String>,
     /// The resolvers whose directory returned only some of its users.
     pub truncated_resolvers: Vec<String>,
+    /// Whether the server records login times, if it says so.
+    pub records_last_login: Option<bool>,
 }
 
 /// A user and their enrollment status.

@@ -312,7 +312,7 @@ mod tests {
         assert_eq!((none.totp_time_step_seconds(), none.totp_time_window_seconds()), (30, 300));
         assert_eq!(none.totp_time_shift_seconds(), 0);
         assert_eq!((none.hotp_hash(), none.totp_hash()), ("sha1", "sha1"));
-        assert_eq!(none.last_access(), LastAccess::Off);
+        assert_eq!(none.last_access(), LastAccess::Exact);
         assert_eq!(none.default_realm(), None);
         assert!(none.split_at_sign());
         assert!(!none.accepts_unknown_users() && !none.allows_users_without_token());

@@ -58,7 +58,8 @@ pub async fn export(call: Call, request: ListUserStatus) -> Result<Reply, Failur
         return Err(Refusal::Unavailable(format!("failed to list all users of resolver {name}")).into());
     }
     let header = ["username", "realm", "name", "email", "status", "methods", "last_login"].map(str::to_owned);
-    let rows = page.rows.into_iter().map(|row| {
+    let no_login = if page.records_last_login { "" } else { "not recorded" };
+    let rows = page.rows.into_iter().map(move |row| {
         [
             row.user.login.to_string(),
             row.realm.to_string(),
@@ -66,7 +67,7 @@ pub async fn export(call: Call, request: ListUserStatus) -> Result<Reply, Failur
             row.user.email.to_string(),
             row.status.map_or("", UserStatus::name).to_owned(),
             methods(&row).join(" "),
-            row.last_login.map(timestamp).unwrap_or_default(),
+            row.last_login.map_or_else(|| no_login.to_owned(), timestamp),
         ]
     });
     Ok(spreadsheet(

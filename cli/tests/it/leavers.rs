@@ -146,6 +146,7 @@ async fn only_a_complete_directory_and_an_approval_retire_a_token() {
     slapd.kill().await.unwrap();
     assert!(office.fail("leavers run").contains("unavailable"));
     assert!(office.findings().await.contains("leavers_resolver_skipped"));
+    office.run("config set token.last_access false");
     assert!(office.fail("token list --unused 180d").contains("token.last_access"));
 }
 

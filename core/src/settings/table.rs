@@ -50,7 +50,7 @@ table! {
     row(ORGANIZATION, Text, "");
     row("AutoResync", SWITCH, "False") => auto_resync_enabled: bool;
     row("AutoResyncTimeout", COUNT, "240").listed() => auto_resync_timeout_seconds: u32;
-    row("token.last_access", formats::LAST_ACCESS, "False") => last_access_format: &str;
+    row("token.last_access", formats::LAST_ACCESS, "True") => last_access_format: &str;
     row("PassOnUserNoToken", Switch(True), "False") => allows_users_without_token: bool;
     row("PassOnUserNotFound", Switch(True), "False") => accepts_unknown_users: bool;
     row("allowSamlAttributes", Switch(ExactlyTrue), "False") => returns_saml_attributes: bool;

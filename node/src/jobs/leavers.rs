@@ -52,7 +52,7 @@ impl LeaderJob for Leavers {
 
 async fn advance(node: &Node, job: &LeaversV1) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
     let configuration = node.configuration();
-    if TrackRecording::is_needed(job, &configuration.settings) {
+    if TrackRecording::is_needed(&*node.store().view(), &configuration.settings) {
         return Ok(node.run_internal(PLAN_ACTION, TrackRecording).await??);
     }
     if !is_due(job, &configuration.settings, node.store().now()) {

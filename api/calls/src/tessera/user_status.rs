@@ -31,6 +31,8 @@ struct UserStatusList<'a> {
     unavailable_resolvers: &'a BTreeSet<String>,
     /// The resolvers whose directory returned only some of its users.
     truncated_resolvers: &'a BTreeSet<String>,
+    /// False while the setting `token.last_access` is off, so that no user has a `last_login`.
+    records_last_login: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -43,7 +45,6 @@ struct UserWithStatus<'a> {
     status: Option<&'static str>,
     /// The types of the user's tokens.
     methods: Vec<&'static str>,
-    /// Recorded only while the `token.last_access` setting is on.
     last_login: Option<String>,
 }
 
@@ -91,6 +92,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         groups: page.groups.iter().map(|name| &**name).collect(),
         unavailable_resolvers: &page.unavailable_resolvers,
         truncated_resolvers: &page.truncated_resolvers,
+        records_last_login: page.records_last_login,
     }))
 }
 

@@ -104,7 +104,7 @@ pub(super) fn public_url(directory: &DevDir) -> String {
 pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> anyhow::Result<()> {
     let file = directory.path().join(format!("{REALM}.sqlite"));
     demo_directory::create(client, &file, REALM, users().map(|(employee, _)| employee)).await?;
-    post(client, "/system/setConfig", &[(BANNER_KEY, BANNER), ("token.last_access", "True")]).await?;
+    post(client, "/system/setConfig", &[(BANNER_KEY, BANNER)]).await?;
     client.set_self_enrollment(true, Some(&public_url(directory))).await?;
     // Remove `mfa_login`, which affects all realms. People trying the demo have no device for its tokens, but must
     // still be able to sign in.

@@ -59,9 +59,10 @@ impl Status {
         if format == Format::Json {
             output::json(&list)?;
         } else {
+            let no_login = if list.records_last_login == Some(false) { "not recorded" } else { "" };
             output::table(
                 &["LOGIN", "REALM", "NAME", "STATUS", "METHODS", "LAST LOGIN", "EMAIL"],
-                list.users.iter().map(cells),
+                list.users.iter().map(|user| cells(user, no_login)),
             );
             let count = |status: &str| {
                 format!("{} {}", list.counts.get(status).unwrap_or(&0), status.replace('_', " "))
@@ -84,14 +85,14 @@ pub(super) fn ensure_complete(list: &UserStatusList) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn cells(user: &UserWithStatus) -> Vec<String> {
+fn cells(user: &UserWithStatus, no_login: &str) -> Vec<String> {
     vec![
         user.username.clone(),
         user.realm.clone(),
         user.name.clone(),
         user.status.clone().unwrap_or_default(),
         user.methods.join(", "),
-        user.last_login.as_deref().map(format_seconds).unwrap_or_default(),
+        user.last_login.as_deref().map_or_else(|| no_login.to_owned(), format_seconds),
         user.email.clone(),
     ]
 }

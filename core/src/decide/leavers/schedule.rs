@@ -13,6 +13,7 @@ use crate::record::{Key, LeaversRunV1, LeaversV1, PlanId, Record};
 use crate::resolver::resolver_name::name_of;
 use crate::settings::Settings;
 use crate::settings::leavers::DAY_SECONDS;
+use crate::state::{StateRead, is_level_current};
 use crate::time::UnixMillis;
 
 #[must_use]
@@ -40,9 +41,11 @@ fn require_in_all_realms(cx: &mut Context<'_>, action: &str) -> Result<(), Stop>
 pub struct TrackRecording;
 
 impl TrackRecording {
+    /// Recording starts after a rolling upgrade, when it is certain that every node takes part.
     #[must_use]
-    pub fn is_needed(job: &LeaversV1, settings: &Settings) -> bool {
-        precision_seconds(settings).is_some() != job.recording_since.is_some()
+    pub fn is_needed(state: &dyn StateRead, settings: &Settings) -> bool {
+        let is_on = precision_seconds(settings).is_some();
+        is_on != job_state(state).recording_since.is_some() && (!is_on || is_level_current(state))
     }
 }
 

@@ -13,6 +13,7 @@ use crate::policy::catalogue::admin;
 use crate::record::{IndexKey, Key, Record, TokenHead, TokenType, UsageV1};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::resolver::roster::{Freshness, RosterUser};
+use crate::settings::LastAccess;
 use crate::time::UnixMillis;
 use crate::user::{RealmName, Serial};
 
@@ -70,7 +71,6 @@ pub struct UserRow {
     pub status: Option<UserStatus>,
     /// The tokens whose enrollment is complete.
     pub tokens: Vec<(TokenType, Serial)>,
-    /// Recorded only while the `token.last_access` setting is on.
     pub last_login: Option<UnixMillis>,
 }
 
@@ -88,6 +88,8 @@ pub struct UserStatusPage {
     pub unavailable_resolvers: BTreeSet<String>,
     /// The resolvers whose directory returned only some of its users.
     pub truncated_resolvers: BTreeSet<String>,
+    /// False while the setting `token.last_access` is off, so that no row has a last login.
+    pub records_last_login: bool,
 }
 
 impl Request for ListUserStatus {
@@ -128,6 +130,10 @@ impl Request for ListUserStatus {
         found.sort_by(|(_, a, _), (_, b, _)| a.search_text.cmp(&b.search_text));
         let visible = found.into_iter().skip(self.offset).take(self.limit);
         page.rows = visible.map(|(users, user, status)| row(cx, users, user, status)).collect();
+        page.records_last_login = cx.view.configuration().settings.last_access() != LastAccess::Off;
+        for row in page.rows.iter_mut().filter(|_| !page.records_last_login) {
+            row.last_login = None;
+        }
         if !search.is_empty() {
             cx.note(&format!("search: {search}"));
         }

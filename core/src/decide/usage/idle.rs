@@ -52,7 +52,7 @@ impl IdlePeriod {
         self.has_observed(mark) && self.appears_unused(token, usage, mark)
     }
 
-    /// Like [`Self::is_certainly_unused`], but also trusts a login time from before a migration or a gap in recording.
+    /// Like [`Self::is_certainly_unused`], but also trusts a login time from before a migration.
     /// Unassigned tokens and recovery codes are meant to be idle, so they never count.
     pub(crate) fn appears_unused(
         self,
@@ -65,7 +65,10 @@ impl IdlePeriod {
             && token.created_at <= self.start
             && !matches!(mark, Some(LeaverMarkV1::Issued(at)) if at > self.start)
             && match usage.last_success_at {
-                Some(at) => at.plus_seconds(self.precision_seconds) <= self.start,
+                Some(at) => {
+                    at.plus_seconds(self.precision_seconds) <= self.start
+                        && (self.is_fully_recorded || matches!(mark, Some(LeaverMarkV1::Imported(_))))
+                }
                 None => self.has_observed(mark),
             }
     }

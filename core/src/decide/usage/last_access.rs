@@ -141,10 +141,10 @@ mod tests {
         for on in ["true", "True", "1", "yes", "on"] {
             check(on, Some(1_795_293_016));
         }
-        for off in ["", "false", "False", "0", "no", "off"] {
+        for off in ["false", "False", "0", "no", "off"] {
             check(off, None);
         }
-        assert_eq!(access_time_to_record(&Settings::default(), UnixMillis(1)), None);
+        assert_eq!(access_time_to_record(&Settings::default(), UnixMillis(1001)), Some(UnixMillis(1000)));
     }
 
     #[test]

@@ -131,12 +131,14 @@ cases! {
     }
 
     unrecorded_time_is_not_idle_time(site) {
+        site.record_logins("false");
         assert!(site.filtered_serials(UNUSED).unwrap_err().contains("token.last_access"));
         site.record_logins("true");
         assert!(site.filtered_serials("/:unused 180:/").unwrap_err().contains("at least one day"));
         site.check("hans", &pin_and_otp(0), true).record_logins("false");
         assert_eq!(site.retire_after(400), "");
         site.record_logins("true");
+        assert_eq!(site.filtered_serials(UNUSED).unwrap(), "");
         assert_eq!([site.retire_after(179), site.retire_after(1)], ["", "disable H1"]);
     }
 

@@ -152,10 +152,10 @@ impl UsersPage<'_> {
                 (self.table(language))
             }
             footer.under.soft.small { (self.pager.links(language, &format!("{url}&page="))) }
-            @if !self.records_last_login && self.may_configure {
+            @if !self.records_last_login {
                 p.soft.small {
-                    (language.say("Last logins are not being recorded. ", "Die letzte Anmeldung wird nicht gespeichert. "))
-                    a href="/manage/settings?q=token.last_access" { (language.say("Change this setting", "Einstellung ändern")) }
+                    (language.say("Last login times are not recorded. ", "Die letzte Anmeldung wird nicht gespeichert. "))
+                    @if self.may_configure { a href="/manage/settings?q=token.last_access" { (language.say("Change this setting", "Einstellung ändern")) } }
                 }
             }
         }
