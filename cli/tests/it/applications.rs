@@ -108,7 +108,7 @@ fn check_openid_connect(site: &Site<'_>) {
     let expected = json!({
         "issuer": "https://login.example", "client_id": "wiki", "public": false, "algorithm": "ES256",
         "redirect_uris": ["https://wiki.example/a,b"], "logout_uris": ["https://wiki.example/"], "email_verified": true,
-        "refresh_tokens": false, "token_lifetime": 3600, "claim_groups": null, "claim_email": true,
+        "refresh_tokens": false, "token_lifetime": 3600, "claim_groups": [], "claim_email": false,
     });
     assert_eq!(site.json("app show wiki")["oidc"], expected);
 }

@@ -34,7 +34,9 @@ impl Client {
     pub(crate) fn registration(&self, changes: &str) -> String {
         let (id, uri) = (&self.id, self.redirect_uri());
         merge(
-            &format!("name={id}&type=oidc&algorithm=ES256&redirect_uris={uri}&logout_uris={uri}/bye"),
+            &format!(
+                "name={id}&type=oidc&algorithm=ES256&claim_groups=*&claim_email=true&redirect_uris={uri}&logout_uris={uri}/bye"
+            ),
             changes,
         )
     }

@@ -90,16 +90,6 @@ impl Set {
             client.set_application(&name, &change),
         )
         .await?;
-        if let Some(oidc) = &saved.application.oidc
-            && saved.created
-            && oidc.claim_email
-            && !oidc.email_verified
-        {
-            output::note(
-                "warning: the application gets email addresses that nobody vouches for, and may link accounts by them; \
-                 set --claim-email false, or --email-verified true if users cannot change theirs",
-            );
-        }
         print_saved(format, &saved)
     }
 }

@@ -88,10 +88,10 @@ pub(super) struct Options {
     /// Report email addresses as verified; only if users cannot change their own in the directory
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = "OpenID Connect")]
     email_verified: Option<bool>,
-    /// Send the user's email address; a new application does
+    /// Send the user's email address; a new application does not
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", help_heading = "OpenID Connect")]
     claim_email: Option<bool>,
-    /// The only groups that the `groups` claim can name; empty for none, or `*` for all, as in a new application
+    /// The only groups that the `groups` claim can name; `*` for all, or empty for none, as in a new application
     ///
     /// Give names or DNs, and repeat the option for a second DN. Write a comma in a name as `\,`.
     #[arg(long, value_name = "NAME,…", help_heading = "OpenID Connect")]

@@ -54,5 +54,6 @@ fn intranet(realm: &str) -> ApplicationChange {
     change.groups = Some(vec!["staff".to_owned()]);
     change.redirect_uris = Some(vec![REDIRECT_URI.to_owned()]);
     change.public = Some(true);
+    (change.claim_groups, change.claim_email) = (change.groups.clone(), Some(true));
     change
 }

@@ -3,6 +3,7 @@
 use clap::{Args, value_parser};
 use serde_json::json;
 use tessera_client::{Client, LostDevice, LostDeviceOptions, ShowRequest};
+use tessera_core::decide::tokens::losttoken::{DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS};
 use tessera_core::record::TokenType;
 
 use crate::command::timestamp::{format_for_output, format_to_the_minute};
@@ -27,11 +28,11 @@ pub(crate) struct Lost {
     #[arg(long, value_name = "SERIAL")]
     also: Vec<String>,
     /// Let the replacement expire after this many hours, unless the policy's limit is shorter
-    #[arg(long, value_name = "HOURS", value_parser = value_parser!(u32).range(1..))]
-    valid_hours: Option<u32>,
+    #[arg(long, value_name = "HOURS", value_parser = value_parser!(u32).range(1..), default_value_t = DEFAULT_VALID_HOURS)]
+    valid_hours: u32,
     /// Accept the replacement for only this many logins
-    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
-    max_logins: Option<u32>,
+    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..), default_value_t = DEFAULT_MAX_LOGINS)]
+    max_logins: u32,
 }
 
 impl Lost {
@@ -42,16 +43,20 @@ impl Lost {
         };
         let mut options = LostDeviceOptions::default();
         (options.also, options.valid_hours, options.max_logins) =
-            (self.also, self.valid_hours, self.max_logins);
+            (self.also, Some(self.valid_hours), Some(self.max_logins));
         let LostDevice { replacement: lost, options_applied, .. } =
             client.replace_lost_device(&serial, &self.by, &options).await?;
-        anyhow::ensure!(
-            options_applied || options == LostDeviceOptions::default(),
-            "the server does not support --also, --valid-hours or --max-logins: it disabled only {}, and created {} \
-             without these limits",
-            serial,
-            lost.serial
-        );
+        if !options_applied {
+            let problem = format!(
+                "the server does not support --also, --valid-hours or --max-logins: it disabled only {serial}, and \
+                 created {} without these limits",
+                lost.serial
+            );
+            let has_defaults =
+                (self.valid_hours, self.max_logins) == (DEFAULT_VALID_HOURS, DEFAULT_MAX_LOGINS);
+            anyhow::ensure!(has_defaults && options.also.is_empty(), problem);
+            output::note(&format!("warning: {problem}"));
+        }
         let until = format!("valid until {} UTC", format_for_output(&lost.end_date, format_to_the_minute));
         let value = json!({ "serial": lost.serial, "password": lost.password, "end_date": lost.end_date });
         output::print_results(format, [lost.serial.as_str(), &lost.password, &until], &value)

@@ -77,6 +77,7 @@ pub(super) fn describe(Application { record, networks, .. }: &Application) -> It
         )
         .with("claim_email", options.omits_email.then_some(false))
         .with(KEYS, Value::from_iter(record.connection.keys.iter().map(key_id)))
+        .with_implied_values()
 }
 
 pub(super) fn set(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
@@ -111,13 +112,13 @@ pub(super) fn set(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), 
                     (kind == Some(ApplicationKind::Oidc))
                         .then_some(OidcOptionsV1::DEFAULT_TOKEN_SECONDS.into())
                 }),
-            claims_email: Some(item.flag("claim_email", true)?),
+            claims_email: item.has("claim_email").then(|| item.flag("claim_email", false)).transpose()?,
         },
-        claimed_groups: Some(match item.0.get("claim_groups") {
+        claimed_groups: match item.0.get("claim_groups") {
             None => None,
-            Some(Value::Bool(false)) => Some(Vec::new()),
-            Some(_) => Some(list(item, "claim_groups", "names, or tables with name, resolver and id")?),
-        }),
+            Some(Value::Bool(claims_all)) => Some((!claims_all).then(Vec::new)),
+            Some(_) => Some(Some(list(item, "claim_groups", "names, or tables with name, resolver and id")?)),
+        },
         ..SetApplication::default()
     };
     request.store(cx)

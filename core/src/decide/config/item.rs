@@ -162,10 +162,15 @@ impl Item {
         self
     }
 
-    /// Adds the parameters that a stored resolver may lack, so that writing it back restores them too.
+    /// Adds the parameters that a stored resolver or application may lack, so that writing it back restores them too.
     pub(super) fn with_implied_values(mut self) -> Self {
         for &(key, value) in resolver_kind(&self).map(implied_values).unwrap_or_default() {
             self.0.entry(key.to_owned()).or_insert_with(|| value.into());
+        }
+        if self.text("type") == "oidc" {
+            for key in ["claim_groups", "claim_email"] {
+                self.0.entry(key.to_owned()).or_insert(Value::Bool(true));
+            }
         }
         self
     }

@@ -29,6 +29,10 @@ use crate::token::init::{Init, SeedSource};
 use crate::token::serial;
 use crate::user::{Serial, UserEntry};
 
+/// The limits that the admin UI and the CLI propose. LinOTP's own call has only those of its policies.
+pub const DEFAULT_VALID_HOURS: u32 = 24;
+pub const DEFAULT_MAX_LOGINS: u32 = 10;
+
 /// Replaces a lost token with a temporary password, or with OTPs sent by email or SMS.
 #[derive(Clone, Debug, Default)]
 pub struct LostToken {

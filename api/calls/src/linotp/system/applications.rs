@@ -75,9 +75,9 @@ const FIELDS: &[Param] = &[
     optional(
         "claim_groups",
         List,
-        "for `oidc`: the groups that `groups` may name, separated by commas; `\\,` is a comma in a name; `*` for all",
+        "for `oidc`: the groups that `groups` may name, separated by commas; `\\,` is a comma in a name; `*` for all; none by default",
     ),
-    optional("claim_email", Flag, "for `oidc`: send the email address; `true` by default"),
+    optional("claim_email", Flag, "for `oidc`: send the email address; `false` by default"),
     optional("new", Flag, "`true` to create only, `false` to update only"),
     optional("version", Number, "fail unless the application still has this version"),
 ];

@@ -56,6 +56,8 @@ impl OidcChange {
         client.is_public = self.is_public.unwrap_or(client.is_public);
         client.algorithm = self.algorithm.unwrap_or(client.algorithm);
         client.email_verified = self.email_verified.unwrap_or(client.email_verified);
+        client.options.omits_email =
+            self.claims_email.map_or(is_new || client.options.omits_email, |is_claimed| !is_claimed);
         self.apply_options(&mut client.options)?;
         for (parameter, stored, uris) in [
             ("redirect_uris", &mut client.redirect_uris, &self.redirect_uris),
@@ -77,7 +79,6 @@ impl OidcChange {
 
     fn apply_options(&self, options: &mut OidcOptionsV1) -> Result<(), Refusal> {
         options.has_refresh_tokens = self.has_refresh_tokens.unwrap_or(options.has_refresh_tokens);
-        options.omits_email = self.claims_email.map_or(options.omits_email, |is_claimed| !is_claimed);
         if let Some(seconds) = self.token_seconds {
             if !TOKEN_SECONDS.contains(&seconds) {
                 let problem = format!("must be {} to {} seconds", TOKEN_SECONDS.start(), TOKEN_SECONDS.end());

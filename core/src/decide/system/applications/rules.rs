@@ -123,6 +123,9 @@ impl SetApplication {
                     choices.as_ref().map(|choices| finder.groups(cx, "claim_groups", choices)).transpose()?;
                 record.connection.oidc.get_or_insert_default().options.claimed_groups = groups;
             }
+            (None, ApplicationKind::Oidc) if stored.is_none() => {
+                record.connection.oidc.get_or_insert_default().options.claimed_groups = Some(Vec::new());
+            }
             (Some(Some(_)), _) => return Err(Refusal::invalid("claim_groups", OIDC_ONLY).into()),
             (Some(None) | None, _) => {}
         }

@@ -7,6 +7,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
 use tessera_api_http::say;
 use tessera_core::decide::tokens::losttoken::Replacement;
+use tessera_core::decide::tokens::losttoken::{DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS};
 use tessera_core::decide::tokens::show::TokenRow;
 
 use crate::components::form::dropdown;
@@ -112,8 +113,8 @@ impl LostForm<'_> {
             fieldset.stack {
                 legend.label { (language.say("Limits for a temporary password or codes", "Limits für vorläufige Passwörter und Codes")) }
                 div.pair {
-                    (field("valid_hours", language.say("Valid for at most", "Höchstens gültig für"), "", None, &self.choice("valid_hours", &periods, "24")))
-                    (field("max_logins", language.say("Number of logins", "Anzahl der Anmeldungen"), "", None, &self.choice("max_logins", &counts, "10")))
+                    (field("valid_hours", language.say("Valid for at most", "Höchstens gültig für"), "", None, &self.choice("valid_hours", &periods, &DEFAULT_VALID_HOURS.to_string())))
+                    (field("max_logins", language.say("Number of logins", "Anzahl der Anmeldungen"), "", None, &self.choice("max_logins", &counts, &DEFAULT_MAX_LOGINS.to_string())))
                 }
             }
         }
