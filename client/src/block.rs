@@ -14,6 +14,9 @@ pub struct UserBlock {
     pub user: String,
     /// The realm in which the change applies.
     pub realm: String,
+    /// The other realms that were changed too, because the request named none.
+    #[serde(default)]
+    pub also_realms: Vec<String>,
     /// False if the user was in that state already.
     pub changed: bool,
     /// The user's other realms, in which the opposite applies.
@@ -25,7 +28,7 @@ pub struct UserBlock {
 }
 
 impl Client {
-    /// Blocks a user in one realm, with or without tokens (Tessera only).
+    /// Blocks a user in the named realm or in all, with or without tokens (Tessera only).
     pub async fn block_user(&self, user: &UserRef) -> Result<UserBlock, ClientError> {
         self.post("/admin/block", &Vec::from_iter(user.parameters())).await?.into_value()
     }

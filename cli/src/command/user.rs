@@ -89,11 +89,11 @@ pub(crate) enum User {
         after_help = "Examples:\n  tessera user end-sessions alice --realm demo\n  tessera user end-sessions eve --realm linotp_admins"
     )]
     EndSessions(EndSessions),
-    /// Keep a user out of a realm, whether or not they have tokens.
+    /// Keep a user out, whether or not they have tokens.
     ///
     /// Also ends their sessions, revokes their invitations, and bars them from signing in as an administrator. Their tokens
     /// stay as they are. Requires the `disable` permission in the realm.
-    #[command(after_help = "Example:\n  tessera user block alice --realm demo")]
+    #[command(after_help = "Example:\n  tessera user block alice")]
     Block(block::BlockArgs),
     /// Lift a user's block.
     ///

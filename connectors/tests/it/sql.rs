@@ -18,7 +18,6 @@ use tokio::time::Instant;
 
 use super::clock::Clock;
 use super::gateway::FaultyProxy;
-use super::log::Log;
 use super::sql_server::{ACCOUNT, DATABASE, DatabaseKind, SqlServer};
 use super::support::{TestResolver, UnresponsiveServer, mock_server, resolver};
 

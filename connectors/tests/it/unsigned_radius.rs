@@ -4,7 +4,6 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use md5::{Digest as _, Md5};
@@ -19,43 +18,24 @@ use super::support::keyring;
 const SECRET: &[u8] = b"geheim";
 const ACCESS_ACCEPT: u8 = 2;
 
-/// A mock server that accepts every login. It signs the reply if the user name starts with `s`, and delays the reply
-/// until `release` if the name ends with `w`.
+/// A mock server that accepts every login. It signs the reply if the user name starts with `s`.
 struct Server {
     address: SocketAddr,
-    socket: Arc<UdpSocket>,
-    pending_replies: Arc<Mutex<Vec<Reply>>>,
 }
-
-/// A packet and its recipient.
-type Reply = (SocketAddr, Vec<u8>);
 
 impl Server {
     async fn start() -> Self {
-        let socket = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
-        let server = Self { address: socket.local_addr().unwrap(), socket, pending_replies: Arc::default() };
-        let (socket, waiting) = (Arc::clone(&server.socket), Arc::clone(&server.pending_replies));
+        let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
+        let server = Self { address: socket.local_addr().unwrap() };
         tokio::spawn(async move {
             let mut buffer = [0; 4096];
             while let Ok((length, client)) = socket.recv_from(&mut buffer).await {
                 let request = &buffer[..length];
-                let user = user_name(request);
-                let reply = reply(ACCESS_ACCEPT, request, user.starts_with('s'));
-                if user.ends_with('w') {
-                    waiting.lock().unwrap().push((client, reply));
-                } else {
-                    socket.send_to(&reply, client).await.unwrap();
-                }
+                let reply = reply(ACCESS_ACCEPT, request, user_name(request).starts_with('s'));
+                socket.send_to(&reply, client).await.unwrap();
             }
         });
         server
-    }
-
-    async fn release(&self) {
-        let replies = std::mem::take(&mut *self.pending_replies.lock().unwrap());
-        for (client, reply) in replies {
-            self.socket.send_to(&reply, client).await.unwrap();
-        }
     }
 
     fn question(&self, user: &str, must_sign: bool) -> Question {

@@ -10,9 +10,13 @@ pub(crate) struct BlockArgs {
     /// User's login
     #[arg(value_name = "LOGIN")]
     owner: String,
-    /// User's realm [default: the default realm]
+    /// Change only this realm [default: all realms of the default realm's user that you manage]
     #[arg(long)]
     realm: Option<String>,
+}
+
+fn realms(result: &UserBlock) -> String {
+    [std::slice::from_ref(&result.realm), &result.also_realms].concat().join(", ")
 }
 
 impl BlockArgs {
@@ -22,12 +26,10 @@ impl BlockArgs {
 
     pub(super) async fn block(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let result = client.block_user(&self.into_user()).await?;
-        let UserBlock { user, realm, changed, other_realms, .. } = &result;
+        let UserBlock { user, changed, other_realms, .. } = &result;
+        let realm = realms(&result);
         if !other_realms.is_empty() {
-            output::note(&format!(
-                "{user} can still log in to these realms; block each with --realm: {}",
-                other_realms.join(", ")
-            ));
+            output::note(&format!("{user} can still log in to these realms: {}", other_realms.join(", ")));
         }
         let text =
             format!("{user} {} blocked in realm {realm}", if *changed { "is now" } else { "was already" });
@@ -36,7 +38,8 @@ impl BlockArgs {
 
     pub(super) async fn unblock(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let result = client.unblock_user(&self.into_user()).await?;
-        let UserBlock { user, realm, changed, other_realms, resumed_tokens, suspended_tokens, .. } = &result;
+        let UserBlock { user, changed, other_realms, resumed_tokens, suspended_tokens, .. } = &result;
+        let realm = realms(&result);
         if !other_realms.is_empty() {
             output::note(&format!("{user} is still blocked in these realms: {}", other_realms.join(", ")));
         }

@@ -320,7 +320,6 @@ async fn run_session(
         if is_expired && waiting.is_empty() {
             break COOLDOWN;
         }
-        let mut next = [0];
         tokio::select! {
             request = requests.recv(), if !is_expired && waiting.len() < IN_FLIGHT_MAX => {
                 let Some(Request { command: name, body, answer }) = request else { break Duration::ZERO };

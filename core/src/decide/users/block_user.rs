@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserParams, identify_user, queue_key, realms_of, tokens_of};
 use crate::decide::person::{block, departure, required};
-use crate::decide::rights::{require_unprotected_users, require_user};
+use crate::decide::rights::{granted_realms, require_unprotected_users, require_user};
 use crate::decide::tokens::revocation::user::revoke_access;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
@@ -13,7 +13,8 @@ use crate::record::{BlockV1, BlocksV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::user::{RealmName, Serial};
 
-/// Needs the `disable` or `enable` permission in the user's realm.
+/// Needs the `disable` or `enable` permission in the user's realm. Unless the request names a realm, it also covers the
+/// user's other realms in which the caller has that permission.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetBlocked {
     pub user: UserParams,
@@ -24,6 +25,8 @@ pub struct SetBlocked {
 pub struct BlockSummary {
     pub login: String,
     pub realm: RealmName,
+    /// The other realms that the request has changed too.
+    pub also_realms: Vec<RealmName>,
     /// False if the user was in that state already.
     pub has_changed: bool,
     /// The user's other realms, in which the opposite applies.
@@ -58,12 +61,15 @@ impl Request for SetBlocked {
                 accounts.iter().any(|account| block::of_account(cx, account, Some(realm)).is_some());
             *realm != user.realm && realm.as_str() != ADMIN_REALM && is_blocked != self.is_blocked
         });
+        let also_realms = self.extend_to(cx, &user, &other_realms)?;
+        other_realms.retain(|realm| !also_realms.contains(realm));
         cx.audit.success = true;
-        let has_changed = has_changed || !resumed.is_empty();
+        let has_changed = has_changed || !resumed.is_empty() || !also_realms.is_empty();
         Ok(BlockSummary {
             login: user.login,
             realm: user.realm,
             has_changed,
+            also_realms,
             other_realms,
             resumed,
             suspended,
@@ -72,6 +78,27 @@ impl Request for SetBlocked {
 }
 
 impl SetBlocked {
+    /// Repeats the change in those of `realms` that the request covers, and returns them.
+    fn extend_to(
+        &self,
+        cx: &mut Context<'_>,
+        user: &KnownUser,
+        realms: &[RealmName],
+    ) -> Result<Vec<RealmName>, Stop> {
+        if self.user.named_realm(&cx.view.configuration()).is_some() {
+            return Ok(Vec::new());
+        }
+        let granted =
+            granted_realms(cx, &[if self.is_blocked { admin::DISABLE.name } else { admin::ENABLE.name }])?;
+        let covered: Vec<_> = realms.iter().filter(|realm| granted.has_realm(realm)).cloned().collect();
+        for realm in &covered {
+            let user = KnownUser { realm: realm.clone(), ..user.clone() };
+            if self.is_blocked { add_block(cx, &user) } else { lift_block(cx, &user) }?;
+            cx.note(&format!("also in realm {realm}"));
+        }
+        Ok(covered)
+    }
+
     fn find_user(&self, cx: &mut Context<'_>) -> Result<KnownUser, Stop> {
         // The cache may still have a former holder of the login.
         let identified = cx.uncached(|cx| identify_user(cx, &self.user))?;

@@ -12,6 +12,8 @@ use tessera_core::decide::users::block_user::SetBlocked;
 struct UserBlock {
     user: String,
     realm: String,
+    /// The other realms that were changed too, because the request named none.
+    also_realms: Vec<String>,
     /// False if the user was in that state already.
     changed: bool,
     /// The user's other realms in which the opposite applies: they are not blocked there after a block, and still blocked
@@ -23,16 +25,18 @@ struct UserBlock {
     suspended_tokens: Vec<String>,
 }
 
-pub(crate) const BLOCK: Doc = Doc::new("Blocks a user in one realm, with or without tokens.", &[value::<UserBlock>()])
+pub(crate) const BLOCK: Doc = Doc::new("Blocks a user, with or without tokens.", &[value::<UserBlock>()])
     .notes(
-        "Requires the `disable` permission in that realm. Also ends the user's sessions and invitations, and bars them from \
+        "Covers the named realm, or else all of the user's realms in which the caller has the `disable` permission. \
+         Also ends the user's sessions and invitations, and bars them from \
          signing in as an administrator. The tokens stay as they are. Tessera extension.",
     )
     .with_params(&[USER]);
 
-pub(crate) const UNBLOCK: Doc = Doc::new("Lifts a user's block in one realm.", &[value::<UserBlock>()])
+pub(crate) const UNBLOCK: Doc = Doc::new("Lifts a user's block.", &[value::<UserBlock>()])
     .notes(
-        "Requires the `enable` permission in that realm. Also resumes the tokens that were suspended when a user with this \
+        "Covers the named realm, or else all of the user's realms in which the caller has the `enable` permission. \
+         Also resumes the tokens that were suspended when a user with this \
          ID and login left. Tessera extension.",
     )
     .with_params(&[USER]);
@@ -50,6 +54,7 @@ async fn set_blocked(call: &Call, is_blocked: bool) -> Result<Reply, Failure> {
     Ok(reply::value(UserBlock {
         user: summary.login,
         realm: summary.realm.to_string(),
+        also_realms: summary.also_realms.iter().map(ToString::to_string).collect(),
         changed: summary.has_changed,
         other_realms: summary.other_realms.iter().map(ToString::to_string).collect(),
         resumed_tokens: summary.resumed.iter().map(ToString::to_string).collect(),

@@ -89,9 +89,20 @@ fn a_block_covers_one_realm_and_the_admin_sign_in() {
     site.policy(policy_with_action("passthru"));
     let sign_in = AdminLogin { login: "eva".to_owned(), password: "pw-eva".into() };
     assert!(site.state.run(&sign_in).unwrap().is_some());
-    assert_eq!(set_blocked(&mut site, "eva", true).other_realms, ["r12".into()]);
+    assert_eq!(set_blocked(&mut site, "eva@r1", true).other_realms, ["r12".into()]);
     site.check("eva", "pw-eva", false).check("eva@r12", "pw-eva", true);
     assert_eq!(site.state.run(&sign_in), Ok(None));
+}
+
+#[test]
+fn without_a_realm_a_block_covers_all_realms_of_the_user() {
+    let mut site = site();
+    site.policy(policy_with_action("passthru"));
+    for is_blocked in [true, false] {
+        let summary = set_blocked(&mut site, "eva", is_blocked);
+        assert_eq!((summary.also_realms, summary.other_realms), (vec!["r12".into()], vec![]));
+        site.check("eva", "pw-eva", !is_blocked).check("eva@r12", "pw-eva", !is_blocked);
+    }
 }
 
 #[test]
