@@ -49,7 +49,7 @@ impl From<sqlx::Error> for MigrationError {
     fn from(error: sqlx::Error) -> Self {
         // The drivers report a rejected certificate as invalid data.
         let is_tls = matches!(error, sqlx::Error::Tls(_))
-            || matches!(&error, sqlx::Error::Io(cause) if cause.kind() == std::io::ErrorKind::InvalidData);
+            || matches!(&error, sqlx::Error::Io(cause) if cause.kind() == io::ErrorKind::InvalidData);
         if is_tls { Self::DatabaseTls(error) } else { Self::Database(error) }
     }
 }

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use super::batch::Batch;
+use super::{progress, switches};
 use crate::configuration::Configuration;
 use crate::configuration::transport::{self, SQL_OPTIONS, SQL_UNVERIFIED};
 use crate::context::Context;
@@ -20,6 +21,10 @@ use crate::token::radius::ALLOW_UNSIGNED;
 const SETTING: &str = "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR";
 
 pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
+    // By then the setting is gone, and newer definitions mean what they say.
+    if progress::is_complete(state, switches::NAME) {
+        return Vec::new();
+    }
     let configuration = Configuration::load(state);
     let mut keys: Vec<Key> = configuration.resolvers.keys().cloned().map(Key::Resolver).collect();
     keys.extend(configuration.providers.keys().map(|(channel, name)| Key::Provider(*channel, name.clone())));
