@@ -42,10 +42,10 @@ def totp(seed: str, at: float | None = None, ahead: int = 0, step: int = 30, dig
     return hotp(seed, int(now + ahead) // step, digits, algorithm)
 
 
-def motp(seed: str, pin: str, at: float | None = None) -> str:
+def motp(seed: str, pin: str, at: float | None = None, ahead: int = 0) -> str:
     """Mobile-OTP: a new value every ten seconds."""
     now = time.time() if at is None else at
-    return hashlib.md5(f"{int(now) // 10}{seed}{pin}".encode()).hexdigest()[:6]
+    return hashlib.md5(f"{int(now + ahead) // 10}{seed}{pin}".encode()).hexdigest()[:6]
 
 
 def dpw(seed: str, at: float | None = None, digits: int = 6) -> str:

@@ -1,6 +1,5 @@
 """Data stored by released versions is still complete and usable. released/README.md lists the changes that are allowed."""
 
-import dataclasses
 import itertools
 
 import pytest
@@ -26,6 +25,8 @@ BACKUPS = {
 }
 # A cluster restored from a backup has its own audit log, reports and nodes.
 NOT_IN_BACKUPS = {"audit trail", "reports", "nodes"}
+# A restore moves their counters to the present.
+TIME_BASED = ["token TOTP", "token TOTP-256", "token DRIFT", "token MOTP"]
 
 
 class DataSet:
@@ -45,7 +46,9 @@ class DataSet:
             return archive.stored_cluster(self.directory), repaired(self.view, WITH_AUDIT_LOG, self.release), self.logins
         expected = {section: value for section, value in self.view.items() if section not in NOT_IN_BACKUPS}
         expected["API keys"] = {name: key | {"invalidated": True} for name, key in expected["API keys"].items()}
-        logins = [one if one.restored is None else dataclasses.replace(one, accepted=one.restored) for one in self.logins]
+        for section in TIME_BASED:
+            expected[section] = {name: value for name, value in expected[section].items() if name != "LinOtp.Count"}
+        logins = [one.after_restore() for one in self.logins]
         return archive.restored_cluster(self.backup(source), self.cluster_key, RADIUS_PORT), expected, logins
 
 

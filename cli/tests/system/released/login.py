@@ -40,6 +40,13 @@ class Login:
         """True if a repeat gives the same result, because the login is rejected or relies on an external server."""
         return not self.accepted or self.way in ("said", "sent")
 
+    def after_restore(self) -> "Login":
+        """Returns the login for a restored backup, in which the current time step is used up."""
+        arguments = self.arguments
+        if self.way in ("totp", "motp") and "at" not in arguments:
+            arguments = arguments | {"ahead": arguments.get("ahead", 0) + arguments.get("step", 30)}
+        return dataclasses.replace(self, accepted=self.accepted if self.restored is None else self.restored, arguments=arguments)
+
     def is_accepted(self, url: str, servers: Servers) -> bool:
         """Attempts the login on the node at `url`."""
         client, who, password = Client(url), self.who, self.pin
