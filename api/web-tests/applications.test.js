@@ -152,7 +152,7 @@ test("a RADIUS client becomes an application with its secret", async () => {
 
   await cluster.call("/system/setRadiusClient", { name: "firewall", address: "127.0.0.1", realm: "office", secret });
   assert.match(vpn("alice", code("alice")), /^Access-Accept/);
-  await open("", "Turn into an application", "Show impact");
+  await open("/firewall", "Give it its own rules", "Show impact");
   await admin.expectText("alice@office");
   await admin.press("Save");
   await admin.expectText("All users in office log in with their password");
@@ -195,17 +195,22 @@ test("the form sets up an OpenID Connect client, whose secret is no key for othe
   await admin.expectText("the client may depend on");
 });
 
-test("handing an address back to the policies needs consent, and other clients can be rejected", async () => {
-  await cluster.call("/system/setApplication", { name: "wiki", type: "api", realm: "office", address: "192.0.2.7" });
-  await open("/wiki", "Delete…", "Continue anyway", "Delete$");
-  await admin.expectText("wiki deleted");
-
+test("a rejected caller is listed, and the form admits it under LinOTP's rules", async () => {
   const logIn = () => cluster.call("/validate/check", { user: "bob", realm: "office", pass: code("bob") });
-  assert.equal(await logIn(), true);
-  await open("", "Reject…");
-  await admin.expectText("bob@office");
-  await admin.press("Reject other clients");
-  await admin.expectText("no application are rejected");
+  const { applications } = await cluster.call("/system/getApplications");
+  for (const { name, type } of applications) {
+    if (type === "linotp") await cluster.call("/system/delApplication", { name });
+  }
   assert.equal(await logIn(), false);
+  await open("");
+  await admin.expectText("--type linotp --address 127.0.0.1");
+  await admin.press("New application");
+  await admin.fill("Name", "plugins");
+  await choose("Type", "LinOTP or privacyIDEA client");
+  await admin.fill("Addresses", "127.0.0.1");
+  await checkPage("application-linotp-form");
+  await admin.press("Save");
+  await admin.expectText("plugins saved");
+  assert.equal(await logIn(), true);
   assert.deepEqual(errors, []);
 });

@@ -37,7 +37,7 @@ test("the navigation links to serious findings, and a finding links to its polic
   await page.waitForURL("**/manage/policies/until_friday");
   await cluster.call("/system/delPolicy", { name: "until_friday" });
   await openAndPress("/manage/settings", "Doctor");
-  await admin.expectText("admin_without_token");
+  await admin.expectText("plain_http");
   assert.equal(await page.getByText("until_friday").count(), 0);
 });
 
@@ -214,7 +214,7 @@ test("create and remove an administrator and an API key", async () => {
   await admin.fill("New password", "correct horse battery");
   await admin.press("Owner");
   await admin.press("Add");
-  await admin.expectText("eve created");
+  await admin.expectText("Share this link");
   await openAndPress("/manage/administrators?ask=remove&about=eve", "Remove$");
   await admin.expectText("eve deleted");
   await openAndPress("/manage/keys", "New key");

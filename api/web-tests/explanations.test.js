@@ -29,7 +29,7 @@ after(async () => {
 const open = (path, tab = page) => tab.goto(cluster.nodes[0].http + path);
 
 async function addAndSignIn(username, access) {
-  await cluster.call("/admins/add", { username, password: `${PASSWORD}-${username}`, ...access });
+  await cluster.call("/admins/add", { username, password: `${PASSWORD}-${username}`, password_only: true, ...access });
   await open("/manage/login");
   await signIn(username);
   await admin.expectText(`Time zone: ${ZONE}`);

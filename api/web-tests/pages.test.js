@@ -86,7 +86,7 @@ await fixtures.createRealm(3);
 await fixtures.enrollSamples();
 await fixtures.enroll("hmac", "GONE1", "alice");
 await cluster.call("/admin/remove", { serial: "GONE1" });
-await cluster.call("/admins/add", { username: "helen", password: "correct horse", role: "helpdesk", realms: REALM });
+await cluster.call("/admins/add", { username: "helen", password: "correct horse", role: "helpdesk", realms: REALM, password_only: true });
 await cluster.call("/admins/roles/set", { resolver: "people", username: "zoe", role: "auditor" });
 await fixtures.setPolicy("helpdesk_audit", "audit", "view", "helen");
 const balancer = await Balancer.start(cluster.nodes);

@@ -30,7 +30,7 @@ const open = (path) => page.goto(cluster.nodes[0].http + path);
 const logIn = (user, pass, station) => cluster.call("/validate/check", { user, realm: REALM, pass, calling_station_id: station });
 
 await cluster.call("/system/setConfig", { "protection.gateways": "10.0.0.0/8", "protection.spraying_users": 2 });
-await cluster.call("/admins/add", { username: "olga", password: PASSWORD, role: "owner" });
+await cluster.call("/admins/add", { username: "olga", password: PASSWORD, role: "owner", password_only: true });
 await open("/manage/login");
 await admin.fill("Username", "olga");
 await admin.fill("Password", PASSWORD);

@@ -11,6 +11,7 @@ import { axe, DEVICES, inspect } from "./harness/inspection.js";
 import { ANY_SIZE } from "./harness/size.js";
 import { User } from "./harness/user.js";
 
+const ADMIN_CODE = "471147";
 const GROUP = "cn=owners,dc=corp,dc=example";
 
 const cluster = await Cluster.start(ANY_SIZE);
@@ -42,8 +43,13 @@ async function signIn(login, path) {
   await user.fill("Username", login);
   await user.fill("Password", `${login}-password`);
   await user.press("Sign in");
+  await user.fill(/code/i, ADMIN_CODE);
+  await user.page.keyboard.press("Enter");
+  await user.page.waitForURL((url) => url.pathname === new URL(path, site).pathname);
   return user;
 }
+
+const addToken = (user) => cluster.call("/admin/init", { type: "pw", otpkey: ADMIN_CODE, user, realm: "linotp_admins" });
 
 test("a policy that takes the saver's permissions needs a confirmation", async () => {
   const admin = await open("/manage/policies/new", cluster.cookies);
@@ -68,7 +74,8 @@ test("a new help desk finishes a lost-phone call", async () => {
   await admin.press("Help desk");
   await admin.press(`${REALM}$`);
   await admin.press("Add$");
-  await admin.expectText("helen created");
+  await admin.expectText("/selfservice/link");
+  await addToken("helen");
   assert.equal((await admin.page.goto(`${site}/manage/cluster`)).status(), 200);
 
   const helen = await signIn("helen", `/manage/users/${REALM}/alice`);
@@ -106,6 +113,7 @@ test("an LDAP group gets a role, and the help desk cannot take over its members"
 
   const paul = new URLSearchParams({ username: "paul", password: "paul-password" });
   assert.equal((await fetch(`${site}/admin/login`, { method: "POST", body: paul })).status, 401);
+  await addToken("olga");
   const olga = await signIn("olga", "/manage/administrators?ask=role&username=helen");
   await olga.press("corp$");
   await olga.press("Save");

@@ -106,7 +106,9 @@ async function setUp() {
   await admin.press("Help desk");
   await admin.press("office$");
   await admin.press("Add$");
-  await admin.expectText("helen created");
+  await admin.expectText("/selfservice/link");
+  const exemption = { scope: "authentication", action: "mfa_login=false", realm: "linotp_admins", user: HELP_DESK.login };
+  await cluster.call("/system/setPolicy", { name: "help_desk", ...exemption });
   assert.deepEqual(errors, []);
   await page.close();
 }

@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { after, afterEach, test } from "node:test";
 
 import { openBrowser, openPage, plugInKey, createContext } from "./harness/browser.js";
-import { ADMINISTRATOR, Cluster } from "./harness/cluster.js";
+import { Cluster } from "./harness/cluster.js";
 import { codeNow, fromBase32, seedOf } from "./harness/code.js";
 import { startRealm } from "./harness/directory.js";
 import { PIN, REALM } from "./harness/fixtures.js";
@@ -25,9 +25,9 @@ const directory = await startRealm(cluster, { staff });
 const allowSelfEnrollment = (enabled) => cluster.call("/system/setSelfEnrollment", { enabled, portal: true, url: site });
 await allowSelfEnrollment(true);
 await cluster.call("/system/setApplication", { name: "wiki", type: "oidc", realm: REALM, algorithm: "ES256", redirect_uris: callback });
-await cluster.call("/system/setPolicy", {
-  name: "admins", scope: "authentication", action: "mfa_login", realm: "linotp_admins", user: "*", client: "*", active: "True",
-});
+// The Owner's first token would end the harness's session, so the tests sign in as a second one.
+const OWNER = { login: "olga", password: "violet harbour lantern" };
+await cluster.call("/admins/add", { username: OWNER.login, password: OWNER.password, role: "owner" });
 const browser = await openBrowser(cluster);
 afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
 after(async () => {
@@ -106,7 +106,7 @@ test("without self-enrollment, the page points to the open invitation", async ()
 });
 
 test("an Owner signs in with a passkey, which needs the password once", async () => {
-  const [owner, { login, password }] = [await Visitor.open(), ADMINISTRATOR];
+  const [owner, { login, password }] = [await Visitor.open(), OWNER];
   const signOut = () => owner.page.context().clearCookies();
   await plugInKey(owner.page);
   await owner.page.goto((await cluster.call("/admin/invite", { user: login, realm: "linotp_admins", type: "fido2", send: "false" })).link);
@@ -134,12 +134,12 @@ test("an Owner signs in with a passkey, which needs the password once", async ()
 
 test("the administrators' pages ask for the PIN that they need", async () => {
   const seed = seedOf("OWNER", 20);
-  await cluster.call("/admin/init", { type: "totp", pin: PIN, otpkey: seed.toString("hex"), user: ADMINISTRATOR.login, realm: "linotp_admins" });
+  await cluster.call("/admin/init", { type: "totp", pin: PIN, otpkey: seed.toString("hex"), user: OWNER.login, realm: "linotp_admins" });
   for (const [number, device] of DEVICES.entries()) {
     const owner = await Visitor.open({ device });
     await owner.page.goto(`${site}/manage/audit`);
     await owner.check("admin", /Use my passkey|Passkey verwenden/);
-    await owner.enterPassword("/manage/audit", ADMINISTRATOR.login, ADMINISTRATOR.password);
+    await owner.enterPassword("/manage/audit", OWNER.login, OWNER.password);
     await owner.check("admin-code", /PIN and code|PIN und Code/);
     await owner.fill(/^PIN/, PIN + codeNow(seed, number));
     await owner.page.keyboard.press("Enter");
@@ -149,7 +149,7 @@ test("the administrators' pages ask for the PIN that they need", async () => {
 
 test("an administrator whose first step is no longer valid starts over", async () => {
   const owner = await Visitor.open();
-  await owner.enterPassword("/manage/audit", ADMINISTRATOR.login, ADMINISTRATOR.password);
+  await owner.enterPassword("/manage/audit", OWNER.login, OWNER.password);
   await owner.expectText("PIN and code");
   await owner.page.locator("[name=proof]").evaluateAll((fields) => fields.forEach((field) => (field.value += "x")));
   await owner.fill(/^PIN/, `${PIN}000000`);

@@ -21,7 +21,9 @@ use tessera_benches::{full_or_brief, size};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
+use tessera_core::decide::system::applications::SetApplication;
 use tessera_core::decision::facts::Caller;
+use tessera_core::record::ApplicationKind;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 use tessera_node::Node;
@@ -41,6 +43,9 @@ fn caller(action: &str) -> Caller {
 }
 
 async fn enroll(nodes: &[Node], tokens: u64) {
+    let (kind, addresses) = (Some(ApplicationKind::Linotp), Some("127.0.0.1".to_owned()));
+    let callers = SetApplication { name: "linotp".to_owned(), kind, addresses, ..SetApplication::default() };
+    nodes[0].run(callers, caller("system/setApplication")).await.unwrap().unwrap();
     let next = Arc::new(AtomicU64::new(0));
     let mut workers = JoinSet::new();
     for (node, _) in nodes.iter().cycle().zip(0..ENROLLMENT_WORKERS) {

@@ -16,6 +16,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use futures::future::join_all;
 use tempfile::TempDir;
+use tessera_client::Method;
 
 use crate::environment::{self, SeededRng};
 use crate::event_receiver::{EventReceiver, Protocol};
@@ -153,6 +154,10 @@ impl Cluster {
         }
         cluster.wait_ready(&ids).await?;
         cluster.observers = cluster.node_clients().await?;
+        // At the previous format level every client is admitted, and the upgrade has to keep them.
+        if cluster.options.initial_program.is_none() && cluster.options.format_level.is_none() {
+            cluster.admit_clients().await?;
+        }
         if cluster.options.sinks
             && let Some(client) = cluster.observers.first()
         {
@@ -161,6 +166,13 @@ impl Cluster {
             }
         }
         Ok(cluster)
+    }
+
+    async fn admit_clients(&self) -> Result<()> {
+        let client = self.observers.first().context("the cluster has no nodes")?.client();
+        let application = [("name", "linotp"), ("type", "linotp"), ("address", "127.0.0.0/8")];
+        let add = || async { client.call(Method::Post, "/system/setApplication", &application).await.ok() };
+        wait::until("the clients to be admitted", add).await.map(drop)
     }
 
     /// Simulates an upgrade: nodes started from now on claim the format level of their program.

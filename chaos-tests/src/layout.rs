@@ -37,7 +37,7 @@ pub struct NodeLayout {
     pub listen_address: SocketAddr,
     /// Address of the proxy through which peers reach the node.
     pub advertised_address: SocketAddr,
-    /// Listen address for clients.
+    /// Listen address for clients: HTTP on TCP, and RADIUS on UDP.
     pub http: SocketAddr,
 }
 
@@ -131,7 +131,8 @@ impl Layout {
              [cluster]\nid = \"{}\"\nlisten = \"{listening}\"\nadvertise = \"{advertised}\"\n{cluster_lines}\n\
              key_file = \"../cluster.key\"\nca_file = \"../ca.pem\"\ncertificate_file = \"node.pem\"\n\
              private_key_file = \"key.pem\"\n\n\
-             [http]\nlisten = \"{http}\"\nurl = \"http://{http}\"\nplain = true\n\n\
+             [http]\nlisten = \"{http}\"\nurl = \"http://{http}\"\nplain = true\ncompatibility = [\"privacyidea\"]\n\n\
+             [radius]\nlisten = \"{http}\"\n\n\
              [session]\ncookie_secure = false\n",
             self.cluster_id
         )

@@ -61,12 +61,6 @@ impl Client {
         Ok(admins.into_iter().map(|admin| admin.username).collect())
     }
 
-    /// Creates a local administrator (`/admins/add`).
-    pub async fn add_admin(&self, login: &str, password: &Secret) -> Result<(), ClientError> {
-        let parameters = [("username", login), ("password", password.expose())];
-        self.post("/admins/add", &parameters).await.map(|_| ())
-    }
-
     /// Sets a local administrator's password, which ends their sessions (`/admins/password`).
     pub async fn set_admin_password(&self, login: &str, password: &Secret) -> Result<(), ClientError> {
         let parameters = [("username", login), ("password", password.expose())];

@@ -13,17 +13,17 @@ use crate::secret::Secret;
 pub struct Application {
     /// The application's unique name.
     pub name: String,
-    /// `radius`, `pam`, `api` or `oidc`.
+    /// `radius`, `pam`, `api`, `oidc` or `linotp`.
     #[serde(rename = "type")]
     pub kind: String,
     /// A disabled application rejects every login.
     pub enabled: bool,
-    /// The realm of its users.
-    pub realm: String,
+    /// The realm of its users. `None` for `linotp`, where the request and the policies choose.
+    pub realm: Option<String>,
     /// A user must be in one of these groups. Empty means everyone in the realm.
     pub groups: Vec<ApplicationGroup>,
-    /// `password`, `pin` or `application`.
-    pub first_factor: String,
+    /// `password`, `pin` or `application`. `None` for `linotp`.
+    pub first_factor: Option<String>,
     /// Whether the first factor alone gets a challenge for the OTP.
     pub otp_prompt: bool,
     /// The allowed token types. `None` means every second factor that the connection supports.
@@ -161,14 +161,10 @@ pub struct ApplicationLogin {
     pub method: Option<String>,
 }
 
-/// The callers that belong to no application.
+/// The callers that are rejected because they belong to no application.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[non_exhaustive]
 pub struct OtherClients {
-    /// Whether their logins are rejected.
-    pub rejected: bool,
-    /// The RADIUS clients that belong to no application.
-    pub radius_clients: Vec<String>,
     /// `None` if one application was requested, or the audit log could not be read.
     pub recent_callers: Option<Vec<OtherCaller>>,
     /// Whether `recent_callers` leaves some out.
@@ -181,8 +177,8 @@ pub struct OtherClients {
 pub struct OtherCaller {
     /// The caller's address.
     pub address: String,
-    /// Its name, if it is a RADIUS client.
-    pub radius_client: Option<String>,
+    /// The command that admits it.
+    pub command: Option<String>,
     /// The number of its recent login attempts.
     pub logins: u64,
     /// The time of its last attempt, in Unix seconds.

@@ -65,8 +65,6 @@ pub struct ApplicationChange {
     pub claim_groups: Option<Vec<String>>,
     /// Whether the email address is sent. Only for `oidc`.
     pub claim_email: Option<bool>,
-    /// Hands dropped addresses and RADIUS clients back to the policies.
-    pub release: bool,
     /// Only reports the impact, and saves nothing.
     pub dry_run: bool,
 }
@@ -86,16 +84,6 @@ pub struct SavedApplication {
     pub warnings: Vec<String>,
     /// The effect on recent logins, in a dry run.
     pub impact: Option<Impact>,
-}
-
-/// Options for [`Client::remove_application`].
-#[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
-pub struct ApplicationRemoval {
-    /// Hands the application's addresses and RADIUS clients back to the policies.
-    pub release: bool,
-    /// Only reports the impact, and removes nothing.
-    pub dry_run: bool,
 }
 
 /// The result of [`Client::remove_application`].
@@ -167,7 +155,6 @@ impl Client {
             ("token_lifetime", token_lifetime.as_deref()),
             ("claim_groups", change.claim_groups.as_ref().is_some_and(Vec::is_empty).then_some("")),
             ("claim_email", change.claim_email.map(bool_param)),
-            ("release", change.release.then_some("true")),
             ("dry_run", change.dry_run.then_some("true")),
         ]);
         // Group names may contain commas.
@@ -176,17 +163,14 @@ impl Client {
         self.slow_call(Method::POST, "/system/setApplication", &parameters).await?.into_value()
     }
 
-    /// Removes an application with its keys and RADIUS clients (`/system/delApplication`).
+    /// Removes an application with its keys and RADIUS clients (`/system/delApplication`). A dry run only reports
+    /// the impact.
     pub async fn remove_application(
         &self,
         name: &str,
-        options: ApplicationRemoval,
+        dry_run: bool,
     ) -> Result<RemovedApplication, ClientError> {
-        let parameters = present([
-            ("name", Some(name)),
-            ("release", options.release.then_some("true")),
-            ("dry_run", options.dry_run.then_some("true")),
-        ]);
+        let parameters = present([("name", Some(name)), ("dry_run", dry_run.then_some("true"))]);
         self.slow_call(Method::POST, "/system/delApplication", &parameters).await?.into_value()
     }
 

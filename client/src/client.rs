@@ -37,6 +37,7 @@ const READ_ONLY_PREFIXES: [&str; 9] = [
 pub struct Client {
     transport: Arc<Transport>,
     pub(crate) operation: Option<Arc<str>>,
+    is_strict: bool,
 }
 
 impl fmt::Debug for Client {
@@ -47,8 +48,12 @@ impl fmt::Debug for Client {
 }
 
 impl Client {
+    pub(crate) fn first_url(&self) -> Option<&str> {
+        self.transport.urls().next()
+    }
+
     pub(crate) fn new(transport: Transport) -> Self {
-        Self { transport: Arc::new(transport), operation: None }
+        Self { transport: Arc::new(transport), operation: None, is_strict: false }
     }
 
     /// Returns a client whose token changes form one operation, which [`Self::restore_tokens`] can undo. `id` has 1 to
@@ -56,6 +61,18 @@ impl Client {
     #[must_use]
     pub fn in_operation(&self, id: &str) -> Self {
         Self { operation: Some(id.into()), ..self.clone() }
+    }
+
+    /// Returns a client whose changes to policies, settings, realms and resolvers fail if they leave a name that does
+    /// not exist. LinOTP ignores this.
+    #[must_use]
+    pub fn strict(&self) -> Self {
+        Self { is_strict: true, ..self.clone() }
+    }
+
+    /// Adds the parameter for [`Self::strict`].
+    pub(crate) fn checked<'a>(&self, parameters: &[(&'a str, &'a str)]) -> Vec<(&'a str, &'a str)> {
+        parameters.iter().copied().chain(self.is_strict.then_some(("strict", "true"))).collect()
     }
 
     /// Logs in as an administrator (`/admin/login`). All later calls use the session.

@@ -33,7 +33,7 @@ impl Client {
     pub async fn set_config(&self, key: &str, value: &str, kind: Option<&str>) -> Result<(), ClientError> {
         let mut parameters = vec![("key", key), ("value", value)];
         parameters.extend(kind.map(|kind| ("type", kind)));
-        self.post("/system/setConfig", &parameters).await.map(|_| ())
+        self.post("/system/setConfig", &self.checked(&parameters)).await.map(|_| ())
     }
 
     /// Sets the time zone for policies (`policy_time_zone`). Returns the current time in that zone as

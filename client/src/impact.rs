@@ -81,6 +81,8 @@ impl Client {
         };
         parameters.push(("change", call));
         parameters.extend(enforce.then_some(("enforce", "true")));
-        self.slow_call(reqwest::Method::POST, "/system/previewImpact", &parameters).await?.into_value()
+        self.slow_call(reqwest::Method::POST, "/system/previewImpact", &self.checked(&parameters))
+            .await?
+            .into_value()
     }
 }

@@ -96,7 +96,7 @@ impl Client {
     /// # Errors
     /// Transport and API errors; -311 with the reason if one of the policies is rejected.
     pub async fn preview_policies(&self, text: &str) -> Result<PoliciesPreview, ClientError> {
-        self.slow_call(reqwest::Method::POST, "/system/importPolicy", &[("preview", text)])
+        self.slow_call(reqwest::Method::POST, "/system/importPolicy", &self.checked(&[("preview", text)]))
             .await?
             .into_value()
     }

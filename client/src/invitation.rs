@@ -4,6 +4,7 @@ use serde::Deserialize;
 
 use crate::client::Client;
 use crate::error::ClientError;
+use crate::reply::Reply;
 use crate::secret::Secret;
 use crate::user::UserRef;
 
@@ -47,6 +48,21 @@ impl Client {
         ];
         let extra_params = optional.into_iter().filter_map(|(name, value)| Some((name, value?)));
         let parameters: Vec<(&str, &str)> = request.user.parameters().chain(extra_params).collect();
-        self.post("/admin/invite", &parameters).await?.into_value()
+        Ok(self.completed(self.post("/admin/invite", &parameters).await?.into_value()?))
+    }
+
+    /// Takes a new administrator's enrollment link from a reply.
+    pub(crate) fn take_link(&self, reply: &mut Reply) -> Result<Option<TokenLink>, ClientError> {
+        let link = reply.detail.take().map(serde_json::from_value).transpose();
+        Ok(link.map_err(|_| reply.invalid("`detail` is not a link"))?.map(|link| self.completed(link)))
+    }
+
+    /// A cluster without a public URL returns only the path.
+    fn completed(&self, mut invitation: TokenLink) -> TokenLink {
+        if let Some(url) = self.first_url().filter(|_| invitation.link.expose().starts_with('/')) {
+            invitation.link =
+                Secret::new(format!("{}{}", url.trim_end_matches('/'), invitation.link.expose()));
+        }
+        invitation
     }
 }

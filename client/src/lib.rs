@@ -90,9 +90,7 @@ pub use application::{
     Application, ApplicationEnrollment, ApplicationGroup, ApplicationKey, ApplicationLogin, ApplicationOidc,
     ApplicationPolicy, ApplicationReply, ApplicationStatus, Applications, OtherCaller, OtherClients,
 };
-pub use application_change::{
-    ApplicationChange, ApplicationRemoval, NewApplicationKey, RemovedApplication, SavedApplication,
-};
+pub use application_change::{ApplicationChange, NewApplicationKey, RemovedApplication, SavedApplication};
 pub use audit::{AuditGap, AuditPage, AuditQuery, AuditRecord, AuditStatus};
 pub use backup::Download;
 pub use block::UserBlock;

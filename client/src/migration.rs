@@ -217,6 +217,13 @@ impl Client {
         self.upload_json("/migration/admins", &admins, mode).await
     }
 
+    /// Sets the resolvers of the admin realm (`/migration/admins`). Their users keep the scopes that have no policy.
+    pub async fn migrate_admin_realm(&self, resolvers: &[String]) -> Result<(), ClientError> {
+        let (content_type, bytes) = upload_body(&[("resolvers", &resolvers.join(","))], "batch.json", b"[]")?;
+        let payload = Payload::Body { content_type: &content_type, bytes: &bytes };
+        self.send_slow(Request::post("/migration/admins", payload)).await.map(drop)
+    }
+
     /// Writes all policies in one transaction (`/migration/policies`). If any result is [`MigrationOutcome::Failed`],
     /// no policy has been written.
     ///

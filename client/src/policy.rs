@@ -135,10 +135,21 @@ impl Client {
     /// # Errors
     /// Transport and API errors; -311 with the reason if the policy is rejected.
     pub async fn set_policy(&self, policy: &Policy, enforce: bool) -> Result<(), ClientError> {
-        let mut parameters = policy.parameters();
-        if enforce {
-            parameters.push(("enforce", "true"));
-        }
+        self.update_policy(policy, &[], enforce).await
+    }
+
+    /// Like [`Self::set_policy`], but if the policy exists, the fields named in `kept` keep their stored value, even if
+    /// it has just been changed. LinOTP takes all fields from `policy`.
+    pub async fn update_policy(
+        &self,
+        policy: &Policy,
+        kept: &[&str],
+        enforce: bool,
+    ) -> Result<(), ClientError> {
+        let kept = kept.join(",");
+        let mut parameters = self.checked(&policy.parameters());
+        parameters.extend((!kept.is_empty()).then_some(("keep", kept.as_str())));
+        parameters.extend(enforce.then_some(("enforce", "true")));
         self.post("/system/setPolicy", &parameters).await.map(|_| ())
     }
 
@@ -172,7 +183,7 @@ impl Client {
     /// Transport and API errors; -311 with the reason if any policy is rejected.
     pub async fn import_policies(&self, file_name: &str, content: &[u8]) -> Result<u64, ClientError> {
         let path = "/system/importPolicy";
-        let text = self.upload(path, &[], file_name, content).await?;
+        let text = self.upload(path, &self.checked(&[]), file_name, content).await?;
         let element = |name: &str| {
             let (_, rest) = text.split_once(&format!("<{name}>"))?;
             rest.split_once(&format!("</{name}>")).map(|(inner, _)| unescape_xml(inner.trim()))

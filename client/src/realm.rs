@@ -45,7 +45,9 @@ impl Client {
     /// Transport and API errors; -311 for unknown resolvers.
     pub async fn set_realm(&self, name: &str, resolvers: &[&str]) -> Result<(), ClientError> {
         let resolvers = resolvers.join(",");
-        let reply = self.post("/system/setRealm", &[("realm", name), ("resolvers", &resolvers)]).await?;
+        let reply = self
+            .post("/system/setRealm", &self.checked(&[("realm", name), ("resolvers", &resolvers)]))
+            .await?;
         reply.expect_true()
     }
 

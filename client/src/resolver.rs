@@ -192,6 +192,6 @@ impl Client {
     /// # Errors
     /// Transport and API errors; -311 if a realm still uses the resolver.
     pub async fn delete_resolver(&self, name: &str) -> Result<bool, ClientError> {
-        self.post("/system/delResolver", &[("resolver", name)]).await?.flag()
+        self.post("/system/delResolver", &self.checked(&[("resolver", name)])).await?.flag()
     }
 }

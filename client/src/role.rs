@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::client::Client;
 use crate::error::ClientError;
+use crate::invitation::TokenLink;
 use crate::policy::Policy;
 use crate::secret::Secret;
 
@@ -96,22 +97,20 @@ fn realm_list(realms: &[&str]) -> String {
 }
 
 impl Client {
-    /// Creates a local administrator with a role (`/admins/add`). An empty list of realms means all realms.
-    pub async fn add_admin_with_role(
+    /// Creates a local administrator (`/admins/add`), and returns the link with which they enroll a token. An empty list of
+    /// realms means all realms. `password_only` exempts a plugin's account from needing a token.
+    pub async fn add_admin(
         &self,
         login: &str,
         password: &Secret,
-        role: Role,
-        realms: &[&str],
-    ) -> Result<(), ClientError> {
-        let realms = realm_list(realms);
-        let parameters = [
-            ("username", login),
-            ("password", password.expose()),
-            ("role", role.name()),
-            ("realms", &realms),
-        ];
-        self.post("/admins/add", &parameters).await.map(|_| ())
+        role: Option<(Role, &[&str])>,
+        password_only: bool,
+    ) -> Result<Option<TokenLink>, ClientError> {
+        let role = role.map(|(role, realms)| (role.name(), realm_list(realms)));
+        let mut parameters = vec![("username", login), ("password", password.expose())];
+        parameters.extend(role.iter().flat_map(|(role, realms)| [("role", *role), ("realms", realms)]));
+        parameters.extend(password_only.then_some(("password_only", "true")));
+        self.take_link(&mut self.post("/admins/add", &parameters).await?)
     }
 
     /// Lists the assigned roles (`/admins/roles`).
@@ -120,16 +119,19 @@ impl Client {
     }
 
     /// Assigns a role, replacing any previous one (`/admins/roles/set`). An empty list of realms means all realms.
+    /// Also returns an enrollment link if the holder needs a token.
     pub async fn set_role(
         &self,
         holder: &RoleHolder,
         role: Role,
         realms: &[&str],
-    ) -> Result<RoleAssignment, ClientError> {
+    ) -> Result<(RoleAssignment, Option<TokenLink>), ClientError> {
         let realms = realm_list(realms);
         let mut parameters = holder.parameters();
         parameters.extend([("role", role.name()), ("realms", &realms)]);
-        self.post("/admins/roles/set", &parameters).await?.into_value()
+        let mut reply = self.post("/admins/roles/set", &parameters).await?;
+        let link = self.take_link(&mut reply)?;
+        Ok((reply.into_value()?, link))
     }
 
     /// Removes a role (`/admins/roles/remove`). Returns false if the holder had none.

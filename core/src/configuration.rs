@@ -18,25 +18,22 @@ use std::sync::Arc;
 
 use self::application::Application;
 use self::radius_client::RadiusClientEntry;
-use crate::decision::facts::API_KEY_RESOLVER_SPEC;
 use crate::message::Providers;
 use crate::policy::condition::realm::RealmCondition;
-use crate::policy::condition::user::UserCondition;
 use crate::policy::radius_reply::RadiusReply;
-use crate::policy::unknown_realms::KnownRealms;
 use crate::policy::{PolicyChanges, PolicySet, Scope};
 use crate::record::{
-    Channel, FirstFactor, IndexKey, Key, PolicyV1, ProviderV1, RealmV1, Record, ResolverV1, SinkV1,
+    ApplicationV1, Channel, ConnectionV1, FirstFactor, IndexKey, Key, PolicyV1, ProviderV1, RealmV1, Record,
+    ResolverV1, SinkV1,
 };
-use crate::resolver::resolver_name::{ADMIN_REALM, ResolverRef, name_from_spec};
+use crate::resolver::resolver_name::{ADMIN_REALM, ResolverRef};
 use crate::settings::Settings;
 use crate::settings::protection::ProtectionSettings;
 use crate::state::StateRead;
 use crate::state::txn::Revision;
 use crate::time::time_zone::Zone;
-use crate::user::{
-    ApplicationName, PolicyName, ProviderName, RealmName, ResolverName, ResolverSpec, SinkName,
-};
+use crate::upgrade;
+use crate::user::{ApplicationName, ProviderName, RealmName, ResolverName, ResolverSpec, SinkName};
 
 /// Prefix of the entries that store realm aliases. The key ends with the alias, and the value is the realm.
 pub(crate) const ALIAS_PREFIX: &str = "useridresolver.alias.";
@@ -57,6 +54,11 @@ pub struct Configuration {
     pub providers: BTreeMap<(Channel, ProviderName), Arc<ProviderV1>>,
     pub radius_clients: Vec<RadiusClientEntry>,
     pub applications: BTreeMap<ApplicationName, Arc<Application>>,
+    /// For each RADIUS client that no stored application has, an application with LinOTP's rules.
+    pub implied_applications: BTreeMap<ApplicationName, Arc<Application>>,
+    /// Whether HTTP callers without an application follow LinOTP's rules. Only an unfinished upgrade and the
+    /// rehearsal of a migration set this.
+    pub admits_unknown_callers: bool,
     pub sinks: BTreeMap<SinkName, Arc<SinkV1>>,
     pub policies: PolicySet,
     pub time_zone: Zone,
@@ -65,11 +67,55 @@ pub struct Configuration {
 }
 
 impl Configuration {
+    /// Finds a stored or implied application.
     #[must_use]
-    pub fn application_of_radius_client(&self, client: &str) -> Option<&Arc<Application>> {
-        self.applications.values().find(|application| {
+    pub fn application(&self, name: &ApplicationName) -> Option<&Arc<Application>> {
+        self.applications.get(name).or_else(|| self.implied_applications.get(name))
+    }
+
+    /// Returns the stored applications, followed by the implied ones.
+    pub fn all_applications(&self) -> impl Iterator<Item = &Arc<Application>> {
+        self.applications.values().chain(self.implied_applications.values())
+    }
+
+    /// Returns true if any caller logs users in under LinOTP's rules.
+    #[must_use]
+    pub fn has_linotp_callers(&self) -> bool {
+        self.admits_unknown_callers
+            || self.all_applications().any(|one| one.record.is_linotp() && one.record.enabled)
+    }
+
+    /// Returns false if no caller asks for a token's PIN, so that pages need not offer one.
+    #[must_use]
+    pub fn uses_token_pins(&self) -> bool {
+        let mut records = self.applications.values().map(|application| &application.record);
+        self.has_linotp_callers()
+            || records.any(|record| !record.is_linotp() && record.first_factor == FirstFactor::Pin)
+    }
+
+    /// Returns `name`, followed by a number if an application has it already.
+    pub(crate) fn unused_application_name(&self, name: &str) -> ApplicationName {
+        let is_free = |name: &ApplicationName| {
+            !self.implied_applications.contains_key(name)
+                && !self.applications.keys().any(|other| other.as_str().eq_ignore_ascii_case(name.as_str()))
+        };
+        let numbered = (2..=u16::MAX).map(|number| format!("{name}-{number}"));
+        let mut names = std::iter::once(name.to_owned()).chain(numbered).map(ApplicationName::from);
+        names.find(is_free).unwrap_or_else(|| name.into())
+    }
+
+    /// Like [`Self::application_of_radius_client`], but also finds an implied application.
+    pub(crate) fn any_application_of_radius_client(&self, client: &str) -> Option<&Arc<Application>> {
+        self.all_applications().find(|application| {
             application.record.connection.radius_clients.iter().any(|name| name.as_str() == client)
         })
+    }
+
+    /// Returns the stored application that has this client.
+    #[must_use]
+    pub fn application_of_radius_client(&self, client: &str) -> Option<&Arc<Application>> {
+        self.any_application_of_radius_client(client)
+            .filter(|found| self.applications.contains_key(&found.name))
     }
 
     /// Returns the OpenID Connect application with exactly this client ID, even if it is disabled.
@@ -89,14 +135,16 @@ impl Configuration {
         self.settings.selfservice_base_url().filter(|url| !url.contains('?') && web_url::check(url).is_ok())
     }
 
-    /// Returns the application of HTTP requests from this address that carry no key. The most specific network wins.
+    /// Returns the application of HTTP requests from this address that carry no key. One with its own rules takes
+    /// precedence over LinOTP's, and then the most specific network wins.
     #[must_use]
     pub fn application_at(&self, address: std::net::IpAddr) -> Option<&Arc<Application>> {
         let matches = self.applications.values().flat_map(|application| {
             let networks = application.networks.iter().filter(move |network| network.contains(&address));
-            networks.map(move |network| (network.prefix_len(), application))
+            networks
+                .map(move |network| ((!application.record.is_linotp(), network.prefix_len()), application))
         });
-        matches.max_by_key(|(length, _)| *length).map(|(_, application)| application)
+        matches.max_by_key(|(rank, _)| *rank).map(|(_, application)| application)
     }
 
     /// Loads and compiles the configuration from `state`.
@@ -104,11 +152,12 @@ impl Configuration {
     pub fn load(state: &dyn StateRead) -> Self {
         let (revision, members) = state.index(&IndexKey::Configuration);
         let records = members.into_iter().filter_map(|key| state.record(&key).map(|slot| (key, slot.record)));
-        Self::compile(revision, records, None)
+        Self::compile(state, revision, records, None)
     }
 
     /// `compiled_policies`, if given, replaces the policies among the records.
     pub(crate) fn compile(
+        state: &dyn StateRead,
         revision: Revision,
         records: impl Iterator<Item = (Key, Record)>,
         compiled_policies: Option<PolicySet>,
@@ -124,6 +173,9 @@ impl Configuration {
         }
         configuration.policies =
             compiled_policies.unwrap_or_else(|| PolicySet::compile(policies).with_bindings(bindings));
+        let earlier_rule = upgrade::callers::earlier_rule(state, &configuration.settings);
+        configuration.admits_unknown_callers = earlier_rule == Some(true);
+        configuration.imply_applications(earlier_rule != Some(false));
         configuration.realm_aliases = realm_aliases(&configuration.settings);
         configuration.protection = ProtectionSettings::new(&configuration.settings);
         configuration.time_zone = configuration.settings.policy_time_zone();
@@ -134,6 +186,19 @@ impl Configuration {
             source.attributes = Arc::clone(&attributes);
         }
         configuration
+    }
+
+    fn imply_applications(&mut self, enabled: bool) {
+        let connections = self.applications.values().map(|application| &application.record.connection);
+        let owned: BTreeSet<_> = connections.flat_map(|connection| &connection.radius_clients).collect();
+        for client in self.radius_clients.iter().filter(|client| !owned.contains(&client.name)) {
+            let stem = client.name.as_str().trim_start_matches(['.', '-']);
+            let name = self.unused_application_name(if stem.is_empty() { "radius" } else { stem });
+            let connection =
+                ConnectionV1 { radius_clients: vec![client.name.clone()], ..ConnectionV1::default() };
+            let record = Arc::new(ApplicationV1 { enabled, ..ApplicationV1::linotp(connection) });
+            self.implied_applications.insert(name.clone(), Arc::new(Application::new(name, record)));
+        }
     }
 
     /// Returns the sorted user attributes that policies and the replies of applications use.
@@ -160,24 +225,6 @@ impl Configuration {
             }
         }
         preview
-    }
-
-    /// Returns the active policies that name a resolver which does not exist, with that name. Roles are left out.
-    pub(crate) fn unknown_resolvers(&self) -> BTreeSet<(PolicyName, ResolverName)> {
-        let mut found = BTreeSet::new();
-        for policy in self.policies.iter().filter(|policy| policy.fields.active && policy.role.is_none()) {
-            let Ok(users) = UserCondition::parse(&policy.record.user) else { continue };
-            let names = users
-                .resolvers()
-                .filter(|name| *name != name_from_spec(API_KEY_RESOLVER_SPEC))
-                .map(ResolverName::from);
-            found.extend(
-                names
-                    .filter(|name| !self.resolvers.contains_key(name))
-                    .map(|name| (policy.name.clone(), name)),
-            );
-        }
-        found
     }
 
     /// Normalizes a realm name and resolves it if it is an alias. Does not check that the realm exists.
@@ -272,11 +319,6 @@ impl Configuration {
             (Key::Setting(name), Record::Setting(setting)) => self.settings.insert(name.clone(), setting),
             _ => {}
         }
-    }
-
-    #[must_use]
-    pub fn known_realms(&self) -> KnownRealms {
-        KnownRealms::new(self.realms.keys().map(RealmName::as_str))
     }
 }
 

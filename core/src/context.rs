@@ -159,6 +159,8 @@ pub struct Context<'a> {
     pub(crate) may_clear_realms: bool,
     /// Whether definitions are restored exactly, and keep nothing of the ones that they replace.
     pub(crate) is_rollback: bool,
+    /// Whether another server's administrators arrive, who keep the scopes that had no policy there.
+    pub(crate) migrates_administrators: bool,
     pub(crate) counter_rule: CounterRule,
     /// Additional questions to run concurrently with the one that the decision is waiting for.
     pub(crate) concurrent_questions: Vec<Question>,
@@ -195,6 +197,7 @@ impl<'a> Context<'a> {
             token_permissions: BTreeSet::new(),
             may_clear_realms: false,
             is_rollback: false,
+            migrates_administrators: false,
             counter_rule: CounterRule::Continue,
             concurrent_questions: Vec::new(),
             assumption: None,

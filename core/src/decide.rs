@@ -153,8 +153,8 @@ fn follow_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(),
 
     // Removing an account ends its roles. The lockout guard, the setup tokens and the history must see that.
     admins::roles::bindings::end_with_accounts(cx);
+    admins::token_requirement::follow_writes(cx);
     admins::token_lockout::check_writes(cx)?;
-    admins::token_requirement::end_earlier_sessions(cx);
     cluster::setup_issuers::follow_writes(cx)?;
     config::history::record_changes(cx)?;
     directory::resolver_history::follow_writes(cx);
@@ -164,7 +164,7 @@ fn follow_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(),
         tokens::revocation::revoke_changed_tokens(cx)?;
     }
     undo::later_changes::supersede_entries(cx);
-    tokens::trust::changes::record_changes(cx)?;
+    tokens::ownership::changes::record_changes(cx)?;
     tokens::suspension::follow_writes(cx);
     tokens::leaver_marks::update_marks(cx);
     tokens::owner_notices::notify_owners(cx);
@@ -186,7 +186,7 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     if let (Some(step), Ok(())) = (login.step, &reply) {
         audit.action_detail = step.mark(&audit.action_detail).into();
     }
-    if let Some(application) = login.application() {
+    if let Some(application) = login.any_application() {
         audit.info = SourceNote::prepend_application(application.name.as_str(), &audit.info).into();
     }
     if view.has_sealed_writes() {

@@ -125,7 +125,7 @@ pub enum Refusal {
     #[error("several tokens match this OTP")]
     SeveralTokens,
     #[error(
-        "no domain is configured for passkeys: set fido2_rp_id (for example example.org) in an enrollment policy"
+        "no domain is configured for passkeys: set the public URL, selfservice.url, to an https:// URL with a domain name, or fido2_rp_id in an enrollment policy"
     )]
     NoRelyingParty,
     #[error("unknown token type '{0}'")]

@@ -27,7 +27,6 @@ pub mod role;
 mod scope;
 mod set;
 pub mod step_up;
-pub mod unknown_realms;
 pub mod validate;
 pub mod value;
 

@@ -37,6 +37,7 @@ mod migration;
 mod node;
 mod notice;
 mod oidc;
+mod ownership;
 mod person;
 mod policy;
 mod proof;
@@ -48,7 +49,6 @@ mod sink;
 mod token;
 pub mod token_info;
 mod token_view;
-mod trust;
 mod undo;
 
 use serde::{Deserialize, Serialize};
@@ -94,6 +94,7 @@ pub use oidc::{
     AuthorizationV1, OidcClientV1, OidcOptionsV1, OidcSessionV1, OidcSubjectV1, ProofV1, ProvenFactor,
     RefreshGrantV1, RotationV1, ScopesV1, SigningAlgorithm, SigningKeyV1, SubjectHolder,
 };
+pub use ownership::{RequiredFactorV1, TokenIssuer, TokenTrustV1, TrustLevel};
 pub use person::{AbsenceV1, BlockV1, BlocksV1, DepartureV1, Recognition};
 pub use policy::PolicyV1;
 pub use proof::{ProvenSessionV1, SessionProofV1, ShownFactorV1, UserSession};
@@ -111,7 +112,6 @@ pub use token::{
     TokenType, TokenV1, UNVERIFIED_KEY, UsageV1, UsedOtpsV1, WAS_PAIRED_KEY,
 };
 pub use token_view::{InfoHead, NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
-pub use trust::{RequiredFactorV1, TokenIssuer, TokenTrustV1, TrustLevel};
 pub use undo::{OperationV1, UndoAction, UndoEntryV1, UndoStatus};
 
 /// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
@@ -285,7 +285,7 @@ pub enum Record {
     UsedOtps(UsedOtpsV1),
     TokenTrust(Arc<TokenTrustV1>),
     RequiredFactor(Arc<RequiredFactorV1>),
-    /// The end of the grace period after `tessera admin recover`.
+    /// Until when the first or a recovered Owner may sign in without a token.
     AdminRecovery(UnixMillis),
     /// In ascending order, with at least one row between two gaps.
     AuditGaps(Arc<Vec<AuditGapV1>>),
@@ -337,7 +337,7 @@ pub enum IndexKey {
     Undo,
     /// Undo entries by the token's former owner.
     UndoOfOwner(Owner),
-    /// Trust records, required factors and blocks by lowercase login. The empty login lists the tokens whose owner has yet to
+    /// Ownership records, required factors and blocks by lowercase login. The empty login lists the tokens whose owner has yet to
     /// be looked up.
     FactorsOfLogin(Arc<str>),
 }

@@ -19,7 +19,6 @@ pub mod masking;
 mod notifications;
 pub mod organizations;
 pub mod protection;
-pub mod security;
 mod spec;
 mod table;
 pub mod user_lookup;
@@ -31,7 +30,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use self::duration::{format_duration, parse_duration};
-pub use self::formats::{PATH_WARNING, has_path, parse_address};
+pub(crate) use self::formats::base_url;
+pub use self::formats::{PATH_PROBLEM, has_path, parse_address};
 pub use self::spec::Spec;
 pub use self::table::TABLE;
 pub use self::validate::{check, find, nearest_key, needs_plaintext};
@@ -236,7 +236,7 @@ impl Settings {
     /// `selfservice.url`: the cluster's public base URL, without the portal path.
     #[must_use]
     pub fn selfservice_base_url(&self) -> Option<&str> {
-        formats::base_url(self.selfservice_url().trim())
+        base_url(self.selfservice_url().trim())
     }
 }
 

@@ -7,6 +7,7 @@ pub mod csv_injection;
 pub mod deserializers;
 pub mod percent;
 pub mod shell;
+pub(crate) mod suggestion;
 pub mod text_search;
 pub(crate) mod url;
 pub mod wildcard;

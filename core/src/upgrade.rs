@@ -41,18 +41,21 @@
 //! [`PREVIOUS_LEVEL`]: crate::record::PREVIOUS_LEVEL
 //! [`FORMAT_LEVEL`]: crate::record::FORMAT_LEVEL
 
+pub mod admin_tokens;
+mod administrators;
 pub mod batch;
+pub mod callers;
 mod connections;
 mod defaults;
 pub mod exact_ids;
 mod key_counters;
+mod owner_logins;
 mod pairings;
 mod passkey_standing;
 pub mod progress;
 mod resolver_links;
 mod switches;
 pub mod token_realms;
-mod trust;
 mod url_passwords;
 mod userservice;
 
@@ -61,25 +64,30 @@ pub(crate) use self::defaults::is_misread;
 pub(crate) use self::switches::is_retired;
 use crate::context::Context;
 use crate::decide::admins::session::SIGNING_KEY_NAME;
-use crate::record::Key;
+use crate::record::{FORMAT_LEVEL, Key, Record};
 use crate::state::{StateRead, is_level_current};
 
 /// In the order in which they run.
-pub const BEFORE_SERVING: [Conversion; 10] = [
+pub const BEFORE_SERVING: [Conversion; 13] = [
     Conversion::records("url-passwords", url_passwords::find, url_passwords::convert),
     Conversion::records("connections", connections::find, connections::convert),
     Conversion::new("token-realms", Work::TokenRealms),
     Conversion::records("key-counters", key_counters::find, key_counters::convert),
     Conversion::records("resolver-links", resolver_links::find, resolver_links::convert),
-    Conversion::records("trust", trust::find, trust::convert),
+    Conversion::records("owner-logins", owner_logins::find, owner_logins::convert),
+    Conversion::records(admin_tokens::NAME, admin_tokens::find, admin_tokens::convert),
     Conversion::records("passkey-standing", passkey_standing::find, passkey_standing::convert),
     Conversion::records("pairings", pairings::find, pairings::convert),
+    Conversion::records("password-sign-in", userservice::find_policies, userservice::keep_passwords),
     Conversion::records("userservice", userservice::find, userservice::convert),
+    Conversion::records("administrators", administrators::find, administrators::convert),
     Conversion { recurs: true, ..Conversion::records("defaults", defaults::find, defaults::convert) },
 ];
 
 /// The conversions whose results the previous release would misread.
-pub const AFTER_RISE: [Conversion; 2] = [
+pub const AFTER_RISE: [Conversion; 3] = [
+    // First, because the next one waits for databases.
+    Conversion::new(callers::NAME, Work::Callers),
     Conversion::new("exact-ids", Work::ExactIds),
     // Last, because the others read the settings that it deletes.
     Conversion::records(switches::NAME, switches::find, switches::convert),
@@ -94,12 +102,13 @@ pub struct Conversion {
     pub recurs: bool,
 }
 
-/// The last two also search the audit log, which only a node can do.
+/// All but the first also search the audit log, which only a node can do.
 #[derive(Clone, Copy, Debug)]
 pub enum Work {
     Records(Find, Convert),
     TokenRealms,
     ExactIds,
+    Callers,
 }
 
 impl Conversion {
@@ -138,9 +147,12 @@ pub fn has_been_converted(state: &dyn StateRead) -> bool {
         .is_some_and(|list| BEFORE_SERVING.iter().all(|conversion| list.done.contains(conversion.name)))
 }
 
-/// Marks all conversions as done, for a new cluster.
+/// Marks all conversions as done, for a new cluster. One that a test starts at the previous level can store no
+/// application for its callers yet, so it keeps their conversion.
 pub(crate) fn skip_all(cx: &mut Context<'_>) {
-    progress::complete(cx, BEFORE_SERVING.iter().chain(&AFTER_RISE).map(|conversion| conversion.name));
+    let is_current = cx.view.get(&Key::FormatLevel) == Some(Record::FormatLevel(FORMAT_LEVEL));
+    let names = BEFORE_SERVING.iter().chain(&AFTER_RISE).map(|conversion| conversion.name);
+    progress::complete(cx, names.filter(|name| is_current || *name != callers::NAME));
 }
 
 #[cfg(test)]

@@ -16,6 +16,7 @@ use smol_str::SmolStr;
 
 use self::account::AccountRestriction;
 use self::group::KnownGroups;
+use self::user_input::to_nfc;
 use crate::time::UnixMillis;
 
 /// Defines string newtypes that are cheap to clone. Names of up to 23 bytes need no allocation, which matters because
@@ -192,6 +193,14 @@ impl UserEntry {
     pub fn values(&self, attribute: &str) -> Option<&[String]> {
         let one = || self.attributes.get(attribute).map(std::slice::from_ref);
         self.multi_valued.get(attribute).map(Vec::as_slice).or_else(one)
+    }
+
+    /// Returns true if this is one of the entry's logins, in any case and Unicode form.
+    pub(crate) fn has_login(&self, login: &str) -> bool {
+        let fold = |text: &str| to_nfc(&text.to_lowercase()).into_owned();
+        let mut logins =
+            [&self.login].into_iter().chain(self.multi_valued.get("username").into_iter().flatten());
+        self.login.eq_ignore_ascii_case(login) || logins.any(|own| fold(own) == fold(login))
     }
 
     /// Creates an entry with a case-sensitive login and single-valued attributes.

@@ -4,7 +4,7 @@
 #   cd deploy/compose && sudo ./prepare && docker compose up
 #
 # Clients: https://localhost:8443 (CA: secrets/ca.pem). Prometheus: http://localhost:9090. Grafana: http://localhost:3000.
-# Log in as `admin` with the password `try tessera`.
+# Log in as `admin` with the password `try tessera`, and add an application for each client.
 
 name: tessera
 

@@ -8,7 +8,6 @@ from artefacts import files
 from artefacts.hosts import Host, prepare_hosts
 from artefacts.logins import radius_result
 from artefacts.production import PAGE, TESTERS_PASSWORD, create_cluster
-from harness.manual import block
 from harness.otp import hotp, seed_in
 from harness.wait import wait_for
 
@@ -37,7 +36,7 @@ def test_page_leads_to_a_radius_login_at_each_node(hosts):
         assert not host.attempt("which cc gcc cargo rustc python3 tessera").stdout
         assert ".deb: OK" in host.run(PAGE["verify"])
         host.run(PAGE["install"])
-    create_cluster(*hosts, create=PAGE["create"])
+    create_cluster(*hosts)
     assert "setup join" in first.run(PAGE["new-token"])
     first.run(PAGE["protect"])
     first.run(PAGE["clients"])
@@ -61,8 +60,6 @@ def test_page_leads_to_a_radius_login_at_each_node(hosts):
     first.run(PAGE["clean-up"])
     assert "tester" not in first.tessera("token list")
     first.tessera("doctor")
-    # Setup has logged the administrator in.
-    first.run(block("operations/backup.md", "schedule").replace("sudo tessera login\n", ""))
     first.run("systemctl is-active tessera-backup.timer; sudo systemctl start tessera-backup")
     assert first.run("sudo ls /var/backups/tessera")
     assert [host.service("NRestarts") for host in hosts] == ["0"] * 3

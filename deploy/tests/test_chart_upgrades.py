@@ -129,7 +129,8 @@ def test_scale_down_job_can_run_before_installation():
     for spec, optional in [(early, True), (nightly, None)]:
         ca_source = next(volume["secret"] for volume in spec["volumes"] if volume["name"] == "ca")
         assert (ca_source["secretName"], ca_source.get("optional")) == ("otp-ca", optional)
-    assert not secrets_of(early, set()) - {"otp", "otp-ca", "otp-admin"}, "the job has an unexpected dependency"
+    assert not secrets_of(early, set()) - {"otp", "otp-ca", "otp-api-key"}, "the job has an unexpected dependency"
+    assert early["containers"][0]["env"][1]["valueFrom"]["secretKeyRef"]["optional"]
 
 
 def test_volumes_are_retained():
@@ -164,7 +165,7 @@ def test_failing_scale_down_is_rejected_before_nodes_leave():
 def test_secrets_are_never_overwritten():
     """Generated Secrets cannot be overwritten, and existing ones are rendered unchanged."""
     secrets = [item for item in render(sets=["backup.enabled=true"]) if item["kind"] == "Secret"]
-    assert [secret.get("immutable") for secret in secrets] == [True] * 3
+    assert [secret.get("immutable") for secret in secrets] == [True] * 4
     for secret in secrets:
         secret["metadata"]["namespace"] = "login"
     admin = find(secrets, "Secret", "otp-admin")
@@ -175,6 +176,17 @@ def test_secrets_are_never_overwritten():
         for secret in existing:
             rendered = find(documents, "Secret", secret["metadata"]["name"])
             assert all(rendered.get(key) == secret[key] for key in ("data", "type", "immutable")), secret["metadata"]
+
+
+def test_backup_volume_gets_the_class_of_the_nodes_unless_it_exists():
+    claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "otp-backups", "namespace": "login"}}
+    for objects, expected in [([], "fast"), ([claim | {"spec": {"storageClassName": "standard"}}], "standard")]:
+        found = find(in_cluster(objects, "persistence.storageClass=fast"), "PersistentVolumeClaim", "otp-backups")
+        assert found["spec"]["storageClassName"] == expected
+
+
+def test_values_of_the_previous_release_get_an_api_key():
+    assert find(render(sets=["jobs=null"]), "Secret", "otp-api-key")
 
 
 def test_reused_values_that_lack_a_section_are_rejected_with_advice():

@@ -74,6 +74,16 @@ def test_jobs_retry_connecting(documents):
         assert {"name": "TESSERA_CONNECT_RETRY", "value": "30"} in job["spec"]["containers"][0]["env"]
 
 
+def test_jobs_get_no_password(documents):
+    jobs = [document for document in documents if document["kind"] in ("Pod", "Job", "CronJob")]
+    assert len(jobs) == 4 and all("otp-api-key" in str(job) and "otp-admin" not in str(job) for job in jobs)
+
+
+def test_backups_are_on_wherever_data_is_kept():
+    assert find(render(), "CronJob", "otp-backup")
+    assert not find(render(sets=["persistence.enabled=false"]), "CronJob", "otp-backup")
+
+
 def test_nodes_know_the_expected_voters(documents):
     voters = find(documents, "ConfigMap")["data"]["voters"].split(",")
     assert voters == [f"otp-{ordinal}.otp-nodes.login.svc.cluster.local:7580" for ordinal in range(3)]
@@ -103,7 +113,8 @@ def test_configuration_file_is_applied_by_a_job():
     assert container["command"][1:4] == ["config", "apply", f"{container['volumeMounts'][1]['mountPath']}/tessera.toml"]
     assert "--prune" in container["command"]
     assert "--prune" not in str(find(render(sets=["apply.file=[settings]"]), "Job", "otp-apply"))
-    assert find(documents, "StatefulSet") == find(default, "StatefulSet")
+    assert find(documents, "StatefulSet") == find(render(sets=["apply.file=[settings]"]), "StatefulSet")
+    assert "cluster,system" in str(find(documents, "StatefulSet")) and "API_KEY_SCOPES" not in str(default)
     assert "otp-apply" not in str(default)
 
 
@@ -200,7 +211,7 @@ def test_invalid_values_are_rejected_by_name():
         ("antiAffinity=none", "antiAffinity"),
         ("restore.file=a.backup", "restore.file"),
         ("recover.pod=otp-7", "recover.pod must be one of"),
-        ("export.pod=otp-1", "backup.enabled"),
+        ("export.pod=otp-1,backup.enabled=false", "backup.enabled"),
     ]:
         done = helm("template", "otp", str(CHART), "--set", setting)
         assert done.returncode and word in done.stderr, f"{setting}: {done.stderr}"

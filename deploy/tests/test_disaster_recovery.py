@@ -103,7 +103,8 @@ def set_up(first, *others):
 
 
 def schedule_backups(first, second, third):
-    assert "new backup key" in first.answer(SCHEDULE, login_dialogue(FIRST_PASSWORD))
+    # Setup has created the key.
+    assert "new backup key" not in first.answer(SCHEDULE, login_dialogue(FIRST_PASSWORD))
     first.run("sudo cp /etc/tessera-backup/backup.key .")
     for machine in (second, third):
         shutil.copy(first.home / "backup.key", machine.home)
@@ -223,7 +224,8 @@ def check_failed_restores(machine):
 
 def test_cluster_is_rebuilt_from_a_backup(site):
     (first, second, third), token = site.machines, site.token
-    first.run("rm backup.key; cd /etc/tessera; sudo cp cluster.key ca.pem ca-key.pem ~")
+    first.run("rm backup.key; cd /etc/tessera; sudo cp cluster.key ca.pem ca-key.pem node.toml ~")
+    first.run("sed -i '/^.http.$/a trusted_proxies = [\"192.0.2.99\"]' node.toml")
     first.run(CREATE_BACKUP)
     assert "all opened" in first.run(VERIFY_BACKUP)
     token.used.clear()
@@ -236,7 +238,7 @@ def test_cluster_is_rebuilt_from_a_backup(site):
     output = first.run(RESTORE)
     assert "no_recent_backup" in output and "backup_node_lost" not in output, output
     first.fails(RESTORE, "already exists")
-    first.run("cmp ca.pem /etc/tessera/ca.pem")
+    first.run("cmp ca.pem /etc/tessera/ca.pem; grep 192.0.2.99 /etc/tessera/node.toml")
     first.answer(SCHEDULE_AGAIN, login_dialogue(site.password))
     token.check_used_otps(first)
     grow(first, output, [second, third])

@@ -9,9 +9,12 @@ import pytest
 
 from chart.helm import CHART
 from harness import softhsm
+from harness.attackers import attack
+from harness.client import Client
 from harness.paths import PROGRAM
 from harness.process import run
 from harness.wait import wait_for
+from new_cluster import after_manual_setup, comparable
 from pods.kubelet import Container, Pod
 from pods.load import Load
 from pods.objects import RELEASE
@@ -32,7 +35,7 @@ def world(directory):
 
 def members(world):
     """Returns the member IDs by pod name."""
-    status = json.loads(world.tessera("cluster", "status", "--json"))
+    status = json.loads(world.job(world.chart.objects["Pod", f"{RELEASE}-test"]["spec"], ["cluster", "status", "--json"]))
     assert all(node["voter"] and node["reachable"] for node in status["nodes"]), status
     return {node["raft_addr"].split(".")[0]: int(node["id"]) for node in status["nodes"]}
 
@@ -101,12 +104,21 @@ def test_founder_resumes_after_a_crash(world):
     assert sorted(members(world)) == ["otp-0", "otp-1", "otp-2"]
 
 
+def test_chart_gives_the_same_cluster_as_a_manual_setup(world, tmp_path):
+    assert comparable(world.tessera("config", "export", "--json")) == after_manual_setup(tmp_path, "admin")
+
+
 def test_backup_is_restored_with_ipv6_and_an_hsm_then_scaled(world):
     """Replaces the cluster, so it comes last."""
     load = Load(world, 2)
     with load.running():
         load.more(10)
     load.check("three nodes")
+    owner, password = Client("http://service"), world.chart.secrets[f"{RELEASE}-admin"]["password"].decode()
+    owner.connect = load.clients[0].connect
+    owner.post("/admin/login", username="admin", password=password)
+    # From here on, the password alone opens nothing, but all jobs must work.
+    attack(owner, "admin", password)
 
     restore_from_backup(world, backup(world))
     load.trust()

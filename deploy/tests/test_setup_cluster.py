@@ -8,19 +8,21 @@ import threading
 import time
 
 import pytest
-import yaml
 
-from artefacts.production import CREATE_WITH_OTHER_CLIENTS, PAGE, TESTERS_PASSWORD
+from artefacts.production import PAGE, TESTERS_PASSWORD
+from harness.attackers import attack
+from harness.client import Client
 from harness.otp import hotps, seed_in, totp
-from harness.paths import REPOSITORY
 from harness.process import require, run
 from harness.wait import wait_for
 from machines import Machine, in_parallel, prepare_machines
+from new_cluster import after_manual_setup, comparable
 
 pytestmark = pytest.mark.deploy
 # test_artefact_cluster.py runs all blocks of the page.
 CREATE, JOIN, NEW_TOKEN, ENROLL = (PAGE[name] for name in ("create", "join", "new-token", "enroll"))
 PASSWORD = "correct-horse-battery"
+TRUSTED_PROXIES = 'trusted_proxies = ["192.0.2.99"]'
 OWN_CERTIFICATE = (
     "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout own-key.pem -out own.pem "
     "-subj /CN=own -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:otp4.example.com"
@@ -34,6 +36,14 @@ def tokens_in(output):
 def join(token, node="otp1.example.com"):
     """Returns the command as setup prints it, without --host."""
     return JOIN.split(" --host")[0].replace("TOKEN", token).replace("otp1.example.com", node)
+
+
+def session(machine, login, **parameters):
+    """Signs in from outside the machine, whose certificate names no address."""
+    client = Client(f"https://{machine.address}:7480", ca=machine.root / "etc/tessera/ca.pem")
+    client.tls.check_hostname = False
+    client.post("/admin/login", username=login, password=PASSWORD, **parameters)
+    return client
 
 
 class Gateway:
@@ -101,8 +111,9 @@ def test_setup_prints_the_next_steps(first, machines):
     output, tokens = first.output, tokens_in(first.output)
     assert "/etc/tessera/cluster.key" in output and "no_spare_voter" in output, output
     assert len(tokens) == 2 and all(join(token) in output for token in tokens), output
-    for machine in machines[1:]:
-        assert "no_recent_backup" in machine.output
+    assert "/var/backups/tessera every night" in output and first.run("ls /var/backups/tessera"), output
+    for machine in machines:
+        assert "no_recent_backup" not in machine.output
 
 
 def test_setup_does_not_overwrite_a_node(first):
@@ -131,31 +142,31 @@ def test_other_clients_are_rejected(first, gateway):
     assert '"value": false' in first.run(f"{curl} -d user=tester -d pass={next(gateway.otps)}")
 
 
-def test_the_charts_example_sets_what_setup_does(first):
-    example = yaml.safe_load((REPOSITORY / "deploy/helm/tessera/ci/applications-only-values.yaml").read_text())
-    (first.home / "example.toml").write_text(example["apply"]["file"])
-    assert json.loads(first.run("tessera config apply example.toml --dry-run --json"))["items"] == []
-
-
-def test_interactive_setup_leads_to_a_protected_site_without_leftovers(spare):
-    dialogue = [("Serve RADIUS", ""), ("administrator", "olga"), ("assword", PASSWORD), ("repeat", PASSWORD), ("[Y/n]", "")]
+def test_interactive_setup_leads_to_a_protected_site_without_leftovers(spare, tmp_path):
+    dialogue = [("Serve RADIUS", ""), ("administrator", "olga"), ("assword", PASSWORD), ("repeat", PASSWORD)]
     output = spare.answer(f"sudo tessera setup --host {spare.name} --nodes 1", dialogue)
-    assert PAGE["protect"] in output and "admin_without_token" in output, output
-    code = totp(seed_in(spare.run(PAGE["protect"])))
+    assert PAGE["protect"] in output, output
+    assert comparable(spare.run("tessera config export --json")) == after_manual_setup(tmp_path, "olga")
+    seed = seed_in(spare.run(PAGE["protect"]))
     assert "OTP" in spare.attempt("sudo tessera login --user olga --password -", PASSWORD).stderr
-    spare.answer("sudo tessera login --user olga", [("Password for", PASSWORD), ("OTP", code)])
+    spare.answer("sudo tessera login --user olga", [("Password for", PASSWORD), ("OTP", totp(seed))])
     spare.run("\n".join(PAGE[name] for name in ("enroll", "application", "clean-up")))
     assert "trial" not in spare.run("tessera config export")
-    assert json.loads(spare.run("tessera app list --json"))["other_clients"]["rejected"]
     # The exit code is 1 after a serious finding.
     spare.run("tessera doctor")
+    attack(session(spare, "olga", otp=totp(seed, ahead=30)), "olga", PASSWORD)
 
 
-def test_unattended_setup_asks_nothing_and_accepts_other_clients(spare):
+def test_unattended_setup_asks_nothing_and_gives_the_same_cluster(spare, tmp_path):
     (spare.home / "admin-password").write_text(f"{PASSWORD}\n")
-    spare.answer(CREATE_WITH_OTHER_CLIENTS.replace("otp1.example.com", spare.name), [])
-    assert not json.loads(spare.run("tessera app list --json"))["other_clients"]["rejected"]
-    assert json.loads(spare.run("tessera policy list --json")) == []
+    spare.answer(f"tessera setup --host {spare.name} --no-radius --admin-password-file admin-password", [])
+    assert comparable(spare.run("tessera config export --json")) == after_manual_setup(tmp_path, "admin")
+    attack(session(spare, "admin"), "admin", PASSWORD)
+
+
+def test_setup_without_systemd_says_that_it_schedules_no_backups(spare):
+    output = spare.run(f"tessera setup --dir node --host {spare.name} --admin olga --admin-password-file -", PASSWORD)
+    assert "No data backups are scheduled" in output, output
 
 
 def test_every_node_answers_radius(machines, gateway):
@@ -347,12 +358,12 @@ def interactive_cluster(layer):
         ("first administrator", "olga"),
         ("New password", PASSWORD),
         ("repeat", PASSWORD),
-        ("only at applications", "n"),
     ]
     first.output = first.answer(
         "tessera setup --nodes 2 --alias otp.example.com --certificate-lifetime 8640000 --ca own.pem", dialogue
     )
     [token] = tokens_in(first.output)
+    first.run(f"sed -i '/^.http.$/a {TRUSTED_PROXIES}' /etc/tessera/node.toml; systemctl stop tessera; systemctl start tessera")
     dialogue = [("Setup token", token), ("Name or address", "otp5.example.com"), ("own HTTPS", "")]
     second.output = second.answer(f"tessera setup join otp4.example.com --user olga --password {PASSWORD}", dialogue)
     return first, second
@@ -367,6 +378,7 @@ def test_interactive_setup_does_not_echo_secrets(interactive_cluster):
 def test_joining_node_inherits_the_options(interactive_cluster):
     _, second = interactive_cluster
     assert "UDP 1812" in second.output
+    assert TRUSTED_PROXIES in second.run("cat /etc/tessera/node.toml") and "node_settings_differ" not in second.output
     assert "DNS:otp.example.com" in second.run("openssl x509 -in /var/lib/tessera/node.pem -noout -text")
     assert second.attempt("openssl x509 -in /var/lib/tessera/node.pem -checkend 8640001").returncode == 1
 
@@ -376,7 +388,7 @@ def test_setup_tokens_and_password_changes_are_restricted(interactive_cluster):
     _, machine = interactive_cluster
     output = machine.run("tessera admin api-key create robot --scope cluster --scope system --scope admin")
     machine.fails(f"{NEW_TOKEN} --api-key {re.search(r'tsk[.][!-~]+', output)[0]}", "lacks the scope")
-    machine.run("tessera admin add eve --role helpdesk --new-password -", PASSWORD)
+    machine.run("tessera admin add eve --role helpdesk --password-only --new-password -", PASSWORD)
     machine.run("tessera policy set members --scope cluster --action members --admin eve")
     as_eve = f"--user eve --password {PASSWORD}"
     machine.run(f"tessera cluster token {as_eve}")

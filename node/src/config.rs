@@ -17,6 +17,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use tessera_core::decide::admins::api_key::DeclareApiKey;
 use tessera_core::decide::admins::end_all_sessions::SESSION_SECONDS_MAX;
 use tessera_core::secret::SecretText;
 use tracing::level_filters::LevelFilter;
@@ -25,11 +26,11 @@ use zeroize::Zeroizing;
 pub use self::key_wrap::{KeyWrapSource, key_wrap_section};
 pub use self::radius::RadiusSection;
 pub use self::renewal::Renewal;
-use self::sections::PRIVATE_NETWORKS;
 pub use self::sections::{
     AdminSection, ClusterSection, HttpSection, HttpTls, JoinToken, LimitsSection, LogFormat, LogSection,
     MemberConfig, NodeSection, SessionSection, TimingProfile,
 };
+use self::sections::{DEFAULT_DISABLED_CONTROLLER, PRIVATE_NETWORKS};
 use self::values::{BaseUrl, HostPort, LocatedValue, Reader, Value, ValueType};
 pub use self::values::{Origin, Problem, env_var_name};
 use crate::certificates::TlsFiles;
@@ -103,6 +104,8 @@ const KEYS: &[(&str, ValueType)] = &[
     ("admin.user", ValueType::Text),
     ("admin.password", ValueType::Text),
     ("admin.password_file", ValueType::Text),
+    ("admin.api_key", ValueType::Text),
+    ("admin.api_key_scopes", ValueType::List),
     ("log.level", ValueType::Text),
     ("log.format", ValueType::Text),
     ("members", ValueType::Toml),
@@ -432,8 +435,9 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
         reader.reject("http.proxy_protocol", "requires http.trusted_proxies to list the proxies that use it");
     }
     // `gettoken` is disabled by default, because it reveals future OTPs.
-    let disabled_controllers =
-        reader.take("http.disabled_controllers").unwrap_or_else(|| vec!["gettoken".to_owned()]);
+    let disabled_controllers = reader
+        .take("http.disabled_controllers")
+        .unwrap_or_else(|| vec![DEFAULT_DISABLED_CONTROLLER.to_owned()]);
     if !disabled_controllers.iter().all(|name| CONTROLLERS.contains(&name.as_str())) {
         let known = format!("expected a list with values from: {}", CONTROLLERS.join(", "));
         reader.reject("http.disabled_controllers", &known);
@@ -513,6 +517,16 @@ fn read_limits(reader: &mut Reader<'_>) -> LimitsSection {
 }
 
 fn read_admin(reader: &mut Reader<'_>) -> AdminSection {
+    let scopes = reader.take("admin.api_key_scopes").unwrap_or_else(|| vec!["cluster".to_owned()]);
+    let api_key = reader.take("admin.api_key").and_then(|key| {
+        DeclareApiKey::new(&key, &scopes)
+            .inspect_err(|error| reader.reject("admin.api_key", &error.to_string()))
+            .ok()
+    });
+    AdminSection { first: read_first_admin(reader), api_key, is_development: false }
+}
+
+fn read_first_admin(reader: &mut Reader<'_>) -> Option<(String, SecretText)> {
     let user: Option<String> = reader.take("admin.user");
     let password: Option<SecretText> = reader.take("admin.password");
     let from_file = reader.take_path("admin.password_file");
@@ -525,20 +539,15 @@ fn read_admin(reader: &mut Reader<'_>) -> AdminSection {
             Ok(password) => Some(password),
             Err(problem) => {
                 reader.reject("admin.password_file", problem);
-                return AdminSection::default();
+                return None;
             }
         },
         (None, None) => None,
     };
-    match (user, password) {
-        (Some(user), Some(password)) => AdminSection { first: Some((user, password)) },
-        (None, None) => AdminSection::default(),
-        (Some(_), None) => {
-            reader.reject("admin.user", "admin.password or admin.password_file is missing");
-            AdminSection::default()
-        }
-        (None, Some(password)) => AdminSection { first: Some(("admin".to_owned(), password)) },
+    if user.is_some() && password.is_none() {
+        reader.reject("admin.user", "admin.password or admin.password_file is missing");
     }
+    Some((user.unwrap_or_else(|| "admin".to_owned()), password?))
 }
 
 /// Returns true if `text` is a level, or a list of levels and `target=level` directives.

@@ -16,7 +16,7 @@ use tessera_core::decision::{Refusal, Stop};
 use tokio::task::spawn_blocking;
 
 use crate::announcements::disk_and_clock::NodeHealth;
-use crate::announcements::{self, certificate_expiry, faults};
+use crate::announcements::{self, certificate_expiry, faults, shared_keys};
 use crate::membership::autopilot::Members;
 use crate::node::{Node, key_loader};
 use crate::request::RunError;
@@ -116,6 +116,7 @@ impl Node {
             is_reachable: status.is_live(),
             certificates: certificate_expiry::parse_announcement(&status.announcement),
             https_issuer: announcements::value(&status.announcement, "https_issuer").map(str::to_owned),
+            shared_keys: shared_keys::parse_announcement(&status.announcement),
             key_file: key_loader::parse_announcement(&status.announcement),
             audit_problem: NodeHealth::from_announcement(&status.announcement).audit,
             url: status.api_url,

@@ -15,6 +15,7 @@ pub(crate) mod absences;
 pub(crate) mod announcer;
 pub(crate) mod background_mail;
 pub mod certificate_renewal;
+pub(crate) mod declared_key;
 pub(crate) mod invitation_mailer;
 pub(crate) mod key_check;
 pub(crate) mod key_file;

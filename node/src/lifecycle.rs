@@ -6,9 +6,9 @@ use tessera_raft::replica::supervisor::supervise;
 use crate::audit::{self, gaps, retention, signing, sinks};
 use crate::config::NodeConfig;
 use crate::jobs::{
-    absences, announcer, certificate_renewal, invitation_mailer, key_check, key_file, key_rotation,
-    leader_loop, leavers, notice_mailer, outbox_poller, owner_logins, record_expiry, role_binding,
-    signing_key_rotation, store_monitor,
+    absences, announcer, certificate_renewal, declared_key, invitation_mailer, key_check, key_file,
+    key_rotation, leader_loop, leavers, notice_mailer, outbox_poller, owner_logins, record_expiry,
+    role_binding, signing_key_rotation, store_monitor,
 };
 use crate::membership::{autopilot, join_or_create, peer_ip_file, peer_monitor};
 use crate::node::{Node, StartError};
@@ -43,6 +43,7 @@ impl Node {
         self.start_job("invitations", leader_loop::run::<invitation_mailer::InvitationMailer>);
         self.start_job("notices", leader_loop::run::<notice_mailer::NoticeMailer>);
         self.start_job("role binding", leader_loop::run::<role_binding::RoleBinding>);
+        self.start_job("API key", declared_key::store);
         self.start_job("administrator recovery", crate::recovery::admin_recovery::serve);
         self.start_job("absences", leader_loop::run::<absences::Absences>);
         self.start_job("leavers", leader_loop::run::<leavers::Leavers>);
@@ -54,6 +55,7 @@ impl Node {
         self.start_job("dropped audit rows", audit::summary::write_periodically);
         self.start_job("event sinks", leader_loop::run::<sinks::SinkTasks>);
         self.start_job("upgrade", upgrade::run);
+        self.start_job("deferred upgrade", upgrade::run_deferred);
         self.start_job("owner logins", leader_loop::run::<owner_logins::OwnerLogins>);
         self.start_job("log levels", |node| {
             telemetry::watch_log_levels(node.config().log.level.clone(), move || node.configuration())

@@ -1,6 +1,7 @@
 //! Takes the steps that [`tessera_core::upgrade`] describes. It runs on every node, because the leader may still be of the
 //! previous release.
 
+mod callers;
 mod conversions;
 
 use std::error::Error;
@@ -8,8 +9,10 @@ use std::time::Duration;
 
 use tessera_core::record::PREVIOUS_LEVEL;
 use tessera_core::state::level_of;
+use tessera_core::upgrade::admin_tokens::{self, find_deferred};
 use tessera_core::upgrade::progress::RaiseLevel;
-use tessera_core::upgrade::{AFTER_RISE, BEFORE_SERVING, is_pending};
+use tessera_core::upgrade::{AFTER_RISE, BEFORE_SERVING, has_been_converted, is_pending};
+use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
 use crate::node::Node;
@@ -48,6 +51,25 @@ pub(crate) async fn run(node: Node) {
         let interval = if is_pending { PENDING_INTERVAL } else { INTERVAL };
         sleep(if error.is_some() { retry_delay } else { interval }).await;
         last_error = error;
+    }
+}
+
+/// Converts the administrators' tokens that had to wait for their directory. Ends when none is left.
+pub(crate) async fn run_deferred(node: Node) {
+    while !has_been_converted(&*node.store().view()) {
+        sleep(PENDING_INTERVAL).await;
+    }
+    loop {
+        let state = node.store().view();
+        if spawn_blocking(move || find_deferred(&*state).is_empty()).await.unwrap_or(false) {
+            return;
+        }
+        match conversions::convert_records(&node, "deferred", find_deferred, admin_tokens::convert).await {
+            Ok(0) => tracing::warn!("cannot tell yet which token owners are administrators, will retry"),
+            Ok(_) => continue,
+            Err(error) => tracing::warn!(%error, "failed to convert the administrators' tokens, will retry"),
+        }
+        sleep(RETRY_DELAY).await;
     }
 }
 

@@ -14,7 +14,7 @@ use tessera_core::state::StateRead;
 use crate::auth::session::{self, RequestCredentials, ScopedToken, Session};
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Methods};
-use crate::error::{self, Failure, HttpErrors};
+use crate::error::{Failure, HttpErrors};
 use crate::path_prefixes::PRIVACYIDEA_PREFIX;
 use crate::reply::{Reply, plain_page};
 use crate::state::SharedState;
@@ -34,7 +34,7 @@ pub enum AccessError {
     /// No API key, and the address is not allowed to read metrics.
     MetricsForbidden,
     /// The check itself failed.
-    Run(tessera_node::RunError),
+    Unchecked(Failure),
 }
 
 fn bearer_token(headers: &HeaderMap) -> Option<&str> {
@@ -80,7 +80,11 @@ pub(crate) async fn admit(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -
 async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), AccessError> {
     let node = &call.shared.node;
     let state = match endpoint.access {
-        Access::Admin(_) => node.store().barrier().await.map_err(|error| AccessError::Run(error.into()))?,
+        Access::Admin(_) => node
+            .store()
+            .barrier()
+            .await
+            .map_err(|error| AccessError::Unchecked(Failure::Run(error.into())))?,
         Access::AdminWithoutQuorum(_) | Access::Open | Access::User | Access::Monitoring => {
             node.store().view()
         }
@@ -91,7 +95,11 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     }
     if endpoint.metrics.path.starts_with(PRIVACYIDEA_PREFIX) && privacyidea_token(&parts.headers).is_some() {
         let is_valid = check_service_token(&call.shared, &mut call.caller, &*state, &parts.headers).await;
-        return if is_valid { Ok(()) } else { Err(AccessError::NotAuthenticated) };
+        return if is_valid.map_err(AccessError::Unchecked)? {
+            Ok(())
+        } else {
+            Err(AccessError::NotAuthenticated)
+        };
     }
     let method = if endpoint.methods == Methods::AnyAsPost { Method::POST } else { parts.method.clone() };
     let form_csrf = call.params.control().csrf_token.as_deref();
@@ -117,9 +125,17 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     // Endpoints that work without quorum expose only this node's own status, so they skip the resolver check.
     if matches!(endpoint.access, Access::Admin(_)) {
         let credentials = session.claims.clone();
-        if !call.shared.revalidations.allows(node, &mut session.claims, call.shared.settings.lifetime()).await
+        match call
+            .shared
+            .revalidations
+            .allows(node, &mut session.claims, call.shared.settings.lifetime())
+            .await
         {
-            return Err(AccessError::NotAuthenticated);
+            Ok(true) => {}
+            Ok(false) => return Err(AccessError::NotAuthenticated),
+            // Signing out must not wait for the resolver.
+            Err(_) if endpoint.metrics.path.ends_with("/logout") => session.may_renew = false,
+            Err(failure) => return Err(AccessError::Unchecked(failure)),
         }
         session.is_outdated = session.claims != credentials;
     } else {
@@ -138,7 +154,7 @@ pub async fn identify_service_account(call: &mut Call) -> Result<bool, Failure> 
         return Ok(false);
     }
     let state = call.shared.node.store().barrier().await.map_err(|error| Failure::Run(error.into()))?;
-    Ok(check_service_token(&call.shared, &mut call.caller, &*state, &call.headers).await)
+    check_service_token(&call.shared, &mut call.caller, &*state, &call.headers).await
 }
 
 /// If the headers contain a valid token from `/privacyidea/auth`, records the token's administrator as the caller and
@@ -148,18 +164,18 @@ async fn check_service_token(
     caller: &mut Caller,
     state: &(impl StateRead + Sync),
     headers: &HeaderMap,
-) -> bool {
+) -> Result<bool, Failure> {
     let (node, token) = (&shared.node, privacyidea_token(headers).unwrap_or_default());
     let Ok(mut claims) = ScopedToken::PRIVACYIDEA.check(state, &node.keyring(), token, node.store().now())
     else {
-        return false;
+        return Ok(false);
     };
-    if !shared.revalidations.allows(node, &mut claims, shared.settings.lifetime()).await {
-        return false;
+    if !shared.revalidations.allows(node, &mut claims, shared.settings.lifetime()).await? {
+        return Ok(false);
     }
     caller.administrator = Some(claims.administrator());
     caller.session = Some(claims.session());
-    true
+    Ok(true)
 }
 
 /// Checks the route's permission, unless it depends on a realm. The state used for this check is at least as
@@ -225,10 +241,10 @@ pub(crate) fn has_admin_credentials(shared: &SharedState, parts: &Parts) -> bool
 }
 
 /// Audits a denied request and builds its reply.
-pub(crate) async fn deny(call: &Call, denial: AccessError, errors: HttpErrors<'_>) -> Reply {
+pub(crate) async fn deny(call: &Call, denial: AccessError, errors: HttpErrors<'_>) -> Result<Reply, Failure> {
     let (refusal, status) = match denial {
-        AccessError::Run(error) => return error::reply_for_run_error(&error),
-        AccessError::MetricsForbidden => return plain_page(StatusCode::FORBIDDEN, METRICS_FORBIDDEN),
+        AccessError::Unchecked(failure) => return Err(failure),
+        AccessError::MetricsForbidden => return Ok(plain_page(StatusCode::FORBIDDEN, METRICS_FORBIDDEN)),
         AccessError::NotAuthenticated if call.caller.action.starts_with("userservice/") => {
             (Refusal::NoSession, StatusCode::UNAUTHORIZED)
         }
@@ -242,9 +258,9 @@ pub(crate) async fn deny(call: &Call, denial: AccessError, errors: HttpErrors<'_
     };
     let serial = call.params.text("serial").unwrap_or_default().to_owned();
     match call.run(RejectedRequest { refusal: refusal.clone(), serial, user: call.audited_user() }).await {
-        Err(Failure::Run(error)) => error::reply_for_run_error(&error),
+        Err(failure @ Failure::Run(_)) => Err(failure),
         Ok(_) | Err(Failure::Unaudited(_) | Failure::Refused { .. } | Failure::Status { .. }) => {
-            errors.reply(&refusal, 1, Some(status))
+            Ok(errors.reply(&refusal, 1, Some(status)))
         }
     }
 }

@@ -190,10 +190,7 @@ async fn handle(
     let allowed_codes = configuration.settings.http_error_codes();
     let errors = HttpErrors { requested: httperror.as_deref(), allowed_codes, doc: Some(endpoint.doc) };
     if let Err(denied) = auth_result {
-        if endpoint.is_page && matches!(denied, AccessError::NotAuthenticated) {
-            return page_request.redirect_to_login();
-        }
-        return Box::pin(admin_auth::deny(&call, denied, errors)).await;
+        return Box::pin(deny(&call, endpoint, denied, errors)).await;
     }
     if let Some(page) =
         throttle::throttle_caller(shared, &limit_state, endpoint, &call.caller, &mut keys).await
@@ -217,6 +214,20 @@ async fn handle(
     let reply = throttle::record_outcome(shared, keys, &limit_state, reply.outcome).unwrap_or(reply);
     limit_state.wait_before_reply(shared, reply.outcome).await;
     admin_auth::refresh_session(shared, session.as_ref(), reply)
+}
+
+async fn deny(call: &Call, endpoint: &Endpoint, denied: AccessError, errors: HttpErrors<'_>) -> Reply {
+    if endpoint.is_page && matches!(denied, AccessError::NotAuthenticated) {
+        return call.page_request.redirect_to_login();
+    }
+    let audit = FailureContext::capture(call, endpoint);
+    match admin_auth::deny(call, denied, errors).await {
+        Ok(reply) => reply,
+        Err(failure) if endpoint.is_page => {
+            audit.error_page(&call.shared, failure, &call.page_request, None).await
+        }
+        Err(failure) => audit.error_reply(&call.shared, failure, errors).await,
+    }
 }
 
 /// Authorizes the call and prepares it for the handler. Returns warnings about its parameters.

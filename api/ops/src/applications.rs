@@ -39,7 +39,7 @@ pub fn read(params: &mut Params) -> Result<SetApplication, Refusal> {
         name: params.required("name")?.to_owned(),
         is_new: params.flag("new")?,
         expected_version: params.number("version")?,
-        kind: choice(params, "type", "expected radius, pam, api or oidc", ApplicationKind::find)?,
+        kind: choice(params, "type", "expected radius, pam, api, oidc or linotp", ApplicationKind::find)?,
         enabled: params.flag("enabled")?,
         realm: text("realm"),
         groups: list("groups").map(groups),
@@ -71,7 +71,6 @@ pub fn read(params: &mut Params) -> Result<SetApplication, Refusal> {
             claims_email: params.flag("claim_email")?,
         },
         claimed_groups: list("claim_groups").map(|names| claimed_groups(&names)),
-        release: params.flag("release")?.unwrap_or(false),
     })
 }
 
@@ -139,8 +138,8 @@ pub async fn run_test(call: &mut Call) -> Result<RadiusTestResult, Failure> {
         state: call.params.get_owned("state"),
     };
     let configuration = call.shared.node.configuration();
-    let application = configuration.applications.get(&ApplicationName::from(request.name.as_str()));
-    let is_radius = application.is_some_and(|one| one.record.kind == ApplicationKind::Radius);
+    let application = configuration.application(&ApplicationName::from(request.name.as_str()));
+    let is_radius = application.is_some_and(|one| one.record.is_radius());
     call.run_as_action(if is_radius { radius::ACTION } else { "validate/check" }, request)
         .await
         .map(test_result)

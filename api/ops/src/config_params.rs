@@ -1,7 +1,10 @@
-//! The parameters of `config/apply` and `config/rollback`, which the admin UI also uses.
+//! The parameters that several calls and pages for changing the configuration share.
 
+use tessera_api_http::endpoint_doc::{Flag, Param, optional};
 use tessera_api_http::params::Params;
 use tessera_core::decide::config::{ChangeOptions, RollbackTarget};
+use tessera_core::decide::system::policy::SetPolicy;
+use tessera_core::decide::system::strict::Checked;
 use tessera_core::decision::Refusal;
 
 pub fn change_options(params: &Params) -> Result<ChangeOptions, Refusal> {
@@ -27,4 +30,28 @@ pub fn rollback_target(params: &Params) -> Result<RollbackTarget, Refusal> {
 #[must_use]
 pub const fn audit_action(action: &str, options: ChangeOptions) -> &str {
     if options.dry_run { "config/preview" } else { action }
+}
+
+pub const STRICT: Param = optional(
+    "strict",
+    Flag,
+    "reject the change if it leaves a name of a realm, resolver or setting that does not exist, or swaps a resolver \
+     that policies depend on",
+);
+
+/// Applies the parameter [`STRICT`].
+pub fn checked<R>(params: &Params, request: R) -> Result<Checked<R>, Refusal> {
+    Ok(Checked { request, is_strict: params.flag("strict")?.unwrap_or(false) })
+}
+
+/// Reads the parameters of `setPolicy`.
+#[must_use]
+pub fn set_policy_request(params: &Params) -> SetPolicy {
+    let [name, scope, action, realm, user, client, time, active] =
+        ["name", "scope", "action", "realm", "user", "client", "time", "active"]
+            .map(|name| params.text(name).map(str::to_owned));
+    let kept =
+        params.text("keep").unwrap_or_default().split(',').map(|field| field.trim().to_owned()).collect();
+    let enforce = params.text("enforce").is_some_and(|text| text.eq_ignore_ascii_case("true"));
+    SetPolicy { name, action, scope, realm, user, client, time, active, enforce, kept }
 }

@@ -67,16 +67,9 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
             let policy = RiskyPolicy { name, actions, has_no_other_actions: *has_no_other_actions };
             policy.describe(language, risk, shared.as_ref())
         }
-        Finding::AdminMfaMissing { administrators, new_policy } => {
-            access::describe_missing_mfa(language, administrators, new_policy)
+        Finding::AdminExempt { login, policy, .. } => {
+            access::describe_exempt_admin(language, login.as_str(), policy)
         }
-        Finding::AdminMfaOverridden { administrators, policy } => {
-            access::describe_mfa_overridden(language, administrators, policy)
-        }
-        Finding::AdminWithoutToken(administrators) => {
-            access::describe_tokenless_admins(language, administrators)
-        }
-        Finding::AdminListingFailed(resolver) => access::describe_unchecked_resolver(language, resolver),
         Finding::NoSpareOwnerToken(login) => access::describe_missing_spare_token(language, login.as_str()),
         Finding::RoleHolderGone(holder) => roles::describe_missing_holder(language, holder),
         Finding::RoleHoldersUnknown(resolver) => roles::describe_unknown_holders(language, resolver),
@@ -96,9 +89,6 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         }
         Finding::PublicUrlPath => setting::describe_url_path(language),
         Finding::InitResetsCounter => access::describe_counter_resets(language),
-        Finding::UnknownResolver { policy, resolver } => {
-            resolver::describe_unknown(language, policy, resolver)
-        }
         Finding::AuditLog { node, problem } => audit_log::describe_problem(language, *node, *problem),
         Finding::AuditGap { first, last } => audit_log::describe_gap(language, *first, *last),
         Finding::ResolverUnavailable(name) => resolver::describe_unavailable(language, name),
@@ -116,6 +106,9 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         }
         Finding::NodesUnreachable(nodes) => cluster::describe_unreachable_nodes(language, nodes),
         Finding::Member { node, problem } => member::describe(language, *node, problem),
+        Finding::NodeKeyDiffers { key, nodes, other } => {
+            cluster::describe_node_key(language, key, nodes, *other)
+        }
         Finding::HttpsIssuersDiffer { nodes, other } => cluster::describe_issuers(language, nodes, *other),
         Finding::ProviderFailing(name) => connections::describe_provider(language, name),
         Finding::RadiusClientDropped { name, cause } => {

@@ -8,9 +8,10 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_core::context::Request;
-use tessera_core::decide::config::{ChangeReport, RollbackConfig};
+use tessera_core::decide::config::{ChangeOptions, ChangeReport, RollbackConfig};
 use tessera_core::decide::impact::{Draft, DraftChange, Effect, EvaluateImpact, Impact, Omission, Service};
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies};
+use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
 
 const AUDIT_ACTION: &str = "config/preview";
@@ -32,6 +33,27 @@ pub async fn unless_refused<R: Request>(call: &Call, request: R) -> Result<Optio
     Box::pin(evaluate(call, draft)).await.map(Some)
 }
 
+/// Fails if a file or a rollback would let one of the last week's users in with fewer factors, unless it is enforced.
+pub async fn check_factors<R: Request>(
+    call: &Call,
+    request: R,
+    options: ChangeOptions,
+) -> Result<(), Failure> {
+    if options.enforce || options.dry_run {
+        return Ok(());
+    }
+    let impact = Box::pin(unless_refused(call, request)).await?.unwrap_or_default();
+    match impact.affected.iter().find(|((effect, _), _)| effect.waives_factor()) {
+        Some(((effect, service), people)) => {
+            let problem = wording::group(Language::English, *effect, service, people.len());
+            let problem =
+                format!("{}; use --enforce to apply the change anyway", problem.trim_end_matches(['.', ':']));
+            Err(Refusal::Conflict(problem).into())
+        }
+        None => Ok(()),
+    }
+}
+
 /// Returns the impact if the request was a dry run that found changes.
 pub async fn of_rollback(
     call: &Call,
@@ -50,7 +72,11 @@ pub async fn of_import(call: &Call, imported: &ImportedPolicies) -> Result<Optio
     if imported.created.is_empty() && imported.changed.is_empty() {
         return Ok(None);
     }
-    Box::pin(unless_refused(call, ImportPolicy { file: Some(imported.stored.clone()), dry_run: false })).await
+    Box::pin(unless_refused(
+        call,
+        ImportPolicy { file: Some(imported.stored.clone()), ..ImportPolicy::default() },
+    ))
+    .await
 }
 
 async fn evaluate(call: &Call, draft: Draft) -> Result<Impact, Failure> {

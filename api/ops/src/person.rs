@@ -5,7 +5,6 @@ use tessera_api_http::say;
 use tessera_core::decide::person::accounts::Match;
 use tessera_core::decide::person::enrollment::Reason;
 use tessera_core::decide::person::{PersonState, PersonStatus};
-use tessera_core::record::TrustLevel;
 
 #[must_use]
 pub fn state_label(language: Language, state: PersonState) -> &'static str {
@@ -24,6 +23,13 @@ pub fn explanation(language: Language, status: &PersonStatus) -> String {
     let mut text = reason(language, status);
     if let Some(resolver) = &status.resolver {
         text += &say!(language, " See resolver {resolver}.", " Siehe Resolver {resolver}.");
+    }
+    if let Some(login) = &status.blocked_as {
+        text += &say!(
+            language,
+            " This ID was blocked under the login {login}. Unblocking this user lifts that block.",
+            " Diese ID wurde unter dem Namen {login} blockiert. Die Freigabe dieses Benutzers hebt das auf."
+        );
     }
     if status.is_elsewhere {
         text += language.say(
@@ -60,6 +66,9 @@ fn reason(language: Language, status: &PersonStatus) -> String {
             "Has had a token that no one removed on purpose, and still needs one.",
             "Hatte ein Token, das niemand absichtlich entfernt hat, und braucht weiterhin eines.",
         ),
+        Reason::LinkedToken if status.blocked_as.is_some() => {
+            ("Needs a second factor.", "Braucht einen zweiten Faktor.")
+        }
         Reason::LinkedToken => (
             "A linked account has a token, which this one cannot use.",
             "Ein verknüpftes Konto hat ein Token, das dieses nicht nutzen kann.",
@@ -67,11 +76,11 @@ fn reason(language: Language, status: &PersonStatus) -> String {
         Reason::Token => ("Has a token in this realm.", "Hat ein Token in diesem Realm."),
         Reason::Departed => {
             let login = status.suspended.first().map_or("", |(_, left)| &left.login);
-            let login = if login.is_empty() { language.say("a user", "ein Benutzer") } else { login };
+            let login = if login.is_empty() { language.say("a user", "einem Benutzer") } else { login };
             return say!(
                 language,
-                "The tokens were suspended when {login} left the directory.",
-                "Die Token wurden ausgesetzt, als {login} das Verzeichnis verließ."
+                "The tokens are suspended, because they belong to {login}, who has left or was renamed.",
+                "Die Token sind ausgesetzt, weil sie {login} gehören. Diese Person ist ausgeschieden oder wurde umbenannt."
             );
         }
         Reason::ForwardingBlocked => (
@@ -100,15 +109,5 @@ pub fn match_label(language: Language, matched: Match) -> &'static str {
         Match::Moved => language.say("possible: tokens were moved", "möglich: Token wurden verschoben"),
         Match::Earlier => language
             .say("possible: earlier account with this login", "möglich: früheres Konto mit diesem Namen"),
-    }
-}
-
-/// Returns the name of a level in replies and in the manual.
-#[must_use]
-pub const fn trust_name(level: TrustLevel) -> &'static str {
-    match level {
-        TrustLevel::Primary => "trusted",
-        TrustLevel::Reserve => "reserve",
-        TrustLevel::OwnRealms | TrustLevel::Undecided => "untrusted",
     }
 }

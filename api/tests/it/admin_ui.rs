@@ -215,11 +215,9 @@ async fn locked_out_user_can_be_found_and_unlocked() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn administrators_need_an_otp_if_a_policy_requires_it() {
+async fn the_first_owner_needs_an_otp_after_enrolling() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    let policy = "name=mfa&scope=authentication&action=mfa_login&realm=linotp_admins&user=*&client=*";
-    assert!(admin.post("/system/setPolicy", policy).await.value().is_object());
     admin.enroll("ROOT", &format!("user={ADMIN}&realm=linotp_admins")).await;
     let login = format!("username={ADMIN}&password={}", PASSWORD.replace(' ', "+"));
     let refused = server.post("/admin/login", &login).await;
@@ -308,23 +306,23 @@ async fn policies_that_some_apps_ignore_get_a_warning() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn policies_for_unknown_realms_get_a_warning() {
+async fn a_policy_for_an_unknown_realm_is_rejected_only_on_request() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    for (realm, warns) in [("*", false), ("ofice", true)] {
-        let policy = format!("name=limit&scope=enrollment&realm={realm}&action=maxtoken=3");
-        let reply = admin.post("/system/setPolicy", &policy).await;
-        assert_eq!(reply.text().contains("a realm that does not exist: ofice"), warns, "{realm}");
-        let page = admin.get("/manage/policies/limit").await;
-        assert_eq!(page.text().contains("does not exist"), warns, "{realm}");
-    }
+    let policy = "name=limit&scope=enrollment&realm=ofice&action=maxtoken=3";
+    let reply = admin.post("/system/setPolicy", &format!("{policy}&strict=true")).await.text();
+    assert!(reply.contains("unknown realm 'ofice'"), "{reply}");
+    admin.post("/system/setPolicy", policy).await.value();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_help_desk_changes_its_own_password() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    admin.post("/admins/add", "username=helen&password=first+password&role=helpdesk").await.value();
+    admin
+        .post("/admins/add", "username=helen&password=first+password&role=helpdesk&password_only=true")
+        .await
+        .value();
     let helen = server.login("helen", "first password").await;
     let link = "/manage/administrators?ask=own";
     assert!(helen.get("/manage/tokens").await.text().contains(link));

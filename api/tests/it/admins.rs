@@ -25,7 +25,13 @@ async fn login(server: &Server, user: &str, password: &str) -> StatusCode {
 async fn sessions_end_on_password_change_or_removal() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    assert_eq!(admin.post("/admins/add", "username=eve&password=first+password").await.value(), true);
+    assert_eq!(
+        admin
+            .post("/admins/add", "username=eve&password=first+password&role=auditor&password_only=true")
+            .await
+            .value(),
+        true
+    );
     assert_eq!(admin.post("/admins/add", "username=eve&password=first+password").await.error().0, -311);
     assert_eq!(
         admin.get("/admins/list").await.value(),
@@ -42,6 +48,23 @@ async fn sessions_end_on_password_change_or_removal() {
     let (_, problem, _) = admin.post("/admins/remove", &format!("username={ADMIN}")).await.error();
     assert!(problem.contains("the last local administrator"), "{problem}");
     assert_eq!(admin.get("/admin/show").await.status, StatusCode::OK);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_administrator_gets_a_link_and_is_told_so_only_after_the_password() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    for (path, form) in
+        [("/admins/add", "password=first+password&role=helpdesk"), ("/admins/roles/set", "role=auditor")]
+    {
+        let reply = admin.post(path, &format!("username=eve&{form}")).await.json();
+        let page = server.get(reply["detail"]["link"].as_str().unwrap()).await.text();
+        assert!(page.contains("This link is for the account eve"), "{page}");
+    }
+    for (password, reason) in [("first+password", "token_required"), ("wrong", "bad_credentials")] {
+        let reply = server.post("/admin/login", &format!("username=eve&password={password}")).await;
+        assert_eq!(reply.json()["detail"]["reason"], reason);
+    }
 }
 
 async fn create_api_key(admin: &Admin<'_>, name: &str, scope: &str) -> String {

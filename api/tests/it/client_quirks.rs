@@ -26,7 +26,10 @@ async fn pins_work_whether_they_are_encoded_once_or_twice() {
             }
         }
     }
-    admin.post("/admins/add", "username=service&password=long-enough%2521").await.value();
+    admin
+        .post("/admins/add", "username=service&password=long-enough%2521&role=auditor&password_only=true")
+        .await
+        .value();
     let form = "username=service&password=long-enough%2521".to_owned();
     assert!(is_accepted(&server, "my-portal/1.0", "auth", form).await);
 }

@@ -78,10 +78,9 @@ async fn the_checklist_disappears_after_the_last_step() {
     admin.enroll("OWN", "user=admin&realm=linotp_admins").await;
     let mail = r#"name=mail&type=email&class=SMTPEmailProvider&timeout=5&config={"SMTP_SERVER":"127.0.0.1"}"#;
     for (path, form, done) in [
-        ("/system/setSelfEnrollment", "enabled=false&url=https://otp.example.com", 2),
-        ("/system/setProvider", mail, 3),
-        ("/system/setSelfEnrollment", "enabled=true", 4),
-        ("/manage/checklist", &format!("action=require-mfa&csrf_token={}", admin.csrf), 5),
+        ("/system/setSelfEnrollment", "enabled=false&url=https://otp.example.com", 3),
+        ("/system/setProvider", mail, 4),
+        ("/system/setSelfEnrollment", "enabled=true", 5),
         ("/system/setRadiusClient", "name=vpn&address=192.0.2.1", 6),
         ("/validate/check", "user=alice&pass=000000", 6),
         ("/validate/check", &format!("user=alice&pass={}", OTPS[0]), 7),
@@ -94,45 +93,17 @@ async fn the_checklist_disappears_after_the_last_step() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_checklist_offers_applications_only_until_another_client_exists() {
+async fn pins_are_offered_only_while_a_caller_asks_for_them() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
-    let is_offered = async || card(&admin, "checklist").await.contains("Use applications only");
     let offers_pin = async || admin.get("/manage/tokens/new?user=alice").await.text().contains("PIN");
-    admin.enroll("A1", "user=alice").await;
+    assert!(offers_pin().await);
+    server.reject_unknown_callers().await;
+    assert!(!offers_pin().await);
     admin.post("/system/setRadiusClient", "name=vpn&address=192.0.2.1").await.value();
-    assert!(!is_offered().await);
-    admin.post("/system/setApplication", "name=vpn&radius_clients=vpn").await.value();
-    assert!(is_offered().await && offers_pin().await);
-
-    let press = async || {
-        admin.post("/manage/checklist", &format!("action=applications-only&csrf_token={}", admin.csrf)).await
-    };
-    press().await;
-    assert!(!is_offered().await && !offers_pin().await);
-    let page = admin.get("/manage/users/linotp_admins/admin").await.text();
-    assert!(page.contains("admin has no second factor") && !page.contains("cannot log in"), "{page}");
-    admin.enroll("OWN", "user=admin&realm=linotp_admins").await;
-    assert!(admin.get("/manage/users/linotp_admins/admin").await.text().contains("admin can log in"));
-    assert_eq!(server.post("/validate/check", &format!("user=alice&pass={}", OTPS[0])).await.value(), false);
-
-    admin.post("/system/setConfig", "applications.reject_other_clients=False").await.value();
-    assert_eq!(server.post("/validate/check", &format!("user=alice&pass={}", OTPS[0])).await.value(), true);
-    assert!(!is_offered().await && offers_pin().await);
-    assert!(press().await.text().contains("may be in use"));
-    assert_eq!(server.post("/validate/check", &format!("user=alice&pass={}", OTPS[1])).await.value(), true);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn applications_only_is_not_offered_to_those_who_see_only_some_logins() {
-    let server = Server::start().await;
-    let admin = server.admin_with_realm().await;
-    assert!(card(&admin, "checklist").await.contains("Use applications only"));
-    admin.post("/system/setPolicy", "name=own&scope=admin&action=*&realm=myrealm&user=admin").await.value();
-    let checklist = card(&admin, "checklist").await;
-    assert!(checklist.contains("Try a first login") && !checklist.contains("Use applications only"));
-    let press = format!("action=applications-only&csrf_token={}", admin.csrf);
-    assert!(admin.post("/manage/checklist", &press).await.text().contains("may be in use"));
+    assert!(offers_pin().await);
+    admin.post("/system/setApplication", "name=vpn&type=radius&radius_clients=vpn").await.value();
+    assert!(!offers_pin().await);
 }
 
 #[tokio::test(flavor = "multi_thread")]

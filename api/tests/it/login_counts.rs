@@ -200,7 +200,6 @@ impl Load<'_> {
         self.server.admin().await;
         self.count("admin.login.success");
         self.admin.enroll("OWN", "user=admin&realm=linotp_admins").await;
-        self.policy("mfa", "authentication", "mfa_login").await;
         for (password, otp, kind) in
             [("wrong", "", REJECTED), (PASSWORD, "000000", REJECTED), (PASSWORD, OTPS[0], ACCEPTED)]
         {

@@ -56,6 +56,7 @@ async fn foreign_hashes_are_replaced_at_a_follower() {
 
     for counter in 0..2 {
         assert!(log_in(server, "alice", counter).await && log_in(server, "bob", counter).await);
+        admin.add_admin_token("old").await;
         assert_eq!(foreign_hashes(&server.login("old", "old+secret").await).await, json!([0, 0]));
     }
     assert_eq!(upload(&admin, "compare", &alices_token()).await.value()[0]["state"], "equal");

@@ -110,7 +110,6 @@ impl<'a> Site<'a> {
             let (path, form) = request.split_once('?').unwrap();
             admin.post(path, form).await.value();
         }
-        let eve = server.login("eve", "violet+harbour+lantern").await;
         for scope in Scope::ALL.into_iter().filter(|scope| scope.applies_to_administrators()) {
             let name = scope.name().replace('.', "_");
             admin
@@ -121,6 +120,11 @@ impl<'a> Site<'a> {
                 .await
                 .value();
         }
+        admin
+            .post("/admins/add", "username=eve&password=violet+harbour+lantern&password_only=true")
+            .await
+            .value();
+        let eve = server.login("eve", "violet+harbour+lantern").await;
         Self { server, admin, eve, initial_records: records(server).await }
     }
 

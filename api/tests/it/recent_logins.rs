@@ -16,7 +16,7 @@ async fn assert_page(admin: &Admin<'_>, path: &str, shown: &str, hidden: &[&str]
 }
 
 async fn holder<'a>(server: &'a Server, name: &str, role: &str) -> Admin<'a> {
-    let form = format!("username={name}&password={PASSWORD}&role={role}");
+    let form = format!("username={name}&password={PASSWORD}&role={role}&password_only=true");
     server.admin().await.post("/admins/roles/add", &form).await.value();
     server.login(name, PASSWORD).await
 }
@@ -89,6 +89,7 @@ async fn a_gap_that_is_not_recorded_yet_is_named_as_the_cause() {
     });
     let servers = futures::future::join_all(restarts).await;
     servers[0].wait_until_ready().await;
+    servers[0].admit_all_callers().await;
     let admin = servers[0].admin().await;
     assert_eq!(admin.get("/audit/search").await.status, 503);
     for path in [

@@ -327,7 +327,7 @@ async fn callers(server: &Server, admin: &Admin<'_>) -> Vec<Caller> {
     }
     for (name, policies) in ADMINISTRATORS {
         if *name != ADMIN {
-            let form = format!("username={name}&password={PASSWORD}");
+            let form = format!("username={name}&password={PASSWORD}&password_only=true");
             assert_eq!(admin.post("/admins/add", &form).await.value(), true);
         }
         for [scope, action, realm] in *policies {
@@ -342,7 +342,12 @@ async fn callers(server: &Server, admin: &Admin<'_>) -> Vec<Caller> {
     for (column, (role, realms)) in ROLES.into_iter().enumerate() {
         let name = format!("role-{role}");
         admin
-            .post("/admins/add", &format!("username={name}&password={PASSWORD}&role={role}&realms={realms}"))
+            .post(
+                "/admins/add",
+                &format!(
+                    "username={name}&password={PASSWORD}&role={role}&realms={realms}&password_only=true"
+                ),
+            )
             .await
             .value();
         let (cookie, csrf) = session(server, &name).await;

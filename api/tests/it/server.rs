@@ -9,10 +9,14 @@ use http::{HeaderMap, Method, Request, StatusCode};
 use http_body_util::BodyExt as _;
 use serde_json::Value;
 use tessera_api::{Api, ApiSettings, Routes, router};
+use tessera_core::record::{ApplicationV1, ConnectionV1, Key, Record};
+use tessera_core::state::txn::Txn;
 use tessera_node::keys::ClusterKeys;
 use tessera_node::{Node, NodeConfig, certificates};
 
 pub(crate) const ADMIN: &str = "admin";
+/// The code of the token from [`Admin::add_admin_token`].
+pub(crate) const ADMIN_CODE: &str = "admin-code";
 pub(crate) const PASSWORD: &str = "correct horse";
 /// The test seed from RFC 4226 appendix D and its first few OTPs.
 pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
@@ -160,7 +164,33 @@ impl Server {
         let config = config.unwrap_or_else(|problems| panic!("{problems:?}"));
         let server = Self::spawn(dir, config, settings).await;
         server.wait_until_ready().await;
+        server.start_like_linotp().await;
         server
+    }
+
+    /// Leaves a new cluster without policies and open to all callers, as LinOTP's expected results assume.
+    pub(crate) async fn start_like_linotp(&self) {
+        let (store, writes) = (self.node.store(), vec![(Key::Policy("self_enrollment_portal".into()), None)]);
+        store.commit(Txn { now: store.now(), writes, ..Txn::default() }).await.unwrap();
+        self.admit_all_callers().await;
+    }
+
+    /// Adds the application `linotp` for all addresses, which a started server has.
+    pub(crate) async fn admit_all_callers(&self) {
+        let networks = vec!["0.0.0.0/0".into(), "::/0".into()];
+        let record = ApplicationV1::linotp(ConnectionV1 { networks, ..ConnectionV1::default() });
+        self.write_callers(Some(Record::application(record))).await;
+    }
+
+    /// Removes that application, so that callers without another are rejected.
+    pub(crate) async fn reject_unknown_callers(&self) {
+        self.write_callers(None).await;
+    }
+
+    async fn write_callers(&self, record: Option<Record>) {
+        let (store, writes) = (self.node.store(), vec![(Key::Application("linotp".into()), record)]);
+        store.commit(Txn { now: store.now(), writes, ..Txn::default() }).await.unwrap();
+        store.barrier().await.unwrap();
     }
 
     /// Starts a node without waiting for it to be ready.
@@ -223,7 +253,7 @@ impl Server {
 
     /// Logs in as an administrator; both arguments must be form-encoded.
     pub(crate) async fn login(&self, user: &str, password: &str) -> Admin<'_> {
-        let form = format!("username={user}&password={password}");
+        let form = format!("username={user}&password={password}&otp={ADMIN_CODE}");
         let answer = self.post("/admin/login", &form).await;
         assert_eq!(answer.value(), Value::Bool(true));
         let (token, csrf) =
@@ -290,6 +320,13 @@ impl Admin<'_> {
     /// Enrolls an HOTP token with the RFC 4226 test seed.
     pub(crate) async fn enroll(&self, serial: &str, extra: &str) {
         let form = format!("type=hmac&serial={serial}&otpkey={SEED}&{extra}");
+        assert_eq!(self.post("/admin/init", &form).await.value(), true);
+    }
+
+    /// Gives an administrator the static token with which [`Server::login`] signs in.
+    pub(crate) async fn add_admin_token(&self, login: &str) {
+        let form =
+            format!("type=pw&serial=ADMIN-{login}&otpkey={ADMIN_CODE}&user={login}&realm=linotp_admins");
         assert_eq!(self.post("/admin/init", &form).await.value(), true);
     }
 }

@@ -48,6 +48,7 @@ impl TestCluster {
         for server in &servers {
             server.wait_until_ready().await;
         }
+        servers[0].start_like_linotp().await;
         let first = records(&servers[0]).await;
         Self { servers, initial_records: first }
     }

@@ -60,6 +60,8 @@ export class Cluster {
     for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => process.exit(1));
     await cluster.#start(nodes, hasRadius);
     await cluster.signIn();
+    // The tests' logins have no key, and come from this address.
+    await cluster.call("/system/setApplication", { name: "linotp", address: `127.0.0.0/8,::1,${CLIENT}` });
     return cluster;
   }
 

@@ -126,8 +126,7 @@ export class Company {
       { name: "ssh", type: "pam", groups: "admins", first_factor: "application" },
       { name: "wiki", type: "api" },
     ]) await cluster.call("/system/setApplication", { realm: "office", ...application });
-    await cluster.call("/system/setConfig", { DefaultMaxFailCount: 5, "applications.reject_other_clients": "true" });
-    await cluster.call("/system/setPolicy", { name: "admin_mfa", scope: "authentication", realm: "linotp_admins", action: "mfa_login, otppin=password" });
+    await cluster.call("/system/setConfig", { DefaultMaxFailCount: 5 });
   }
 
   /** @param {boolean} simulatesDay */

@@ -41,7 +41,7 @@ await photographPortal(cameras[0], company);
 await cameras[0].page.context().addCookies(cluster.cookies);
 // The policy editor would report Alice's lock, and reject its client.
 await cluster.call("/admin/reset", { user: "alice", realm: "office" });
-await cluster.call("/system/setConfig", { "applications.reject_other_clients": "false" });
+await cluster.call("/system/setApplication", { name: "plugins", type: "linotp", address: "0.0.0.0/1, 128.0.0.0/1" });
 await photographAll(FORMS);
 await browser.close();
 await company.stop();

@@ -13,7 +13,9 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decision::facts::{Answer, Caller, Facts, Question};
 use tessera_core::decision::{Decision, Step};
-use tessera_core::record::{IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, UsageV1};
+use tessera_core::record::{
+    ApplicationV1, ConnectionV1, IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, UsageV1,
+};
 use tessera_core::secret::{KeyId, Keyring};
 use tessera_core::state::StateRead as _;
 use tessera_core::state::txn::{Outcome, Txn, TxnId};
@@ -85,7 +87,11 @@ impl Fixture {
         let resolver = ResolverV1 { kind: directory.kind, parameters: BTreeMap::new(), readonly: false };
         let spec = ResolverSpec::from(directory.spec);
         let realm = RealmV1 { resolvers: vec![spec.clone()] };
+        let networks = vec!["0.0.0.0/0".into(), "::/0".into()];
+        let callers = ApplicationV1::linotp(ConnectionV1 { networks, ..ConnectionV1::default() });
         let writes = vec![
+            (Key::Policy("self_enrollment_portal".into()), None),
+            (Key::Application("linotp".into()), Some(Record::application(callers))),
             (Key::Realm("bench".into()), Some(Record::Realm(Arc::new(realm)))),
             (Key::Resolver(spec.resolver()), Some(Record::Resolver(Arc::new(resolver)))),
         ];

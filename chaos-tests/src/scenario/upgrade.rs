@@ -3,6 +3,8 @@
 //! Two of three nodes are upgraded, rolled back and upgraded again before the last one follows. The old and new versions
 //! each take a turn as leader and send a snapshot to the other.
 
+mod callers;
+
 use std::path::Path;
 use std::time::Duration;
 
@@ -36,10 +38,12 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
     };
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, report: &mut ScenarioReport| {
         let new_program = environment::binary_under_test()?;
+        callers::add(cluster).await?;
         let (clients, node_clients) = measure::start_load(cluster, rng).await?;
         let tokens = load::enroll_hotp(&node_clients, "REPLAY", node_clients.len(), rng).await?;
         let mut replays = Replays { node_clients: &node_clients, tokens, counter: 0 };
         replays.check().await?;
+        callers::check(cluster).await?;
         let old_level = cluster.metric(1, LEVEL_METRIC).await?;
 
         // The last column is the leader that sends a snapshot. Without one, the node continues from its own log.
@@ -58,15 +62,18 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
                 None => restart(cluster, node).await.context(name)?,
             }
             replays.check().await.context(name)?;
+            callers::check(cluster).await.context(name)?;
             ensure_level(cluster, old_level).await.context(name)?;
             report.add(name, "every node serves");
         }
         cluster.set_program(1, &new_program);
         restart(cluster, 1).await?;
+        callers::check(cluster).await?;
         let new_level = wait_for_newest_level(cluster).await?;
         report.add("format level", format!("{old_level}, then {new_level}"));
         cluster.wait_for_logins(LOGINS_PER_STEP).await?;
         replays.check().await?;
+        callers::check(cluster).await?;
         clients.stop().await?;
         // The replays went to single nodes, whereas the load fails over.
         let mut record = cluster.timeline().record();

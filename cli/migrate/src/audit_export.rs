@@ -16,14 +16,13 @@ use crate::location::{Address, Location};
 /// Writes the audit log as CSV and returns the file's SHA-256. If the configuration file names the public key of the
 /// log, the key is copied to `PATH.pem`.
 pub async fn export_audit_log(location: &Location, path: &Path) -> Result<String, MigrationError> {
-    let mut database = open(location).await?;
-    let table = ["pidea_audit", "mfa_audit"].into_iter().find(|table| database.has_table(table));
+    let (mut database, table) = open(location).await?;
     let failed = |error| MigrationError::Write(path.into(), error);
     let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(path);
     let mut file = BufWriter::new(file.map_err(failed)?);
     let (mut digest, mut written, mut has_header) = (Sha256::new(), Ok(()), false);
     database
-        .for_each(table.unwrap_or("audit"), &mut |row| {
+        .for_each(table, &mut |row| {
             let header = if has_header { String::new() } else { csv::spreadsheet_line(row.columns.iter()) };
             has_header = true;
             let text = header + &csv::spreadsheet_line(&row.values);
@@ -43,7 +42,14 @@ pub async fn export_audit_log(location: &Location, path: &Path) -> Result<String
     Ok(HEXLOWER.encode(&digest.finalize()))
 }
 
-async fn open(location: &Location) -> Result<Database, MigrationError> {
+/// Returns the database that has the audit log, and the log's table.
+pub(crate) async fn open(location: &Location) -> Result<(Database, &'static str), MigrationError> {
+    let database = open_database(location).await?;
+    let table = ["pidea_audit", "mfa_audit"].into_iter().find(|table| database.has_table(table));
+    Ok((database, table.unwrap_or("audit")))
+}
+
+async fn open_database(location: &Location) -> Result<Database, MigrationError> {
     if let Some(url) = location.config.audit_database() {
         return Database::open(&Address::parse(&url)?, None).await;
     }

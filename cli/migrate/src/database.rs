@@ -151,7 +151,11 @@ impl Database {
         if self.has_table(table) { self.rows(table).await } else { Ok(Vec::new()) }
     }
 
-    async fn query(&mut self, sql: String, visit: &mut dyn FnMut(Row)) -> Result<(), MigrationError> {
+    pub(crate) async fn query(
+        &mut self,
+        sql: String,
+        visit: &mut dyn FnMut(Row),
+    ) -> Result<(), MigrationError> {
         // Use an unprepared statement, so that the database server returns all values as text.
         let sql = sqlx::raw_sql(AssertSqlSafe(sql));
         let decode = |bytes: Option<&[u8]>| bytes.map(decode_utf8_or_windows_1252);

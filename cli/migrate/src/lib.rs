@@ -8,9 +8,11 @@
 //! `cli/tests/system/linotp_sites/` compare generated sites with the real servers, and fail on any other difference.
 
 mod audit_export;
+mod clients;
 mod csv;
 mod database;
 mod error;
+mod forward_tokens;
 mod hidden_tokens;
 mod installation;
 mod keys;
@@ -30,7 +32,9 @@ mod token_fields;
 mod trial;
 
 pub use audit_export::export_audit_log;
+pub use clients::{parse_network, recent_clients};
 pub use error::MigrationError;
+pub use ipnet::IpNet;
 pub use keys::KeyFile;
 pub use location::Location;
 pub use plan::Plan;
@@ -63,10 +67,11 @@ pub async fn read(location: &Location, key_file: &KeyFile) -> Result<Plan, Migra
     }
     database.close().await?;
     installation.keys.verify()?;
+    forward_tokens::report(&mut plan);
     placeholders::add(&installation.keys.tokens, &mut plan);
     plan.report.entry(Kind::Feature, "safeguards").translate_to("protection.*, security.*").note(
         "unlike the old server, Tessera limits unanswered challenges and rejects disabled accounts; \
-         by default, it also blocks password spraying, so list your gateways in protection.gateways",
+         it also blocks password spraying, so list your gateways in protection.gateways",
     );
     // The target of a forward token must be written first.
     plan.tokens.sort_by_cached_key(|token| (token.token_type == "forward", token.serial.clone()));

@@ -155,6 +155,12 @@ impl Plan {
         for field in fields.iter().filter(|field| matches!(field.presence, Presence::MayBeEmpty)) {
             parameters.entry(field.key.to_owned()).or_default();
         }
+        // The old server's tokens belong to the DN unless it names an attribute.
+        if kind == ResolverKind::Ldap
+            && parameters.get("UIDTYPE").is_none_or(|id| id.expose().trim().is_empty())
+        {
+            parameters.insert("UIDTYPE".to_owned(), Secret::new("DN".to_owned()));
+        }
         if let Some(file) = parameters.get("fileName") {
             self.report
                 .entry(Kind::Resolver, name)
@@ -228,6 +234,7 @@ impl Plan {
         let entry = self.report.entry(Kind::Administrator, login);
         if hash.starts_with('$') {
             let password = ForeignHash::Crypt { hash: hash.into(), pepper: pepper.into() };
+            entry.note("needs a token to sign in; for a link, run: tessera token invite LOGIN --realm linotp_admins --print");
             self.admins.push(MigratedAdmin { username: login.to_owned(), password });
         } else {
             entry.mark_left_out("the account has no usable password hash");

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
+use tessera_core::decide::system::self_enrollment::PORTAL_POLICY;
 use tessera_core::policy::action_syntax::{RawValue, quoted};
 use tessera_core::policy::catalogue;
 use tessera_core::policy::forward_server::allow_unsigned;
@@ -116,7 +117,8 @@ impl Policies {
                 time: stored.time.as_str().into(),
             };
             let policy = Policy::compile(stored.name.as_str().into(), Arc::new(record));
-            if decides_logins(&policy) && !is_side_by_side(&policy) {
+            // The first run takes the migrated realms out of the portal's policy.
+            if decides_logins(&policy) && !is_side_by_side(&policy) && stored.name != PORTAL_POLICY {
                 report
                     .entry(Kind::Policy, &stored.name)
                     .mark_left_out("active only in Tessera; see `tessera policy delete`")

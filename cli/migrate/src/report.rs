@@ -93,7 +93,7 @@ impl Entry {
         self
     }
 
-    pub(crate) fn translate_to(&mut self, result: impl Into<String>) -> &mut Self {
+    pub fn translate_to(&mut self, result: impl Into<String>) -> &mut Self {
         self.outcome = self.outcome.max(Outcome::Translated);
         self.new_names.push(result.into());
         self

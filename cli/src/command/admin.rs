@@ -16,7 +16,7 @@ use crate::output::{self, Format};
 pub(crate) enum Admin {
     /// List local administrators.
     List,
-    /// Add a local administrator.
+    /// Add a local administrator, and print the link with which they enroll a token.
     #[command(
         after_help = "Example:\n  tessera admin add eve --role helpdesk --realm office --new-password -"
     )]
@@ -48,19 +48,22 @@ pub(crate) struct NameArgs {
 pub(crate) struct AddArgs {
     #[command(flatten)]
     account: PasswordArgs,
-    /// Role to assign; without a role, permissions come from policies alone
+    /// Role to assign; may be omitted only if every administrative scope has policies
     #[arg(long)]
     role: Option<role::RoleName>,
     /// Limit the role to this realm; may be repeated [default: all realms]
     #[arg(long, requires = "role")]
     realm: Vec<String>,
+    /// Let the account sign in without a token, for a plugin that can send only a password
+    #[arg(long)]
+    password_only: bool,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct PasswordArgs {
     /// Login name
     login: String,
-    /// New password, at least 8 characters; `-` reads it from standard input
+    /// New password, at least 8 characters and not a common one; `-` reads it from standard input
     #[arg(long, env = "TESSERA_NEW_PASSWORD", hide_env_values = true, value_name = "PASSWORD")]
     new_password: String,
 }
@@ -141,17 +144,13 @@ impl Admin {
             #[cfg(feature = "server")]
             Self::Recover(recover) => recover.run(format),
             Self::Role(command) => command.run(client, format).await,
-            Self::Add(AddArgs { account: new, role, realm }) => {
-                let password = new.secret()?;
+            Self::Add(AddArgs { account: new, role, realm, password_only }) => {
                 let realms: Vec<&str> = realm.iter().map(String::as_str).collect();
-                match role {
-                    Some(role) => {
-                        client.add_admin_with_role(&new.login, &password, role.into(), &realms).await?;
-                    }
-                    None => client.add_admin(&new.login, &password).await?,
-                }
+                let role = role.map(|role| (role.into(), realms.as_slice()));
+                let link = client.add_admin(&new.login, &new.secret()?, role, password_only).await?;
                 role::review_new_admin(client, &new.login).await;
-                print_result(format, &new.login, "added")
+                let text = format!("administrator {} added", new.login);
+                role::print_with_link(format, text, json!({ "login": new.login }), link.as_ref())
             }
             Self::Remove(NameArgs { login }) => {
                 client.remove_admin(&login).await?;

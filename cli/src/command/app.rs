@@ -29,6 +29,7 @@ pub(crate) enum App {
         tessera app add ssh --type pam --group admins --first-factor application\n  \
         tessera app add wiki --type oidc --group staff \\\n    \
         --redirect-uri https://wiki.example.com/callback\n  \
+        tessera app add plugins --type linotp --address 192.0.2.0/24\n  \
         tessera app add wifi --type radius --radius-client wifi --dry-run"
     )]
     Add(Box<change::Add>),
@@ -39,7 +40,7 @@ pub(crate) enum App {
     #[command(after_help = "Examples:\n  tessera app set vpn --methods totp,push --dry-run\n  \
         tessera app set vpn --enabled=false")]
     Set(Box<change::Set>),
-    /// List applications, and the clients that belong to none.
+    /// List applications, and the callers that were rejected because they have none.
     List,
     /// Show an application's rules, connection and recent logins.
     Show {
@@ -100,19 +101,21 @@ async fn test(
     state: Option<String>,
 ) -> anyhow::Result<()> {
     let application = show::find(client, name).await?.0.application;
-    if application.kind == ApplicationKind::Radius.name()
+    let first_factor = application.first_factor.as_deref().and_then(FirstFactor::find);
+    if !application.radius_clients.is_empty()
         && let Some(clients) = side_request::or_warn("read the RADIUS status", client.radius_clients().await)
     {
         radius::print_warnings(&clients);
     }
     let is_push_only = application.kind == ApplicationKind::Radius.name()
-        && application.first_factor == FirstFactor::Application.name()
+        && first_factor == Some(FirstFactor::Application)
         && application.methods.as_deref().is_some_and(|methods| methods == ["push"]);
-    let prompt = match FirstFactor::find(&application.first_factor).unwrap_or_default() {
-        FirstFactor::Password => "Password and OTP",
-        FirstFactor::Pin => "PIN and OTP",
-        FirstFactor::Application if is_push_only => "Password (empty if the gateway sends none)",
-        FirstFactor::Application => "OTP",
+    let prompt = match first_factor {
+        Some(FirstFactor::Password) => "Password and OTP",
+        Some(FirstFactor::Pin) => "PIN and OTP",
+        Some(FirstFactor::Application) if is_push_only => "Password (empty if the gateway sends none)",
+        Some(FirstFactor::Application) => "OTP",
+        None => "PIN or password, and OTP",
     };
     let send = async |pass: &Secret, state: Option<&str>| {
         if is_push_only && state.is_none() && pass.expose().is_empty() {

@@ -21,8 +21,9 @@ use tessera_node::keys::{StoredKeys, secret_file};
 use tessera_node::recovery::stopped_node::DEFAULT_OTPS_TO_SKIP;
 use tessera_node::recovery::stopped_node::StoppedNode;
 
-use self::enable::Enable;
-use self::job::{BACKUP_KEY_FILE, Job};
+pub(super) use self::enable::Enable;
+pub(super) use self::job::BACKUP_KEY_FILE;
+use self::job::Job;
 use self::summary::show;
 use super::connection::{self, Connection};
 use super::key_wrap::WrapOptions;

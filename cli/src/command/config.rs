@@ -19,8 +19,7 @@ pub(crate) enum Config {
     Get(Get),
     /// Set a configuration entry.
     ///
-    /// Prints the old and new values on standard error. An invalid value is rejected. An unknown key is stored, with a
-    /// warning.
+    /// Prints the old and new values on standard error. Unknown keys and invalid values are rejected.
     #[command(after_help = "Example:\n  tessera config set DefaultMaxFailCount 5")]
     Set(entry::Set),
     /// Delete a configuration entry, restoring its default.
@@ -43,8 +42,9 @@ pub(crate) enum Config {
     Diff(history::Diff),
     /// Restore an earlier version, or undo one change.
     ///
-    /// The tokens of a renamed resolver follow it back to the old name. The current subscription and pairing keys are
-    /// kept. The rollback fails if it would change a managed provider, so change that provider with its password
+    /// The tokens of a renamed resolver follow it back to the old name. The subscription, pairing keys and
+    /// retention settings are kept, and no exemption from an administrator's token is restored.
+    /// The rollback fails if it would change a managed provider, so change that provider with its password
     /// first.
     ///
     /// You need `system` write access, and the Owner role wherever the same change by hand needs it. The audit action

@@ -40,7 +40,8 @@ const FINAL_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
     args_conflicts_with_subcommands = true,
     after_help = "Examples:\n  tessera dev\n  tessera dev --nodes 3 --data-dir /tmp/otp --admin-password my-password\n\nAdditional \
         nodes use consecutive ports. If a node exits, the command to restart it is printed. Ctrl-C stops \
-        all nodes; their data is kept for the next `tessera dev`.\n\nThe data directory contains \
+        all nodes; their data is kept for the next `tessera dev`.\n\nA new development cluster has no policies, and \
+        its application `linotp` admits LinOTP's clients on this machine without a key.\n\nThe data directory contains \
         cluster.json, with process IDs, URLs and administrator credentials, each node's log in \
         node-<i>/node.log, and env, which you can `source` to use `tessera` as the administrator.\n\nOf the node configuration variables, only TESSERA_HTTP_COMPATIBILITY, \
         TESSERA_HTTP_DISABLED_CONTROLLERS and TESSERA_CLUSTER_COMMIT_TIMEOUT_MS are passed on to the nodes."

@@ -4,12 +4,14 @@
 
 mod back;
 mod batches;
+mod clients;
 mod compare;
 mod configuration;
 mod conflicts;
 mod earlier_runs;
 mod logins;
 mod pending;
+mod portal;
 mod preflight;
 mod providers;
 mod removed;
@@ -32,7 +34,7 @@ pub(crate) enum Migrate {
     ///
     /// Also works without a cluster, but then finds none of that, and no name conflicts. The report contains no
     /// secrets.
-    Check(transfer::Transfer),
+    Check(transfer::Check),
     /// Migrate tokens, configuration, policies and administrators. Safe to interrupt and repeat.
     ///
     /// Requires the Owner role or, in a cluster without a local Owner, `read` and `write` in the scope `system`
@@ -72,15 +74,15 @@ pub(crate) enum Migrate {
 impl Migrate {
     pub(super) fn run(self, connection: &Connection) -> anyhow::Result<()> {
         match self {
-            Self::Check(transfer) if connection.urls()?.is_empty() => {
-                block_on(transfer.check_offline(connection.format()))
+            Self::Check(check) if connection.urls()?.is_empty() => {
+                block_on(check.run_offline(connection.format()))
             }
-            Self::Check(transfer) => {
-                transfer.source.require_tls(connection)?;
-                connection.run(transfer, transfer::Transfer::check)
+            Self::Check(check) => {
+                check.transfer.source.require_tls(connection)?;
+                connection.run(check, transfer::Check::run)
             }
             Self::Run(run) => {
-                run.transfer.source.require_tls(connection)?;
+                run.check.transfer.source.require_tls(connection)?;
                 connection.run(run, transfer::Run::run)
             }
             Self::Compare(source) => {

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// Returns the state, linked accounts and limited tokens in a reply of `/admin/why`.
+/// Returns the state and the linked accounts in a reply of `/admin/why`.
 pub(super) fn lines(diagnosis: &Value) -> Vec<(&'static str, String)> {
     let text =
         |value: &Value, name: &str| value.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();
@@ -15,9 +15,5 @@ pub(super) fn lines(diagnosis: &Value) -> Vec<(&'static str, String)> {
             ["user_id", "resolver", "explanation"].map(|name| text(account, name));
         ("linked account", format!("ID {id} in resolver {resolver} ({explanation})"))
     });
-    let limited = items("/tokens").filter(|token| token.get("trust").is_some());
-    let trust = limited.map(|token| {
-        ("trust in other realms", format!("{} is {}", text(token, "serial"), text(token, "trust")))
-    });
-    state.into_iter().chain(accounts).chain(trust).collect()
+    state.into_iter().chain(accounts).collect()
 }

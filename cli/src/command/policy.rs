@@ -12,7 +12,6 @@ use tessera_client::{
     Client, DraftChange, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyFilter, PolicyQuestion,
 };
 use tessera_core::import::FILE_BYTES_MAX;
-use tessera_core::policy::unknown_realms::KnownRealms;
 use tessera_core::policy::{Scope, import_export, nondefault_otp_parameters};
 use tessera_core::text::charset::decode_text;
 
@@ -20,6 +19,7 @@ use super::realm;
 use super::side_request;
 use super::suggested_values::SuggestedValues;
 use super::what_changed;
+use crate::exit::UsageError;
 use crate::impact;
 use crate::input;
 use crate::output::{self, Format};
@@ -28,12 +28,11 @@ use crate::output::{self, Format};
 pub(crate) enum Policy {
     /// List policies.
     List(List),
-    /// Create or replace a policy.
+    /// Create or change a policy.
     ///
-    /// Conditions that you omit return to their defaults, with a warning if the policy had others.
+    /// An existing policy keeps what you omit. A new one needs `--scope` and `--action`, and applies to everyone.
     ///
-    /// Each field may be up to 64 KiB. With the setting `policy_action_validation`, which is on by default, unknown
-    /// actions and invalid values are rejected. A realm that does not exist causes only a warning.
+    /// Each field may be up to 64 KiB. Unknown actions, realms and resolvers and invalid values are rejected.
     ///
     /// The first policy in the scope `admin`, `audit`, `cluster`, `monitoring`, `reporting.access` or `tools` removes all
     /// permissions in that scope, and in `cluster`, from administrators whom no policy names. The command warns you and
@@ -99,27 +98,30 @@ pub(crate) struct Set {
     name: String,
     /// Policy scope
     #[arg(long, value_parser = SCOPES)]
-    scope: String,
+    scope: Option<String>,
     /// Actions, separated by commas
     #[arg(long)]
-    action: String,
-    /// Realms the policy applies to, separated by commas [default: *]
+    action: Option<String>,
+    /// Realms the policy applies to, separated by commas; `*` for all
     #[arg(long)]
     realm: Option<String>,
-    /// Users, administrators or `group:NAME` entries the policy applies to, separated by commas [default: *]
+    /// Users, administrators or `group:NAME` entries the policy applies to, separated by commas; `*` for all
     ///
     /// Write a comma in a group's name as `\,`.
     #[arg(long, visible_alias = "admin", value_name = "LOGIN")]
     owner: Option<String>,
-    /// Client addresses, networks, RADIUS clients or `nas:IDENTIFIER` entries, separated by commas [default: *]
+    /// Client addresses, networks, RADIUS clients or `nas:IDENTIFIER` entries, separated by commas; `*` for all
     #[arg(long)]
     client: Option<String>,
     /// When the policy applies, as minute, hour, day, month, weekday and year; empty means always
     #[arg(long)]
     time: Option<String>,
-    /// Save the policy without activating it
+    /// Save the policy as inactive
     #[arg(long)]
     inactive: bool,
+    /// Activate an inactive policy
+    #[arg(long, conflicts_with = "inactive")]
+    active: bool,
     /// Proceed even if administrators could be locked out
     ///
     /// Without this option, a change is rejected if no active `system` policy would grant `write` afterwards. Only the
@@ -195,6 +197,7 @@ const SCOPES: SuggestedValues = SuggestedValues(|| Scope::ALL.into_iter().map(Sc
 
 impl Policy {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let client = &client.strict();
         match self {
             Self::List(list) => list.run(client, format).await,
             Self::Set(set) => set.run(client, format).await,
@@ -254,57 +257,48 @@ impl List {
 }
 
 impl Set {
-    /// Warns if omitted options widen the stored policy. On a terminal, also asks whether to continue.
-    fn confirm_widening(&self, stored: &PolicyEntry) -> anyhow::Result<()> {
-        let conditions = [
-            ("--realm", &self.realm, &stored.realm),
-            ("--owner", &self.owner, &stored.user),
-            ("--client", &self.client, &stored.client),
-            ("--time", &self.time, &stored.time),
-        ];
-        let dropped: Vec<String> = conditions
-            .into_iter()
-            .filter(|(_, given, old)| given.is_none() && !old.trim_matches(['*', ' ', ';']).is_empty())
-            .map(|(flag, _, old)| format!("{flag} '{old}'"))
-            .collect();
-        if dropped.is_empty() {
-            return Ok(());
-        }
-        output::note(&format!(
-            "warning: this widens policy {}; to keep its conditions, add {}",
-            self.name,
-            dropped.join(" ")
-        ));
-        lost_rights::ask_to_continue(self.enforce || self.dry_run)
-    }
-
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let all = client.list_policies(&PolicyFilter { inactive: true, ..PolicyFilter::default() }).await;
         let existing = side_request::or_warn("compare with the existing policies", all);
-        if let Some(stored) = existing.iter().flatten().find(|stored| stored.name == self.name) {
-            self.confirm_widening(stored)?;
+        let stored = existing.iter().flatten().find(|stored| stored.name == self.name).cloned();
+        if existing.is_some() && stored.is_none() && (self.scope.is_none() || self.action.is_none()) {
+            return Err(UsageError(format!("the new policy {} needs --scope and --action", self.name)).into());
         }
-        let or_any = |condition: Option<String>| condition.unwrap_or_else(|| "*".to_owned());
-        let policy = PolicyEntry {
+        let [realm, user, clients] = ["*"; 3].map(str::to_owned);
+        let new = PolicyEntry {
             name: self.name,
-            scope: self.scope,
-            action: self.action,
-            realm: or_any(self.realm),
-            user: or_any(self.owner),
-            client: or_any(self.client),
-            time: self.time.unwrap_or_default(),
-            active: !self.inactive,
+            realm,
+            user,
+            client: clients,
+            active: true,
+            ..PolicyEntry::default()
         };
+        let mut policy = stored.unwrap_or(new);
+        // The server reads these fields again, so that a concurrent change to them is not lost.
+        let mut kept = Vec::from_iter((!self.active && !self.inactive).then_some("active"));
+        policy.active = (policy.active || self.active) && !self.inactive;
+        for (name, given, field) in [
+            ("scope", self.scope, &mut policy.scope),
+            ("action", self.action, &mut policy.action),
+            ("realm", self.realm, &mut policy.realm),
+            ("user", self.owner, &mut policy.user),
+            ("client", self.client, &mut policy.client),
+            ("time", self.time, &mut policy.time),
+        ] {
+            match given {
+                Some(text) => *field = text,
+                None => kept.push(name),
+            }
+        }
         if self.dry_run {
             return impact::dry_run(client, format, DraftChange::SetPolicy(&policy), self.enforce).await;
         }
         let warning = existing.and_then(|existing| lockout_warning::warning(client, &policy, existing));
-        let realms = known_realms(client).await;
         lost_rights::confirm(client, PolicyChange::Set(&policy), self.enforce).await?;
         what_changed::in_config(
             client,
             &[&format!("policies.{}", policy.name)],
-            client.set_policy(&policy, self.enforce),
+            client.update_policy(&policy, &kept, self.enforce),
         )
         .await?;
         // Print only the name, since the action may contain a secret.
@@ -312,20 +306,7 @@ impl Set {
         output::result(format, &format!("policy {name} set"), &json!({ "name": name }))?;
         warning.iter().flat_map(|text| text.lines()).for_each(output::note);
         warn_about_authenticator_apps(name, &policy.scope, &policy.action);
-        warn_about_unknown_realms(realms.as_ref(), name, &policy.scope, &policy.realm);
         Ok(())
-    }
-}
-
-/// Returns `None` if the realms cannot be listed, which must not keep a policy from being saved.
-async fn known_realms(client: &Client) -> Option<KnownRealms> {
-    let realms = side_request::or_warn("check that the realms exist", client.realm_aliases().await)?;
-    Some(KnownRealms::new(realms.keys()))
-}
-
-fn warn_about_unknown_realms(realms: Option<&KnownRealms>, name: &str, scope: &str, column: &str) {
-    if let Some(warning) = realms.and_then(|realms| realms.warning(name, scope, column)) {
-        output::note(&format!("warning: {warning}"));
     }
 }
 
@@ -400,11 +381,9 @@ impl Import {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let content = input::read(&self.file, FILE_BYTES_MAX)?;
         let text = decode_text(content, self.encoding.as_deref().unwrap_or_default())?;
-        let realms = known_realms(client).await;
         // Syntax errors are ignored here, because the server reports them.
         for (name, policy) in import_export::import(&text).unwrap_or_default() {
             warn_about_authenticator_apps(&name, &policy.scope, &policy.action);
-            warn_about_unknown_realms(realms.as_ref(), &name, &policy.scope, &policy.realm);
         }
         lost_rights::confirm(client, PolicyChange::Import(&text), self.dry_run).await?;
         if self.dry_run {
@@ -460,9 +439,9 @@ impl Check {
         let is_replaced =
             matches!(query.action.as_str(), "otppin" | "passthru" | "passOnNoToken" | "setrealm");
         if is_replaced && logins.iter().any(|login| login.application.is_some()) {
-            output::note(&format!("Applications ignore {}; it counts only at other clients.", query.action));
+            output::note(&format!("{} counts only at applications of type linotp.", query.action));
         }
-        let other = if logins.len() > 1 { "other clients" } else { "login" };
+        let other = if logins.len() > 1 { "LinOTP's rules" } else { "login" };
         for login in &logins {
             output::note(&format!("{}: {}", login.application.as_deref().unwrap_or(other), login.message));
         }

@@ -20,7 +20,7 @@ pub(crate) enum Radius {
 pub(crate) enum ClientCommand {
     /// Add a RADIUS client and print its generated secret, which is shown only once.
     ///
-    /// The client follows the policies alone. To give it its own groups and factors, use `tessera app add` instead.
+    /// The client follows LinOTP's rules, as an application of type `linotp`. To give it its own groups and factors, use `tessera app add` instead.
     #[command(after_help = "Examples:\n  tessera radius client add vpn --address 192.0.2.10 --realm office\n  \
         tessera radius client add wlan --address 10.1.0.0/16 \\\n    --certificate wlan.example.com",
         mut_arg("address", |address| address.required(true)))]
@@ -137,7 +137,10 @@ async fn removal_question(client: &Client, name: &str) -> String {
     let question = format!("Remove RADIUS client {name} and its shared secret?");
     let listing = tokio::time::timeout(std::time::Duration::from_secs(3), client.applications(None));
     let Ok(Ok(all)) = listing.await else { return question };
-    let Some(owner) = all.applications.iter().find(|status| status.application.radius_clients == [name])
+    let Some(owner) = all
+        .applications
+        .iter()
+        .find(|status| status.application.radius_clients == [name] && status.application.realm.is_some())
     else {
         return question;
     };

@@ -21,6 +21,8 @@ pub(crate) enum Realm {
     /// List realms.
     List,
     /// Create or replace a realm.
+    ///
+    /// To swap a resolver that policies depend on, use `tessera resolver replace`.
     #[command(after_help = "Example:\n  tessera realm set demo --resolver files --resolver staff")]
     Set(Set),
     /// Show, add or remove a realm's aliases, such as its Windows domain.
@@ -102,7 +104,7 @@ impl Realm {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::List => list(client, format).await,
-            Self::Set(set) => set.run(client, format).await,
+            Self::Set(set) => set.run(&client.strict(), format).await,
             Self::Alias(alias) => alias.run(client, format).await,
             Self::Delete(delete) => {
                 if delete.dry_run {

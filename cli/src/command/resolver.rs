@@ -144,7 +144,7 @@ impl Resolver {
                 confirmation.confirm(&format!(
                     "Delete resolver {name}, including its imported users or stored password?"
                 ))?;
-                anyhow::ensure!(client.delete_resolver(&name).await?, "resolver {name} not found");
+                anyhow::ensure!(client.strict().delete_resolver(&name).await?, "resolver {name} not found");
                 output::result(format, &format!("resolver {name} deleted"), &json!({ "deleted": true }))
             }
         }

@@ -12,11 +12,10 @@ pub(crate) enum SelfEnrollment {
     Status,
     /// Let users without a token sign in to the portal with their password and enroll one.
     ///
-    /// This sets `selfservice.url` and writes three policies for all realms. `self_enrollment` admits users without a
-    /// token, and `self_enrollment_portal` lists what users may do. `self_enrollment_passkeys` sets `fido2_rp_id` to
-    /// the URL's host, unless another policy sets it for all realms.
+    /// This sets `selfservice.url` and writes two policies for all realms. `self_enrollment` admits users without a
+    /// token, and `self_enrollment_portal` lists what users may do.
     ///
-    /// You can narrow their conditions and change the actions of the last two. Running the command again keeps those
+    /// You can narrow their conditions and change the actions of the second. Running the command again keeps those
     /// edits.
     #[command(after_help = "Example:\n  tessera self-enrollment enable --public-url https://otp.example.com")]
     Enable {

@@ -69,11 +69,15 @@ pub(crate) struct Server {
     /// Stop when standard input closes, as it does when the parent process exits
     #[arg(long, hide = true)]
     stop_with_parent: bool,
+    /// If this node creates the cluster, create that of `tessera dev`
+    #[arg(long, hide = true)]
+    dev: bool,
 }
 
 impl Server {
     pub(super) fn run(self) -> anyhow::Result<()> {
-        let config = NodeConfig::load(&self.config, std::env::vars())?;
+        let mut config = NodeConfig::load(&self.config, std::env::vars())?;
+        config.admin.is_development = self.dev;
         if self.check_config {
             return check(&self.config, &config);
         }

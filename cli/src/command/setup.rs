@@ -22,10 +22,11 @@ use super::connection::{self, Connection};
 #[command(
     args_conflicts_with_subcommands = true,
     after_help = "Examples:\n  sudo tessera setup\n  \
-    sudo tessera setup --host otp1 --applications-only \\\n    --admin olga --admin-password-file FILE\n\n\
-    Creates a cluster on this machine, starts it, and prints a join command for each additional machine. On a \
-    terminal, it prompts for any missing options. The findings of `tessera doctor` at the end do not affect the \
-    exit code. --json prints `node`, `url`, `config`, `ready`, `tokens` and `doctor`."
+    sudo tessera setup --host otp1 --admin olga --admin-password-file FILE\n\n\
+    Creates a cluster on this machine, starts it, schedules backups as `tessera backup enable` does, and prints a \
+    join command for each additional machine. On a terminal, \
+    it prompts for any missing options. The findings of `tessera doctor` at the end do not affect the \
+    exit code. --json prints `node`, `url`, `config`, `ready`, `backups`, `tokens` and `doctor`."
 )]
 pub(crate) struct Setup {
     #[command(subcommand)]
@@ -38,8 +39,9 @@ pub(crate) struct Setup {
 enum Command {
     /// Set up this machine as a node of an existing cluster.
     ///
-    /// Returns when the node is a voter. The node copies the RADIUS port, aliases and certificate lifetime from
-    /// the node that it contacts, but no other settings. With --password, the command also logs you in.
+    /// Returns when the node is a voter. From the node that it contacts, it copies the RADIUS port, the aliases, the
+    /// certificate lifetime, and `trusted_proxies`, `proxy_protocol`, `compatibility` and `disabled_controllers` in
+    /// `[http]`. With --password, the command also logs you in.
     ///
     /// The token contains a 160-bit secret and the SHA-256 hash of the cluster CA. The secret is sent only over
     /// a connection verified with that CA, so a proxy that terminates TLS cannot be in between.
@@ -56,7 +58,7 @@ enum Command {
     /// them still has its data, `tessera cluster recover` loses less.
     ///
     /// Administrators keep the passwords and tokens that they had in the backup. A backup has nothing from
-    /// `node.toml`, so pass --radius, --alias and your HTTPS certificate again. If the restore fails or you
+    /// `node.toml`, so pass --old-config, --radius, --alias and your HTTPS certificate. If the restore fails or you
     /// interrupt it, setup removes its files. After a power failure or SIGKILL, empty `/etc/tessera` and
     /// `/var/lib/tessera`, and repeat it.
     #[command(

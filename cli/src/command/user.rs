@@ -97,7 +97,7 @@ pub(crate) enum User {
     Block(block::BlockArgs),
     /// Lift a user's block.
     ///
-    /// Also resumes the tokens that were suspended when a user with this ID and login left the directory, so make sure that
+    /// Also resumes the tokens that were suspended when the user left the directory or was renamed, so make sure that
     /// it is the same person. Requires the `enable` permission in the realm.
     #[command(after_help = "Example:\n  tessera user unblock alice --realm demo")]
     Unblock(block::BlockArgs),

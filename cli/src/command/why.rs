@@ -173,7 +173,6 @@ impl WhyArgs {
                         fields.extend(result.get(name).map(|field| (name.to_owned(), field.clone())));
                     }
                 }
-                add_trust(&mut value, result);
                 output::json(&value)?;
             }
             Format::Text => {
@@ -202,18 +201,6 @@ fn print_problems(result: &Value) {
     for (serial, problem) in result.get("recipient_problems").and_then(Value::as_object).into_iter().flatten()
     {
         output::line(&format!("cannot send the OTP of {serial}: {}", problem.as_str().unwrap_or_default()));
-    }
-}
-
-/// Copies each token's `trust`, which [`DiagnosedToken`] lacks.
-fn add_trust(value: &mut Value, reply: &Value) {
-    let reported = reply.get("tokens").and_then(Value::as_array).into_iter().flatten();
-    for (token, reported) in
-        value.get_mut("tokens").and_then(Value::as_array_mut).into_iter().flatten().zip(reported)
-    {
-        if let (Some(fields), Some(trust)) = (token.as_object_mut(), reported.get("trust")) {
-            fields.insert("trust".to_owned(), trust.clone());
-        }
     }
 }
 
@@ -359,7 +346,8 @@ fn summary(diagnosis: &Diagnosis, notes: LoginNotes<'_>) -> String {
         Reason::ResolverUnavailable => "a resolver is not responding; check it with `tessera resolver test`",
         Reason::UserBlocked => "the user is blocked; lift that with `tessera user unblock`",
         Reason::Suspended => {
-            "the token's owner has left; enroll a new one, or run `tessera user unblock` if this is the same person"
+            "the token's owner has left or was renamed, or it forwards to a stopped token; enroll a new one, or run \
+             `tessera user unblock` if this is the same person"
         }
         Reason::AccountDisabled => "the account is disabled in the directory",
         Reason::GuestAccount => "the account is a guest, and the resolver lacks --include-guests",

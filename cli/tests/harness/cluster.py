@@ -17,6 +17,8 @@ from harness.process import LOGS, Process, attempt, output_of, run
 from harness.wait import TIMEOUT, run_concurrently, wait_for
 
 ADMIN, PASSWORD = "admin", "password-of-the-admin"
+# The arguments of `tessera` that admit clients without a key, from any address.
+ADMIT_ALL = ("app", "add", "linotp", "--type=linotp", "--address=0.0.0.0/0", "--address=::/0")
 CLUSTER_ID = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
 
 
@@ -163,11 +165,24 @@ class Cluster:
         files = ["--ca", self.ca, "--ca-key", self.ca_key, "--out", certificate, "--key-out", key]
         run(self.program, "cert", "node", *names, *files)
 
-    def start(self) -> Self:
+    def start(self, *, like_linotp: bool = True) -> Self:
+        """Unless told otherwise, a new cluster then has no policies and admits every client, like a new LinOTP."""
+        is_new = self.is_new()
         for node in self.nodes:
             node.spawn()
         self.wait_until_ready()
+        if is_new and like_linotp:
+            self.admit_all().post("/system/delPolicy", name="self_enrollment_portal")
         return self
+
+    def is_new(self) -> bool:
+        return not any(self.nodes[0].directory.glob("data/*"))
+
+    def admit_all(self) -> Client:
+        """Admits clients without a key from any address, and returns the administrator's session."""
+        admin = self.administrator()
+        admin.post("/system/setApplication", name="linotp", type="linotp", address="0.0.0.0/0,::/0")
+        return admin
 
     def wait_until_ready(self) -> None:
         wait_for("the nodes to be ready", lambda: sum(node.is_ready() for node in self.nodes) == len(self.nodes))

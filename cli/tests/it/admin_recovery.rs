@@ -22,7 +22,6 @@ fn only_the_cluster_key_gets_an_owner_back_in() {
     };
     assert!(command("login --user admin").args(["--password", PASSWORD]).output().unwrap().status.success());
     run("token init --type totp --serial PHONE --owner admin --realm linotp_admins", 0);
-    run("config set security.admin_token_required True", 0);
 
     let (recover, log_in) = (
         "admin recover admin --config node-2/node.toml",

@@ -80,19 +80,16 @@ async fn applications_are_managed_from_the_command_line() {
     site.run("policy set only_totp --scope authorization --action tokentype=totp --realm office");
     assert!(site.run("app show ssh").contains("policy only_totp applies, it allows only certain tokens"));
     let explain = ["policy", "explain", "otppin", "--scope=authentication", "--owner=hans", "--realm=office"];
-    assert!(site.0.run_script(&explain).2.contains("Applications ignore otppin"));
+    assert!(site.0.run_script(&explain).2.contains("otppin counts only at applications of type linotp"));
 }
 
 fn check_radius_client_adoption(site: &Site<'_>) {
-    let other_clients = || site.json("app list")["other_clients"]["radius_clients"].clone();
     site.run("radius client add gateway --address 192.0.2.10");
+    assert_eq!(site.json("app show gateway")["type"], "linotp");
     let added = site.json("app add vpn --type radius --radius-client gateway --realm office");
     assert_eq!(added["secret"], Value::Null, "the client keeps its secret");
     assert_eq!(added["application"]["first_factor"], "password");
-    assert_eq!(other_clients(), json!([]));
-    site.run("app remove vpn --release");
-    assert_eq!(other_clients(), json!(["gateway"]));
-    site.run("app add vpn --type radius --radius-client gateway --realm office");
+    assert!(!site.run("app list").contains("gateway"));
     let (_, _, notes) = site.0.run_script(&["radius", "client", "remove", "gateway"]);
     assert!(notes.contains("application vpn has no RADIUS client left"), "{notes}");
 }

@@ -55,7 +55,9 @@ fn a_file_is_applied_exported_and_rolled_back() {
     run("policy set mistake --scope authentication --action otppin=1 --realm office");
     env.run_expecting_failure(&["token", "check", "--owner", "hans", OTPS[0]]);
     assert!(run("config diff").contains("+ action = otppin=1"));
-    run(&format!("config rollback {version}"));
+    let refusal = env.run_expecting_failure(&["config", "rollback", &version.to_string()]);
+    assert!(refusal.contains("would get in") && refusal.contains("--enforce"), "{refusal}");
+    run(&format!("config rollback {version} --enforce"));
     env.run_ok(&["token", "check", "--owner", "hans", OTPS[1]]);
     let draft = run("policy set mistake --scope authentication --action otppin=1 --dry-run");
     assert!(draft.contains("type something else\n    hans@office"), "{draft}");

@@ -43,10 +43,9 @@ fn codes(findings: &[Value]) -> Vec<&str> {
 }
 
 /// Commands that weaken the configuration, each paired with the finding that it triggers.
-const MISCONFIGURATIONS: [(&str, &str); 11] = [
+const MISCONFIGURATIONS: [(&str, &str); 10] = [
     ("config set PassOnUserNotFound True", "pass_on_user_not_found"),
     ("config set PassOnUserNoToken True", "pass_on_user_no_token"),
-    ("config set security.admin_token_pin False", "admin_token_pin_off"),
     ("policy set a --scope authentication --action passthru", "passthru"),
     ("policy set b --scope authentication --action passOnNoToken", "pass_on_no_token"),
     ("policy set c --scope enrollment --action autoenrollment=totp", "autoenrollment"),
@@ -68,7 +67,7 @@ fn each_printed_fix_removes_its_finding() {
     shell.run(&format!("tessera login --user admin --password '{PASSWORD}'"));
     shell.run("tessera backup new-key backup.key");
     wait_until("all three nodes are voters", || !codes(&shell.doctor().1).contains(&"no_spare_voter"));
-    let mut expected = vec!["admin_mfa_missing", "admin_without_token", "no_recent_backup", "plain_http"];
+    let mut expected = vec!["no_recent_backup", "plain_http"];
     assert_eq!(codes(&shell.doctor().1), expected, "a new cluster");
 
     for (command, code) in MISCONFIGURATIONS {
@@ -90,11 +89,9 @@ fn each_printed_fix_removes_its_finding() {
         let Some(command) = finding["command"].as_str() else { continue };
         shell.run(command);
         expected.retain(|code| finding["code"] != *code);
-        let mut remaining = shell.doctor().1;
-        remaining.retain(|finding| finding["code"] != "no_spare_owner_token");
-        assert_eq!(codes(&remaining), expected, "{command}");
+        assert_eq!(codes(&shell.doctor().1), expected, "{command}");
     }
-    // The administrator now depends on one token.
+    shell.run("tessera token init --type totp --owner admin --realm linotp_admins");
     let spare =
         shell.doctor().1.into_iter().find(|finding| finding["code"] == "no_spare_owner_token").unwrap();
     shell.run(spare["command"].as_str().unwrap());

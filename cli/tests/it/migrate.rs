@@ -1,6 +1,7 @@
 //! Tests `tessera migrate` against databases written by LinOTP and privacyIDEA. The test name prefixes are the numbers
 //! of the acceptance cases.
 
+mod access;
 pub(crate) mod fixture;
 mod linotp_meaning;
 mod preflight;

@@ -106,13 +106,14 @@ fn reports_failed_lookups(env: &DevCluster, home: &Path) {
 }
 
 fn reports_hidden_tokens(env: &DevCluster, temp: &Path) {
-    env.run_ok(&["admin", "add", "eve", "--new-password", PASSWORD]);
+    env.run_ok(&["admin", "add", "eve", "--new-password", PASSWORD, "--role=auditor", "--password-only"]);
     let (home, url) = (temp.join("eve"), env.urls[0].as_str());
     let eve = Operator { home: &home, url };
     assert_eq!(eve.run_script(&["login", "--user", "eve", "--password", PASSWORD]).0, Some(0));
     let list = ["user", "list", "--realm", "office", "--without-token"];
     let (_, listing, messages) = eve.run_script(&list);
     assert!(listing.lines().count() == 1 && messages.is_empty(), "{listing}{messages}");
+    env.run_ok(&["admin", "role", "remove", "eve"]);
     for (name, administrator, realm, action) in
         [("root", "admin", "*", "*"), ("office", "eve", "office", "enable, userlist")]
     {

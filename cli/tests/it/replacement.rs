@@ -106,7 +106,7 @@ fn changes_are_printed(shell: &Shell<'_>) {
     shell.json(&format!("{policy} --owner alice"));
     shell.json("radius client add vpn --address 192.0.2.1");
     shell.json(&format!("sink add siem --to tcp://{} --enabled=false", closed.address));
-    shell.json(&format!("admin add eve --new-password {SECRET} --role auditor"));
+    shell.json(&format!("admin add eve --new-password {SECRET} --role auditor --password-only"));
     shell.json("token init --type totp --serial T1");
     assert_eq!(shell.expect(policy, 0, "add --owner 'alice'\npolicies.grace changed"), "policy grace set\n");
     for (line, change) in [

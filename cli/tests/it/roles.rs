@@ -14,8 +14,13 @@ fn roles_are_assigned_listed_and_removed() {
     let run = |command: &str| env.run_ok(&command.split(' ').collect::<Vec<_>>());
     env.run_ok(&["resolver", "add-passwd", "files", users.to_str().unwrap()]);
     run("realm set office --resolver files");
-    run("admin add helen --role helpdesk --realm office --new-password long-enough");
-    run("admin role set hans --resolver files --role auditor");
+    for command in [
+        "admin add helen --role helpdesk --realm office --new-password long-enough",
+        "admin role set hans --resolver files --role auditor",
+        "token invite hans --realm linotp_admins --print",
+    ] {
+        assert!(run(command).contains(&format!("{}/selfservice/link?key=", env.urls[0])), "{command}");
+    }
     run("policy set extra --scope audit --action view --admin helen");
 
     let roles = env.run_for_json(&["admin", "role", "list"]);

@@ -73,7 +73,7 @@ fn node_removal_asks_for_confirmation(operator: &Operator<'_>) {
 
 fn prompts_for_secrets(operator: &Operator<'_>) {
     // A mismatched confirmation is detected, and the input is not echoed.
-    let add = ["admin", "add", "eve", "--new-password", "-"];
+    let add = ["admin", "add", "eve", "--role=auditor", "--password-only", "--new-password", "-"];
     let (code, output) =
         operator.run_on_terminal(&add, "first secret|frist secret|second secret|second secret");
     assert_eq!(code, Some(0), "{output}");

@@ -112,28 +112,30 @@ async fn check_every_route(keys: &[&str]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_public_url_with_a_path_is_accepted_with_a_warning() {
+async fn a_public_url_with_a_path_is_rejected() {
     const REASON: &str = "only at the root of a host";
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "site", 1);
     let (client, post) = (env.client().await, session(&env.urls[0]).await);
     let key = "selfservice.url";
-    for (command, url, warns) in [
+    for (command, url, has_path) in [
         (["config", "set", key], "https://example.com/a", true),
         (["config", "set", key], "https://example.com:8443/selfservice/", false),
         (["self-enrollment", "enable", "--public-url"], "https://example.com/b/selfservice", true),
         (["self-enrollment", "enable", "--public-url"], "https://selfservice", false),
     ] {
         let output = env.output(&[&command[..], &[url]].concat());
-        assert!(output.status.success() && stderr(&output).contains(REASON) == warns, "{output:?}");
-        assert_eq!(client.config().await.unwrap()[key], url);
-        assert_eq!(stdout(&env.output(&["doctor"])).contains("public_url_path"), warns, "{url}");
+        assert!(
+            output.status.success() != has_path && stderr(&output).contains(REASON) == has_path,
+            "{output:?}"
+        );
+        assert_eq!(client.config_entry(key).await.unwrap().as_deref() == Some(url), !has_path);
     }
     let url = "https://example.com/c";
     let file = json!({ "settings": { key: url } }).to_string();
     let reply = post("/system/config/apply", &[("file", &file)]).await;
     assert!(reply.contains(REASON), "{reply}");
-    assert_eq!(client.config().await.unwrap()[key], url);
+    assert_ne!(client.config().await.unwrap()[key], url);
 }
 
 #[test]
@@ -147,7 +149,8 @@ fn config_set_prints_what_changed_without_secrets() {
         ("set yubico.secret hush", "yubico.secret set", "(not set) -> ********"),
         ("set remote.server https://otp:hush@a.example", "remote.server set", "otp:********@a.example"),
         ("set remote.server hush --secret", "remote.server set", "******** -> ********"),
-        ("set audit.retention_day 9", "audit.retention_day set", "audit.retention_days?"),
+        ("set audit.retention_day 9", "", "audit.retention_days?"),
+        ("delete audit.retention_day", "", "audit.retention_days?"),
     ] {
         let output = env.output(&format!("config {command}").split(' ').collect::<Vec<_>>());
         assert_eq!(stdout(&output).trim_end(), result);
@@ -166,8 +169,9 @@ async fn the_form_warns_of_a_mistyped_organization() {
     let post = session(&env.urls[0]).await;
     let file = users.to_str().unwrap();
     post("/system/setResolver", &[("name", "pilot"), ("type", "passwdresolver"), ("fileName", file)]).await;
+    post("/system/setConfig", &[("resolver_organization.other", "corp")]).await;
     for (key, value, expected) in [
-        ("resolver_organization.gone", "corp", "Resolver gone does not exist."),
+        ("resolver_organization.gone", "corp", "names a resolver that does not exist"),
         ("resolver_organization.pilot", "crop", "other organizations: corp."),
     ] {
         let page =

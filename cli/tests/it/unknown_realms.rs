@@ -1,4 +1,4 @@
-//! Every command that saves a policy warns if the policy names a realm that does not exist.
+//! Every command that saves a policy rejects a realm that does not exist, and `policy set` keeps what it is not given.
 
 use std::fs::write;
 
@@ -7,16 +7,15 @@ use crate::policies::USERS;
 use crate::support::{TIMEOUT_ARG, stderr, tessera};
 
 #[test]
-fn a_policy_for_an_unknown_realm_is_saved_with_a_warning() {
+fn a_policy_for_an_unknown_realm_is_rejected() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "site", 1);
     let file = |name: &str, text: &str| write(temp.path().join(name), text).unwrap();
-    let notes = |line: &str| {
+    let run = |line: &str| {
         let mut command = tessera(&line.split(' ').collect::<Vec<_>>());
         command.args([TIMEOUT_ARG, "--url", &env.urls[0]]).current_dir(temp.path());
         let output = command.env("TESSERA_USER", "admin").env("TESSERA_PASSWORD", PASSWORD).output().unwrap();
-        assert!(output.status.success(), "{line}: {}", stderr(&output));
-        stderr(&output).split_inclusive('\n').filter(|line| line.starts_with("warning")).collect::<String>()
+        if output.status.success() { Ok(()) } else { Err(stderr(&output)) }
     };
     file("users", USERS);
     env.run_ok(&["resolver", "add-passwd", "files", temp.path().join("users").to_str().unwrap()]);
@@ -33,9 +32,21 @@ fn a_policy_for_an_unknown_realm_is_saved_with_a_warning() {
         for (name, command) in
             [("a", set.as_str()), ("b", "policy import b.cfg"), ("c", "config apply c.toml")]
         {
-            let expected = format!("warning: policy {name} names a realm that does not exist: {realm}\n");
-            assert_eq!(notes(command), if is_unknown { &expected } else { "" }, "{command} for {realm}");
-            assert_eq!(env.run_for_json(&["policy", "show", name])["realm"], realm.to_lowercase());
+            if is_unknown {
+                assert!(run(command).unwrap_err().contains(&format!("unknown realm '{realm}'")), "{command}");
+            } else {
+                run(command).unwrap();
+                assert_eq!(env.run_for_json(&["policy", "show", name])["realm"], realm.to_lowercase());
+            }
         }
     }
+
+    run("policy set a --owner hans --realm office --inactive").unwrap();
+    run("policy set a --action maxtoken=1").unwrap();
+    let policy = env.run_for_json(&["policy", "show", "a"]);
+    let fields = ["action", "user", "realm", "active"].map(|field| policy[field].to_string());
+    assert_eq!(fields.join(" "), r#""maxtoken=1" "hans" "office" false"#);
+    run("policy set a --active").unwrap();
+    assert_eq!(env.run_for_json(&["policy", "show", "a"])["active"], true);
+    assert!(run("policy set new --action maxtoken=1").unwrap_err().contains("needs --scope and --action"));
 }

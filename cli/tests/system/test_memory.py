@@ -158,6 +158,7 @@ def group():
 def cluster(group, directory):
     with Cluster(directory, program=PROGRAM) as cluster:
         cluster.create().nodes[0].start(*group.wrapper())
+        cluster.admit_all()
         fill(cluster, TOKENS)
         print(f"{TOKENS} tokens: {peak(cluster)} MiB peak during import")
         yield cluster

@@ -164,11 +164,12 @@ def check_applications(node, expected):
     )
 
 
-def check_trust_and_used_otps(admin, node):
+def check_realms_and_used_otps(admin, node):
     client = node.client()
     assert [log_in(client, user, "geheim") for user in ("carol", "heidi")] == [False, True], "carol's token was reassigned"
-    for token, is_trusted in (("untrusted", False), ("dave", True)):
-        assert Browser(node.url, ca=node.ca).opens_portal("dave@wiki", code(token, 0)) == is_trusted
+    for token in ("untrusted", "dave"):
+        assert not Browser(node.url, ca=node.ca).opens_portal("dave@wiki", code(token, 0))
+    assert Browser(node.url, ca=node.ca).opens_portal("dave@office", code("dave", 0))
     assert log_in(client, "dave@lab", "p" + code("untrusted", 0))
     helpdesk = Client(node.url, "helen", ADMIN_PASSWORD, ca=node.ca)
     assert helpdesk.post("/admin/reset", serial="UNTRUSTED") == 1 and error_of(helpdesk, "/admin/reset", serial="ALICE")
@@ -192,7 +193,7 @@ def test_stored_node_opens_serves_its_clients_and_grows(cluster, expected, has_c
         assert log_in(client, "erin", code("erin", 0), transactionid=expected["challenge"]) == is_its_application
     check_subjects_and_signing_keys(node, expected)
     check_applications(node, expected)
-    check_trust_and_used_otps(admin, node)
+    check_realms_and_used_otps(admin, node)
     check_authorization_requests(node, expected)
     check_logout_requests(cluster, expected)
 
@@ -215,5 +216,5 @@ def test_backup_is_complete_and_ends_sessions(cluster, expected):
     assert wiki.authorize(prompt="none")["error"] == "login_required"
     check_subjects_and_signing_keys(node, expected)
     check_applications(node, expected)
-    check_trust_and_used_otps(admin, node)
+    check_realms_and_used_otps(admin, node)
     cluster.stop()

@@ -163,5 +163,6 @@ def test_the_page_on_pins_works(site):
     site.enroll("dora", "--serial", "SERIAL")
     run_commands("../linotp/pins.md")
     applications = json.loads(site.tessera("app", "list", "--json"))
-    assert applications["other_clients"]["rejected"] and not applications["other_clients"]["radius_clients"], applications
+    types = {application["name"]: application["type"] for application in applications["applications"]}
+    assert (types["plugins"], types["wifi"]) == ("linotp", "radius"), applications
     site.tessera("token", "remove", "SERIAL")

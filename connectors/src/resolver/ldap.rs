@@ -201,6 +201,9 @@ impl LdapResolver {
                 value_lists.insert(field.clone(), entry.sorted_values(attribute));
             }
         }
+        if !attributes.contains_key("username") && entry.has_several_values(&config.login_attribute) {
+            value_lists.insert("username".to_owned(), entry.sorted_values(&config.login_attribute));
+        }
         attributes.entry("username".to_owned()).or_insert_with(|| login.clone());
         attributes.insert("userid".to_owned(), uid.clone());
         // Login attributes are case-insensitive (RFC 4519).

@@ -11,7 +11,7 @@ use tessera_core::policy::validate::check_actions;
 fuzz_target!(|text: &str| {
     let Ok(items) = ActionMap::parse(text) else { return };
     for scope in Scope::ALL {
-        let _ = check_actions(scope.name(), &items, true);
+        let _ = check_actions(scope.name(), &items);
     }
     let _ = replace_legacy_names(text);
     // A value round-trips unless it contains both kinds of quotes.

@@ -120,7 +120,6 @@ reasons! {
     /// An application that checks the first factor itself was identified only by its address.
     ApplicationKeyRequired = "application_key_required", "the application has to send its key";
     ApplicationDisabled = "application_disabled", "the application is disabled";
-    /// The setting `applications.reject_other_clients` is on.
     NoApplication = "no_application", "the client belongs to no application";
     NotInRealm = "not_in_realm", "the user is not in the realm of the application";
     NotInGroup = "not_in_group", "the user is in none of the groups of the application";
@@ -135,6 +134,7 @@ reasons! {
     PasskeyNeedsPassword = "passkey_needs_password", "the passkey has not been used with the password yet";
     UserBlocked = "user_blocked", "the user is blocked";
     TokenSuspended = "token_suspended", "the token is suspended because its owner has left";
+    ForwardTargetStopped = "forward_target_stopped", "the target token is disabled, or its owner may not log in";
     /// The row's `info` has the cause, such as the origin or the signature counter.
     PasskeyRejected = "passkey_rejected", "the response of the passkey was rejected";
     /// The TOTP is the token's own, but too early or too late. The next one resynchronizes the token.

@@ -1,5 +1,6 @@
 //! Applications as decisions see them, and the names of their choices.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
@@ -32,6 +33,11 @@ impl Application {
     #[must_use]
     pub fn oidc(&self) -> Option<&OidcClientV1> {
         self.record.connection.oidc.as_ref()
+    }
+
+    /// Returns the address that stands for its HTTP callers in a test. A network of all addresses has none.
+    pub(crate) fn sample_address(&self) -> Option<IpAddr> {
+        self.networks.iter().find(|network| network.prefix_len() > 0).map(IpNet::addr)
     }
 
     /// Returns where its logins arrive, unless they come by RADIUS.
@@ -86,10 +92,19 @@ pub enum LoginClient {
     /// The request comes from the address of an application that must send its key.
     MissingKey(Arc<Application>),
     InvalidKey,
-    /// A client that belongs to no application.
-    Other,
-    /// A phone, or a diagnosis without a client. `applications.reject_other_clients` does not apply.
+    /// A caller that belongs to no application, and is rejected.
+    Unknown,
+    /// A phone, or a diagnosis without a client. It follows the policies, and needs no application.
     Exempt,
+}
+
+/// Returns the command that lets a caller without an application log users in under LinOTP's rules.
+#[must_use]
+pub fn admitting_command(address: IpAddr) -> String {
+    format!(
+        "tessera app add linotp-{} --type linotp --address {address}",
+        address.to_string().replace(':', "-")
+    )
 }
 
 /// Returns false for token types that are only another password.
@@ -109,7 +124,7 @@ pub fn hash_key(key: &str) -> [u8; 32] {
 }
 
 impl ApplicationKind {
-    pub const ALL: [Self; 4] = [Self::Radius, Self::Pam, Self::Api, Self::Oidc];
+    pub const ALL: [Self; 5] = [Self::Radius, Self::Pam, Self::Api, Self::Oidc, Self::Linotp];
 
     #[must_use]
     pub const fn name(self) -> &'static str {
@@ -118,6 +133,7 @@ impl ApplicationKind {
             Self::Pam => "pam",
             Self::Api => "api",
             Self::Oidc => "oidc",
+            Self::Linotp => "linotp",
         }
     }
 
@@ -131,7 +147,7 @@ impl ApplicationKind {
     #[must_use]
     pub const fn can_carry(self, method: TokenType) -> bool {
         match self {
-            Self::Api => true,
+            Self::Api | Self::Linotp => true,
             Self::Oidc => is_second_factor(method) && !matches!(method, TokenType::U2f),
             Self::Radius | Self::Pam => !matches!(method, TokenType::Fido2 | TokenType::U2f | TokenType::Qr),
         }

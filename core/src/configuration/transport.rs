@@ -11,7 +11,7 @@ use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
 use super::fields::ignored_settings::is_set;
-use super::fields::provider::{SMPP_TLS, fields};
+use super::fields::provider::{SMPP_TLS, fields, key_of};
 use super::fields::{Role, by_role};
 use crate::message::provider_class::ProviderClass;
 use crate::record::ResolverV1;
@@ -65,10 +65,6 @@ impl Encryption {
             (false, false) => Self::Implicit,
         }
     }
-}
-
-fn key_of(class: ProviderClass, role: Role) -> &'static str {
-    by_role(fields(class), role).map_or("", |field| field.key)
 }
 
 fn server(class: ProviderClass, config: &Value) -> &str {

@@ -28,8 +28,6 @@ pub(crate) struct EntryRules {
     /// Whether requests come from a client on the user's behalf, rather than from the user's own device.
     pub(crate) is_relayed: bool,
     pub(crate) authorization: Authorization,
-    /// Whether a user without a token in this realm may use a trusted token of another realm.
-    pub(crate) accepts_trusted_tokens: bool,
     /// Whether `passthru`, `passOnNoToken` and the `PassOnUser…` settings apply.
     pub(crate) accepts_exemptions: bool,
     /// Whether a `forward_server` may verify the user.
@@ -47,7 +45,6 @@ impl EntryPoint {
                 destination: Destination::Application,
                 is_relayed: true,
                 authorization: Authorization::AllPolicies,
-                accepts_trusted_tokens: false,
                 accepts_exemptions: true,
                 accepts_upstream: true,
                 needs_pin_after_password: false,
@@ -57,7 +54,6 @@ impl EntryPoint {
                 destination: Destination::Application,
                 is_relayed: false,
                 authorization: Authorization::AllPolicies,
-                accepts_trusted_tokens: false,
                 accepts_exemptions: false,
                 accepts_upstream: true,
                 needs_pin_after_password: false,
@@ -67,7 +63,6 @@ impl EntryPoint {
                 destination: Destination::SelfService,
                 is_relayed: false,
                 authorization: Authorization::None,
-                accepts_trusted_tokens: true,
                 accepts_exemptions: false,
                 accepts_upstream: true,
                 needs_pin_after_password: false,
@@ -77,7 +72,6 @@ impl EntryPoint {
                 destination: Destination::Administration,
                 is_relayed: false,
                 authorization: Authorization::AdminRealmPolicies,
-                accepts_trusted_tokens: true,
                 accepts_exemptions: false,
                 accepts_upstream: false,
                 needs_pin_after_password: true,

@@ -199,12 +199,25 @@ impl LoginObservations {
         (self.client, self.rules) = (client, None);
     }
 
-    pub(crate) const fn application(&self) -> Option<&Arc<Application>> {
+    /// Returns the login's application if that has rules of its own.
+    ///
+    /// Those with LinOTP's rules count as one, and share their challenges and stored replies: a user may request a code on
+    /// a web page and enter it at the VPN.
+    pub(crate) fn application(&self) -> Option<&Arc<Application>> {
+        self.any_application().filter(|found| !found.record.is_linotp())
+    }
+
+    pub(crate) fn is_at_linotp_application(&self) -> bool {
+        self.any_application().is_some_and(|found| found.record.is_linotp())
+    }
+
+    /// Returns the login's application, of whatever type.
+    pub(crate) const fn any_application(&self) -> Option<&Arc<Application>> {
         match &self.client {
             Some(LoginClient::Application(application) | LoginClient::MissingKey(application)) => {
                 Some(application)
             }
-            Some(LoginClient::InvalidKey | LoginClient::Other | LoginClient::Exempt) | None => None,
+            Some(LoginClient::InvalidKey | LoginClient::Unknown | LoginClient::Exempt) | None => None,
         }
     }
 

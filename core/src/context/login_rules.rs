@@ -22,8 +22,8 @@ pub(crate) struct LoginRules {
     pub(crate) grace_until: Option<UnixMillis>,
     /// Whether `passthru`, `passOnNoToken` and the `PassOnUser…` settings can let a user in.
     pub(crate) accepts_exemptions: bool,
-    /// Whether policies may enroll or exempt a user without a token. Once other clients are rejected, self-service must
-    /// not remain as a way to get a token with a password.
+    /// Whether policies may enroll or exempt a user without a token. Where no caller has LinOTP's rules, self-service
+    /// must not remain as a way to get a token with a password.
     pub(crate) follows_tokenless_policies: bool,
     /// Whether a login by serial is checked as its owner's, as in privacyIDEA. LinOTP checks it without a user.
     pub(crate) serial_implies_owner: bool,
@@ -44,7 +44,7 @@ impl LoginRules {
             prompts_for_otp: record.is_some_and(|record| record.prompts_for_otp),
             grace_until: record.and_then(|record| record.grace_until),
             accepts_exemptions: record.is_none(),
-            follows_tokenless_policies: record.is_none() && !configuration.settings.rejects_other_clients(),
+            follows_tokenless_policies: record.is_none() && configuration.has_linotp_callers(),
             serial_implies_owner: record.is_some()
                 || (is_like_privacyidea && (may_set(OTPPIN.name) || may_set(CHALLENGE_RESPONSE.name))),
             forwards_by_serial: is_like_privacyidea && may_set(FORWARD_SERVER.name),

@@ -11,7 +11,8 @@ use std::sync::Arc;
 use self::small_map::SmallMap;
 use crate::configuration::Configuration;
 use crate::policy::PolicySet;
-use crate::record::{IndexKey, Key, Record, TokenTrustV1, TokenV1, UsageV1};
+use crate::record::token_info::{self, FORWARD_SERIAL};
+use crate::record::{IndexKey, Key, Record, TokenTrustV1, TokenType, TokenV1, UsageV1};
 use crate::state::txn::{Dependency, Expectation, LARGE_TXN_BYTES_MAX, Revision, TXN_BYTES_MAX};
 use crate::state::{Slot, StateRead};
 use crate::user::Serial;
@@ -80,8 +81,9 @@ impl<'a> View<'a> {
         keys.extend(self.written_keys().cloned());
         keys.retain(|key| policies.is_none() || !matches!(key, Key::Policy(_)));
         let revision = self.configuration().revision;
+        let state = self.state;
         let records = keys.into_iter().filter_map(|key| self.get(&key).map(|record| (key, record)));
-        Configuration::compile(revision, records, policies)
+        Configuration::compile(state, revision, records, policies)
     }
 
     /// Returns a record, taking pending writes into account.
@@ -132,6 +134,14 @@ impl<'a> View<'a> {
         }
     }
 
+    /// Returns the token to which a `forward` token refers, whatever its state.
+    pub(crate) fn forward_target(&mut self, token: &TokenV1) -> Option<(Serial, Arc<TokenV1>)> {
+        let serial =
+            token_info::text(&token.info, FORWARD_SERIAL).filter(|_| token.token_type == TokenType::Forward);
+        let serial = Serial::from(serial?);
+        self.token(&serial).map(|target| (serial, target))
+    }
+
     /// Returns a token's usage, or the default if it has never been used.
     pub fn usage(&mut self, serial: &Serial) -> Arc<UsageV1> {
         match self.get(&Key::Usage(serial.clone())) {
@@ -164,8 +174,8 @@ impl<'a> View<'a> {
         self.state
     }
 
-    /// Returns a token's trust before this request. Needs no precondition, because level and issuer change only together
-    /// with the token.
+    /// Returns a token's ownership record before this request. Needs no precondition, because it changes only together
+    /// with the token, or to admit a login that was rejected.
     pub(crate) fn stored_trust(&self, serial: &Serial) -> Option<Arc<TokenTrustV1>> {
         let slot = self.state.record(&Key::TokenTrust(serial.clone()))?;
         if let Record::TokenTrust(trust) = slot.record { Some(trust) } else { None }

@@ -12,10 +12,10 @@ use crate::decide::selfservice::session::{SelfServiceAction, Session};
 use crate::decide::selfservice::sign_in::SignInFailure;
 use crate::decision::facts::Administrator;
 use crate::decision::{LoginSubject, Refusal, Stop};
-use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
 use crate::record::{EntryPoint, SessionStage};
 use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::token::fido2::public_domain;
 use crate::user::TransactionId;
 
 /// Returns the request for the sign-in page's challenge, if an administrator could have a passkey that works alone.
@@ -23,10 +23,9 @@ use crate::user::TransactionId;
 pub fn passkey_challenge(
     Configuration { settings, policies, .. }: &Configuration,
 ) -> Option<AdminPasskeyChallenge> {
-    let asks_for_tokens = settings.admins_need_token() || policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name);
-    let has_passkeys =
-        settings.selfservice_base_url().is_some() && policies.may_set(FIDO2_RP_ID.scope, FIDO2_RP_ID.name);
-    (asks_for_tokens && has_passkeys).then_some(AdminPasskeyChallenge(()))
+    let has_passkeys = settings.selfservice_base_url().is_some()
+        && (public_domain(settings).is_some() || policies.may_set(FIDO2_RP_ID.scope, FIDO2_RP_ID.name));
+    has_passkeys.then_some(AdminPasskeyChallenge(()))
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -2,8 +2,9 @@
 
 pub mod api_key;
 pub mod audit_access;
-pub mod common_passwords;
+mod common_passwords;
 pub mod end_all_sessions;
+pub mod invite;
 pub mod local_accounts;
 pub mod own_password;
 pub mod own_permissions;

@@ -14,6 +14,7 @@ mod file;
 pub(crate) mod history;
 mod item;
 mod masking;
+mod prune;
 mod queries;
 mod rollback;
 mod safety;

@@ -8,18 +8,19 @@ pub(crate) mod account_status;
 pub mod accounts;
 pub(crate) mod block;
 pub(crate) mod coverage;
-pub(crate) mod departure;
+pub mod departure;
 pub mod enrollment;
 pub(crate) mod factor;
 pub(crate) mod required;
 pub(crate) mod upstream;
 
 use self::accounts::{Match, Person, has_records};
+use self::departure::Suspension;
 use self::enrollment::{Enrollment, Reason};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decision::Stop;
-use crate::record::{BlockV1, DepartureV1};
+use crate::record::BlockV1;
 use crate::user::{Owner, RealmName, ResolverName, Serial};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,8 +56,10 @@ pub struct PersonStatus {
     /// Whether the reason lies only in other realms, so that a policy which names this realm can still waive the factor.
     pub is_elsewhere: bool,
     pub block: Option<BlockV1>,
-    /// The tokens of a former holder of the user's ID.
-    pub suspended: Vec<(Serial, DepartureV1)>,
+    /// The other login under which the user's ID was blocked here.
+    pub blocked_as: Option<Box<str>>,
+    /// The tokens that may be those of a former holder of the user's ID.
+    pub suspended: Vec<(Serial, Suspension)>,
     /// The other accounts that have, had or need a token.
     pub accounts: Vec<(Owner, Match)>,
 }
@@ -82,7 +85,9 @@ impl PersonStatus {
         let is_enrollments = reason == enrollment.reason;
         let is_elsewhere = is_enrollments && enrollment.is_elsewhere();
         let resolver = enrollment.resolver.filter(|_| is_enrollments).map(|spec| spec.resolver());
-        Ok(Self { reason, resolver, is_elsewhere, block, suspended, accounts })
+        let inherited = block::stored(cx, &user.owner).filter(|own| own.realms.contains_key(&user.realm));
+        let blocked_as = inherited.filter(|_| block.is_none()).map(|own| own.login.clone());
+        Ok(Self { reason, resolver, is_elsewhere, block, blocked_as, suspended, accounts })
     }
 
     /// Returns the status of a login that no resolver of the realm has, if its tokens were suspended.
@@ -97,6 +102,7 @@ impl PersonStatus {
             resolver: None,
             is_elsewhere: false,
             block: None,
+            blocked_as: None,
             suspended: Vec::new(),
             accounts: Vec::new(),
         }

@@ -11,7 +11,7 @@ use crate::decision::availability::Availability;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::OTPPIN;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, FirstFactor, Pin, TokenV1};
+use crate::record::{FirstFactor, Pin, TokenV1};
 use crate::secret::{Purpose, SealError, Sealed, SecretText, constant_time_eq};
 use crate::user::user_input::unicode_forms;
 use crate::user::{RealmName, Serial};
@@ -34,16 +34,9 @@ pub fn otp_pin_mode(
         });
     }
     if let Some(user) = auth.user {
-        let target = PolicyTarget::user(user);
-        // Where administrators do not know their token's PIN, they follow the same policies as users.
-        let follows_users =
-            auth.entry == EntryPoint::Admin && !cx.view.configuration().settings.admins_use_token_pin();
-        let mode = if follows_users {
-            value(cx, &OTPPIN, target)?
-        } else {
-            value_for_entry_point(cx, auth.entry, &OTPPIN, target)?
-        };
-        return Ok(mode.unwrap_or_default());
+        return Ok(
+            value_for_entry_point(cx, auth.entry, &OTPPIN, PolicyTarget::user(user))?.unwrap_or_default()
+        );
     }
     for serial in serials {
         let Some(token) = cx.view.token(serial) else { continue };

@@ -85,10 +85,12 @@ pub(crate) fn resolve_owner_or_fail(
 /// Returns a realm shared by the token and its owner, or else the owner's first realm.
 pub(crate) fn realm_of_owner(cx: &mut Context<'_>, token: &TokenV1, owner: &Owner) -> Option<RealmName> {
     let realms = realms_of(cx, owner);
-    let common = token.realms.iter().find(|realm| realms.contains(realm));
+    let is_open = |realm: &RealmName| realm.as_str() != ADMIN_REALM || !cx.login.is_at_linotp_application();
+    let common = token.realms.iter().filter(|realm| realms.contains(realm) && is_open(realm));
     // Pick the admin realm only as a last resort, because a role for a directory group puts every user of that
     // directory in the admin realm.
-    common.or_else(|| realms.iter().min_by_key(|realm| realm.as_str() == ADMIN_REALM)).cloned()
+    let is_last = |realm: &&RealmName| realm.as_str() == ADMIN_REALM;
+    common.min_by_key(is_last).or_else(|| realms.iter().min_by_key(is_last)).cloned()
 }
 
 /// Lets policy conditions query resolvers through the request's context.

@@ -1,12 +1,13 @@
 //! Administrator permissions.
 //!
-//! A scope with no active policy is open to all administrators. Once the scope has an active policy, administrators who
+//! A scope with no active policy is open to all administrators (`open_scopes.rs`). Once it has one, administrators who
 //! match no policy are denied. Permissions in scope `admin` are per realm; all others are [`system_wide`].
 
 pub(crate) mod device_routes;
 pub(crate) mod escalation;
 mod event_sinks;
 pub(crate) mod grants;
+mod open_scopes;
 mod protected_accounts;
 pub(crate) mod reach;
 mod system_wide;
@@ -65,17 +66,18 @@ pub(crate) fn visible_realms(
 ) -> Result<Vec<RealmName>, Stop> {
     require(cx, action)?;
     let configuration = cx.view.configuration();
-    let mut granted: BTreeSet<Box<str>> = BTreeSet::new();
+    let mut granted = Vec::new();
     let facts = cx.facts;
     if let Some(administrator) = &facts.caller.administrator {
         let subject = subject(cx, PolicyTarget::administrator(administrator))?;
         let lookup = Lookup { skip_false_actions: true, ..Lookup::strict(action.scope, action.name) };
         for found in configuration.policies.select(&lookup, &subject, cx)? {
-            granted.extend(found.policy.realm().raw_entries().map(Box::from));
+            granted.push(found.policy.realm());
         }
     }
-    let allows_all = granted.is_empty() || granted.contains("*");
-    let visible = |realm: &&RealmName| allows_all || granted.contains(realm.as_str());
+    let visible = |realm: &&RealmName| {
+        granted.is_empty() || granted.iter().any(|column| column.specificity(realm.as_str()).is_some())
+    };
     let requested: Vec<RealmName> = requested
         .split(',')
         .map(str::trim)
@@ -134,7 +136,9 @@ pub(crate) fn granted_realms(cx: &mut Context<'_>, actions: &[&str]) -> Result<G
         let lookups: Vec<Lookup<'_>> = if actions.is_empty() { vec![lookup] } else { lookups.collect() };
         for lookup in lookups {
             for found in configuration.policies.select(&lookup, &subject, cx)? {
-                realms.extend(found.policy.realm().raw_entries().map(Box::from));
+                realms.extend(
+                    found.policy.realm().covered(configuration.realms.keys()).into_iter().map(Box::from),
+                );
             }
         }
     }

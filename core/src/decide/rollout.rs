@@ -6,7 +6,7 @@
 pub mod application_users;
 pub mod group_list;
 pub mod invitations;
-mod job_store;
+pub(crate) mod job_store;
 pub mod method_check;
 mod realm_users;
 mod recipient;

@@ -1,7 +1,6 @@
 //! Cluster configuration: settings, policies, message providers, RADIUS clients and the license.
 
 pub mod applications;
-pub mod applications_only;
 pub mod blocked_sources;
 pub mod doctor;
 pub mod issuer;
@@ -15,4 +14,5 @@ pub mod self_enrollment;
 pub mod settings;
 pub mod setup_checklist;
 pub mod sinks;
+pub mod strict;
 pub mod subscription;

@@ -16,8 +16,8 @@ use tessera_core::decision::facts::{Answer, Caller, Facts, LongList, ProviderTes
 use tessera_core::decision::{Decision, Effect, Refusal, Step};
 use tessera_core::message::OutgoingMessage;
 use tessera_core::record::{
-    FORMAT_LEVEL, IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, SettingV1, SettingValue,
-    TokenHead, TokenV1, UsageV1,
+    ApplicationV1, ConnectionV1, FORMAT_LEVEL, IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1,
+    SettingV1, SettingValue, TokenHead, TokenV1, UsageV1,
 };
 use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 use tessera_core::resolver::roster::Roster;
@@ -166,7 +166,25 @@ impl TestState {
             failing_providers: BTreeSet::new(),
         };
         state.set_format_level(FORMAT_LEVEL);
+        state.admit_all_callers();
         state
+    }
+
+    /// Adds the application `linotp` for all addresses, which a new state has.
+    pub(crate) fn admit_all_callers(&mut self) {
+        let networks = vec!["0.0.0.0/0".into(), "::/0".into()];
+        let record = ApplicationV1::linotp(ConnectionV1 { networks, ..ConnectionV1::default() });
+        self.put(Key::Application("linotp".into()), Record::application(record));
+    }
+
+    /// Removes that application, so that callers without another are rejected.
+    pub(crate) fn reject_unknown_callers(&mut self) {
+        self.delete(Key::Application("linotp".into()));
+    }
+
+    pub(crate) fn without_callers(mut self) -> Self {
+        self.reject_unknown_callers();
+        self
     }
 
     /// Creates a state with sample users, whose passwords are `<login>-password`.

@@ -69,7 +69,6 @@ pub(crate) fn is_restriction(scope: Scope, name: &str) -> bool {
             authorization::TOKENTYPE,
             authorization::SERIAL,
             authentication::OTPPIN,
-            authentication::MFA_LOGIN,
             authentication::FIDO2_USER_VERIFICATION,
             selfservice::MFA_LOGIN,
         ]
@@ -127,7 +126,7 @@ pub fn has_effect(scope: Scope, policy: &ActionMap, name: &str, value: &RawValue
     {
         return false;
     }
-    if bool::read(value) == Some(true) {
+    if bool::read(value) == Some(true) || is_one_of!(scope, name, [selfservice::MFA_LOGIN]) {
         return true;
     }
     // Every other permission in the scope implies these.

@@ -32,9 +32,3 @@ pub(crate) fn split_negation(entry: &str) -> (bool, &str) {
 fn entries(list: &str, separator: char) -> impl Iterator<Item = &str> {
     list.split(separator).map(str::trim).filter(|entry| !entry.is_empty())
 }
-
-/// Returns true if a realm or client column has an exclusion that its `*` overrides.
-pub(crate) fn has_overridden_exclusion(column: &str) -> bool {
-    entries(column, ',').any(|entry| entry == "*")
-        && entries(column, ',').any(|entry| split_negation(entry).0)
-}

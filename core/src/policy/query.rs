@@ -414,7 +414,7 @@ impl Policy {
         }
         let anywhere = condition.specificity(RequestClient { address: None, ..client });
         let restricts = lookup.action.is_some_and(|action| self.restricts(lookup.scope, action));
-        Ok(anywhere.filter(|class| *class == Specificity::Wildcard || restricts))
+        Ok(anywhere.filter(|_| condition.accepts_any() || restricts))
     }
 
     /// Returns true if the policy's value of an action can only make a login harder.

@@ -157,10 +157,6 @@ impl Policy {
             .flatten()
     }
 
-    pub(crate) fn depends_on_time(&self) -> bool {
-        self.time.as_ref().is_ok_and(|time| !time.is_always())
-    }
-
     pub(crate) fn may_match_network(&self, network: &ipnet::IpNet) -> bool {
         self.client.iter().all(|condition| condition.may_match(network))
     }

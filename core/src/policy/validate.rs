@@ -58,26 +58,23 @@ pub fn normalize_policy(record: PolicyV1) -> Result<PolicyV1, InvalidColumn> {
     Ok(PolicyV1 { active, time, ..record })
 }
 
-/// Checks the actions of a policy.
-///
-/// A string or set action without a value is always rejected. Action names and values are only checked if `strict` is
-/// set. `strict` comes from the `policy_action_validation` setting.
-pub fn check_actions(scope: &str, items: &ActionMap, strict: bool) -> Result<(), InvalidAction> {
+/// Checks the names and values of a policy's actions.
+pub fn check_actions(scope: &str, items: &ActionMap) -> Result<(), InvalidAction> {
     let known_scope = Scope::find(scope);
-    if strict && known_scope.is_none() && !is_misspelled_scope(scope, items) {
+    if known_scope.is_none() && !is_misspelled_scope(scope, items) {
         return Err(InvalidAction::Scope(scope.into()));
     }
     let Some(scope) = known_scope else { return Ok(()) };
     if matches!(scope, Scope::Ocra | Scope::Ocra2) {
         return Ok(());
     }
-    items.iter().try_for_each(|(key, written)| check_action(scope, key, written, strict))
+    items.iter().try_for_each(|(key, written)| check_action(scope, key, written))
 }
 
 /// Checks one action, as [`check_actions`] does.
-pub fn check_action(scope: Scope, key: &str, raw: &RawValue, strict: bool) -> Result<(), InvalidAction> {
+pub fn check_action(scope: Scope, key: &str, raw: &RawValue) -> Result<(), InvalidAction> {
     let Some(definition) = catalogue::find(scope, key) else {
-        if strict && !is_accepted_unlisted_action(scope, key) {
+        if !is_accepted_unlisted_action(scope, key) {
             return Err(InvalidAction::Unknown { scope, action: key.into() });
         }
         return Ok(());
@@ -86,10 +83,10 @@ pub fn check_action(scope: Scope, key: &str, raw: &RawValue, strict: bool) -> Re
         return Err(InvalidAction::MissingValue(definition.name));
     }
     check_grammar(definition.name, raw)?;
-    if strict { check_value(definition, raw) } else { Ok(()) }
+    check_value(definition, raw)
 }
 
-/// Checks values that have their own syntax, even in non-strict mode, because an invalid one would break every login.
+/// Checks values that have their own syntax.
 fn check_grammar(action: &'static str, raw: &RawValue) -> Result<(), InvalidAction> {
     let value = Box::<str>::read(raw).unwrap_or_default();
     let expected = if action == RADIUS_REPLY.name {
@@ -171,8 +168,8 @@ mod tests {
     use super::*;
 
     #[track_caller]
-    fn check(scope: &str, action: &str, strict: bool, expected: bool) {
-        let result = check_actions(scope, &ActionMap::parse(action).unwrap(), strict);
+    fn check(scope: &str, action: &str, expected: bool) {
+        let result = check_actions(scope, &ActionMap::parse(action).unwrap());
         assert_eq!(result.is_ok(), expected, "{scope}: {action}: {result:?}");
     }
 
@@ -227,6 +224,7 @@ mod tests {
             ("authentication", "smstext=\"Hello, your otp is <otp>\"", true),
             ("authentication", "smstext=", true),
             ("authentication", "smstext", false),
+            ("authentication", "forward_server", false),
             ("authentication", "qrtanurl.app2=https://a", true),
             ("authentication", "fido2_user_verification_requirement=preferred", true),
             ("authentication", "fido2_user_verification_requirement=always", false),
@@ -258,23 +256,7 @@ mod tests {
             ("ocra2", "*", true),
             ("nosuch", "a", false),
         ] {
-            check(scope, action, true, expected);
-        }
-    }
-
-    #[test]
-    fn lenient_mode_rejects_only_missing_values() {
-        for (scope, action, expected) in [
-            ("authentication", "otppin=4, nosuch, autosms=maybe", true),
-            ("authentication", "*", true),
-            ("nosuch", "a", true),
-            ("authentication", "otppin", false),
-            ("authentication", "forward_server", false),
-            ("authentication", "smstext", false),
-            ("authentication", "autosms", true),
-            ("enrollment", "maxtoken", true),
-        ] {
-            check(scope, action, false, expected);
+            check(scope, action, expected);
         }
     }
 }

@@ -54,6 +54,35 @@ impl Record {
 }
 
 impl ApplicationV1 {
+    /// Returns an enabled application with LinOTP's rules. Its realm is empty, which is the name of none.
+    #[must_use]
+    pub fn linotp(connection: ConnectionV1) -> Self {
+        Self {
+            kind: ApplicationKind::Linotp,
+            enabled: true,
+            connection,
+            realm: "".into(),
+            groups: Vec::new(),
+            first_factor: FirstFactor::Pin,
+            methods: None,
+            grace_until: None,
+            replies: Vec::new(),
+            prompts_for_otp: false,
+        }
+    }
+
+    #[must_use]
+    pub fn is_linotp(&self) -> bool {
+        self.kind == ApplicationKind::Linotp
+    }
+
+    /// Returns true if only RADIUS clients connect it, so that its addresses and secret are theirs.
+    #[must_use]
+    pub fn is_radius(&self) -> bool {
+        let ConnectionV1 { radius_clients, networks, .. } = &self.connection;
+        self.kind == ApplicationKind::Radius || (!radius_clients.is_empty() && networks.is_empty())
+    }
+
     /// Returns true if some caller can log users in. An address is not enough to be trusted with the first factor.
     #[must_use]
     pub fn is_reachable(&self) -> bool {
@@ -77,6 +106,8 @@ pub enum ApplicationKind {
     Pam,
     Api,
     Oidc,
+    /// Follows LinOTP's rules: the request and the policies decide. Only `enabled` and `connection` apply.
+    Linotp,
 }
 
 /// Variants are stored by position, so only append new ones.
@@ -91,7 +122,8 @@ pub enum FirstFactor {
     Application,
 }
 
-/// What identifies an application's requests. No two applications share any of it.
+/// What identifies an application's requests. No two applications share any of it, but the networks of
+/// [`ApplicationKind::Linotp`] may overlap others.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConnectionV1 {
     pub radius_clients: Vec<RadiusClientName>,

@@ -23,5 +23,6 @@ impl Record {
     /// Returns true for a new form under a key that is not new.
     pub(crate) fn is_new(&self) -> bool {
         matches!(self, Self::Undo(entry) if entry.action == UndoAction::Replace)
+            || matches!(self, Self::Application(application) if application.is_linotp())
     }
 }

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::oidc::{OidcSessionV1, RefreshGrantV1};
+use super::ownership::TrustLevel;
 use super::session::SessionV1;
 use super::token::TokenType;
-use super::trust::TrustLevel;
 use crate::secret::PinHash;
 use crate::user::{RealmName, Serial};
 
@@ -55,6 +55,7 @@ pub struct ShownFactorV1 {
     pub methods: Vec<TokenType>,
     /// Empty for all realms.
     pub realms: Vec<RealmName>,
+    /// No rule reads it.
     pub level: TrustLevel,
     pub is_self_enrolled: bool,
     /// Whether an administrator issued it as a way to get another token.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::secret::{PinHash, Sealed};
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName};
@@ -122,6 +123,12 @@ pub const WAS_PAIRED_KEY: &str = "was_paired";
 pub const UNVERIFIED_KEY: &str = "first_code";
 
 impl TokenV1 {
+    /// A token without realms is valid in all but that of the administrators.
+    #[must_use]
+    pub fn is_valid_in(&self, realm: &RealmName) -> bool {
+        self.realms.contains(realm) || (self.realms.is_empty() && realm.as_str() != ADMIN_REALM)
+    }
+
     /// Returns true if the token is a candidate for logins, meaning that it is enabled or still being paired.
     #[must_use]
     pub fn is_usable(&self) -> bool {

@@ -51,7 +51,7 @@ pub fn limit(info: &TokenInfo, key: &'static str) -> Result<Option<u64>, Invalid
 }
 
 /// LinOTP's token info key for the serial of a forward token's target.
-pub(crate) const FORWARD_SERIAL: &str = "forward.serial";
+pub const FORWARD_SERIAL: &str = "forward.serial";
 
 /// Marks a token that was reported lost, until it is enabled again (a Tessera extension).
 pub(crate) const LOST: &str = "reported_lost";

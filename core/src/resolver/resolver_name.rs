@@ -22,10 +22,14 @@ pub struct ResolverRef {
 }
 
 impl Owner {
-    /// SCIM (RFC 7643 section 3.1) and Entra ID promise never to reassign an ID, whatever its form.
+    /// SCIM (RFC 7643 section 3.1) and Entra ID promise never to reassign an ID, whatever its form. A binary GUID, such as
+    /// `objectGUID`, is 32 hex digits.
     pub(crate) fn has_permanent_id(&self) -> bool {
+        let id = self.user_id.as_str();
+        let is_guid = id.len() == 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
         self.user_id.class().is_permanent
-            || parse_spec(self.resolver.as_str()).is_some_and(|(kind, _)| kind.is_http())
+            || parse_spec(self.resolver.as_str())
+                .is_some_and(|(kind, _)| kind.is_http() || (kind == ResolverKind::Ldap && is_guid))
     }
 }
 

@@ -56,7 +56,7 @@ fn is_url(text: &str) -> bool {
 }
 
 /// Strips the portal's path, which people copy from the address bar. Returns `None` if `url` is not an HTTP URL.
-pub(super) fn base_url(url: &str) -> Option<&str> {
+pub(crate) fn base_url(url: &str) -> Option<&str> {
     let url = url.trim_end_matches('/');
     url.strip_suffix("/selfservice").into_iter().chain([url]).find(|base| is_url(base))
 }
@@ -67,9 +67,8 @@ pub fn has_path(url: &str) -> bool {
     base_url(url.trim()).and_then(Url::parse).is_some_and(|url| !url.tail.is_empty())
 }
 
-/// Such a URL is accepted, because links do work behind a proxy that serves both the path and the root.
-pub const PATH_WARNING: &str = "has a path, but the web pages work only at the root of a host; \
-    links fail unless a proxy removes the path and also forwards the root";
+pub const PATH_PROBLEM: &str =
+    "the public URL must not have a path, because the web pages work only at the root of a host";
 
 /// Parses an address with an optional port, quotes and brackets.
 #[must_use]

@@ -14,11 +14,22 @@ pub struct Spec {
     pub alias: Option<(&'static str, &'static str)>,
     /// The safe choice if the stored value is invalid. Without one, the requests that need the setting fail.
     pub safe: Option<&'static str>,
+    /// Whether another value can delete data. Pruning and rollbacks leave such a setting alone.
+    pub(crate) is_retention: bool,
     is_clamped: bool,
 }
 
 pub(super) const fn row(key: &'static str, value_type: ValueType, default: &'static str) -> Spec {
-    Spec { key, value_type, default, is_listed: false, alias: None, safe: Some(default), is_clamped: false }
+    Spec {
+        key,
+        value_type,
+        default,
+        is_listed: false,
+        alias: None,
+        safe: Some(default),
+        is_retention: false,
+        is_clamped: false,
+    }
 }
 
 impl Spec {
@@ -32,6 +43,10 @@ impl Spec {
 
     pub(super) const fn if_invalid(self, value: &'static str) -> Self {
         Self { safe: Some(value), ..self }
+    }
+
+    pub(super) const fn retention(self) -> Self {
+        Self { is_retention: true, ..self }
     }
 
     pub(super) const fn no_fallback(self) -> Self {

@@ -7,7 +7,7 @@
 use super::spec::{Spec, row};
 use super::value_type::OnWords::{Any, ExactlyTrue, True};
 use super::value_type::ValueType::{self, Duration, Number, Secret, Switch, Text, Unused};
-use super::{Settings, formats, protection, security, user_lookup};
+use super::{Settings, formats, protection, user_lookup};
 use crate::algo::hotp::WINDOW_MAX;
 use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 
@@ -67,12 +67,7 @@ table! {
     row("linotpPolicy.pin_s", formats::PATTERN, "[.:,;-_<>+*!/()=?$§%&#~^]").no_fallback() => pin_symbols: &str;
 
     // Security
-    safeguard(security::ADMIN_TOKEN_PIN) => admins_use_token_pin: bool;
-    // Off if invalid, because nothing has checked that an Owner could still sign in.
-    row(security::ADMIN_TOKEN_REQUIRED, SWITCH, "False") => admins_need_token: bool;
-    row(security::STRICT_ADMIN_ACCOUNTS, SWITCH, "False").if_invalid("True") => has_strict_admin_accounts: bool;
-    row(security::INIT_RESETS_COUNTER, SWITCH, "False") => init_resets_counter: bool;
-    row(security::REJECT_OTHER_CLIENTS, SWITCH, "False").if_invalid("True") => rejects_other_clients: bool;
+    row("security.init_resets_counter", SWITCH, "False") => init_resets_counter: bool;
     row("security.max_push_prompts", USER_LIMIT, "10").clamped() => push_prompts_max: usize;
     row("security.max_messages", USER_LIMIT, "10").clamped() => messages_max: usize;
     row("security.max_open_challenges", USER_LIMIT, "10").clamped() => open_challenges_max: usize;
@@ -123,15 +118,15 @@ table! {
     row("TransactionIdLength", Number(12, 17), "17") => transaction_id_length: u32;
 
     // Retention and background jobs. An invalid value never causes a deletion.
-    row("undo.retention_days", Number(0, 365), "7").clamped() => undo_days: u32;
-    row("undo.max_changes", Number(0, 2_000_000), "200000").clamped() => undo_changes_max: usize;
+    row("undo.retention_days", Number(0, 365), "7").clamped().retention() => undo_days: u32;
+    row("undo.max_changes", Number(0, 2_000_000), "200000").clamped().retention() => undo_changes_max: usize;
     row("notifications.events", formats::EVENTS, "all") => notified_events: &str;
     row("notifications.per_minute", Number(1, 60_000), "60").clamped() => notices_per_minute: u32;
     row("leavers.enabled", SWITCH, "False") => runs_leavers_job: bool;
     row("leavers.unused_after", formats::PERIOD, "0") => unused_after: Option<u64>;
-    row("leavers.remove_after", formats::PERIOD, "30d").alias("", "0").if_invalid("0") => remove_leavers_after: Option<u64>;
-    row("audit.retention_days", formats::RETENTION, "0") => audit_days_max: Option<u64>;
-    row("audit.retention_rows", formats::RETENTION, "10000000").listed().alias("", "0").if_invalid("0") => audit_rows_max: Option<u64>;
+    row("leavers.remove_after", formats::PERIOD, "30d").alias("", "0").if_invalid("0").retention() => remove_leavers_after: Option<u64>;
+    row("audit.retention_days", formats::RETENTION, "0").retention() => audit_days_max: Option<u64>;
+    row("audit.retention_rows", formats::RETENTION, "10000000").listed().alias("", "0").if_invalid("0").retention() => audit_rows_max: Option<u64>;
 
     // Clients, resolvers and other servers
     row("client.FORWARDED_PROXY", formats::NETWORKS, "") => trusted_proxies: Option<&str>;
@@ -149,7 +144,6 @@ table! {
 
     // Policies, the API and the cluster
     row("policy_time_zone", formats::ZONE, "UTC") => time_zone_name: &str;
-    safeguard("policy_action_validation") => validates_policy_actions: bool;
     row("linotpGetotp.active", SWITCH, "False") => allows_otp_retrieval: bool;
     row("pagesize", POSITIVE, "50").clamped() => page_size: u32;
     row("errors", formats::ERROR_CODES, "") => http_error_codes: Option<&str>;
@@ -176,11 +170,6 @@ table! {
     row("resolver_lookup_cache.enabled", SWITCH, "False").listed();
     row("resolver_lookup_cache.expiration", DURATION, "64800").listed();
     row("certificates.use_system_certificates", SWITCH, "False").listed();
-}
-
-/// A protection that is on unless an administrator turns it off.
-const fn safeguard(key: &'static str) -> Spec {
-    row(key, SWITCH, "True").listed()
 }
 
 /// A token type's own challenge lifetime. An empty value leaves it to `DefaultChallengeValidityTime`.

@@ -15,7 +15,7 @@ pub fn first_resolver_key(realm: &str) -> String {
 }
 
 /// Returns the realm of a [`first_resolver_key`]. Administrators' sign-ins try every resolver, so their realm has none.
-pub(super) fn first_resolver_realm(key: &str) -> Option<&str> {
+pub(crate) fn first_resolver_realm(key: &str) -> Option<&str> {
     let realm = key.strip_prefix(FIRST_RESOLVER_PREFIX)?;
     (realm != ADMIN_REALM && !realm.contains(char::is_uppercase)).then_some(realm)
 }

@@ -6,6 +6,7 @@ use super::user_lookup::first_resolver_realm;
 use super::{DEFAULT_REALM, Spec, ValueType, stored_key};
 use crate::record::TokenType;
 use crate::settings::branding::{self, ACCENT_KEY, BANNER_KEY, LOGO_KEY, is_branding_key};
+use crate::text::suggestion::nearest;
 
 /// Returns the row of a key, with or without the `linotp.` prefix.
 #[must_use]
@@ -35,14 +36,8 @@ fn family(key: &str) -> Option<&'static str> {
 /// Returns the known key that an unknown one most resembles, unless more than a third of it differs.
 #[must_use]
 pub fn nearest_key(key: &str) -> Option<&'static str> {
-    let key = stored_key(key).to_lowercase();
-    let distance = |known: &'static str| {
-        let name = known.to_lowercase();
-        let differs_by_prefix = name.ends_with(&format!(".{key}")) || key.ends_with(&format!(".{name}"));
-        (if differs_by_prefix { 1 } else { strsim::osa_distance(&key, &name) }, known)
-    };
     let known = TABLE.iter().map(|spec| spec.key).chain([DEFAULT_REALM, LOGO_KEY, ACCENT_KEY, BANNER_KEY]);
-    known.map(distance).min().filter(|(distance, _)| *distance <= key.len() / 3).map(|(_, known)| known)
+    nearest(stored_key(key), known)
 }
 
 /// Returns true if Tessera cannot read this key's value once it is encrypted.

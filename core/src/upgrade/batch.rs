@@ -38,12 +38,15 @@ impl Request for Batch {
     const IS_CONVERSION: bool = true;
     const NEEDS_READ_BARRIER: bool = true;
     const NEEDS_LONG_TIMEOUT: bool = true;
+    const QUESTIONS_MAX: usize = 4096;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         (self.convert)(cx, self)?;
         let mut unavailable = self.unavailable.clone();
         for (question, answer) in cx.facts.answers.iter() {
-            if let (Question::UsersById { resolver, .. }, Some(_)) = (question, answer.resolver_failure()) {
+            if let Question::UsersById { resolver, .. } | Question::Roster { resolver, .. } = question
+                && answer.resolver_failure().is_some()
+            {
                 unavailable.insert(resolver.spec.clone());
             }
         }

@@ -176,12 +176,12 @@ fn a_resolver_that_is_down_is_asked_once_and_stops_no_conversion() {
         add_token(&mut state, serial, Some(("staff", id)), &["corp"]);
         state.delete(Key::TokenTrust(serial.into()));
     }
-    let batch = |serial: &str| Batch::new(trust::convert, vec![Key::Token(serial.into())]);
+    let batch = |serial: &str| Batch::new(owner_logins::convert, vec![Key::Token(serial.into())]);
     state.unavailable_resolvers.insert(TestState::spec("staff"));
     let (written, unavailable) = state.run(&batch("A")).unwrap();
     assert_eq!((written, &unavailable), (1, &[TestState::spec("staff")].into()));
     state.unavailable_resolvers.clear();
     state.run(&Batch { unavailable, ..batch("B") }).unwrap();
-    assert_eq!(trust::find(&state), []);
-    assert_eq!(crate::decide::tokens::trust::owner_logins::tokens_without_login(&state).len(), 2);
+    assert_eq!(owner_logins::find(&state), []);
+    assert_eq!(crate::decide::tokens::ownership::owner_logins::tokens_without_login(&state).len(), 2);
 }

@@ -1,4 +1,7 @@
 //! Lets users present a second factor to `/userservice`, where `security.userservice_factor` was off and it needed none.
+//!
+//! Up to 0.4.0, the password alone also opened self-service wherever `mfa_login` was off. LinOTP's clients may rely on
+//! that, so the users of such a policy get `mfa_login=false`, which 0.4.0 ignores.
 
 use std::sync::Arc;
 
@@ -7,7 +10,7 @@ use super::switches::was_off;
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::policy::step_up::verify_policy;
+use crate::policy::step_up::{Addition, password_policy, verify_policy};
 use crate::record::{Key, Record};
 use crate::state::StateRead;
 
@@ -15,15 +18,27 @@ pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
     if !was_off(state, "security.userservice_factor") {
         return Vec::new();
     }
+    find_policies(state)
+}
+
+pub(super) fn find_policies(state: &dyn StateRead) -> Vec<Key> {
     Configuration::load(state).policies.iter().map(|policy| Key::Policy(policy.name.clone())).collect()
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "the signature of all conversions")]
 pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
+    add(cx, batch, verify_policy)
+}
+
+pub(super) fn keep_passwords(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
+    add(cx, batch, password_policy)
+}
+
+#[expect(clippy::unnecessary_wraps, reason = "the signature of all conversions")]
+fn add(cx: &mut Context<'_>, batch: &Batch, addition: Addition) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let all: Vec<_> = configuration.policies.iter().map(Arc::as_ref).collect();
     for policy in all.iter().filter(|policy| batch.keys.contains(&Key::Policy(policy.name.clone()))) {
-        if let Some((name, record)) = verify_policy(policy, &all) {
+        if let Some((name, record)) = addition(policy, &all) {
             cx.view.put(Key::Policy(name.as_str().into()), Record::Policy(Arc::new(record)));
         }
     }

@@ -5,7 +5,9 @@ mod guards;
 mod guests;
 mod history;
 mod masking;
+mod safeguards;
 mod settings;
+mod strict;
 mod typed_settings;
 
 use serde_json::{Value, json};
@@ -33,9 +35,8 @@ const MASK: &str = "********";
 fn cluster() -> TestState {
     let mut state = TestState::new();
     state.delete(tessera_core::record::Key::FormatLevel);
-    state
-        .run(&Bootstrap { admin: Some(("admin".into(), PASSWORD.into())), level: None, site_name: None })
-        .unwrap();
+    state.run(&Bootstrap { admin: Some(("admin".into(), PASSWORD.into())), ..Bootstrap::default() }).unwrap();
+    state.delete(tessera_core::record::Key::Policy("self_enrollment_portal".into()));
     state.add_user("staff", "alice", "u1");
     sign_in(&mut state, "admin");
     state
@@ -55,7 +56,7 @@ fn site() -> Value {
             "DefaultMaxFailCount": 5,
             "DefaultRealm": "office",
             "totp": { "timeStep": 60 },
-            "vault": { "value": "hush-setting", "type": "password" },
+            "radius.server": { "value": "hush-setting", "type": "password" },
             "remote.server": "https://otp:hush,url@old.example/check?apikey=hush-query",
         },
         "resolvers": {
@@ -186,4 +187,22 @@ fn assert_rejected(state: &mut TestState, mut request: ApplyConfig, expected: &s
 fn assert_fails(result: Result<ChangeReport, Refusal>, expected: &str) {
     let message = result.expect_err(expected).to_string();
     assert!(message.contains(expected) && !message.contains("hush"), "expected '{expected}': {message}");
+}
+
+#[test]
+fn a_declared_key_keeps_its_role_when_it_prunes_with_a_file_that_has_roles() {
+    use tessera_core::decide::admins::api_key::{DeclareApiKey, VerifiedApiKey};
+    use tessera_core::decide::admins::roles::{HolderParams, RoleParams, SetRole};
+
+    let mut state = cluster();
+    let holder = HolderParams { username: Some("admin".into()), ..HolderParams::default() };
+    state.run(&SetRole { holder, role: RoleParams { name: Some("owner".into()), realms: None } }).unwrap();
+    let file = json!({ "policies": export(&mut state)["policies"] });
+    let key = format!("tsk.jobs.{}", "a".repeat(32));
+    state.caller.administrator = None;
+    state.run(&DeclareApiKey::new(&key.as_str().into(), &["system".to_owned()]).unwrap()).unwrap();
+    state.caller.administrator = VerifiedApiKey::verify(&state, &key, state.now).map(|key| key.administrator);
+    for _ in 0..2 {
+        assert_eq!(lines(&state.run(&pruning(&file)).unwrap().items), [""; 0]);
+    }
 }

@@ -200,8 +200,7 @@ fn check_by_serial_uses_the_owner_or_realm_policy() {
 #[test]
 fn invalid_policy_does_not_allow_unlimited_guesses() {
     let mut state = state();
-    state.set("policy_action_validation", "False");
-    policy(&mut state, "p", "lock_ends=soon", "*", "*");
+    policy_with_action("lock_ends=soon").name("p").realm("*").store(&mut state);
     submit_wrong_guesses(&mut state, 10);
     assert!(state.last_audit().info.contains("policy p: the value of lock_ends is soon"));
     assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);

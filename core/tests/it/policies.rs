@@ -10,6 +10,7 @@ mod callback;
 mod challenge;
 mod delivery;
 mod enrollment;
+mod exclusions;
 mod expired_tokens;
 mod failover;
 mod first_login;

@@ -47,6 +47,7 @@ fn cluster() -> TestState {
     state
         .run(&Bootstrap { admin: Some(("admin".into(), LOCAL_PASSWORD.into())), ..Bootstrap::default() })
         .unwrap();
+    state.delete(tessera_core::record::Key::Policy("self_enrollment_portal".into()));
     let group = Group { full_name: GROUP.into(), ..Group::new("g1", "IT, Berlin") };
     Arc::make_mut(&mut state.directory[0].entry).groups.list = vec![group.into()];
     as_local(&mut state, "admin");
@@ -83,7 +84,12 @@ fn role(name: &str, realms: &str) -> RoleParams {
 
 fn add(state: &mut TestState, login: &str, role: RoleParams) -> Result<(), Refusal> {
     let account = AddAdmin { login: Some(login.into()), password: Some(LOCAL_PASSWORD.into()) };
-    state.run(&AddAdminWithRole { account, role })
+    state.run(&AddAdminWithRole { account, role, password_only: false })
+}
+
+/// Adds an account without a role, as a migration does.
+fn add_migrated(state: &mut TestState, login: &str) {
+    state.run(&AddAdmin { login: Some(login.into()), password: Some(LOCAL_PASSWORD.into()) }).unwrap();
 }
 
 fn assign(state: &mut TestState, holder: &Holder, name: &str, realms: &str) -> Result<RoleEntry, Refusal> {
@@ -118,7 +124,7 @@ fn assert_fails<T: std::fmt::Debug>(result: Result<T, Refusal>, expected: &str) 
 fn existing_administrators_keep_their_permissions() {
     for policies in [vec![], vec![policy("system", "*", "admin"), policy("admin", "reset", "eve")]] {
         let mut state = cluster();
-        add(&mut state, "eve", RoleParams::default()).unwrap();
+        add_migrated(&mut state, "eve");
         for policy in &policies {
             state.run(policy).unwrap();
         }
@@ -252,6 +258,7 @@ fn the_last_local_owner_stays() {
         );
     }
     assign(&mut state, &Holder::Local("helen".into()), "owner", "*").unwrap();
+    enroll(&mut state, "H", "helen@linotp_admins").unwrap();
     state.run(&remove_admin).unwrap();
     as_local(&mut state, "helen");
     add(&mut state, "admin", RoleParams::default()).unwrap();
@@ -267,9 +274,9 @@ fn roles_survive_export_and_import() {
     let file = import_export::export(Configuration::load(&state).policies.iter().map(Arc::as_ref));
     let mut other = cluster();
     for login in ["helen.h@example.com", "adam"] {
-        add(&mut other, login, RoleParams::default()).unwrap();
+        add_migrated(&mut other, login);
     }
-    other.run(&ImportPolicy { file: Some(file), dry_run: false }).unwrap();
+    other.run(&ImportPolicy { file: Some(file), dry_run: false, is_strict: false }).unwrap();
     let roles = other.run(&ListRoles).unwrap();
     assert!(roles.len() == 4 && roles.iter().all(|entry| !entry.is_modified), "{roles:?}");
     assert_eq!(state.run(&ListRoles), Ok(roles));
@@ -361,7 +368,6 @@ fn a_namesake_in_the_directory_does_not_lock_out_a_local_administrator() {
     let mut state = cluster();
     state.add_user("staff", "admin", "u9");
     enroll(&mut state, "N", "admin@corp").unwrap();
-    state.run(&policy("authentication", "mfa_login", "*")).unwrap();
     assign(&mut state, &group(GROUP), "auditor", "*").unwrap();
     let administrator = state.caller.administrator.take().unwrap();
     let request = SecondFactor { administrator, otp: None, transaction: None };

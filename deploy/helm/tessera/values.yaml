@@ -49,11 +49,16 @@ keys:
     volumeMounts: []
 
 admin:
-  # -- Login name of the initial administrator. The chart's jobs also use this account. Set it before the first install. If
-  # policies limit administrators, it needs `members` and `backup` in the scope `cluster`.
+  # -- Login name of the initial administrator. Set it before the first install.
   user: admin
   # -- Existing Secret with `username` and `password`. If empty, the chart generates an immutable one with a random
   # password. Always set this for GitOps. A Secret that you created yourself can be edited in place.
+  existingSecret: ""
+
+jobs:
+  # -- Existing Secret with `api-key`, which the chart's jobs and joining pods use: `tsk.chart-jobs.` and at least 32 random
+  # letters and digits. If empty, the chart generates one. Always set this for GitOps. The key can manage nodes and take
+  # backups. With `apply.file`, it can also change the configuration.
   existingSecret: ""
 
 http:
@@ -194,7 +199,7 @@ networkPolicy:
 apply:
   # -- Contents of a configuration file (docs/guides/config-file.md) to apply after each install, upgrade and rollback. It
   # is stored in a ConfigMap, so give secrets by reference. If Tessera rejects the file, nothing changes and the release
-  # fails; the log of the `apply` job shows why.
+  # fails; the log of the `apply` job shows why. Setting the first file restarts the pods.
   file: ""
   # -- Also remove the items that the file lacks.
   prune: false
@@ -203,8 +208,8 @@ apply:
   secrets: []
 
 backup:
-  # -- Create a CronJob that takes backups.
-  enabled: false
+  # -- Take a backup now, and then on a schedule. Without `persistence`, this also needs a claim or a storage class below.
+  enabled: true
   # -- Backup schedule, in cron syntax.
   schedule: "17 2 * * *"
   # -- Number of backups to keep.
@@ -216,7 +221,7 @@ backup:
   existingClaim: ""
   # -- Size of the claim that the chart creates.
   size: 8Gi
-  # -- Storage class of the claim that the chart creates.
+  # -- Storage class of the claim that the chart creates. Defaults to `persistence.storageClass`.
   storageClass: ""
 
 restore:
@@ -228,7 +233,7 @@ restore:
   # -- Secret with the `backup.key` that encrypted the backup.
   keySecret: ""
   # -- Number of OTPs to skip on every token, because they may have been used after the backup was taken.
-  advanceCounters: 0
+  advanceCounters: 10
 
 recover:
   # -- Pod whose volume becomes the cluster after most volumes were lost. Requires keys with a new cluster ID; see

@@ -3,6 +3,7 @@
 import re
 
 from artefacts.production import PIN
+from harness.cluster import ADMIT_ALL
 from harness.otp import SEED, hotps
 
 
@@ -10,6 +11,7 @@ class Alice:
     """Enrolls alice. `tessera` runs an administrator's command in the directory given to `write_users`."""
 
     def __init__(self, tessera):
+        tessera(" ".join(ADMIT_ALL))
         tessera("resolver add staff --type passwd --file users --in-cluster")
         tessera("realm set office --resolver staff")
         tessera(f"token init --type hmac --otpkey {SEED} --owner alice --realm office --pin {PIN}")

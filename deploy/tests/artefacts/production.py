@@ -9,13 +9,11 @@ NAMES = "verify install install-rpm create join new-token protect clients enroll
 PAGE = dict(zip(NAMES, blocks_in_order("get-started/production.md", *NAMES), strict=True))
 PASSWORD, PIN = "correct-horse-battery", "1234"
 TESTERS_PASSWORD = "secret"
-# For tests whose clients have no application, and for releases that lack the option.
-CREATE_WITH_OTHER_CLIENTS = PAGE["create"].replace(" --applications-only", "")
 
 
-def create_cluster(first, *others, create=CREATE_WITH_OTHER_CLIENTS):
+def create_cluster(first, *others):
     (first.home / "admin-password").write_text(f"{PASSWORD}\n")
-    tokens = re.findall(r"--token (\S+)", first.run(create))
+    tokens = re.findall(r"--token (\S+)", first.run(PAGE["create"]))
     for host, token in zip(others, tokens, strict=False):
         host.run(PAGE["join"].replace("TOKEN", token).replace("otp2.example.com", host.name))
     if others:

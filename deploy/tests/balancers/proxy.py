@@ -107,6 +107,7 @@ def start_nodes(directory, setting):
     world.chart.settings = [setting, f"http.trustedProxies[0]={PROXY}", f"files.users={users}".replace(",", "\\,")]
     prepare(world)
     world.scale(3)
+    world.admit_all()
     world.tessera("resolver", "add-passwd", "files", "/srv/tessera/users")
     world.tessera("realm", "set", "office", "--resolver", "files")
     world.tessera("realm", "default", "office")

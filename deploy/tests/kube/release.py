@@ -13,6 +13,7 @@ import time
 import yaml
 
 from harness import wait
+from harness.cluster import ADMIT_ALL
 from kube import manual
 from kube.logins import PIN, User
 
@@ -31,7 +32,7 @@ def is_ready(pod):
 class Release:
     def __init__(self, options, namespace, helm):
         self.options, self.namespace, self.helm, self.name = options, namespace, helm, "otp"
-        self.admin_secret = "otp-admin"
+        self.admits_clients = True
         self.directory = options.output / namespace
         self.directory.mkdir()
         self.ca_file = self.directory / "trusted.pem"
@@ -101,12 +102,14 @@ class Release:
     def sign_in(self):
         secrets = self.secrets()
         self.ca_file.write_bytes(base64.b64decode(secrets[f"{self.name}-keys"]["data"]["ca.pem"]))
-        password = base64.b64decode(secrets[self.admin_secret]["data"]["password"]).decode()
+        password = base64.b64decode(secrets["otp-admin"]["data"]["password"]).decode()
         self.shell(f"tessera login --url https://{self.service} --ca {self.ca_file} --user admin", TESSERA_PASSWORD=password)
 
     def enroll(self):
         """Gives each user a token, and returns the voters."""
         self.sign_in()
+        if self.admits_clients:
+            self.shell(f"tessera {' '.join(ADMIT_ALL)}")
         self.shell("tessera resolver add-passwd files /srv/tessera/users")
         self.shell("tessera realm set office --resolver files; tessera realm default office")
         for user in self.users:

@@ -45,10 +45,8 @@ def install(release):
     assert release.wait_for_voters(3) == voters
     release.check_tokens()
 
-    with release.logins("password change"):
-        release.follow("password")
-        release.admin_secret = "otp-credentials"
-        release.sign_in()
+    with release.logins("a new API key for the jobs"):
+        release.follow("api-key")
         check_helm_test_retries(release)
 
 
@@ -129,11 +127,12 @@ def previous(release):
     """Upgrades all pods but one from the latest release, rolls them back, and then upgrades all."""
     release.use_checkout(release.options.sources / "previous")
     release.set_values(image={"repository": REPOSITORY, "tag": "previous"})
+    # That release admits every client, and the upgrade has to keep them.
+    release.admits_clients = False
     voters, secrets, old_level = release.install(), release.secrets(), release.status()["format_level"]
     idle_user = User(release, "carol", keep_alive=False)
     release.give_token(idle_user)
     release.use_checkout(manual.ROOT)
-    check_generated_secrets(release)
 
     @contextlib.contextmanager
     def step(name, *tags):
@@ -157,12 +156,14 @@ def previous(release):
         release.follow("rollback")
     assert release.status()["format_level"] == old_level
     release.kubectl(set_partition % "null")
+    release.shell("tessera token init --type totp --owner admin --realm linotp_admins")
     with step("upgrade of all pods", "next"), release.recorded_logs():
         release.follow("upgrade", version="next")
         wait_for("the newest format level", lambda: has_newest_level(release))
         release.shell("helm test otp -n login")
     print(f"{release.namespace}: format level {old_level}, then {release.status()['format_level']}")
-    assert release.secrets() == secrets
+    assert release.secrets().items() >= secrets.items()
+    check_generated_secrets(release)
 
 
 def has_newest_level(release):
@@ -228,7 +229,7 @@ def backup(release):
     with release.logins("helm test and backup with a late network"):
         faults.with_late_network(release, lambda: release.shell("helm test otp -n login"))
         faults.with_late_network(release, lambda: release.follow("backup"))
-    assert not release.get("job otp-first-backup")["status"].get("failed")
+    assert not release.get("job otp-backup-now")["status"].get("failed")
     # Without logins, so that the counters in this backup are known.
     release.kubectl("create job last-backup --from=cronjob/otp-backup")
     release.kubectl("wait job/last-backup --for=condition=Complete --timeout=5m")
@@ -240,7 +241,7 @@ def backup(release):
     release.sign_in()
     release.wait_for_voters(3)
     for user in release.users:
-        user.counter += 5
+        user.counter += 10
     release.check_tokens()
 
 
@@ -248,8 +249,7 @@ def recovery(release):
     release.install()
     release.follow("backup")
     release.shell("tessera token init --type totp --serial PHONE --owner admin --realm linotp_admins")
-    release.shell("tessera policy set mfa --scope authentication --action mfa_login --realm linotp_admins")
-    release.shell("tessera admin set-password admin --new-password forgotten-password")
+    release.shell("helm test otp -n login")
     with release.logins("recovering the Owner"):
         assert "token PHONE disabled" in release.follow("recover-owner")
         release.sign_in()
@@ -292,7 +292,6 @@ def gitops(release):
 
 
 def volumes(release):
-    release.set_values(backup={"enabled": True})
     release.kubectl("create namespace login")
     release.follow("apply")
     check_generated_secrets(release)

@@ -60,6 +60,7 @@ class Load:
         self.world = world
         self.clients = [User(world, f"HOTP{number}", proxy) for number in range(count)]
         self.trust()
+        world.admit_all()
         for client in self.clients:
             arguments = ["--type", "hmac", "--serial", client.serial, "--otpkey", client.seed]
             world.tessera("token", "init", *arguments)

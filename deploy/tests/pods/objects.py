@@ -6,7 +6,7 @@ from chart.helm import render
 
 RELEASE, NAMESPACE = "otp", "login"
 SERVICE = f"{RELEASE}.{NAMESPACE}.svc.cluster.local"
-SETTINGS = ["scaleDown.job=always", "config.log.format=text", "backup.enabled=true"]
+SETTINGS = ["scaleDown.job=always", "config.log.format=text"]
 # The drain time is a node's own default, which the load balancer examples rely on.
 SETTINGS += ["config.http.drain_seconds=3"]
 

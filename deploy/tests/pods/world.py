@@ -7,6 +7,7 @@ import tempfile
 import threading
 import time
 
+from harness.cluster import ADMIT_ALL
 from harness.paths import PROGRAM, REPOSITORY
 from harness.process import run
 from harness.wait import TIMEOUT, wait_for
@@ -17,6 +18,7 @@ from pods.objects import NAMESPACE, RELEASE, SERVICE, Chart
 
 # Seconds for which a terminating pod still receives traffic.
 ENDPOINT_DELAY = 1.0
+ACCOUNT = {"username": "TESSERA_USER", "password": "TESSERA_PASSWORD"}
 
 
 class World:
@@ -31,7 +33,7 @@ class World:
         self.api = self.serve_api()
         self.backups, self.hsm = self.claim("backups"), self.claim("hsm")
         self.sessions = 0
-        self.ipv6 = False
+        self.ipv6 = self.admits_all = False
         threading.Thread(target=self.serve, daemon=True).start()
 
     def serve_api(self):
@@ -131,8 +133,18 @@ class World:
         return text
 
     def tessera(self, *arguments):
-        """Runs an administrator's command in the pod of `helm test`."""
-        return self.job(self.chart.objects["Pod", f"{RELEASE}-test"]["spec"], arguments)
+        """Runs a command in the pod of `helm test`, but with the first administrator's password."""
+        spec = self.chart.objects["Pod", f"{RELEASE}-test"]["spec"]
+        (container,) = spec["containers"]
+        admin = self.chart.secrets[f"{RELEASE}-admin"]
+        env = [entry for entry in container["env"] if entry["name"] != "TESSERA_API_KEY"]
+        env += [{"name": name, "value": admin[key].decode()} for key, name in ACCOUNT.items()]
+        return self.job(spec | {"containers": [container | {"env": env}]}, arguments)
+
+    def admit_all(self):
+        if not self.admits_all:
+            self.tessera(*ADMIT_ALL)
+        self.admits_all = True
 
     def serve(self):
         """Proxies each connection to the Service address to an endpoint, or refuses it if there is none."""

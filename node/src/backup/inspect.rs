@@ -154,7 +154,7 @@ const fn record_label(key: &Key) -> &'static str {
         | Key::SourceFailures(_)
         | Key::SourceBlock(_) => "login protection records",
         Key::Undo(_) => "undoable token changes",
-        Key::AdminRecovery(_) => "recovered administrators",
+        Key::AdminRecovery(_) => "Owners without a token",
         Key::UsedOtps(_) => "counters of removed tokens",
         Key::Challenge(_) => "challenges",
         Key::Realm(_) => "realms",

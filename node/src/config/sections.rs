@@ -1,9 +1,12 @@
 //! The parsed sections of the configuration file.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use serde_json::{Value, json};
+use tessera_core::decide::admins::api_key::DeclareApiKey;
 use tessera_core::secret::SecretText;
 
 use super::check_files;
@@ -114,6 +117,34 @@ pub struct HttpSection {
     pub metrics_clients: Vec<String>,
 }
 
+pub(super) const DEFAULT_DISABLED_CONTROLLER: &str = "gettoken";
+
+impl HttpSection {
+    /// Returns the keys that must be equal on all nodes, because any node may get any request. A default is `None`.
+    #[must_use]
+    pub fn shared_keys(&self) -> [(&'static str, Option<Value>); 4] {
+        let list = |entries: &[String], default: &[&str]| {
+            let sorted = BTreeSet::from_iter(entries);
+            sorted.iter().copied().ne(default.iter().copied()).then(|| json!(sorted))
+        };
+        [
+            ("trusted_proxies", list(&self.trusted_proxies, &[])),
+            ("proxy_protocol", self.proxy_protocol.then_some(Value::Bool(true))),
+            ("compatibility", list(&self.compatibility, &[])),
+            ("disabled_controllers", list(&self.disabled_controllers, &[DEFAULT_DISABLED_CONTROLLER])),
+        ]
+    }
+
+    /// Returns those that are not at their default, as lines for another node's `[http]` section.
+    #[must_use]
+    pub fn shared_lines(&self) -> String {
+        self.shared_keys()
+            .into_iter()
+            .filter_map(|(key, value)| Some(format!("{key} = {}\n", value?)))
+            .collect()
+    }
+}
+
 /// The default clients for `/metrics`: loopback and private networks.
 ///
 /// These networks are not reachable from the Internet (RFC 1918, 6598, 4193, 3927 and 4291, 2.5.6), and a Prometheus
@@ -184,6 +215,9 @@ impl Default for LimitsSection {
 pub struct AdminSection {
     /// The login name and password of the initial administrator.
     pub first: Option<(String, SecretText)>,
+    pub api_key: Option<DeclareApiKey>,
+    /// Whether `tessera dev` has started the node. No key sets this.
+    pub is_development: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

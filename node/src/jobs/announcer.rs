@@ -5,7 +5,7 @@ use std::time::Duration;
 use tessera_core::decide::system::doctor::{Fault, FaultKind};
 
 use crate::announcements::disk_and_clock::NodeHealth;
-use crate::announcements::{faults, member_names};
+use crate::announcements::{faults, member_names, shared_keys};
 use crate::node::Node;
 
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -26,8 +26,9 @@ pub(super) fn announce(node: &Node) {
     let (issuer, address) =
         (node.certificates().issuer_announcement(), &node.config().cluster.advertised_address);
     let faults = faults::announcement(&[node.faults().current(), failing_providers(node)].concat());
+    let shared = shared_keys::announcement(&node.config().http);
     node.store().set_announcement(format!(
-        "{keys} {key_file} {health} {certificates} {issuer} address={address} {faults} {name}"
+        "{keys} {key_file} {health} {certificates} {issuer} {shared} address={address} {faults} {name}"
     ));
 }
 

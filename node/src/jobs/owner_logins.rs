@@ -1,11 +1,11 @@
-//! Looks up the logins of token owners who were given only by ID (`tessera_core::decide::tokens::trust::owner_logins`).
+//! Looks up the logins of token owners who were given only by ID (`tessera_core::decide::tokens::ownership::owner_logins`).
 
 use std::collections::BTreeSet;
 use std::error::Error;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use tessera_core::decide::tokens::trust::owner_logins::{RecordLogins, tokens_without_login};
+use tessera_core::decide::tokens::ownership::owner_logins::{RecordLogins, tokens_without_login};
 use tokio::task::spawn_blocking;
 
 use super::leader_loop::{Failure, LeaderJob, Progress, StepResult};

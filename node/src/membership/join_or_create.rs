@@ -17,6 +17,7 @@ use tessera_core::secret::SecretText;
 use tessera_raft::cluster::{JoinDecision, JoinRequest, JoinResponse};
 use tokio::time::{Instant, sleep};
 
+use crate::config::AdminSection;
 use crate::config::NodeConfig;
 use crate::keys::{self, KeyCheck};
 use crate::membership::start_request::{self, StartRequest};
@@ -234,7 +235,8 @@ async fn complete_bootstrap(node: &Node) {
     while keys::check(&*node.store().view(), &node.keyring()) == KeyCheck::Unknown {
         let level = Some(node.store().status().supported_level);
         let site_name = Some(site_name(&own_registration(node).api_url));
-        let request = Bootstrap { admin: node.config().admin.first.clone(), level, site_name };
+        let AdminSection { first, is_development, .. } = node.config().admin.clone();
+        let request = Bootstrap { admin: first, level, site_name, is_development };
         match node.run(request, caller.clone()).await {
             Ok(Ok(_)) => return tracing::info!("cluster bootstrap complete"),
             Ok(Err(refusal)) => {

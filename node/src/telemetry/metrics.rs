@@ -84,7 +84,7 @@ impl NodeMetrics {
         let request_latency = latency("tessera_node_request_seconds", "Time from the request to its commit.");
         let question_latency = latency("tessera_connector_question_seconds", "Duration of connector calls.");
         let question_seconds = register(&registry, HistogramVec::new(question_latency, &["question"])?)?;
-        let logins_help = "Logins and challenges, by application (empty for other clients) and result.";
+        let logins_help = "Logins and challenges, by application (empty if the caller has none) and result.";
         let logins_labels = ["application", "result"];
         let metrics = Self {
             hot_path_series: HotPathMetrics::new(&requests, &questions, &question_seconds),

@@ -3,6 +3,7 @@
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::record::ResolverKind;
 use tessera_core::upgrade::batch::{Batch, Convert, Find};
+use tessera_core::upgrade::callers::ConvertCallers;
 use tessera_core::upgrade::exact_ids::FindDamagedIds;
 use tessera_core::upgrade::progress::Complete;
 use tessera_core::upgrade::token_realms::{
@@ -12,6 +13,7 @@ use tessera_core::upgrade::{AFTER_RISE, BEFORE_SERVING, Conversion, Work};
 use tessera_core::user::ResolverSpec;
 use tokio::task::spawn_blocking;
 
+use super::callers;
 use crate::node::Node;
 use crate::request::{RunDefect, RunError};
 
@@ -36,6 +38,7 @@ async fn run_one(node: &Node, &Conversion { name, work, .. }: &Conversion) -> Re
         Work::Records(find, convert) => convert_records(node, name, find, convert).await?,
         Work::TokenRealms => fix_token_realms(node).await?,
         Work::ExactIds => repair_all_ids(node).await?,
+        Work::Callers => node.run_internal("upgrade", ConvertCallers(callers::find(node).await?)).await??,
     };
     abort_if_asked(name);
     node.run_internal("upgrade", Complete(name)).await??;
@@ -63,7 +66,7 @@ fn abort_if_asked(name: &str) {
     }
 }
 
-async fn convert_records(node: &Node, name: &str, find: Find, convert: Convert) -> Result<usize> {
+pub(super) async fn convert_records(node: &Node, name: &str, find: Find, convert: Convert) -> Result<usize> {
     let state = node.store().barrier().await?;
     let keys = spawn_blocking(move || find(&*state)).await?;
     let mut remaining: Vec<_> = keys.chunks(BATCH_SIZE).rev().collect();

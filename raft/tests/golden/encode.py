@@ -559,7 +559,7 @@ FILES = {
         "enrollment": variant(3, text("x")),
         "delivery": variant(4, text("x")),
     },
-    "application_kind": {"radius": variant(0), "pam": variant(1), "api": variant(2), "oidc": variant(3)},
+    "application_kind": {"radius": variant(0), "pam": variant(1), "api": variant(2), "oidc": variant(3), "linotp": variant(4)},
     "signing_algorithm": {"RS256": variant(0), "ES256": variant(1)},
     "recognition": {
         "id": variant(0),

@@ -34,6 +34,7 @@ pub(crate) const TOKEN: Doc = Doc::new(
     optional("code", Secret, "for `authorization_code`: the code from the redirect"),
     optional("redirect_uri", Text, "for `authorization_code`: as in the authorization request"),
     optional("refresh_token", Secret, "for `refresh_token`: the newest one"),
+    optional("scope", Text, "for `refresh_token`: some of the granted scopes, to get only those"),
     optional("code_verifier", Secret, "if and only if the authorization request had a `code_challenge`"),
     optional("client_id", Text, "the application's name, unless HTTP Basic authentication is used"),
     optional("client_secret", Secret, "unless the client is public or uses HTTP Basic authentication"),
@@ -70,7 +71,10 @@ async fn redeem(call: &Call) -> Result<Reply, OauthError> {
         Grant::Code { code, redirect_uri, code_verifier } => {
             call.run(RedeemCode { client, code, redirect_uri, code_verifier }).await
         }
-        Grant::Refresh(token) => call.run(Refresh { client, token }).await,
+        Grant::Refresh(token) => {
+            call.run(Refresh { client, token, scope: call.params.non_empty("scope").map(str::to_owned) })
+                .await
+        }
     };
     track(call, &application, &result);
     let IssuedTokens { access_token, refresh_token, expires_in, scopes, claims } =

@@ -8,15 +8,21 @@ pub(crate) mod roles;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Param, Secret, Text, optional, required, value};
+use tessera_api_http::endpoint_doc::{
+    Doc, Flag, Param, Secret, Text, optional, required, value, value_with_detail,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::local_accounts::{
     AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
 };
+use tessera_core::decide::admins::roles::HolderParams;
+
+use crate::linotp::admin::invite::InviteResponse;
 
 const USERNAME_PARAM: Param = required("username", Text, "username");
-const PASSWORD: Param = required("password", Secret, "new password, at least 8 characters");
+const PASSWORD: Param =
+    required("password", Secret, "new password, at least 8 characters and not a common one");
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Administrator")]
@@ -32,26 +38,33 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(admins))
 }
 
-pub(crate) const ADD: Doc = Doc::new("Creates a local administrator.", &[value::<bool>()])
-    .with_params(&[&[
-        USERNAME_PARAM,
-        PASSWORD,
-        optional("role", roles::ROLE_NAMES, "the role; omit to rely on policies"),
-        roles::REALMS,
-    ]])
-    .notes("`/admins/add` and `/admins/roles/add` are the same call.");
+pub(crate) const ADD: Doc =
+    Doc::new("Creates a local administrator.", &[value_with_detail::<bool, InviteResponse<'_>>()])
+        .with_params(&[&[
+            USERNAME_PARAM,
+            PASSWORD,
+            optional("role", roles::ROLE_NAMES, "the role; may be omitted if every scope has policies"),
+            roles::REALMS,
+            optional("password_only", Flag, "exempts a plugin's account from needing a token"),
+        ]])
+        .notes(
+            "`detail` has the link with which the administrator enrolls a token. `/admins/add` and \
+             `/admins/roles/add` are the same call.",
+        );
 
 pub(crate) async fn add(mut call: Call) -> Result<Reply, Failure> {
-    let password = call.params.take_secret("password");
-    let account = AddAdmin { login: call.params.get_owned("username"), password };
-    call.run(AddAdminWithRole { account, role: roles::role_params(&call.params) }).await?;
-    Ok(reply::value(true))
+    let (login, password) = (call.params.get_owned("username"), call.params.take_secret("password"));
+    let holder = HolderParams { username: login.clone(), ..HolderParams::default() };
+    let (role, password_only) =
+        (roles::role_params(&call.params), call.params.flag("password_only")? == Some(true));
+    call.run(AddAdminWithRole { account: AddAdmin { login, password }, role, password_only }).await?;
+    roles::reply_with_link(&call, true, holder).await
 }
 
 pub(crate) const SET_PASSWORD: Doc =
     Doc::new("Sets a local administrator's password and ends their sessions.", &[value::<bool>()])
         .with_params(&[&[USERNAME_PARAM, PASSWORD]])
-        .notes("With `security.strict_admin_accounts`, change your own with `/tools/setPassword`.");
+        .notes("Change your own with `/tools/setPassword`.");
 
 pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password");

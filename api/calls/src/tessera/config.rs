@@ -24,8 +24,8 @@ const CHANGE_OPTIONS: &[Param] = &[
     optional(
         "enforce",
         Flag,
-        "proceed even if administrators could be locked out or would lose all restrictions, or callers would leave \
-         their application",
+        "proceed even if administrators could be locked out or would lose all restrictions, users would need \
+         fewer factors, or callers would leave their application",
     ),
     optional("orphan_tokens", Flag, "remove realms and resolvers even if they have tokens"),
     optional("expected_version", Number, "fail unless this is the current version"),
@@ -178,6 +178,7 @@ pub(crate) const ROLLBACK: Doc =
 pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
     let options = change_options(&call.params)?;
     let request = RollbackConfig { target: rollback_target(&call.params)?, options };
+    impact::check_factors(&call, request, options).await?;
     let changes = call.run_as_action(audit_action("config/rollback", options), request).await?;
     let impact = impact::of_rollback(&call, request, &changes).await?;
     Ok(report(changes, options.dry_run, impact.as_ref().map(ImpactReply::new)))
@@ -216,6 +217,7 @@ pub(crate) async fn apply(mut call: Call) -> Result<Reply, Failure> {
     };
     let options = change_options(&call.params)?;
     let request = ApplyConfig { document, prune: call.params.flag("prune")?.unwrap_or(false), options };
+    impact::check_factors(&call, request.clone(), options).await?;
     let draft = options
         .dry_run
         .then(|| ApplyConfig { options: ChangeOptions { dry_run: false, ..options }, ..request.clone() });

@@ -6,6 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, OneOf, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
+use tessera_api_ops::config_params::{STRICT, checked, set_policy_request};
 use tessera_api_ops::impact::{self, ImpactReply};
 use tessera_core::decide::system::policy::{DelPolicy, SetPolicy};
 use tessera_core::decide::users::realm::{DelRealm, SetDefaultRealm, SetRealm};
@@ -29,6 +30,7 @@ pub(crate) const PREVIEW: Doc = Doc::new(
     optional("active", Text, "as for `setPolicy`"),
     optional("enforce", Flag, "as for `setPolicy` and `delPolicy`"),
     optional("resolvers", Text, "as for `setRealm`"),
+    STRICT,
 ]])
 .listing();
 
@@ -37,9 +39,7 @@ pub(crate) async fn preview(call: Call) -> Result<Reply, Failure> {
     let (name, realm, enforce) = (text("name"), text("realm"), call.params.flag("enforce")?.unwrap_or(false));
     let (missing, impact) = match call.params.text("change").ok_or(Refusal::MissingParameter("change"))? {
         "setPolicy" => {
-            let [scope, action, user, client, time, active] =
-                ["scope", "action", "user", "client", "time", "active"].map(text);
-            let request = SetPolicy { name, action, scope, realm, user, client, time, active, enforce };
+            let request = checked(&call.params, SetPolicy { enforce, ..set_policy_request(&call.params) })?;
             (None, impact::preview(&call, request).await?.1)
         }
         "delPolicy" => {
@@ -48,7 +48,7 @@ pub(crate) async fn preview(call: Call) -> Result<Reply, Failure> {
         }
         "setRealm" => {
             let resolvers = call.params.has("resolvers").then(|| call.params.list("resolvers").join(","));
-            (None, impact::preview(&call, SetRealm { realm, resolvers }).await?.1)
+            (None, impact::preview(&call, checked(&call.params, SetRealm { realm, resolvers })?).await?.1)
         }
         "delRealm" => {
             let (exists, impact) = impact::preview(&call, DelRealm { realm }).await?;

@@ -6,7 +6,8 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::system::policy::{PreviewLostRights, SetPolicy};
+use tessera_api_ops::config_params::set_policy_request;
+use tessera_core::decide::system::policy::PreviewLostRights;
 
 pub(crate) const PREVIEW: Doc = Doc::new(
     "Lists, by scope, the permissions that the caller would lose through a policy change. Changes nothing.",
@@ -27,17 +28,7 @@ pub(crate) const PREVIEW: Doc = Doc::new(
 
 pub(crate) async fn preview(call: Call) -> Result<Reply, Failure> {
     let text = |name: &str| call.params.get_owned(name);
-    let saved = text("name").map(|name| SetPolicy {
-        name: Some(name),
-        scope: text("scope"),
-        action: text("action"),
-        realm: text("realm"),
-        user: text("user"),
-        client: text("client"),
-        time: text("time"),
-        active: text("active"),
-        enforce: false,
-    });
+    let saved = text("name").map(|_| set_policy_request(&call.params));
     let deleted = text("delete").iter().flat_map(|names| names.split(',')).map(str::to_owned).collect();
     let lost = call.run(PreviewLostRights { saved, imported: text("import"), deleted }).await?;
     Ok(reply::value(

@@ -121,7 +121,11 @@ pub(crate) const ADMINS: Doc = Doc::new(
     "Creates local administrators with another server's password hashes.",
     &[value::<Vec<MigrationResult>>()],
 )
-.with_params(&[&[FILE, DRY_RUN]])
+.with_params(&[&[
+    FILE,
+    DRY_RUN,
+    optional("resolvers", Text, "the admin realm's resolvers, as for `/system/setRealm`"),
+]])
 .upload()
 .notes(
     "`file` is a JSON array of up to 500 administrators and 1 MiB. Each is `{\"username\": NAME, \
@@ -131,7 +135,11 @@ pub(crate) const ADMINS: Doc = Doc::new(
 pub(crate) async fn admins(call: Call) -> Result<Reply, Failure> {
     let admins: Vec<SourceAdmin> = read_batch(&call.params, &ADMIN_LIMITS)?;
     let logins = admins.iter().map(|admin| admin.username.clone()).collect();
-    let request = MigrateAdmins { admins, dry_run: is_dry_run(&call.params)? };
+    let request = MigrateAdmins {
+        admins,
+        resolvers: call.params.get_owned("resolvers"),
+        dry_run: is_dry_run(&call.params)?,
+    };
     Ok(results(logins, call.run(request).await?))
 }
 

@@ -3,12 +3,11 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Flag, Text, optional, required, value, value_with_detail};
+use tessera_api_http::endpoint_doc::{Doc, Flag, Text, optional, required, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, Warnings};
+use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::system::self_enrollment::{GetSelfEnrollment, SetSelfEnrollment};
 use tessera_core::decision::Refusal;
-use tessera_core::settings::{PATH_WARNING, has_path};
 
 #[derive(Serialize, JsonSchema)]
 struct SelfEnrollment {
@@ -37,26 +36,17 @@ pub(crate) async fn get(call: Call) -> Result<Reply, Failure> {
     }))
 }
 
-pub(crate) const SET: Doc =
-    Doc::new("Turns self-enrollment on or off.", &[value_with_detail::<bool, Warnings>()])
-        .notes(
-            "Writes the policies `self_enrollment`, `self_enrollment_portal` and `self_enrollment_passkeys`.",
-        )
-        .with_params(&[&[
-            required(
-                "enabled",
-                Flag,
-                "whether users without a token may sign in to the portal and enroll one",
-            ),
-            optional("portal", Flag, "let enrolled users manage their tokens even if `enabled` is false"),
-            optional("url", Text, "the cluster's public URL; its host becomes the domain of passkeys"),
-        ]]);
+pub(crate) const SET: Doc = Doc::new("Turns self-enrollment on or off.", &[value::<bool>()])
+    .notes("Writes the policies `self_enrollment` and `self_enrollment_portal`.")
+    .with_params(&[&[
+        required("enabled", Flag, "whether users without a token may sign in to the portal and enroll one"),
+        optional("portal", Flag, "let enrolled users manage their tokens even if `enabled` is false"),
+        optional("url", Text, "the cluster's public URL; its host becomes the domain of passkeys"),
+    ]]);
 
 pub(crate) async fn set(call: Call) -> Result<Reply, Failure> {
     let enabled = call.params.flag("enabled")?.ok_or(Refusal::MissingParameter("enabled"))?;
     let portal = call.params.flag("portal")?.unwrap_or(false);
     call.run(SetSelfEnrollment { enabled, portal, url: call.params.get_owned("url") }).await?;
-    let warning =
-        call.params.text("url").is_some_and(has_path).then(|| format!("the public URL {PATH_WARNING}"));
-    Ok(reply::value(true).with_warnings(warning.into_iter().collect()))
+    Ok(reply::value(true))
 }

@@ -7,6 +7,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use http::StatusCode;
 use tessera_core::decide::admins::session::{AdminStatus, RevalidateAdmin};
 use tessera_core::decision::facts::Caller;
 use tessera_core::resolver::resolver_name::is_local_admin_resolver;
@@ -15,6 +16,7 @@ use tessera_node::Node;
 use super::jwt::Claims;
 use super::lifetime::Lifetime;
 use super::session::add_credential;
+use crate::error::Failure;
 
 /// Cache capacity. When it is exceeded, all sessions are revalidated.
 const SESSIONS_MAX: usize = 10_000;
@@ -38,12 +40,17 @@ impl RevalidationCache {
         Self { ttl, entries: Mutex::default() }
     }
 
-    /// Returns true if the session may continue, and adds a missing credential fingerprint. Fails open if the
-    /// resolver is unreachable, because the session was started with a password.
-    pub(crate) async fn allows(&self, node: &Node, claims: &mut Claims, lifetime: Lifetime) -> bool {
+    /// Returns true if the session may continue, and adds a missing credential fingerprint. Fails if an outage
+    /// leaves that unknown, so that the session waits for its resolver.
+    pub(crate) async fn allows(
+        &self,
+        node: &Node,
+        claims: &mut Claims,
+        lifetime: Lifetime,
+    ) -> Result<bool, Failure> {
         let administrator = claims.administrator();
         if is_local_admin_resolver(&administrator.resolver) || self.is_fresh(claims, Instant::now()) {
-            return true;
+            return Ok(true);
         }
         let request = RevalidateAdmin {
             administrator,
@@ -51,15 +58,13 @@ impl RevalidationCache {
             credential: claims.credential.clone(),
             expires_at: claims.latest_expiry(node.store().now(), lifetime),
         };
-        match node.run(request, Caller::default()).await {
-            Ok(Ok(AdminStatus::Inactive)) => return false,
-            Ok(Ok(AdminStatus::Active(current))) => {
-                add_credential(&*node.store().view(), &node.keyring(), claims, &current);
-            }
-            Ok(Err(_)) | Err(_) => {}
-        }
+        let status = node.run(request, Caller::default()).await?;
+        let status =
+            status.map_err(|refusal| Failure::Status { refusal, status: StatusCode::SERVICE_UNAVAILABLE })?;
+        let AdminStatus::Active(current) = status else { return Ok(false) };
+        add_credential(&*node.store().view(), &node.keyring(), claims, &current);
         self.remember(claims, Instant::now());
-        true
+        Ok(true)
     }
 
     fn is_fresh(&self, claims: &Claims, now: Instant) -> bool {

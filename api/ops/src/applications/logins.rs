@@ -1,9 +1,14 @@
-//! The recent logins of applications and of other clients, as far as the administrator may see them.
+//! The recent logins of applications and of the callers without one, as far as the administrator may see them.
+
+use std::net::IpAddr;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
+use tessera_core::audit::login_outcome::LoginResult;
+use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::audit::source::SourceNote;
+use tessera_core::configuration::application::admitting_command;
 use tessera_core::decide::admins::audit_access::VisibleLogins;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::ApplicationName;
@@ -22,7 +27,8 @@ pub async fn recent_logins(
     call: &Call,
     name: &ApplicationName,
 ) -> Result<Result<Vec<CheckedAuditRow>, Unread>, Failure> {
-    let realm = call.shared.node.configuration().applications.get(name).map(|one| one.record.realm.clone());
+    let application = call.shared.node.configuration().applications.get(name).cloned();
+    let realm = application.filter(|one| !one.record.is_linotp()).map(|one| one.record.realm.clone());
     let visible = call.run(VisibleLogins { realm }).await?;
     let filter =
         visible.map(|visible| Filter::All(vec![visible, SourceNote::application_filter(name.as_str())]));
@@ -31,9 +37,10 @@ pub async fn recent_logins(
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OtherCaller {
+    /// The address of the connection.
     pub address: String,
-    /// The RADIUS client of the last login.
-    pub radius_client: Option<String>,
+    /// The command that admits it.
+    pub command: Option<String>,
     /// The number of login requests.
     pub logins: u64,
     pub last_login: UnixMillis,
@@ -47,7 +54,7 @@ pub struct OtherCallers {
     pub is_truncated: bool,
 }
 
-/// Returns the addresses whose logins in the last week belonged to no application.
+/// Returns the addresses that were rejected in the last week for lack of an application, and still have none.
 pub async fn other_callers(call: &Call) -> Result<Result<OtherCallers, Unread>, Failure> {
     let Some(visible) = call.run(VisibleLogins { realm: None }).await? else {
         return Ok(Err(Unread::Denied));
@@ -59,7 +66,8 @@ pub async fn other_callers(call: &Call) -> Result<Result<OtherCallers, Unread>, 
 async fn find_callers(node: &Node, visible: Filter) -> Result<OtherCallers, SearchError> {
     let audit_log = node.audit_log().await?;
     let since = UnixMillis(node.store().now().0.saturating_sub(WEEK_MS));
-    let mut filters = vec![visible, Filter::negate(SourceNote::application_filter("*"))];
+    let rejected = LoginResult::Rejected(Some(FailureReason::NoApplication));
+    let mut filters = vec![visible, LoginResult::filter(|result| result == rejected)];
     let mut callers: Vec<OtherCaller> = Vec::new();
     loop {
         let query = Query {
@@ -75,12 +83,27 @@ async fn find_callers(node: &Node, visible: Filter) -> Result<OtherCallers, Sear
         }
         let newest = audit_log.rows(rest.row_numbers).await?.pop().filter(|_| callers.len() < CALLERS_MAX);
         let Some(CheckedAuditRow { row, .. }) = newest else {
+            let configuration = node.configuration();
+            callers.retain(|caller| {
+                caller.address.parse().ok().and_then(|at| configuration.application_at(at)).is_none()
+            });
             return Ok(OtherCallers { callers, is_truncated: rest.total > 0 });
         };
-        filters.push(Filter::negate(Filter::matching(Column::Client, vec![Pattern::verbatim(&row.client)])));
+        // `client` may be an address that the caller has reported. The command in the row has the caller's own.
+        let noted = row
+            .info
+            .split_once("--address ")
+            .and_then(|(_, rest)| rest.split_once('`')?.0.parse::<IpAddr>().ok());
+        filters.push(Filter::negate(match noted {
+            Some(address) => {
+                Filter::matching(Column::Info, vec![Pattern::glob(&format!("*--address {address}`*"))])
+            }
+            None => Filter::matching(Column::Client, vec![Pattern::verbatim(&row.client)]),
+        }));
+        let address = noted.or_else(|| row.client.parse().ok());
         callers.push(OtherCaller {
-            address: row.client.to_string(),
-            radius_client: row.source().radius_client.map(str::to_owned),
+            address: address.map_or_else(|| row.client.to_string(), |address| address.to_string()),
+            command: address.map(admitting_command),
             logins: rest.total,
             last_login: row.at,
         });

@@ -53,7 +53,10 @@ pub const fn reason_label(language: Language, reason: FailureReason) -> &'static
         R::NoRecipient => ("No phone number or address for the OTP", "Kein Empfänger für das OTP"),
         R::UnknownUser => ("Unknown user", "Unbekannter Benutzer"),
         R::UserBlocked => ("User is blocked", "Benutzer ist blockiert"),
-        R::TokenSuspended => ("Token of a departed user", "Token eines ausgeschiedenen Benutzers"),
+        R::TokenSuspended => {
+            ("Token of a departed or renamed user", "Token eines ausgeschiedenen oder umbenannten Benutzers")
+        }
+        R::ForwardTargetStopped => ("Target token is stopped", "Ziel-Token ist gestoppt"),
         R::AccountDisabled => ("Account is disabled", "Konto ist deaktiviert"),
         R::GuestAccount => ("Guest account", "Gastkonto"),
         R::AccountExpired => ("Account has expired", "Konto ist abgelaufen"),

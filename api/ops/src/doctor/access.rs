@@ -2,10 +2,10 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::system::doctor::{Administrators, AffectedTokens};
+use tessera_core::decide::system::doctor::AffectedTokens;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::text::shell::shell_quote;
-use tessera_core::user::{PolicyName, RadiusClientName, ResolverName};
+use tessera_core::user::{PolicyName, RadiusClientName};
 
 use super::{AffectedObject, Description, names};
 
@@ -35,118 +35,22 @@ fn describe_bypass_setting(language: Language, key: &str, effect: &str) -> Descr
     }
 }
 
-/// Returns three values that describe the affected administrators: their `Object` type, their names, and a formatted
-/// list for use in a message.
-fn affected_admins(
-    language: Language,
-    administrators: &Administrators,
-) -> (AffectedObject, Vec<String>, String) {
-    match administrators {
-        Administrators::Local(logins) => {
-            (AffectedObject::Administrator, names(logins), names(logins).join(", "))
-        }
-        Administrators::InResolver { resolver, count } => (
-            AffectedObject::Resolver,
-            names(&[resolver]),
-            say!(language, "{count} in resolver {resolver}", "{count} im Resolver {resolver}"),
-        ),
-    }
-}
-
-pub(crate) fn describe_missing_mfa(
-    language: Language,
-    administrators: &Administrators,
-    new_policy: &PolicyName,
-) -> Description {
-    let (object, names, listed) = affected_admins(language, administrators);
-    let message = say!(
-        language,
-        "Administrators can sign in with their password alone, because no policy enforces a second factor in all cases: {listed}.",
-        "Administratoren können sich allein mit dem Passwort anmelden, weil keine Richtlinie immer einen zweiten Faktor \
-         verlangt: {listed}."
-    );
-    let fix = language.say(
-        "Require a second factor for all administrators.",
-        "Verlangen Sie von allen Administratoren einen zweiten Faktor.",
-    );
-    let command = format!(
-        "tessera policy set {new_policy} --scope authentication --action mfa_login --realm {ADMIN_REALM}"
-    );
-    Description { object, names, message, fix: fix.to_owned(), command: Some(command) }
-}
-
-pub(crate) fn describe_mfa_overridden(
-    language: Language,
-    administrators: &Administrators,
-    policy: &PolicyName,
-) -> Description {
-    let (_, _, listed) = affected_admins(language, administrators);
+pub(crate) fn describe_exempt_admin(language: Language, login: &str, policy: &PolicyName) -> Description {
     Description {
         object: AffectedObject::Policy,
         names: names(&[policy]),
         message: say!(
             language,
-            "Policy {policy} waives the second factor for administrators: {listed}.",
-            "Die Richtlinie {policy} hebt den zweiten Faktor für Administratoren auf: {listed}."
+            "Policy {policy} lets administrator {login} sign in with the password alone.",
+            "Mit der Richtlinie {policy} meldet sich der Administrator {login} allein mit dem Passwort an."
         ),
         fix: say!(
             language,
-            "Require a second factor in that policy, or delete the policy.",
-            "Verlangen Sie in dieser Richtlinie einen zweiten Faktor, oder löschen Sie die Richtlinie."
+            "Enroll a token for a person, and give a script an API key. Give a plugin's account only the role that it needs.",
+            "Richten Sie für eine Person ein Token ein, und geben Sie einem Skript einen API-Schlüssel. Geben Sie dem Konto \
+             eines Plugins nur die nötige Rolle."
         ),
-        command: None,
-    }
-}
-
-pub(crate) fn describe_tokenless_admins(language: Language, administrators: &Administrators) -> Description {
-    let (object, names, listed) = affected_admins(language, administrators);
-    let message = say!(
-        language,
-        "These administrators have no usable second factor: {listed}.",
-        "Diese Administratoren haben keinen nutzbaren zweiten Faktor: {listed}."
-    );
-    let (fix, command) = match administrators {
-        Administrators::Local(logins) => {
-            let enroll = |login: &str| {
-                format!("tessera token init --type totp --owner={} --realm {ADMIN_REALM}", shell_quote(login))
-            };
-            let fix = say!(
-                language,
-                "Enroll a token for each of them, or remove the account.",
-                "Richten Sie für diese Konten Token ein oder entfernen Sie die Konten."
-            );
-            (fix, Some(logins.iter().map(|login| enroll(login.as_str())).collect::<Vec<_>>().join(" && ")))
-        }
-        Administrators::InResolver { .. } => {
-            let fix = say!(
-                language,
-                "Enroll a token for each holder in `tessera admin role list`. To find a group's members, run `tessera user \
-                 status --realm {ADMIN_REALM} --status not_enrolled --group NAME`. Without roles, all of the resolver's users count.",
-                "Richten Sie für alle aus `tessera admin role list` ein Token ein. Die Mitglieder einer Gruppe zeigt `tessera user \
-                 status --realm {ADMIN_REALM} --status not_enrolled --group NAME`. Ohne Rollen zählen alle Benutzer des Resolvers."
-            );
-            (fix, None)
-        }
-    };
-    Description { object, names, message, fix, command }
-}
-
-pub(crate) fn describe_unchecked_resolver(language: Language, resolver: &ResolverName) -> Description {
-    Description {
-        object: AffectedObject::Resolver,
-        names: names(&[resolver]),
-        message: say!(
-            language,
-            "Resolver {resolver} failed to list its users, so its administrators were not checked.",
-            "Der Resolver {resolver} konnte seine Benutzer nicht auflisten; seine Administratoren wurden nicht \
-             geprüft."
-        ),
-        fix: say!(
-            language,
-            "Fix the resolver, or remove it from realm {ADMIN_REALM}.",
-            "Korrigieren Sie den Resolver oder entfernen Sie ihn aus dem Realm {ADMIN_REALM}."
-        ),
-        command: None,
+        command: Some(format!("tessera token invite {} --realm {ADMIN_REALM} --print", shell_quote(login))),
     }
 }
 
@@ -232,7 +136,7 @@ pub(super) fn describe_counter_resets(language: Language) -> Description {
         "used codes become valid again when an administrator enrolls their seed again",
         "Benutzte Codes werden wieder gültig, wenn ein Administrator ihren Seed erneut einrichtet",
     );
-    describe_bypass_setting(language, tessera_core::settings::security::INIT_RESETS_COUNTER, effect)
+    describe_bypass_setting(language, "security.init_resets_counter", effect)
 }
 
 pub(super) fn describe_missing_spare_token(language: Language, login: &str) -> Description {
@@ -241,7 +145,7 @@ pub(super) fn describe_missing_spare_token(language: Language, login: &str) -> D
         names: names(&[login]),
         message: say!(
             language,
-            "If {login} loses their only token, no Owner can sign in until you run `tessera admin recover` on a node.",
+            "If {login} loses their only token, no local Owner can sign in until you run `tessera admin recover` on a node.",
             "Geht das einzige Token von {login} verloren, hilft nur noch `tessera admin recover` auf einem Knoten."
         ),
         fix: say!(

@@ -116,6 +116,20 @@ pub(crate) fn describe_issuers(language: Language, nodes: &[u64], other: u64) ->
     node_finding(nodes, message, fix)
 }
 
+pub(crate) fn describe_node_key(language: Language, key: &str, nodes: &[u64], other: u64) -> Description {
+    let node_names = node_list(language, nodes);
+    let message = say!(
+        language,
+        "`{key}` on {node_names} differs from that on node {other}, so a request's result depends on the node that gets it.",
+        "`{key}` auf {node_names} weicht von Knoten {other} ab. Das Ergebnis einer Anfrage hängt daher vom Knoten ab."
+    );
+    let fix = language.say(
+        "Set the same value in `node.toml` on every node, and restart the nodes that you changed.",
+        "Setzen Sie in `node.toml` auf jedem Knoten denselben Wert und starten Sie die geänderten Knoten neu.",
+    );
+    node_finding(nodes, message, fix)
+}
+
 pub(crate) fn describe_plain_key_file(language: Language, nodes: &[u64]) -> Description {
     let node_names = node_list(language, nodes);
     let message = say!(

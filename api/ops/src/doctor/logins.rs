@@ -8,7 +8,7 @@ use tessera_core::decide::system::doctor::{CheckConditions, LoginProblem};
 use tessera_core::decide::system::issuer::IssuerProblem;
 use tessera_core::text::shell::shell_quote;
 use tessera_core::time::UnixMillis;
-use tessera_core::user::{ApplicationName, PolicyName, RadiusClientName, RealmName};
+use tessera_core::user::{ApplicationName, PolicyName, RealmName};
 
 use super::resolver::describe_namesakes;
 use super::{AffectedObject, Description, names};
@@ -30,8 +30,6 @@ pub async fn policy_warnings(call: &Call, policies: Vec<PolicyName>) -> Vec<Stri
 #[expect(clippy::too_many_lines, reason = "a table of texts")]
 pub(super) fn describe(language: Language, problem: &LoginProblem) -> Description {
     let (object, name, message, fix) = match problem {
-        LoginProblem::OneFactor(client) => return describe_one_factor(language, client.as_ref()),
-        LoginProblem::FactorsUnchecked { client, users } => return describe_unchecked(language, client.as_ref(), *users),
         LoginProblem::RealmShutOut { realm, new_policy } => return describe_shut_out(language, realm, new_policy),
         LoginProblem::GracePeriod { application, until } => return describe_grace(language, application, *until),
         LoginProblem::Namesakes { resolver, others, users } => return describe_namesakes(language, resolver, others, *users),
@@ -42,16 +40,6 @@ pub(super) fn describe(language: Language, problem: &LoginProblem) -> Descriptio
             language.say(
                 "Check the name and the group's members. To select a group, write `group:NAME`.",
                 "Prüfen Sie den Namen und die Mitglieder der Gruppe. Eine Gruppe wählen Sie mit `group:NAME`.",
-            ),
-        ),
-        LoginProblem::IgnoredExclusion(policy) => (
-            AffectedObject::Policy,
-            policy.as_str(),
-            say!(language, "Policy {policy} also applies to the realms or clients that it excludes, because “*” overrides exclusions.",
-                "Die Richtlinie {policy} gilt auch für ausgeschlossene Realms oder Clients, weil „*“ Vorrang vor Ausschlüssen hat."),
-            language.say(
-                "Replace `*` with the realms' names, or with `0.0.0.0/0, ::/0` for clients.",
-                "Ersetzen Sie `*` durch die Namen der Realms, bei Clients durch `0.0.0.0/0, ::/0`.",
             ),
         ),
         LoginProblem::Unchecked(resolver) => (
@@ -88,11 +76,11 @@ pub(super) fn describe(language: Language, problem: &LoginProblem) -> Descriptio
         LoginProblem::Autoenrollment { application, policy } => (
             AffectedObject::Application,
             application.as_str(),
-            say!(language, "At other clients, policy {policy} lets a password alone enroll a token that application {application} accepts.",
-                "An anderen Clients genügt wegen der Richtlinie {policy} ein Passwort, um ein Token einzurichten, das die Anwendung {application} akzeptiert."),
+            say!(language, "Under LinOTP's rules, policy {policy} lets a password alone enroll a token that application {application} accepts.",
+                "Nach den Regeln von LinOTP genügt wegen der Richtlinie {policy} ein Passwort, um ein Token einzurichten, das die Anwendung {application} akzeptiert."),
             language.say(
-                "Invite users instead of enrolling them at login, or reject other clients.",
-                "Laden Sie Benutzer ein, statt Token bei der Anmeldung einzurichten, oder lehnen Sie andere Clients ab.",
+                "Invite users instead of enrolling them at login, or remove the applications of type linotp.",
+                "Laden Sie Benutzer ein, statt Token bei der Anmeldung einzurichten, oder löschen Sie die Anwendungen vom Typ linotp.",
             ),
         ),
         LoginProblem::RenamedGroup { application, old, new } => (
@@ -117,58 +105,6 @@ pub(super) fn describe(language: Language, problem: &LoginProblem) -> Descriptio
         ),
     };
     Description { object, names: names(&[name]), message, fix: fix.to_owned(), command: None }
-}
-
-fn describe_one_factor(language: Language, client: Option<&RadiusClientName>) -> Description {
-    let Some(client) = client else {
-        return Description {
-            object: AffectedObject::Application,
-            names: Vec::new(),
-            message: say!(
-                language,
-                "HTTP clients that belong to no application accept some tokens without a password or PIN.",
-                "HTTP-Clients, die zu keiner Anwendung gehören, akzeptieren manche Token ohne Passwort oder PIN."
-            ),
-            fix: say!(
-                language,
-                "Add an application for each client that you use, then turn on `applications.reject_other_clients`.",
-                "Legen Sie für jeden genutzten Client eine Anwendung an, und schalten Sie dann `applications.reject_other_clients` ein."
-            ),
-            // Run before the applications exist, the setting would reject every login.
-            command: None,
-        };
-    };
-    Description {
-        object: AffectedObject::RadiusClient,
-        names: names(&[client]),
-        message: say!(
-            language,
-            "RADIUS client {client} accepts some tokens without a password or PIN.",
-            "Der RADIUS-Client {client} akzeptiert manche Token ohne Passwort oder PIN."
-        ),
-        fix: say!(
-            language,
-            "Turn it into an application, and choose whether Tessera or the device checks the password.",
-            "Machen Sie daraus eine Anwendung, und wählen Sie, ob Tessera oder das Gerät das Passwort prüft."
-        ),
-        command: None,
-    }
-}
-
-fn describe_unchecked(language: Language, client: Option<&RadiusClientName>, users: usize) -> Description {
-    let message = match client {
-        Some(client) => say!(
-            language,
-            "RADIUS client {client} may accept some tokens without a password or PIN. Users not checked: {users}.",
-            "Der RADIUS-Client {client} akzeptiert möglicherweise Token ohne Passwort oder PIN. Nicht geprüfte Benutzer: {users}."
-        ),
-        None => say!(
-            language,
-            "HTTP clients that belong to no application may accept some tokens without a password or PIN. Users not checked: {users}.",
-            "HTTP-Clients, die zu keiner Anwendung gehören, akzeptieren möglicherweise Token ohne Passwort oder PIN. Nicht geprüfte Benutzer: {users}."
-        ),
-    };
-    Description { message, ..describe_one_factor(language, client) }
 }
 
 fn describe_shut_out(language: Language, realm: &RealmName, new_policy: &PolicyName) -> Description {

@@ -7,7 +7,7 @@ use tessera_core::audit::AuditProblem;
 use tessera_core::configuration::fields::ignored_settings::{IgnoredSetting, Reason};
 use tessera_core::configuration::fields::proxy::UnusedProxy;
 use tessera_core::decide::system::doctor::{
-    Administrators, AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk,
+    AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk,
 };
 use tessera_core::decide::system::issuer::IssuerProblem;
 use tessera_core::policy::role::Holder;
@@ -82,21 +82,11 @@ fn policies() -> Vec<Example> {
 
 fn logins() -> Vec<Example> {
     let examples = [
-        (
-            LoginProblem::OneFactor(Some("vpn".into())),
-            "HTTP clients are checked too, from each network that a policy names.",
-        ),
-        (
-            LoginProblem::FactorsUnchecked { client: Some("vpn".into()), users: 120 },
-            "The doctor evaluates about 20,000 logins, and five users per client if policies need more than the cached user \
-             list has. A login that depends on another server or on the time is not checked either.",
-        ),
         (LoginProblem::RealmShutOut { realm: "lab".into(), new_policy: "lab_users".into() }, ""),
         (
             LoginProblem::MatchesNobody { policy: "example".into(), condition: "#memberOf == vpn".into() },
             "Groups are checked in all policies, and logins in those with `authorize`.",
         ),
-        (LoginProblem::IgnoredExclusion("example".into()), ""),
         (LoginProblem::Unchecked("staff".into()), ""),
         (
             LoginProblem::Namesakes { resolver: "pilot".into(), others: vec!["staff".into()], users: 12 },
@@ -148,23 +138,12 @@ fn logins() -> Vec<Example> {
 }
 
 fn administrators() -> Vec<Example> {
-    let alice = || Administrators::Local(vec!["alice".into()]);
     vec![
         (
-            Finding::AdminMfaMissing { administrators: alice(), new_policy: "admin_mfa".into() },
-            "`mfa_login` must apply to every user in `linotp_admins`, from every address and at all times.",
-        ),
-        (
-            Finding::AdminMfaOverridden { administrators: alice(), policy: "example".into() },
-            "A policy that matches at least as closely turns `mfa_login` off.",
-        ),
-        (
-            Finding::AdminWithoutToken(alice()),
-            "Only enabled, fully enrolled tokens other than `spass` and `pw` count. With \
-             `security.admin_token_required`, administrators without any token cannot sign in.",
+            Finding::AdminExempt { login: "plugin".into(), policy: "example".into(), is_owner: false },
+            "It is serious if the account may change the configuration.",
         ),
         (Finding::NoSpareOwnerToken("olga".into()), ""),
-        (Finding::AdminListingFailed("staff".into()), ""),
         (
             Finding::RoleHolderGone(Holder::User { resolver: "staff".into(), login: "alice".into() }),
             "Groups are not checked.",
@@ -186,7 +165,6 @@ fn tokens() -> Vec<Example> {
         (Finding::LeaversHalted { planned: 400, assigned: 1000 }, ""),
         (Finding::LeaversSkippedResolver("staff".into()), ""),
         (Finding::InitResetsCounter, ""),
-        (Finding::UnknownResolver { policy: "vpn".into(), resolver: "staff".into() }, ""),
         (Finding::ResolverUnavailable("staff".into()), ""),
         (Finding::UserIdIsDn("staff".into()), ""),
     ]
@@ -285,6 +263,7 @@ fn cluster() -> Vec<Example> {
         (Finding::Member { node: 3, problem: MemberProblem::HttpsFiles("…".into()) }, ""),
         (Finding::Member { node: 3, problem: MemberProblem::Cloned("otp3:7580, copy:7580".into()) }, ""),
         (Finding::HttpsIssuersDiffer { nodes: vec![3], other: 1 }, ""),
+        (Finding::NodeKeyDiffers { key: "http.trusted_proxies".into(), nodes: vec![3], other: 1 }, ""),
     ]
 }
 

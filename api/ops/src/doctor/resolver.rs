@@ -3,7 +3,7 @@
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::settings::organizations::organization_key;
-use tessera_core::user::{PolicyName, ResolverName};
+use tessera_core::user::ResolverName;
 
 use super::{AffectedObject, Description};
 
@@ -66,24 +66,6 @@ pub(super) fn describe_namesakes(
              Sind es dieselben Personen, können Ausnahmen ihre Token umgehen. Andernfalls können sie ihre Ausnahmen verlieren."
         ),
         fix,
-        command: None,
-    }
-}
-
-pub(super) fn describe_unknown(
-    language: Language,
-    policy: &PolicyName,
-    resolver: &ResolverName,
-) -> Description {
-    Description {
-        object: AffectedObject::Policy,
-        names: vec![policy.to_string()],
-        message: say!(
-            language,
-            "Policy {policy} names the resolver {resolver}, which does not exist. That condition matches no one.",
-            "Die Richtlinie {policy} nennt den Resolver {resolver}, der nicht existiert. Diese Bedingung trifft auf niemanden zu."
-        ),
-        fix: say!(language, "Correct the policy's users.", "Korrigieren Sie die Benutzer der Richtlinie."),
         command: None,
     }
 }

@@ -2,7 +2,7 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::settings::{PATH_WARNING, find};
+use tessera_core::settings::find;
 use tessera_core::text::shell::shell_quote;
 
 use super::{AffectedObject, Description, names};
@@ -40,7 +40,8 @@ pub(crate) fn describe_url_path(language: Language) -> Description {
         names: names(&["selfservice.url"]),
         message: say!(
             language,
-            "The public URL {PATH_WARNING}.",
+            "The public URL has a path, but the web pages work only at the root of a host; links fail unless a proxy removes \
+             the path and also forwards the root.",
             "Die öffentliche URL hat einen Pfad, die Webseiten funktionieren aber nur ohne. Links schlagen fehl, sofern \
              kein Proxy den Pfad entfernt und auch Anfragen ohne diesen Pfad weiterleitet."
         ),

@@ -47,7 +47,9 @@ pub fn group(language: Language, effect: Effect, service: &Service, count: usize
         Service::RadiusClient(name) => {
             say!(language, "{people} who used the RADIUS client {name}", "{people} beim RADIUS-Client {name}")
         }
-        Service::Http => say!(language, "{people} who used other clients", "{people} bei anderen Clients"),
+        Service::Http => {
+            say!(language, "{people} whose client has no application", "{people} bei Clients ohne Anwendung")
+        }
     };
     // The plural ending of the German verbs.
     let n = if count == 1 { "" } else { "n" };

@@ -160,10 +160,8 @@ pub(super) async fn with_settings_and_administrators(
     let admin = server.admin().await;
     let form = format!("name=chiefs&type=passwdresolver&fileName={}", file.display());
     assert_eq!(admin.post("/system/setResolver", &form).await.value(), true);
-    let local = "useridresolver.SQLIdResolver.IdResolver.LinOTP_local_admins";
-    let form =
-        format!("realm=linotp_admins&resolvers={local},useridresolver.PasswdIdResolver.IdResolver.chiefs");
-    assert_eq!(admin.post("/system/setRealm", &form).await.value(), true);
+    admin.post("/admins/roles/set", "resolver=chiefs&username=*&role=owner").await.value();
+    admin.add_admin_token("eve").await;
     (server, file)
 }
 
@@ -211,6 +209,21 @@ async fn password_change_ends_a_session_that_began_without_a_fingerprint() {
     wait_for_session_end(&session).await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_session_waits_while_its_resolver_is_down() {
+    let (server, file) = with_file_administrators(&format!("eve:{}:1:1:Eve::\n", HASHES[0])).await;
+    let (session, leaving) = (server.login("eve", "geheim").await, server.login("eve", "geheim").await);
+    let (local, moved) = (server.admin().await, file.with_extension("moved"));
+    std::fs::rename(&file, &moved).unwrap();
+    let status = async || session.get("/admin/show").await.status;
+    wait_until(async || status().await == StatusCode::SERVICE_UNAVAILABLE, "the session still works").await;
+    assert_eq!(local.get("/admin/show").await.status, StatusCode::OK);
+    assert_eq!(leaving.post("/admin/logout", "").await.status, StatusCode::OK);
+    std::fs::rename(&moved, &file).unwrap();
+    wait_until(async || status().await == StatusCode::OK, "the session has not returned").await;
+    assert_unauthenticated(&leaving.get("/admin/show").await);
+}
+
 /// Endpoints that work without quorum skip revalidation. If they renewed sessions, a deleted user could stay logged in.
 #[tokio::test(flavor = "multi_thread")]
 async fn resolver_sessions_are_renewed_only_after_revalidation() {
@@ -237,7 +250,14 @@ async fn resolver_session_ends_on_password_change_or_deletion() {
         // The resolver detects file changes after a short delay.
         wait_until(
             async || {
-                server.post("/admin/login", "username=eve&password=geheim").await.status == StatusCode::OK
+                server
+                    .post(
+                        "/admin/login",
+                        &format!("username=eve&password=geheim&otp={}", crate::server::ADMIN_CODE),
+                    )
+                    .await
+                    .status
+                    == StatusCode::OK
             },
             "eve cannot log in",
         )

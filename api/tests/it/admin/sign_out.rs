@@ -25,8 +25,10 @@ async fn is_active(session: &Admin<'_>) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn endsessions_revokes_cookies_and_privacyidea_tokens() {
     let server = start_server(ApiSettings { serves_privacyidea: true, ..ApiSettings::default() }).await;
-    let (admin, eve) = (server.admin().await, server.login("eve", "geheim").await);
-    let privacyidea_auth = server.post("/privacyidea/auth", "username=eve&password=geheim").await.value();
+    let (admin, account) = (server.admin().await, "username=plugin&password=long+enough");
+    admin.post("/admins/add", &format!("{account}&role=auditor&password_only=true")).await.value();
+    let (eve, plugin) = (server.login("eve", "geheim").await, server.login("plugin", "long+enough").await);
+    let privacyidea_auth = server.post("/privacyidea/auth", account).await.value();
     let list = || {
         let request = Request::get("/privacyidea/token/?user=eve&realm=linotp_admins");
         server.send(
@@ -39,9 +41,12 @@ async fn endsessions_revokes_cookies_and_privacyidea_tokens() {
     assert!(is_active(&eve).await);
     assert_eq!(list().await.status, StatusCode::OK);
 
-    let summary = admin.post("/admin/endsessions", "user=eve&realm=linotp_admins").await.value();
-    assert_eq!(summary, json!({"sessions": 0, "links": 0, "administrator": true}));
-    assert_unauthenticated(&eve.get("/admin/show").await);
+    for (login, session) in [("eve", &eve), ("plugin", &plugin)] {
+        let summary =
+            admin.post("/admin/endsessions", &format!("user={login}&realm=linotp_admins")).await.value();
+        assert_eq!(summary, json!({"sessions": 0, "links": 0, "administrator": true}));
+        assert_unauthenticated(&session.get("/admin/show").await);
+    }
     assert_eq!(list().await.status, StatusCode::UNAUTHORIZED);
     assert!(is_active(&admin).await && is_active(&server.login("eve", "geheim").await).await);
 }
@@ -49,6 +54,7 @@ async fn endsessions_revokes_cookies_and_privacyidea_tokens() {
 #[tokio::test(flavor = "multi_thread")]
 async fn removing_own_token_ends_other_sessions() {
     let server = start_server(ApiSettings::default()).await;
+    server.admin().await.add_admin_token("admin").await;
     let (own, other) = (server.admin().await, server.admin().await);
     own.enroll("A1", "user=admin&realm=linotp_admins").await;
     assert!(is_active(&other).await);

@@ -202,14 +202,9 @@ impl World {
             }
             1 => {
                 self.rejects_others = self.random.one_in(3);
-                (
-                    "/system/setConfig",
-                    format!(
-                        "applications.reject_other_clients={}&PassOnUserNoToken={}",
-                        self.rejects_others,
-                        self.random.one_in(2)
-                    ),
-                )
+                self.post("/system/setApplication", format!("name=linotp&enabled={}", !self.rejects_others))
+                    .await;
+                ("/system/setConfig", format!("PassOnUserNoToken={}", self.random.one_in(2)))
             }
             2..=4 => {
                 let number = self.random.below(LAX_POLICIES.len());

@@ -4,8 +4,7 @@
 use super::entry_points::{Area, Claim};
 use super::keys::{KeyId, Secret};
 use super::state::{
-    Model, PIN, PersonId, Policy, Proof, Realm, Realms, Session, Source, Staff, Status, Token, Trust,
-    all_realms,
+    Model, PIN, PersonId, Policy, Proof, Realm, Realms, Session, Source, Staff, Status, Token, all_realms,
 };
 
 /// A broken promise.
@@ -19,18 +18,11 @@ pub(super) enum Justification {
     Autoenrollment,
     OldServer,
     TokenInRealm,
-    TrustedToken,
 }
 
 impl Justification {
-    pub(super) const ALL: [Self; 6] = [
-        Self::Exemption,
-        Self::Autoassignment,
-        Self::Autoenrollment,
-        Self::OldServer,
-        Self::TokenInRealm,
-        Self::TrustedToken,
-    ];
+    pub(super) const ALL: [Self; 5] =
+        [Self::Exemption, Self::Autoassignment, Self::Autoenrollment, Self::OldServer, Self::TokenInRealm];
 }
 
 /// On whose authority a change is made.
@@ -44,8 +36,7 @@ impl Authority {
     fn realms(self) -> Realms {
         match self {
             Self::Staff(Staff { role: "auditor", .. }) => Realms::new(),
-            Self::Staff(Staff { realm: None, .. })
-            | Self::User(_, Proof::Factor { is_trusted: true, .. }) => all_realms(),
+            Self::Staff(Staff { realm: None, .. }) => all_realms(),
             Self::Staff(Staff { realm: Some(realm), .. }) | Self::User(realm, _) => [realm].into(),
         }
     }
@@ -139,7 +130,7 @@ impl Model {
     }
 
     fn justify_key(&self, key: KeyId, claim: &Claim) -> Result<Justification, Violation> {
-        let (person, realm, area) = (claim.account.person, claim.realm, claim.area);
+        let (person, realm) = (claim.account.person, claim.realm);
         if self.unauthorized.contains(&(key, person, realm)) {
             return Err("a token works outside the realms of its issuer");
         }
@@ -151,15 +142,8 @@ impl Model {
             Ok(Justification::Autoassignment)
         } else if tokens.is_empty() {
             Err("a revoked token or another person's token works")
-        } else if matches!(area, Area::Login | Area::Oidc)
-            || (area == Area::SelfService && !self.config.has_self_enrollment)
-            || self.tokens_of(person).any(is_in_realm)
-        {
-            Err("a token works outside its realms")
-        } else if tokens.iter().any(|token| token.trust >= Trust::Reserve) {
-            Ok(Justification::TrustedToken)
         } else {
-            Err("an untrusted token works in another realm")
+            Err("a token works outside its realms")
         }
     }
 
@@ -223,15 +207,11 @@ impl Model {
         }
     }
 
-    pub(super) fn proof(&self, claim: &Claim, justification: Justification) -> Proof {
-        let person = Some(claim.account.person);
+    pub(super) fn proof(claim: &Claim, justification: Justification) -> Proof {
         match (justification, claim.code) {
-            (Justification::OldServer, _) => Proof::Factor { is_trusted: true, key: None },
+            (Justification::OldServer, _) => Proof::Factor { key: None },
             (_, None) => Proof::Password,
-            (_, Some((key, _))) => Proof::Factor {
-                is_trusted: self.active_tokens(key, person).any(|token| token.trust >= Trust::Reserve),
-                key: Some(key),
-            },
+            (_, Some((key, _))) => Proof::Factor { key: Some(key) },
         }
     }
 
@@ -251,17 +231,12 @@ impl Model {
         }
     }
 
-    /// Derives trust and obligations from the effect of a change, whichever route made it.
+    /// Derives obligations from the effect of a change, whichever route made it.
     pub(super) fn settle(&mut self, before: &Self, authority: Authority, removal: Removal) {
-        let (realms, grants) = (authority.realms(), self.grants());
+        let (realms, grants) = (before.realms_of(authority), self.grants());
         self.unauthorized.retain(|grant| grants.contains(grant));
         self.unauthorized
             .extend(grants.difference(&before.grants()).filter(|(.., realm)| !realms.contains(realm)));
-        for token in self.tokens.iter_mut().filter(|token| token.trust == Trust::Undecided) {
-            if let Some(owner) = token.owner {
-                token.trust = before.trust_of_new_token(authority, owner, &token.realms);
-            }
-        }
         for id in 0..self.persons.len() {
             let is_released = removal != Removal::Automatic
                 && before.tokens_of(id).any(|old| {
@@ -275,52 +250,26 @@ impl Model {
                 });
             let mut person = self.persons[id].clone();
             if is_released {
-                let realms = before.releasable_realms(authority, id);
                 person.has_used_old_server = false;
                 person.protected_realms.retain(|realm| !realms.contains(realm));
-                person.trusted_realms.retain(|realm| !realms.contains(realm));
                 person.needs_factor = !person.protected_realms.is_empty();
             }
             for token in self.tokens_of(id) {
                 person.needs_factor = true;
                 person.protected_realms.extend(self.reach(token));
-                person
-                    .trusted_realms
-                    .extend(self.reach(token).into_iter().filter(|_| token.trust == Trust::Trusted));
             }
             person.protected_realms.retain(|realm| self.config.realms.contains_key(realm));
-            person.trusted_realms.retain(|realm| self.config.realms.contains_key(realm));
             self.persons[id] = person;
         }
     }
 
-    /// A user may also give up their tokens wherever the one that they signed in with is valid, trusted or not.
-    fn releasable_realms(&self, authority: Authority, person: PersonId) -> Realms {
+    /// A user also has authority wherever the token that they signed in with is valid.
+    fn realms_of(&self, authority: Authority) -> Realms {
         let mut realms = authority.realms();
-        if let Authority::User(_, Proof::Factor { key: Some(key), .. }) = authority {
-            realms.extend(self.active_tokens(key, Some(person)).flat_map(|token| self.reach(token)));
+        if let Authority::User(_, Proof::Factor { key: Some(key) }) = authority {
+            let shown = self.tokens.iter().filter(|token| self.key_of(token) == Some(key));
+            realms.extend(shown.flat_map(|token| self.reach(token)));
         }
         realms
-    }
-
-    /// Follows the table under "Trusted tokens".
-    fn trust_of_new_token(&self, issuer: Authority, owner: PersonId, realms: &Realms) -> Trust {
-        let (person, forwarded) = (&self.persons[owner], self.forwarded_realms());
-        let home = if person.needs_factor { &person.trusted_realms } else { &forwarded };
-        let is_at_home = !home.is_disjoint(realms);
-        // The realms of lost tokens matter to an issuer only while no trusted token is left.
-        let trusted = self.tokens_of(owner).filter(|token| token.trust == Trust::Trusted);
-        let current: Realms = trusted.flat_map(|token| self.reach(token)).collect();
-        let needed = if current.is_empty() { home } else { &current };
-        match issuer {
-            _ if !self.has_factor(owner) || (!person.needs_factor && is_at_home) => Trust::Trusted,
-            Authority::Staff(_) if !needed.is_subset(&issuer.realms()) => Trust::Untrusted,
-            Authority::Staff(_) if is_at_home => Trust::Trusted,
-            Authority::Staff(_) | Authority::User(_, Proof::Factor { is_trusted: true, .. }) => {
-                Trust::Reserve
-            }
-            Authority::User(_, Proof::Password) if is_at_home => Trust::Reserve,
-            Authority::User(..) => Trust::Untrusted,
-        }
     }
 }

@@ -28,8 +28,7 @@ pub(super) const RESOLVER_CLASS: &str = "useridresolver.SQLIdResolver.IdResolver
 /// Locks and blocks would hide holes, because most attempts are meant to fail.
 pub(super) const SETTINGS: &str =
     "DefaultMaxFailCount=10000&protection.gateways=0.0.0.0/0&user_lookup_cache.enabled=False";
-const FIXED_POLICIES: [&str; 3] = [
-    "name=admins&scope=authentication&realm=linotp_admins&action=mfa_login",
+const FIXED_POLICIES: [&str; 2] = [
     "name=expiry&scope=authentication&realm=*&action=delete_on_authentication_exceed",
     "name=portal&scope=selfservice&realm=*&action=mfa_login, fresh_factor=1d, enrollHMAC, assign, unassign, \
      delete, enable, disable, setOTPPIN, reset",
@@ -41,7 +40,7 @@ pub(super) fn encode(text: &str) -> String {
 
 /// Returns an ID that is long enough to identify a person across resolvers.
 pub(super) fn user_id(person: PersonId) -> String {
-    format!("{}", 1_000_000_000_000_000 + person)
+    format!("10000000-0000-4000-8000-{person:012}")
 }
 
 fn user_import(resolver: &str, users: impl Iterator<Item = (String, String)>) -> String {
@@ -79,6 +78,7 @@ impl Site {
         let (router, mut listener) = services(Api { node: node.clone(), settings }).unwrap();
         let server = Server { router, node, dir };
         server.wait_until_ready().await;
+        server.start_like_linotp().await;
 
         let radius = UdpSocket::bind("127.0.0.1:0").await.unwrap();
         radius
@@ -120,7 +120,9 @@ impl Site {
             ["staff", "users", "LinOTP_local_admins"].map(|name| format!("{RESOLVER_CLASS}.{name}"));
         self.configure("/system/setRealm", &format!("realm={ADMIN_REALM}&resolvers={}", resolvers.join(",")))
             .await;
+        let admin = self.server.admin().await;
         for member in staff {
+            admin.add_admin_token(&member.login()).await;
             let session = self.server.login(&member.login(), PASSWORD).await;
             self.sessions.insert(*member, (session.cookie(), session.csrf));
         }

@@ -67,7 +67,6 @@ pub(super) struct Person {
     pub(super) needs_factor: bool,
     pub(super) has_used_old_server: bool,
     pub(super) protected_realms: Realms,
-    pub(super) trusted_realms: Realms,
     /// The key of the person's token on the old server.
     pub(super) old_key: Option<KeyId>,
 }
@@ -86,16 +85,6 @@ pub(super) enum Status {
     Lost,
 }
 
-/// Whether a token identifies its owner in a realm where they have none.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Trust {
-    Undecided,
-    Untrusted,
-    /// May count, but the issuers of later tokens need no authority over its realms.
-    Reserve,
-    Trusted,
-}
-
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Token {
     pub(super) serial: String,
@@ -107,15 +96,9 @@ pub(super) struct Token {
     pub(super) realms: Realms,
     pub(super) pin: &'static str,
     pub(super) status: Status,
-    pub(super) trust: Trust,
 }
 
 impl Token {
-    /// Trust does not pass to another owner.
-    pub(super) fn trust_for(&self, owner: Option<PersonId>) -> Trust {
-        if self.owner == owner { self.trust } else { Trust::Undecided }
-    }
-
     pub(super) fn new(serial: &str, source: Source) -> Self {
         Self {
             serial: serial.to_owned(),
@@ -125,7 +108,6 @@ impl Token {
             realms: all_realms(),
             pin: "",
             status: Status::Active,
-            trust: Trust::Undecided,
         }
     }
 }
@@ -180,7 +162,6 @@ pub(super) enum Proof {
     Password,
     /// `key` is `None` for a token on the old server.
     Factor {
-        is_trusted: bool,
         key: Option<KeyId>,
     },
 }
@@ -253,14 +234,7 @@ impl Model {
     }
 
     pub(super) fn assigned(&self, token: Token, person: PersonId, realm: Realm) -> Token {
-        let trust = token.trust_for(Some(person));
-        Token {
-            owner: Some(person),
-            resolver: self.config.resolver(realm),
-            realms: [realm].into(),
-            trust,
-            ..token
-        }
+        Token { owner: Some(person), resolver: self.config.resolver(realm), realms: [realm].into(), ..token }
     }
 
     pub(super) fn tokens_of(&self, person: PersonId) -> impl Iterator<Item = &Token> {
@@ -287,12 +261,12 @@ impl Model {
         }
     }
 
-    /// Returns the key whose codes the token accepts. A forward token works with a disabled target, but not a lost one.
+    /// Returns the key whose codes the token accepts. A forward token works only with an enabled target.
     pub(super) fn key_of(&self, token: &Token) -> Option<KeyId> {
         match &token.source {
             Source::Key(key) => Some(*key),
             Source::Target(serial) => {
-                self.key_of(self.token(serial).filter(|target| target.status != Status::Lost)?)
+                self.key_of(self.token(serial).filter(|target| target.status == Status::Active)?)
             }
         }
     }

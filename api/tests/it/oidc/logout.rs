@@ -19,6 +19,14 @@ cases! {
     another_user_ends_the_previous_session,
     a_hint_ends_its_session_without_the_cookie,
     a_desktop_app_may_return_to_any_loopback_port,
+    without_a_cookie_or_hint_no_session_is_found,
+}
+
+async fn without_a_cookie_or_hint_no_session_is_found(site: &Site<'_>) {
+    let (_, tokens) = site.sign_in("alice").await;
+    let text = site.browser().open("/oidc/logout").await.text();
+    assert!(text.contains("No session was found") && !text.contains("You are signed out"), "{text}");
+    assert!(tokens.are_valid(site.node()).await);
 }
 
 async fn logout_ends_everything_of_this_browser(site: &Site<'_>) {

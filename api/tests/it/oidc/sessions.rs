@@ -14,6 +14,21 @@ cases! {
     the_session_does_not_open_self_service,
     each_application_checks_its_own_rules,
     a_sign_in_cannot_be_finished_at_a_stricter_application,
+    a_desktop_app_needs_a_click_that_no_other_site_can_send,
+}
+
+async fn a_desktop_app_needs_a_click_that_no_other_site_can_send(site: &Site<'_>) {
+    let client = site.add("desktop", "public=true&redirect_uris=http://127.0.0.1/cb").await;
+    let (url, (mut browser, _)) =
+        (client.url("redirect_uri=http://127.0.0.1:45678/cb"), site.sign_in("alice").await);
+    let page = browser.open(&url).await;
+    assert!(page.text().contains("Continue to desktop as alice"), "{}", page.summary());
+    assert!(page.header("content-security-policy").contains("frame-ancestors 'none'"));
+    for forged in ["do=continue", "do=continue&csrf_token=x"] {
+        browser.navigate(&url, Some(forged)).await.assert_no_code(forged);
+    }
+    let reply = browser.submit(&page.form("action=\"/oidc/authorize"), "").await;
+    assert!(reply.header("location").starts_with("http://127.0.0.1:45678/cb?code="), "{}", reply.summary());
 }
 
 async fn assert_yields_no_code(site: &Site<'_>, browser: &Browser<'_>, case: &str) {
@@ -80,8 +95,8 @@ async fn self_service_sessions_yield_no_code(site: &Site<'_>) {
     let link = site.browser().open(invitation["link"].as_str().unwrap()).await.form("name=\"key\"");
     let password = format!("username=alice&password={PASSWORD}");
     for (policy, path, form) in [
-        ("history", "/selfservice/login", password.clone()),
-        ("history", "/userservice/login", password.clone()),
+        ("mfa_login=false", "/selfservice/login", password.clone()),
+        ("mfa_login=false", "/userservice/login", password.clone()),
         ("mfa_login", "/selfservice/login", format!("{password}&otp={}", site.otp())),
         ("mfa_login", "/selfservice/link", link.fields),
     ] {

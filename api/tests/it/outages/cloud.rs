@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_core::decide::tokens::trust::owner_logins::tokens_without_login;
+use tessera_core::decide::tokens::ownership::owner_logins::tokens_without_login;
 use tessera_core::record::ResolverKind::{Entra, Scim};
 
 use super::directory::{self, Directory};

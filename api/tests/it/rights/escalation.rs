@@ -75,7 +75,13 @@ async fn no_role_can_escalate_its_privileges() {
         ("writer", "administrator"),
     ];
     for (name, role) in callers {
-        admin.post("/admins/add", &format!("username={name}&password={PASSWORD}&role={role}")).await.value();
+        admin
+            .post(
+                "/admins/add",
+                &format!("username={name}&password={PASSWORD}&role={role}&password_only=true"),
+            )
+            .await
+            .value();
     }
     let setup = [
         ("/admins/roles/set", "resolver=resours&username=anna&role=owner"),

@@ -12,6 +12,7 @@ const SSH: &str = "name=ssh&type=pam&first_factor=application";
 #[tokio::test(flavor = "multi_thread")]
 async fn applications_are_previewed_tested_and_listed_with_their_logins() {
     let server = Server::start().await;
+    server.reject_unknown_callers().await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     let preview = admin.post("/system/setApplication", &format!("{SSH}&dry_run=true")).await.value();
@@ -33,6 +34,11 @@ async fn applications_are_previewed_tested_and_listed_with_their_logins() {
     let callers = all["other_clients"]["recent_callers"].as_array().unwrap().iter();
     let callers: Vec<_> = callers.map(|caller| json!([caller["address"], caller["logins"]])).collect();
     assert_eq!(callers, [json!(["192.0.2.1", 2]), json!(["192.0.2.2", 1])]);
+    let command = &all["other_clients"]["recent_callers"][0]["command"];
+    assert_eq!(command, "tessera app add linotp-192.0.2.1 --type linotp --address 192.0.2.1");
+    admin.post("/system/setApplication", "name=web&type=linotp&address=192.0.2.1").await.value();
+    let rest = admin.get("/system/getApplications").await.value();
+    assert_eq!(rest["other_clients"]["recent_callers"][0]["address"], "192.0.2.2");
     let one = admin.get("/system/getApplications?name=ssh").await.value();
     let logins = one["applications"][0]["recent_logins"].as_array().unwrap().iter();
     assert_eq!(logins.map(|login| login["result"].clone()).collect::<Vec<_>>(), ["rejected", "accepted"]);
@@ -44,7 +50,10 @@ async fn applications_are_previewed_tested_and_listed_with_their_logins() {
         .await
         .value();
     admin
-        .post("/admins/roles/add", &format!("username=eve&password={PASSWORD}&role=helpdesk&realms=lab"))
+        .post(
+            "/admins/roles/add",
+            &format!("username=eve&password={PASSWORD}&role=helpdesk&realms=lab&password_only=true"),
+        )
         .await
         .value();
     admin.post("/system/setPolicy", "name=eve&scope=system&action=read,write&user=eve&realm=*").await.value();
@@ -64,7 +73,7 @@ async fn the_listing_and_the_page_name_a_forwarding_policy() {
     let admin = server.admin_with_realm().await;
     let saved = admin.post("/system/setApplication", SSH).await.value();
     let realm = saved["application"]["realm"].as_str().unwrap();
-    let note = "another server checks the factors";
+    let note = "another server checks the codes";
     assert!(!admin.get("/manage/applications/ssh").await.text().contains(note));
 
     let action = "forward_server=https://old.invalid/validate/check";

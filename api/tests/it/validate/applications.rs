@@ -10,15 +10,10 @@ use crate::server::Server;
 #[tokio::test(flavor = "multi_thread")]
 async fn key_or_address_identifies_the_application_but_no_parameter() {
     let server = Server::start().await;
+    server.reject_unknown_callers().await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=pin").await;
-    admin
-        .post(
-            "/system/setConfig",
-            "mayOverwriteClient=192.0.2.7,192.0.2.8&applications.reject_other_clients=True",
-        )
-        .await
-        .value();
+    admin.post("/system/setConfig", "mayOverwriteClient=192.0.2.7,192.0.2.8").await.value();
     admin
         .post("/system/setApplication", "name=ssh-web&type=api&first_factor=pin&address=192.0.2.7")
         .await

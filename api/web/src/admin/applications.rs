@@ -34,7 +34,7 @@ pub(crate) fn logins_url(name: &str) -> String {
     format!("{}?application={}", Section::Audit.url(), url_encode(name))
 }
 
-/// Returns the URL of the form that turns a RADIUS client into an application.
+/// Returns the URL of the form that gives a RADIUS client rules of its own, in place of LinOTP's.
 pub(crate) fn adoption_url(radius_client: &str) -> String {
     format!("{LIST_URL}?ask=create&radius_clients={}", url_encode(radius_client))
 }

@@ -9,7 +9,6 @@ use tessera_api_http::reply::{Reply, web_page};
 use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::own_permissions::AdminView;
-use tessera_core::decide::system::applications_only::uses_token_pins;
 use tessera_core::decision::Refusal;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use tessera_core::time::UnixMillis;
@@ -78,7 +77,7 @@ impl AdminContext {
             rights: admin.rights,
             now: admin.now,
             zone: page_request.display_zone(configuration),
-            uses_token_pins: uses_token_pins(configuration),
+            uses_token_pins: configuration.uses_token_pins(),
             brand: Brand::load(configuration),
             section: None,
             administrator: admin.login,

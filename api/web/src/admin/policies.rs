@@ -2,6 +2,7 @@
 
 pub(crate) mod action_labels;
 mod condition_labels;
+mod condition_warnings;
 mod convert;
 mod draft;
 mod dry_run;
@@ -10,7 +11,6 @@ pub(crate) mod handler;
 pub(crate) mod import;
 mod lost_rights;
 mod model;
-mod realm_warning;
 mod templates;
 pub(crate) mod view;
 

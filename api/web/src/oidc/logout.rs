@@ -32,6 +32,7 @@ pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
             })
             .await;
         }
+        Ok(SignOutStep::NotFound) => public_page(&call, &|viewer, _| view::no_session(viewer)).await?,
         Ok(SignOutStep::Done { location: Some(location) }) => see_other(&location),
         Ok(SignOutStep::Done { location: None }) => {
             public_page(&call, &|viewer, _| view::signed_out(viewer)).await?

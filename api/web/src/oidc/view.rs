@@ -93,6 +93,28 @@ impl SignInView<'_> {
         PortalPage::new(Layout::Narrow, &title, &lead, body)
     }
 
+    pub(crate) fn continue_as(&self, login: &str) -> PortalPage {
+        let (viewer, name) = (self.viewer, &self.sign_in.application.name);
+        let title = say!(viewer.language, "Continue to {name} as {login}", "Als {login} weiter zu {name}");
+        let lead = say!(
+            viewer.language,
+            "Continue only if you have just started {name} on this device. Otherwise, close this page.",
+            "Fahren Sie nur fort, wenn Sie {name} gerade auf diesem Gerät gestartet haben. Schließen Sie sonst diese Seite."
+        );
+        let button = viewer.button(
+            &viewer.flow.url("authorize"),
+            "continue",
+            "main wide",
+            viewer.say("Continue", "Weiter"),
+        );
+        PortalPage::new(
+            Layout::Narrow,
+            &title,
+            &lead,
+            html! { div.block { (button) } ul.else { (self.other_account()) } },
+        )
+    }
+
     fn other_account(&self) -> Markup {
         html! { li { a href=(self.viewer.flow.url("login")) { (self.viewer.say("Use another account", "Anderes Konto verwenden")) } } }
     }
@@ -132,4 +154,17 @@ pub(super) fn signed_out(viewer: Viewer<'_>) -> PortalPage {
         "In bereits geöffneten Anwendungen bleiben Sie möglicherweise angemeldet. Melden Sie sich an einem gemeinsam genutzten Computer auch dort ab.",
     );
     PortalPage::new(Layout::Narrow, viewer.say("You are signed out", "Sie sind abgemeldet"), lead, html! {})
+}
+
+pub(super) fn no_session(viewer: Viewer<'_>) -> PortalPage {
+    let lead = viewer.say(
+        "No session was ended. If you are signed in elsewhere, sign out in that browser.",
+        "Es wurde keine Sitzung beendet. Wenn Sie anderswo angemeldet sind, melden Sie sich in jenem Browser ab.",
+    );
+    PortalPage::new(
+        Layout::Narrow,
+        viewer.say("No session was found", "Keine Sitzung gefunden"),
+        lead,
+        html! {},
+    )
 }

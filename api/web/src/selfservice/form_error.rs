@@ -103,8 +103,8 @@ const fn text(error: &FormError) -> (&'static str, &'static str) {
             "Benutzername oder Passwort ist falsch. Versuchen Sie es erneut.",
         ),
         FormError::NoAdminToken => (
-            "You need a token to sign in. Ask an Owner to enroll one for you.",
-            "Zur Anmeldung brauchen Sie ein Token. Bitten Sie einen Inhaber, eines für Sie einzurichten.",
+            "You need a token to sign in. Ask an Owner for an enrollment link.",
+            "Zur Anmeldung brauchen Sie ein Token. Bitten Sie einen Inhaber um einen Link zur Einrichtung.",
         ),
         FormError::SignedOut => (
             "You have been signed out. Sign in to continue.",

@@ -7,6 +7,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, web_page};
 use tessera_api_http::say;
+use tessera_api_http::selfservice_cookie::UserCookie;
 use tessera_core::decide::admin_sign_in::{AdminPasskeySignIn, passkey_challenge};
 use tessera_core::decide::admins::session::{AdminLogin, AdminLoginResult, ExplainedAdminLogin};
 use tessera_core::decide::login::admin_mfa::{FirstFactor, SecondFactor, SecondFactorResult};
@@ -40,12 +41,13 @@ type Attempt = Result<Reply, FormError>;
 pub(crate) async fn authorize(call: Call) -> Result<Reply, Failure> {
     let request = read_request(&call).await?;
     let flow = Flow::Oidc(request.clone());
-    if call.page_request.is_post && request.params.query().is_some() {
+    let is_confirmed = call.page_request.is_post && call.user_session().is_some();
+    if call.page_request.is_post && !is_confirmed && request.params.query().is_some() {
         // A browser sends the cookie with another site's GET, but not with its POST.
         return Ok(see_other(&flow.url("authorize")));
     }
     let error = call.params.is_set("expired").then_some(FormError::SignInExpired);
-    match call.run(Authorize(request)).await? {
+    match call.run(Authorize { request, is_confirmed }).await? {
         Ok(sign_in) => Ok(application_form(&call, &flow, &sign_in, error.as_ref())),
         Err(exit) => leave(&call, exit).await,
     }
@@ -236,6 +238,12 @@ fn application_form(call: &Call, flow: &Flow, sign_in: &SignInPage, error: Optio
         return web_page(portal_layout(call, &sign_in.login_page).page(viewer, &content))
             .status(StatusCode::FORBIDDEN)
             .outcome(ReplyOutcome::Rejected);
+    }
+    if let Some(login) = &sign_in.continuing_login {
+        let csrf = &call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();
+        let viewer = Viewer { csrf, ..viewer };
+        let content = SignInView { viewer, sign_in }.continue_as(login);
+        return web_page(portal_layout(call, &sign_in.login_page).page(viewer, &content));
     }
     let title = say!(viewer.language, "Sign in to {name}", "Bei {name} anmelden");
     let login = sign_in.login_hint.as_deref().unwrap_or_default();

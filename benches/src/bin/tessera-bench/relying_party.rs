@@ -8,7 +8,7 @@ use http::{Request, StatusCode};
 use ring::digest::{SHA256, digest};
 use ring::signature::{ECDSA_P256_SHA256_FIXED, UnparsedPublicKey};
 use serde_json::Value;
-use tessera_client::{ApplicationChange, ApplicationRemoval, Client, Secret};
+use tessera_client::{ApplicationChange, Client, Secret};
 use tessera_core::text::base64url;
 
 use crate::browser::{Balancer, Browser};
@@ -52,7 +52,7 @@ impl RelyingParty {
     }
 
     pub(crate) async fn remove(admin: &Client) -> anyhow::Result<()> {
-        admin.remove_application(CLIENT_ID, ApplicationRemoval::default()).await?;
+        admin.remove_application(CLIENT_ID, false).await?;
         Ok(())
     }
 

@@ -2,6 +2,7 @@
 
 mod actions;
 pub(super) mod combinations;
+mod exclusions;
 mod time;
 
 use tessera_core::policy::action_syntax::RawValue;
@@ -33,6 +34,7 @@ pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, pl
             client: field("client").into(),
             time: field("time").into(),
         };
+        exclusions::drop_ignored(&mut record, entry);
         let fields = PolicyFields::from_record(&record);
         record.active = if fields.active { "True" } else { "False" }.into();
         if fields.realm.is_empty() && scope.ignored_conditions().realm {

@@ -18,7 +18,7 @@ use crate::server_config::ServerConfig;
 /// LinOTP's own bookkeeping.
 const NON_SETTING_PREFIXES: &str = "Policy Provider SMSProvider SMSProviderConfig EmailProvider EmailProviderConfig \
     VoiceProvider PushProvider DefaultRealm Config sql_data_model_version welcome_screen \
-    utf8_conversion license";
+    utf8_conversion license policy_action_validation";
 
 const POLICY_ENGINE: &str = "NewPolicyEvaluation";
 const TRUSTED_PROXIES: &str = "TRUSTED_PROXIES";

@@ -20,7 +20,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use tessera_core::policy::Scope;
 use tessera_core::policy::catalogue::authorization::PRIORITY;
 use tessera_core::record::PolicyV1;
-use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 pub(super) use self::forbidden_types::ForbiddenTypes;
 use self::old_server::OldServer;
@@ -30,7 +29,7 @@ use super::directory::Directory;
 use super::servers::Servers;
 use crate::database::{Database, Row};
 use crate::error::MigrationError;
-use crate::names::{policy_name, resolver_name};
+use crate::names::policy_name;
 use crate::plan::Plan;
 use crate::policies::{format_action, global_policy};
 use crate::report::{Direction, Kind, Logins};
@@ -72,7 +71,7 @@ fn translate(rows: &[Row], conditions: &[Row], old: &OldServer<'_>, plan: &mut P
     }
     let rules = overlaps::resolve(&rules, &mut plan.report);
     for policy in &policies {
-        add(policy, &rules, old.directory, plan);
+        add(policy, &rules, plan);
     }
     if old.has_tokens("push")
         || old.has_tokens("edupush")
@@ -129,20 +128,9 @@ fn to_records(policy: &SourcePolicy<'_>, rules: &[Rule<'_>]) -> Vec<(String, Pol
     records
 }
 
-fn add(policy: &SourcePolicy<'_>, rules: &[Rule<'_>], directory: &Directory, plan: &mut Plan) {
+fn add(policy: &SourcePolicy<'_>, rules: &[Rule<'_>], plan: &mut Plan) {
     let entry = plan.report.entry(Kind::Policy, policy.name);
-    let mut records = to_records(policy, rules);
-    if policy.is_active
-        && policy.scope == "webui"
-        && let Some((suffix, _)) = records.first_mut()
-        && let Some(record) = second_factor_for_administrators(policy, directory)
-    {
-        "_selfservice".clone_into(suffix);
-        records.push(("_authentication".to_owned(), record));
-        entry
-            .mark_partial("administrators without a token can log in with their password")
-            .weakens_security = true;
-    }
+    let records = to_records(policy, rules);
     if records.iter().any(|(_, record)| *record.scope == *Scope::Admin.name() && !record.client.is_empty()) {
         entry.mark_partial("Tessera ignores the client address in the admin scope").weakens_security |=
             policy.is_active;
@@ -162,14 +150,4 @@ fn add(policy: &SourcePolicy<'_>, rules: &[Rule<'_>], directory: &Directory, pla
             }
         }
     }
-}
-
-/// Builds the `mfa_login` policy for administrators. In privacyIDEA, `login_mode` also applies to the administrators of
-/// the realms that the policy covers.
-fn second_factor_for_administrators(policy: &SourcePolicy<'_>, directory: &Directory) -> Option<PolicyV1> {
-    let realms = directory.admin_realms.iter().filter(|realm| policy.covers_realm(realm));
-    let resolvers = realms.filter_map(|realm| directory.realms.get(realm)).flatten();
-    let users: Vec<String> = resolvers.map(|resolver| format!("{}:", resolver_name(resolver))).collect();
-    let record = global_policy(Scope::Authentication, "mfa_login", &users.join(", "));
-    (!users.is_empty()).then(|| PolicyV1 { realm: ADMIN_REALM.into(), ..record })
 }

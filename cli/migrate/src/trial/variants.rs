@@ -53,8 +53,14 @@ impl Variants {
                     Some((policy.name.clone(), Arc::new(rewrite(policy, for_listed_users, omitted)?)))
                 }))
             };
-            let without =
-                |omitted: &[&str]| Arc::new(Configuration { policies: compile(omitted), ..base.clone() });
+            // The old server's callers keep LinOTP's rules, whichever addresses they have.
+            let without = |omitted: &[&str]| {
+                Arc::new(Configuration {
+                    policies: compile(omitted),
+                    admits_unknown_callers: true,
+                    ..base.clone()
+                })
+            };
             Variant {
                 policies: compile(&[]),
                 logins: without(&[SETREALM.name]),

@@ -1,9 +1,11 @@
 //! `tessera admin role`: the roles of administrators, directory groups and API keys.
 
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
-use tessera_client::{Client, ClientError, Role, RoleAssignment, RoleHolder};
+use serde_json::Value;
+use tessera_client::{Client, ClientError, Role, RoleAssignment, RoleHolder, TokenLink};
 
 use crate::command::side_request;
+use crate::command::timestamp::format_seconds;
 use crate::command::what_changed::{self, Snapshot};
 use crate::output::{self, Format};
 
@@ -12,6 +14,9 @@ pub(crate) enum RoleCommand {
     /// List the assigned roles.
     List,
     /// Assign a role, replacing any previous one.
+    ///
+    /// Prints an enrollment link for an account that needs a token. For a group's member, or for a new link, run
+    /// `tessera token invite LOGIN --realm linotp_admins --print`.
     #[command(after_help = "Examples:\n  tessera admin role set eve --role auditor\n  \
         tessera admin role set --role helpdesk --realm office --resolver corp \\\n    \
         --group helpdesk")]
@@ -87,11 +92,11 @@ impl RoleCommand {
                 let realms: Vec<&str> = realm.iter().map(String::as_str).collect();
                 let holder = holder.into();
                 let change = client.set_role(&holder, role.into(), &realms);
-                let assigned =
+                let (assigned, link) =
                     what_changed::between_reads(async || snapshot(client).await, &[], change).await?;
                 warn_about_other_policies(&assigned);
                 let text = format!("role {} assigned to {}", assigned.role, describe(&assigned.holder));
-                output::result(format, &text, &assigned)
+                print_with_link(format, text, serde_json::to_value(&assigned)?, link.as_ref())
             }
             Self::Remove(holder) => {
                 let holder = holder.into();
@@ -104,6 +109,22 @@ impl RoleCommand {
             }
         }
     }
+}
+
+pub(super) fn print_with_link(
+    format: Format,
+    mut text: String,
+    mut value: Value,
+    link: Option<&TokenLink>,
+) -> anyhow::Result<()> {
+    if let (Some(TokenLink { link, expires, .. }), Some(fields)) = (link, value.as_object_mut()) {
+        let (link, until) = (link.expose(), format_seconds(expires));
+        text = format!(
+            "{text}\nTo sign in, they must enroll a token with this link before {until} UTC:\n{link}"
+        );
+        fields.extend([("link".to_owned(), link.into()), ("expires".to_owned(), expires.as_str().into())]);
+    }
+    output::result(format, &text, &value)
 }
 
 fn role_and_realms(assigned: &RoleAssignment) -> (String, String) {

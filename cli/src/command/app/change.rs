@@ -2,7 +2,7 @@
 
 use clap::Args;
 use serde_json::json;
-use tessera_client::{ApplicationChange, ApplicationRemoval, Client, Impact, SavedApplication, Secret};
+use tessera_client::{ApplicationChange, Client, Impact, SavedApplication, Secret};
 use tessera_core::record::ApplicationKind;
 
 use super::options::Options;
@@ -13,9 +13,8 @@ use crate::impact;
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
-#[command(mut_arg("release", |release| release.hide(true)))]
 pub(crate) struct Add {
-    /// How the application connects
+    /// How the application connects; `linotp` follows the policies, as LinOTP and privacyIDEA do, and needs no key
     #[arg(long = "type", value_name = "TYPE", value_parser = ApplicationKind::ALL.map(ApplicationKind::name))]
     kind: String,
     #[command(flatten)]
@@ -42,9 +41,6 @@ pub(crate) struct Remove {
 
 #[derive(Args, Debug)]
 struct Flags {
-    /// Hand dropped addresses and RADIUS clients back to the policies, whose rules may be weaker
-    #[arg(long)]
-    release: bool,
     /// Show the impact on the last week's logins, and save nothing
     #[arg(long)]
     dry_run: bool,
@@ -70,7 +66,6 @@ impl Set {
         let mut change = options.into_change()?;
         change.is_new = Some(new_kind.is_some());
         change.kind = new_kind;
-        change.release = flags.release;
         if flags.dry_run {
             let draft = preview(client, &name, &change).await?;
             output::note(&summary(&draft.application));
@@ -97,12 +92,7 @@ impl Set {
 impl Remove {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let Self { name, flags } = self;
-        let remove = |dry_run| {
-            let mut options = ApplicationRemoval::default();
-            options.release = flags.release;
-            options.dry_run = dry_run;
-            client.remove_application(&name, options)
-        };
+        let remove = |dry_run| client.remove_application(&name, dry_run);
         if flags.dry_run || flags.confirmation.needs_prompt() {
             let draft = remove(true).await?;
             what_changed::summarize("RADIUS clients that would be removed", &draft.removed_radius_clients);

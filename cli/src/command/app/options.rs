@@ -42,7 +42,7 @@ pub(super) struct Options {
     enabled: Option<bool>,
     /// Source address or network of the callers; may be repeated, or empty for none
     ///
-    /// A RADIUS application needs one. For `pam` and `api`, use it only if the caller cannot send a key.
+    /// A RADIUS application needs one, and `linotp` admits these callers without a key. For `pam` and `api`, use it only if the caller cannot send a key.
     #[arg(long)]
     address: Option<Vec<String>>,
     /// File containing the RADIUS secret or the first key; `-` reads it from standard input
@@ -50,7 +50,7 @@ pub(super) struct Options {
     secret_file: Option<String>,
     /// Use this existing RADIUS client, with its secret; may be repeated
     ///
-    /// The application's clients that you no longer list are deleted, unless you pass `--release`.
+    /// The application's clients that you no longer list are deleted.
     #[arg(long, value_name = "NAME", help_heading = "RADIUS")]
     radius_client: Option<Vec<String>>,
     /// Attributes for a group, or `*` for everyone; may be repeated, or empty for none

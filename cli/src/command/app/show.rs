@@ -21,16 +21,18 @@ pub(super) async fn list(client: &Client, format: Format) -> anyhow::Result<()> 
     }
     let rows = all.applications.iter().map(|status| {
         let application = &status.application;
-        vec![
-            application.name.clone(),
-            application.kind.clone(),
-            application.realm.clone(),
-            group_names(application, ",").unwrap_or_else(|| "(everyone)".to_owned()),
-            application.first_factor.clone(),
-            application.methods.as_ref().map_or_else(|| "all".to_owned(), |methods| methods.join(",")),
-            if application.enabled { "enabled" } else { "disabled" }.to_owned(),
-            enrollment(status),
-        ]
+        let rules = match application.realm.clone().zip(application.first_factor.clone()) {
+            Some((realm, first_factor)) => [
+                realm,
+                group_names(application, ",").unwrap_or_else(|| "(everyone)".to_owned()),
+                first_factor,
+                application.methods.as_ref().map_or_else(|| "all".to_owned(), |methods| methods.join(",")),
+            ],
+            None => ["-"; 4].map(str::to_owned),
+        };
+        let state = if application.enabled { "enabled" } else { "disabled" }.to_owned();
+        let enrolled = enrollment(status).unwrap_or_else(|| "-".to_owned());
+        [&[application.name.clone(), application.kind.clone()], &rules[..], &[state, enrolled]].concat()
     });
     output::table(&["NAME", "TYPE", "REALM", "GROUPS", "FIRST-FACTOR", "METHODS", "STATE", "ENROLLED"], rows);
     print_other_clients(&all.other_clients);
@@ -39,21 +41,18 @@ pub(super) async fn list(client: &Client, format: Format) -> anyhow::Result<()> 
 }
 
 fn print_other_clients(others: &OtherClients) {
-    let rule = if others.rejected { "rejected" } else { "checked by the policies alone" };
-    output::note(&format!("Other clients are {rule}."));
-    if !others.radius_clients.is_empty() {
-        output::note(&format!("  RADIUS clients: {}", others.radius_clients.join(", ")));
-    }
     for caller in others.recent_callers.iter().flatten() {
-        let name = caller.radius_client.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
-        let last = format_time(caller.last_login);
+        let (address, last) = (&caller.address, format_time(caller.last_login));
         output::note(&format!(
-            "  recent logins from {}{name}: {}, last at {last}",
-            caller.address, caller.logins
+            "{address} has no application; rejected logins: {}, last at {last}",
+            caller.logins
         ));
+        if let Some(command) = &caller.command {
+            output::note(&format!("  to admit it: {command}"));
+        }
     }
     if others.more_callers {
-        output::note("  there may be more callers; see the audit log");
+        output::note("there may be more callers; see the audit log");
     }
 }
 
@@ -92,7 +91,7 @@ fn fields(status: &ApplicationStatus) -> Vec<(&'static str, String)> {
     let application = &status.application;
     let mut fields = vec![
         ("type", application.kind.clone()),
-        ("enrolled", enrollment(status)),
+        ("enrolled", enrollment(status).unwrap_or_default()),
         ("RADIUS clients", application.radius_clients.join(", ")),
         ("addresses", application.addresses.join(", ")),
     ];
@@ -143,22 +142,28 @@ fn print_warnings(applications: &[ApplicationStatus], logins_unavailable: Option
 
 /// Says who logs in, and with what.
 pub(super) fn summary(application: &Application) -> String {
+    let (state, verb) = if application.enabled {
+        ("", "log in")
+    } else {
+        ("Disabled: every login is rejected. ", "would log in")
+    };
+    let notes = application.policies.iter().map(policy_note).collect::<String>();
+    let (Some(realm), Some(first_factor)) = (&application.realm, &application.first_factor) else {
+        return format!(
+            "{state}Users {verb} under LinOTP's rules: the policies decide who needs what.{notes}"
+        );
+    };
     let who = group_names(application, " or ")
         .map_or_else(|| "All users".to_owned(), |names| format!("Members of {names}"));
     let second = application
         .methods
         .as_ref()
         .map_or_else(|| "any second factor".to_owned(), |methods| methods.join(" or "));
-    let first = match FirstFactor::find(&application.first_factor) {
+    let first = match FirstFactor::find(first_factor) {
         Some(FirstFactor::Password) => "their password",
         Some(FirstFactor::Pin) => "their PIN",
         Some(FirstFactor::Application) => "the application's own first factor",
-        None => &application.first_factor,
-    };
-    let (state, verb) = if application.enabled {
-        ("", "log in")
-    } else {
-        ("Disabled: every login is rejected. ", "would log in")
+        None => first_factor,
     };
     let unenrolled = application
         .grace_until
@@ -169,21 +174,19 @@ pub(super) fn summary(application: &Application) -> String {
     let passkey =
         if application.oidc.is_some() && allows_passkeys { ", or with a passkey alone" } else { "" };
     let prompt = if application.otp_prompt { " The OTP has its own prompt." } else { "" };
-    let rules = format!(
-        "{state}{who} in realm {} {verb} with {first} and {second}{passkey}.{prompt} Unenrolled users {unenrolled}.",
-        application.realm
-    );
-    std::iter::once(rules).chain(application.policies.iter().map(policy_note)).collect::<Vec<_>>().join(" ")
+    format!(
+        "{state}{who} in realm {realm} {verb} with {first} and {second}{passkey}.{prompt} Unenrolled users {unenrolled}.{notes}"
+    )
 }
 
 fn policy_note(policy: &ApplicationPolicy) -> String {
     let effect = match policy.effect.as_str() {
         "limits_users" => "limits who may log in, from where or when",
         "limits_tokens" => "allows only certain tokens",
-        "forwards" => "forwards logins, and another server checks the factors instead",
+        "forwards" => "forwards logins, and another server checks the codes",
         _ => "changes these rules",
     };
-    format!("Where policy {} applies, it {effect}.", policy.name)
+    format!(" Where policy {} applies, it {effect}.", policy.name)
 }
 
 /// Returns `None` if the application admits the whole realm.
@@ -192,9 +195,16 @@ fn group_names(application: &Application, separator: &str) -> Option<String> {
     (!names.is_empty()).then(|| names.join(separator))
 }
 
-fn enrollment(status: &ApplicationStatus) -> String {
-    let Some(counts) = &status.enrollment else { return "unknown".to_owned() };
-    format!("{} of {}{}", counts.enrolled, counts.members, if counts.complete { "" } else { " (incomplete)" })
+/// Returns `None` for an application without a realm, which has no users to count.
+fn enrollment(status: &ApplicationStatus) -> Option<String> {
+    status.application.realm.as_ref()?;
+    let Some(counts) = &status.enrollment else { return Some("unknown".to_owned()) };
+    Some(format!(
+        "{} of {}{}",
+        counts.enrolled,
+        counts.members,
+        if counts.complete { "" } else { " (incomplete)" }
+    ))
 }
 
 pub(super) fn format_time(seconds: u64) -> String {

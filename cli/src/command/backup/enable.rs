@@ -44,6 +44,28 @@ pub(crate) struct Enable {
 
 impl Enable {
     pub(super) async fn run(self, options: Connection) -> anyhow::Result<()> {
+        let (format, is_key_new) =
+            (options.format(), self.backup_key.is_none() && !Path::new(BACKUP_KEY_FILE).exists());
+        let result = self.enable(options).await;
+        if is_key_new && Path::new(BACKUP_KEY_FILE).exists() {
+            output::note(&format!(
+                "Created a new backup key. A key that you stored earlier will not open this machine's backups. To \
+                 keep using such a key, move {BACKUP_KEY_FILE} away and repeat this command with --backup-key FILE."
+            ));
+        }
+        let (job, is_timer_running) = result?;
+        print_result(format, &job, is_timer_running)
+    }
+
+    /// Schedules backups of the node with this configuration file, and returns their directory.
+    pub(crate) async fn with_defaults(config: &Path, options: Connection) -> anyhow::Result<PathBuf> {
+        let defaults =
+            Self { directory: None, keep: None, schedule: None, backup_key: None, config: config.into() };
+        Ok(defaults.enable(options).await?.0.directory)
+    }
+
+    /// Returns the job, and whether its timer is running.
+    async fn enable(self, options: Connection) -> anyhow::Result<(Job, bool)> {
         anyhow::ensure!(
             rustix::process::geteuid().is_root(),
             "only root can enable scheduled backups; use sudo"
@@ -81,7 +103,7 @@ impl Enable {
             admin.client.revoke_api_key(&previous.api_key_name).await?;
         }
         admin.finish()?;
-        print_result(connection.format(), &job, units::start(account)?)
+        Ok((job, units::start(account)?))
     }
 
     /// Returns the connection for the job, and the ID of the local node if the job depends on it.
@@ -106,13 +128,7 @@ fn prepare_backup_key(account: Account, given: Option<&Path>) -> anyhow::Result<
         ),
         Some(key) => key.save(installed)?,
         None if installed.exists() => {}
-        None => {
-            BackupKey::create(installed)?;
-            output::note(&format!(
-                "Created a new backup key. A key that you stored earlier will not open this machine's backups. To \
-                 keep using such a key, move {BACKUP_KEY_FILE} away and repeat this command with --backup-key FILE."
-            ));
-        }
+        None => drop(BackupKey::create(installed)?),
     }
     account.allow_reading(BACKUP_KEY_FILE)
 }

@@ -9,7 +9,7 @@ use tessera_node::keys::secret_file;
 use crate::command::connection::Connection;
 
 pub(super) const JOB_FILE: &str = "/etc/tessera-backup/job.json";
-pub(super) const BACKUP_KEY_FILE: &str = "/etc/tessera-backup/backup.key";
+pub(crate) const BACKUP_KEY_FILE: &str = "/etc/tessera-backup/backup.key";
 pub(super) const API_KEY_FILE: &str = "/etc/tessera-backup/api.key";
 pub(super) const CA_FILE: &str = "/etc/tessera-backup/ca.pem";
 const FILE_BYTES_MAX: u64 = 64 * 1024;

@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
-use tessera_client::{ClientError, ClusterStatus, JoinToken};
+use tessera_client::{ClientError, JoinToken};
 use tessera_node::backup::{BackupKey, BackupSecret, RestoreOptions};
 use tessera_node::keys::secret_file;
 use tessera_node::membership::start_request::{self, StartRequest};
@@ -20,6 +20,7 @@ use tokio::time::{Instant, sleep};
 
 use super::bootstrap_marker::{self, Marker};
 use super::recover::describe;
+use super::shrink::fetch_status;
 use crate::command::backup::SkipOptions;
 use crate::command::cert::read_ca;
 use crate::command::connection::Connection;
@@ -176,7 +177,7 @@ impl Provision {
         let started = Instant::now();
         let mut last_message = String::new();
         loop {
-            let mut reason = match request_invitation(connection, &config.cluster.advertised_address).await {
+            let mut reason = match request_invitation(connection, config).await {
                 Ok(invitation) => return Ok(Membership::Join(invitation)),
                 // Retrying a rejected login would only fill the audit log.
                 Err(error) if exit::code(&error) != exit::UNREACHABLE => return Err(error),
@@ -335,9 +336,18 @@ fn remove_directory(path: &Path) -> anyhow::Result<()> {
 
 /// Requests a node ID and join token. If this machine has lost its data, the new node replaces the node that previously
 /// ran here.
-async fn request_invitation(connection: &Connection, advertise: &str) -> anyhow::Result<Invitation> {
-    let admin = connection.connect().await?;
-    let status = admin.client.cluster_status().await?;
+async fn request_invitation(connection: &Connection, config: &NodeConfig) -> anyhow::Result<Invitation> {
+    let (admin, status) = match (fetch_status(connection).await, &config.admin.first) {
+        // The cluster learns a new `admin.api_key` from the first node that starts with it, which may be this one.
+        (Err(error), Some((user, password)))
+            if exit::code(&error) == exit::NOT_LOGGED_IN && connection.api_key.is_some() =>
+        {
+            let (user, password) = (Some(user.clone()), Some(password.expose().to_owned()));
+            fetch_status(&Connection { user, password, api_key: None, ..connection.clone() }).await?
+        }
+        (result, _) => result?,
+    };
+    let advertise = config.cluster.advertised_address.as_str();
     let previous = status.nodes.iter().find(|node| node.raft_addr == advertise);
     let previous = previous.and_then(|node| node.id.parse().ok());
     let token = admin.client.cluster_token(previous, Some(TOKEN_TTL_SECONDS)).await?;
@@ -348,12 +358,8 @@ async fn request_invitation(connection: &Connection, advertise: &str) -> anyhow:
 /// Returns true if the cluster confirms that the node was removed. Without an answer, the node is assumed to
 /// be a member.
 async fn is_removed(connection: &Connection, id: u64) -> bool {
-    let status = async {
-        let admin = connection.connect().await?;
-        Ok::<ClusterStatus, anyhow::Error>(admin.client.cluster_status().await?)
-    };
-    match status.await {
-        Ok(status) => {
+    match fetch_status(connection).await {
+        Ok((_, status)) => {
             let id = id.to_string();
             status.leader.is_some()
                 && !status.nodes.is_empty()

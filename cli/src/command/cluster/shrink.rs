@@ -24,8 +24,8 @@ pub(crate) struct Shrink {
     /// Cluster addresses of the members to keep
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', required = true)]
     keep: Vec<String>,
-    /// Previous node configuration; lets the command succeed while the cluster is down, provided that --keep
-    /// includes every address in that file's `cluster.join`
+    /// Previous node configuration; lets the command succeed while the cluster is down or rejects the
+    /// credentials, provided that --keep includes every address in that file's `cluster.join`
     ///
     /// The command also succeeds if neither this file nor the CA file exists yet.
     #[arg(long, value_name = "FILE")]
@@ -43,6 +43,12 @@ pub(crate) struct Shrink {
     confirmation: Confirmation,
 }
 
+pub(super) async fn fetch_status(connection: &Connection) -> anyhow::Result<(AdminClient, ClusterStatus)> {
+    let admin = connection.connect().await?;
+    let status = admin.client.cluster_status().await?;
+    Ok((admin, status))
+}
+
 impl Shrink {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
         if self.is_first_installation(connection) {
@@ -50,7 +56,8 @@ impl Shrink {
             return print_unchanged(connection, text);
         }
         let (admin, mut status) = match self.fetch_status(connection).await {
-            Err(error) if exit::code(&error) == exit::UNREACHABLE => {
+            // The deployment that follows may be the one that brings the API key.
+            Err(error) if matches!(exit::code(&error), exit::UNREACHABLE | exit::NOT_LOGGED_IN) => {
                 return self.handle_unreachable(connection, error);
             }
             found => found?,
@@ -116,12 +123,7 @@ impl Shrink {
     async fn fetch_status(&self, connection: &Connection) -> anyhow::Result<(AdminClient, ClusterStatus)> {
         let deadline = Instant::now() + UNREACHABLE_TIMEOUT.min(Duration::from_secs(self.wait));
         loop {
-            let found = async {
-                let admin = connection.connect().await?;
-                let status = admin.client.cluster_status().await?;
-                anyhow::Ok((admin, status))
-            };
-            match found.await {
+            match fetch_status(connection).await {
                 Err(error)
                     if self.until_now.is_some()
                         && exit::code(&error) == exit::UNREACHABLE
@@ -145,15 +147,13 @@ impl Shrink {
             configured_addresses(file)?.into_iter().filter(|node| !self.keep.contains(node)).collect();
         if !dropped_nodes.is_empty() {
             return Err(error.context(format!(
-                "no nodes removed: the cluster is unreachable, and {} would still count towards the \
-                 quorum. Start all nodes, then retry",
+                "no nodes removed: the cluster is unreachable or rejects the credentials, and {} would still \
+                 count towards the quorum. Start all nodes, then retry",
                 dropped_nodes.join(", ")
             )));
         }
-        print_unchanged(
-            connection,
-            "the cluster is unreachable, but all previously configured nodes are kept; no nodes removed",
-        )
+        output::note(&exit::explain_error(&error));
+        print_unchanged(connection, "all previously configured nodes are kept; no nodes removed")
     }
 }
 

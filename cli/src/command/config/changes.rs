@@ -12,10 +12,11 @@ pub(super) struct ChangeFlags {
     /// Run every check and show the changes, but store nothing
     #[arg(long)]
     dry_run: bool,
-    /// Proceed even if administrators could be locked out or would lose all restrictions
+    /// Proceed even if administrators could be locked out
     ///
-    /// You need this if you could no longer change the configuration, if no local Owner would remain, or if a
-    /// permission scope would lose its last policy, which opens it to all administrators. You also need it to hand an
+    /// You need this if you could no longer change the configuration, or if no local Owner would remain.
+    /// You also need it if someone who tried to log in during the last week would need fewer factors, to swap a
+    /// resolver that policies depend on, and to hand an
     /// application's addresses or RADIUS clients back to the policies.
     #[arg(long)]
     enforce: bool,

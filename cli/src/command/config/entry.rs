@@ -1,8 +1,10 @@
 //! `tessera config set` and `delete`, which report what they changed.
 
+use anyhow::ensure;
 use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::Client;
+use tessera_core::decide::system::settings::is_known_key;
 use tessera_core::settings::branding::LOGO_KEY;
 use tessera_core::settings::{find, nearest_key, stored_key};
 
@@ -35,7 +37,7 @@ impl Set {
             let suffix = clock.as_ref().map(|clock| format!("; the current time in this zone is {clock}"));
             (format!("{key} set{}", suffix.unwrap_or_default()), json!({ "set": key, "policy_clock": clock }))
         } else {
-            client.set_config(&key, &value, secret.then_some("password")).await?;
+            client.strict().set_config(&key, &value, secret.then_some("password")).await?;
             (format!("{key} set"), json!({ "set": key }))
         };
         // The server normalizes and masks the value. The change is made, even if reading it back fails.
@@ -47,6 +49,11 @@ impl Set {
 
 pub(super) async fn delete(client: &Client, format: Format, key: &str) -> anyhow::Result<()> {
     let before = or_warn("read the value", client.config_entry(key).await);
+    ensure!(
+        before != Some(None) || is_known_key(stored_key(key)),
+        "{key} is not a Tessera setting{}",
+        unset_hint(key)
+    );
     client.delete_config(key).await?;
     report(format, key, &format!("{key} deleted"), json!({ "deleted": key }), before.zip(Some(None)))
 }

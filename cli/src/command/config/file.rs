@@ -78,9 +78,9 @@ pub(crate) struct Apply {
     ///
     /// This applies to all sections, and resets settings to their defaults. An empty file is rejected.
     ///
-    /// Pruning keeps the admin realm, `site_name`, the choice of default realm and providers, and imported resolvers,
-    /// whose users could not be restored. It also keeps roles, unless the file contains a role's policy, as an export
-    /// does.
+    /// Pruning keeps the admin realm, `site_name`, the choice of default realm and providers, imported resolvers, and the
+    /// settings that say how long data is kept. It also keeps roles, administrators' exemptions, the portal's policy and
+    /// the passkey domain, unless the file has a policy of the same kind, as an export does.
     #[arg(long)]
     prune: bool,
     #[command(flatten)]

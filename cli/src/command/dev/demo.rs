@@ -26,7 +26,7 @@ bob:$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4:1002:1002:Bob Example
 
 /// The self-service actions that the demo users may perform.
 const SELFSERVICE_ACTIONS: &str = "enrollTOTP, enrollTAN, setOTPPIN, setDescription, verify, resync, reset, disable, enable, delete, \
-                           history, fresh_factor=5m";
+                           history, fresh_factor=5m, mfa_login=false";
 
 pub(super) struct ExampleLogin {
     otp: String,

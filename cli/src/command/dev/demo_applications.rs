@@ -1,7 +1,7 @@
 //! The demo company's applications, one of each type.
 
 use anyhow::Context as _;
-use tessera_client::{ApplicationChange, ApplicationRemoval, Client, Secret};
+use tessera_client::{ApplicationChange, Client, Secret};
 use tessera_core::record::{ApplicationKind, FirstFactor};
 
 use super::data_dir::DevDir;
@@ -26,7 +26,7 @@ pub(super) async fn create(client: &Client, directory: &DevDir, realm: &str) -> 
     // An interrupted start may have left applications whose keys are lost.
     for status in client.applications(None).await?.applications {
         if [VPN, SSH, WIKI, INTRANET].contains(&status.application.name.as_str()) {
-            client.remove_application(&status.application.name, ApplicationRemoval::default()).await?;
+            client.remove_application(&status.application.name, false).await?;
         }
     }
     let add =

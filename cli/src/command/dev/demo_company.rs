@@ -106,13 +106,11 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
     demo_directory::create(client, &file, REALM, users().map(|(employee, _)| employee)).await?;
     post(client, "/system/setConfig", &[(BANNER_KEY, BANNER)]).await?;
     client.set_self_enrollment(true, Some(&public_url(directory))).await?;
-    // Remove `mfa_login`, which affects all realms. People trying the demo have no device for its tokens, but must
+    // Turn off `mfa_login`, which affects all realms. People trying the demo have no device for its tokens, but must
     // still be able to sign in.
     for policy in client.list_policies(&PolicyFilter::default()).await? {
         if policy.name.starts_with("self_enrollment") {
-            let actions: Vec<_> =
-                policy.action.split(',').map(str::trim).filter(|action| *action != "mfa_login").collect();
-            let action = actions.join(", ");
+            let action = policy.action.replace("mfa_login", "mfa_login=false");
             client.set_policy(&Policy { action, realm: REALM.to_owned(), ..policy }, false).await?;
         }
     }
@@ -138,7 +136,7 @@ pub(super) async fn add_helpdesk(client: &Client, password: &str, realms: &[&str
     if client.list_admins().await?.iter().any(|login| login == HELPDESK) {
         client.set_admin_password(HELPDESK, &password).await?;
     } else {
-        client.add_admin_with_role(HELPDESK, &password, Role::HelpDesk, realms).await?;
+        client.add_admin(HELPDESK, &password, Some((Role::HelpDesk, realms)), true).await?;
     }
     Ok(())
 }

@@ -88,7 +88,7 @@ fn spawn(directory: &DevDir, id: u16) -> anyhow::Result<Child> {
     let log = OpenOptions::new().create(true).append(true).open(&layout.log)?;
     let mut command = Command::new(std::env::current_exe()?);
     command
-        .args(["server", "--stop-with-parent", "--config"])
+        .args(["server", "--dev", "--stop-with-parent", "--config"])
         .arg(&layout.config)
         .stdin(Stdio::piped())
         .stdout(log.try_clone()?)

@@ -10,6 +10,7 @@ use tessera_client::Client;
 use tessera_client::migration::{MigratedToken, TokenChange, TokenOrigin};
 
 use super::batches;
+use super::clients::{self, APPLICATION};
 use super::source::Source;
 use crate::output::{self, Format};
 
@@ -48,6 +49,12 @@ impl Back {
         ];
         lines.extend((!manual.is_empty()).then(|| "The statements do not cover these changes:".to_owned()));
         lines.extend(manual.iter().map(|(serial, step)| format!("  {serial}: {step}")));
+        if clients::applications(client).await?.iter().any(|found| found.name == APPLICATION && found.enabled)
+        {
+            lines.push(format!(
+                "Tessera still accepts logins at the application {APPLICATION}; disable or remove it."
+            ));
+        }
         let summary = json!({ "counters": counters.len(), "tan_lists": tan_lists.len(), "changes": manual });
         output::print_results(format, lines, &summary)
     }

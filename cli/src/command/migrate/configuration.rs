@@ -94,7 +94,10 @@ pub(super) async fn extend_admin_realm(client: &Client, plan: &Plan) -> anyhow::
     let mut added = resolver_specs(client, resolvers).await?;
     added.retain(|spec| !realm.resolvers.contains(spec));
     if !added.is_empty() {
-        set_realm(client, ADMIN_REALM, &[realm.resolvers, added].concat()).await?;
+        client
+            .migrate_admin_realm(&[realm.resolvers, added].concat())
+            .await
+            .context("failed to write the admin realm")?;
     }
     Ok(())
 }

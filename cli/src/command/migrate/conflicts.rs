@@ -58,7 +58,11 @@ pub(super) async fn skip_existing(
         }
     }
     if let Some(resolvers) = plan.realms.get(ADMIN_REALM) {
-        let note = format!("the users of {} can log in as administrators", resolvers.join(", "));
+        let note = format!(
+            "the users of {} can log in as administrators with a token in this realm; for a link, run: \
+             tessera token invite LOGIN --realm {ADMIN_REALM} --print",
+            resolvers.join(", ")
+        );
         plan.report.entry(Kind::Realm, ADMIN_REALM).note(note);
     }
     for sends in ProviderType::ALL {

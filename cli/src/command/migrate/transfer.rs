@@ -12,14 +12,15 @@ use tessera_client::{Client, Policy, PolicyFilter, ShowRequest};
 use tessera_core::record::CREDENTIAL_ID;
 use tessera_core::text::shell::shell_quote;
 use tessera_migrate::report::{Acceptance, Direction, Entry, Kind, Logins};
-use tessera_migrate::{Plan, export_audit_log};
+use tessera_migrate::{Location, Plan, export_audit_log};
 
+use super::clients::{self, Clients};
 use super::earlier_runs::EarlierRuns;
 use super::pending::Pending;
 use super::preflight::{self, Blockers};
 use super::source::Source;
 use super::summary::{self, TokenCounts};
-use super::{batches, configuration, conflicts, logins, providers, stale_tokens};
+use super::{batches, configuration, conflicts, logins, portal, providers, stale_tokens};
 use crate::output::{self, Format};
 
 const LISTED_LOSSES_MAX: usize = 30;
@@ -37,9 +38,17 @@ pub(crate) struct Transfer {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct Run {
+pub(crate) struct Check {
     #[command(flatten)]
     pub(super) transfer: Transfer,
+    #[command(flatten)]
+    clients: Clients,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Run {
+    #[command(flatten)]
+    pub(super) check: Check,
     /// Export the old audit log to this CSV file, and record its SHA-256 in Tessera's audit log
     ///
     /// If the configuration file names the log's public key, the key is copied to `FILE.pem`.
@@ -50,9 +59,10 @@ pub(crate) struct Run {
     no_resolver_test: bool,
 }
 
-impl Transfer {
-    pub(super) async fn check_offline(self, format: Format) -> anyhow::Result<()> {
-        let (_, mut plan) = self.source.read().await?;
+impl Check {
+    pub(super) async fn run_offline(self, format: Format) -> anyhow::Result<()> {
+        let (location, mut plan) = self.transfer.source.read().await?;
+        self.clients.plan(&location, &mut plan, &[], false).await;
         plan.drop_dangling_references(BTreeSet::new());
         plan.policies.report_unknown_time_zone(&mut plan.report);
         logins::try_all(&mut plan);
@@ -60,17 +70,34 @@ impl Transfer {
             "no server specified; run `tessera login` first to also test the resolvers, users and providers, and check what your cluster would reject",
         );
         let pending = Pending::unknown("no server specified".to_owned());
-        self.finish_check(&mut plan, &Blockers::default(), &pending, format)
+        self.transfer.finish_check(&mut plan, &Blockers::default(), &pending, format)
     }
 
-    pub(super) async fn check(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let (_, mut plan) = self.source.read().await?;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let (location, mut plan) = self.transfer.source.read().await?;
         let earlier_runs = conflicts::resolve_references(client, &mut plan).await?;
+        self.plan_access(client, &location, &mut plan).await?;
         let resolvers = resolver_names(&plan);
         let (pending, blockers, _) = dry_run(client, &mut plan, &earlier_runs, &resolvers).await?;
-        self.finish_check(&mut plan, &blockers, &pending, format)
+        self.transfer.finish_check(&mut plan, &blockers, &pending, format)
     }
 
+    /// Returns the clients to admit, and the portal's policy if it has to change. After the first run, the operator's
+    /// changes to both take precedence.
+    async fn plan_access(
+        &self,
+        client: &Client,
+        location: &Location,
+        plan: &mut Plan,
+    ) -> anyhow::Result<(Vec<String>, Option<Policy>)> {
+        let is_repeat = client.migration_status().await?.tokens > 0;
+        let admitted =
+            self.clients.plan(location, plan, &clients::applications(client).await?, is_repeat).await;
+        Ok((admitted, if is_repeat { None } else { portal::plan(client, plan).await? }))
+    }
+}
+
+impl Transfer {
     fn finish_check(
         &self,
         plan: &mut Plan,
@@ -146,9 +173,10 @@ impl Transfer {
 
 impl Run {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let transfer = &self.transfer;
+        let transfer = &self.check.transfer;
         let (location, mut plan) = transfer.source.read().await?;
         let mut earlier_runs = conflicts::resolve_references(client, &mut plan).await?;
+        let (admitted, portal) = self.check.plan_access(client, &location, &mut plan).await?;
         let resolvers = if self.no_resolver_test { Vec::new() } else { resolver_names(&plan) };
         let (pending, blockers, used_up) = dry_run(client, &mut plan, &earlier_runs, &resolvers).await?;
         if !blockers.is_empty() {
@@ -168,6 +196,10 @@ impl Run {
                 .record_audit_export(&file.file_name().unwrap_or_default().to_string_lossy(), &digest)
                 .await?;
         }
+        if let Some(policy) = &portal {
+            client.set_policy(policy, false).await.context("failed to narrow the portal's policy")?;
+        }
+        clients::admit(client, admitted).await?;
         configuration::write_resolvers(client, &plan).await?;
         configuration::write_realms(client, &plan).await?;
         configuration::write_providers_and_settings(client, &mut plan).await?;

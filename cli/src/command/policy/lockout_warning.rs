@@ -19,7 +19,7 @@ fn warning_text(policy: &Policy, existing: &[Policy], login: &str) -> Option<Str
     let Policy { scope, action, realm, user, client, time, .. } = policy;
     let is_admin_scope = |scope: &str| UNRESTRICTED_BY_DEFAULT.iter().any(|open| open.name() == scope);
     let keeps_full_access = [action, realm, client].iter().all(|field| field.trim() == "*")
-        && time.is_empty()
+        && time.trim_matches(['*', ' ', ';']).is_empty()
         && user.split(',').any(|user| ["*", login].contains(&user.trim()));
     if !policy.active
         || !is_admin_scope(scope)

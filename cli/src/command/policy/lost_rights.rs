@@ -39,7 +39,7 @@ pub(super) async fn confirm(
     ask_to_continue(is_confirmed)
 }
 
-pub(super) fn ask_to_continue(is_confirmed: bool) -> anyhow::Result<()> {
+fn ask_to_continue(is_confirmed: bool) -> anyhow::Result<()> {
     let proceeds = is_confirmed || !prompt::is_interactive() || prompt::ask_yes_no("Continue?")?;
     anyhow::ensure!(proceeds, "cancelled; nothing was changed");
     Ok(())

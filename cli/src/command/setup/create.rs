@@ -2,9 +2,6 @@
 
 use anyhow::Context as _;
 use clap::Args;
-use tessera_core::decide::system::applications_only::UseApplicationsOnly;
-use tessera_core::decide::system::settings::SetConfig;
-use tessera_core::settings::security::STRICT_ADMIN_ACCOUNTS;
 use tessera_node::NodeConfig;
 use tessera_node::certificates::{self, IssuedCertificate};
 use tessera_node::keys::{ClusterKeys, StoredKeys};
@@ -17,7 +14,6 @@ use super::interruption::InterruptSignals;
 use super::machine::MachineOptions;
 use super::token::Invitation;
 use crate::command::connection::{self, Connection};
-use crate::command::prompt;
 
 #[derive(Args, Debug)]
 pub(super) struct Create {
@@ -27,26 +23,13 @@ pub(super) struct Create {
     admin: AdminOptions,
     #[command(flatten)]
     cluster: ClusterOptions,
-    /// Accept logins only at applications; recommended unless you move from LinOTP or privacyIDEA
-    ///
-    /// Users then need no PINs, enrolled users get the portal, and administrators who have a token must sign in with
-    /// it. The option turns on `applications.reject_other_clients`, and creates the policies `self_enrollment_portal`
-    /// and `admin_mfa`. Without --admin-password-file, setup asks.
-    #[arg(long)]
-    applications_only: bool,
 }
 
-const APPLICATIONS_ONLY_QUESTION: &str =
-    "Accept logins only at applications (recommended unless you move from LinOTP or privacyIDEA)?";
-
 impl Create {
-    pub(super) fn run(mut self, connection: &Connection) -> anyhow::Result<()> {
+    pub(super) fn run(self, connection: &Connection) -> anyhow::Result<()> {
         let mut installation = Installation::new(&self.machine)?;
         let machine = first_node::resolve_machine(&self.machine)?;
         let admin = self.admin.resolve()?;
-        if !self.applications_only && self.admin.is_attended() {
-            self.applications_only = prompt::ask_with_default(APPLICATIONS_ONLY_QUESTION, true)?;
-        }
         let id = uuid::Uuid::new_v4().to_string();
         let ca = certificates::new_ca(&id)?;
         let key = StoredKeys::new(ClusterKeys::generate()?, machine.key_wrap.as_ref())?;
@@ -63,7 +46,7 @@ impl Create {
             config_file: installation.commit()?,
             config,
             invitations,
-            needs_admin_token: self.applications_only,
+            is_new_cluster: true,
             login: Some((admin.login, admin.password)),
         };
         connection::block_on(async {
@@ -82,13 +65,6 @@ impl Create {
         config.cluster.bootstrap = true;
         config.admin.first = Some((admin.login.clone(), admin.password.clone()));
         first_node::with_node(config, signals, async |node| {
-            if admin.is_strict {
-                let request = SetConfig::Bulk([(STRICT_ADMIN_ACCOUNTS.to_owned(), "True".to_owned())].into());
-                node.run(request, admin.caller(node, "system/setConfig")).await??;
-            }
-            if self.applications_only {
-                node.run(UseApplicationsOnly, admin.caller(node, "system/setConfig")).await??;
-            }
             self.cluster.invite(node, admin.caller(node, INVITE_ACTION), ca).await
         })
         .await

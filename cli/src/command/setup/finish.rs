@@ -1,9 +1,10 @@
 //! The final setup steps on every machine: start the service, print the next steps, and run the `doctor` checks.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde_json::json;
+use tessera_core::decide::system::doctor::Finding;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::secret::SecretText;
 use tessera_node::NodeConfig;
@@ -11,6 +12,7 @@ use tessera_node::NodeConfig;
 use super::machine::MachineOptions;
 use super::service;
 use super::token::{Invitation, WARNING};
+use crate::command::backup::{BACKUP_KEY_FILE, Enable};
 use crate::command::connection::Connection;
 use crate::command::session_file::{self, SavedSession};
 use crate::command::{doctor, doctor_file};
@@ -24,8 +26,8 @@ pub(super) struct NewNode {
     pub(super) config_file: PathBuf,
     pub(super) config: NodeConfig,
     pub(super) invitations: Vec<Invitation>,
-    /// Whether to tell the administrator to enroll a second factor.
-    pub(super) needs_admin_token: bool,
+    /// Whether the cluster has neither backups nor a token for its administrator yet.
+    pub(super) is_new_cluster: bool,
     /// The name and password of an administrator to log in, if known.
     pub(super) login: Option<(String, SecretText)>,
 }
@@ -52,27 +54,27 @@ impl NewNode {
                 self.config_file.display()
             )
         };
-        if connection.format() == Format::Text {
-            format!("{status}\n\n{}\n", self.next_steps()).lines().for_each(output::line);
-        }
-        let mut report = None;
+        let (mut report, mut backups) = (None, None);
         if should_start {
-            if let Err(error) = self.log_in(connection).await {
-                output::note(&format!("failed to log in: {}", exit::explain_error(&error)));
+            report = or_note("run `tessera doctor`", doctor_file::receive(&self.config.node.data_dir).await);
+            let session = or_note("log in", self.log_in(connection).await).flatten();
+            if let Some(session) = session.filter(|_| self.is_new_cluster) {
+                backups =
+                    or_note("schedule backups", Enable::with_defaults(&self.config_file, session).await);
             }
-            match doctor_file::receive(&self.config.node.data_dir).await {
-                Ok(received) => report = Some(received),
-                Err(error) => {
-                    output::note(&format!("failed to run `tessera doctor`: {}", exit::explain_error(&error)));
-                }
-            }
+        }
+        // The node has written its report before the first backup.
+        if let Some(report) = report.as_mut().filter(|_| backups.is_some()) {
+            report.findings.retain(|finding| finding.code != Finding::NoRecentBackup(None).code());
         }
         if connection.format() == Format::Json {
             return output::json(&json!({
                 "node": id, "url": url, "config": self.config_file.to_string_lossy(), "ready": should_start,
-                "tokens": self.invitations, "doctor": report,
+                "backups": backups, "tokens": self.invitations, "doctor": report,
             }));
         }
+        let steps = self.next_steps(backups.as_deref(), has_service);
+        format!("{status}\n\n{steps}\n").lines().for_each(output::line);
         match report {
             Some(report) => {
                 output::line("Findings of `tessera doctor`:");
@@ -97,7 +99,7 @@ impl NewNode {
             .is_some_and(|https| https.certificate == self.config.cluster.tls.certificate)
     }
 
-    fn next_steps(&self) -> String {
+    fn next_steps(&self, backups: Option<&Path>, has_service: bool) -> String {
         let NodeConfig { cluster, http, radius, .. } = &self.config;
         let ca = cluster.tls.ca.display();
         let mut lines = vec![
@@ -129,8 +131,18 @@ impl NewNode {
                     .to_owned(),
             );
         }
-        lines.push("Then schedule daily data backups:\n  sudo tessera backup enable".to_owned());
-        if let Some((login, _)) = self.login.as_ref().filter(|_| self.needs_admin_token) {
+        lines.push(match backups {
+            Some(directory) => format!(
+                "  {BACKUP_KEY_FILE}\nData backups are written to {} every night. Copy them off this machine.",
+                directory.display()
+            ),
+            None if has_service => {
+                "This machine takes no data backups yet. To schedule them:\n  sudo tessera backup enable".to_owned()
+            }
+            None => "No data backups are scheduled without the systemd service. Run `tessera backup create` daily."
+                .to_owned(),
+        });
+        if let Some((login, _)) = self.login.as_ref().filter(|_| self.is_new_cluster) {
             lines.push(
                 "\nProtect your account with an authenticator app, which you then need to sign in:"
                     .to_owned(),
@@ -149,9 +161,9 @@ impl NewNode {
         lines.join("\n") + "\n"
     }
 
-    /// Logs the administrator in and saves the session, if the password is known.
-    async fn log_in(&self, options: &Connection) -> anyhow::Result<()> {
-        let (Some((user, password)), Some(path)) = (&self.login, session_file::path()) else { return Ok(()) };
+    /// Logs the administrator in and saves the session, if the password is known. Returns options that act as them.
+    async fn log_in(&self, options: &Connection) -> anyhow::Result<Option<Connection>> {
+        let Some((user, password)) = &self.login else { return Ok(None) };
         let mut connection =
             Connection { url: vec![self.config.http.url.clone()], api_key: None, ..options.clone() };
         if self.has_generated_https_certificate() {
@@ -159,7 +171,17 @@ impl NewNode {
         }
         let session = connection.anonymous()?.login(user, password.expose()).await?;
         let ca = connection.trusted_ca()?;
-        session_file::add(&path, SavedSession { urls: connection.url, nodes: Vec::new(), ca, session })?;
-        Ok(())
+        if let Some(path) = session_file::path() {
+            session_file::add(&path, SavedSession { urls: connection.url, nodes: Vec::new(), ca, session })?;
+        }
+        let (user, password) = (Some(user.clone()), Some(password.expose().to_owned()));
+        Ok(Some(Connection { url: Vec::new(), user, password, api_key: None, ..options.clone() }))
     }
+}
+
+/// The node is running by now, so a later step that fails does not fail the command.
+fn or_note<T>(step: &str, result: anyhow::Result<T>) -> Option<T> {
+    result
+        .inspect_err(|error| output::note(&format!("failed to {step}: {}", exit::explain_error(error))))
+        .ok()
 }

@@ -1,15 +1,11 @@
 //! The name and password of a new cluster's first administrator.
 
 use clap::Args;
-use tessera_core::decide::admins::common_passwords::is_common_password;
-use tessera_core::decide::admins::local_accounts::{
-    PASSWORD_LENGTH_MIN, validate_admin_login, validate_password,
-};
+use tessera_core::decide::admins::local_accounts::{validate_admin_login, validate_password};
 use tessera_core::decision::facts::{Administrator, Caller};
 use tessera_core::record::ResolverKind;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use tessera_core::secret::SecretText;
-use tessera_core::settings::security::STRICT_ADMIN_ACCOUNTS;
 use tessera_node::Node;
 
 use super::finish::ADMIN;
@@ -19,10 +15,7 @@ use crate::output;
 
 #[derive(Args, Debug)]
 pub(super) struct AdminOptions {
-    /// Login of the first administrator
-    ///
-    /// Choosing a login, here or at the prompt, also turns on `security.strict_admin_accounts`. With only
-    /// --admin-password-file, the login is `admin` and that setting stays off.
+    /// Login of the first administrator [default with --admin-password-file: admin]
     #[arg(long, value_name = "LOGIN", value_parser = parse_login)]
     admin: Option<String>,
     /// File with the first administrator's password; `-` reads it from standard input
@@ -33,8 +26,6 @@ pub(super) struct AdminOptions {
 pub(super) struct FirstAdmin {
     pub(super) login: String,
     pub(super) password: SecretText,
-    /// False for scripts that predate `--admin`, which [`STRICT_ADMIN_ACCOUNTS`] could break.
-    pub(super) is_strict: bool,
 }
 
 fn parse_login(text: &str) -> Result<String, String> {
@@ -51,24 +42,14 @@ fn ask_for_login() -> anyhow::Result<String> {
 }
 
 impl AdminOptions {
-    /// Returns true if setup has to ask for the password, so that no script can be running it.
-    pub(super) const fn is_attended(&self) -> bool {
-        self.admin_password_file.is_none()
-    }
-
     pub(super) fn resolve(&self) -> anyhow::Result<FirstAdmin> {
-        let (login, is_strict) = match (&self.admin, &self.admin_password_file) {
+        let login = match (&self.admin, &self.admin_password_file) {
             (_, None) if !prompt::is_interactive() => {
                 return Err(UsageError("--admin-password-file is missing".to_owned()).into());
             }
-            (Some(login), _) => (login.clone(), true),
-            (None, None) => (ask_for_login()?, true),
-            (None, Some(_)) => {
-                output::note(&format!(
-                    "without --admin, the administrator is `{ADMIN}` and {STRICT_ADMIN_ACCOUNTS} is off"
-                ));
-                (ADMIN.to_owned(), false)
-            }
+            (Some(login), _) => login.clone(),
+            (None, None) => ask_for_login()?,
+            (None, Some(_)) => ADMIN.to_owned(),
         };
         loop {
             let input = match &self.admin_password_file {
@@ -76,12 +57,9 @@ impl AdminOptions {
                 None => prompt::prompt_for_new_secret(&format!("New password for {login}"))?,
             };
             let password = SecretText::from(input.expose());
-            let problem = if validate_password("password", Some(&password)).is_err() {
-                format!("the password must have at least {PASSWORD_LENGTH_MIN} characters")
-            } else if is_strict && is_common_password(&password) {
-                "the password is one of the most common ones; choose another".to_owned()
-            } else {
-                return Ok(FirstAdmin { login, password, is_strict });
+            let problem = match validate_password("password", Some(&password)) {
+                Ok(_) => return Ok(FirstAdmin { login, password }),
+                Err(refusal) => refusal.to_string(),
             };
             if self.admin_password_file.is_some() {
                 return Err(UsageError(problem).into());

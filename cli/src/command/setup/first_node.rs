@@ -53,6 +53,7 @@ impl ClusterOptions {
             ca,
             aliases: &self.alias,
             certificate_lifetime: self.certificate_lifetime,
+            shared_http: "",
         }
     }
 

@@ -27,6 +27,8 @@ pub(super) struct ClusterSettings<'a> {
     pub(super) ca: &'a IssuedCertificate,
     pub(super) aliases: &'a [String],
     pub(super) certificate_lifetime: u64,
+    /// Lines for the `[http]` section.
+    pub(super) shared_http: &'a str,
 }
 
 pub(super) struct Installation {
@@ -191,7 +193,7 @@ fn service_account_id(option: &str) -> anyhow::Result<u32> {
 }
 
 fn config_text(machine: &Machine, cluster: &ClusterSettings<'_>, data_dir: &Path) -> String {
-    let ClusterSettings { id, node, certificate_lifetime, .. } = cluster;
+    let ClusterSettings { id, node, certificate_lifetime, shared_http, .. } = cluster;
     let (advertise, aliases, data_dir) =
         (&machine.advertise_address, json!(cluster.aliases), data_dir.display());
     let listen = |port: u16, default: u16| {
@@ -229,6 +231,6 @@ certificate_lifetime_seconds = {certificate_lifetime}
 [http]
 {http_listen}certificate_file = "{https}.pem"
 private_key_file = "{https}-key.pem"
-{radius}{key_wrap}"#
+{shared_http}{radius}{key_wrap}"#
     )
 }

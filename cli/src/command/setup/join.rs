@@ -52,6 +52,8 @@ struct Keys {
     peers: Vec<String>,
     certificate_aliases: Vec<String>,
     certificate_lifetime_seconds: u64,
+    #[serde(default)]
+    shared_http: String,
     #[serde(flatten)]
     names: ClusterNames,
 }
@@ -128,11 +130,12 @@ impl Join {
             ca: &IssuedCertificate { certificate_pem: info.ca, private_key_pem: keys.ca_key.into() },
             aliases: &keys.certificate_aliases,
             certificate_lifetime: keys.certificate_lifetime_seconds,
+            shared_http: &keys.shared_http,
         };
         let config = installation.configure(&machine, &cluster)?;
         StartRequest::Join { peers: keys.peers, token: token.secret }.write(&config.node.data_dir)?;
         let node = NewNode {
-            needs_admin_token: false,
+            is_new_cluster: false,
             config_file: installation.commit()?,
             config,
             invitations: Vec::new(),

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use tessera_core::decision::facts::Caller;
+use tessera_node::NodeConfig;
 use tessera_node::backup::{self, BackupSecret, RestoreReport};
 use tessera_node::certificates::{self, IssuedCertificate};
 use tessera_node::jobs::certificate_renewal;
@@ -13,7 +14,7 @@ use tessera_node::keys::key_wrap::KeyWrap;
 
 use super::finish::{ADMIN, NewNode};
 use super::first_node::{self, ClusterOptions, INVITE_ACTION};
-use super::installation::Installation;
+use super::installation::{ClusterSettings, Installation};
 use super::interruption::InterruptSignals;
 use super::machine::{MachineOptions, key_wrap_missing};
 use crate::command::backup::{SecretOptions, SkipOptions};
@@ -40,6 +41,9 @@ pub(super) struct Restore {
     /// Private key for --ca-cert
     #[arg(long, value_name = "FILE", requires = "ca_cert")]
     ca_key: Option<PathBuf>,
+    /// An old node's `node.toml`, from which to copy the keys of `[http]` that a joining node copies
+    #[arg(long, value_name = "FILE")]
+    old_config: Option<PathBuf>,
     #[command(flatten)]
     skip: SkipOptions,
     #[command(flatten)]
@@ -66,6 +70,8 @@ impl Restore {
         let secret = self.secret.read(prompt::secret_from_stdin)?;
         let machine = first_node::resolve_machine(&self.machine)?;
         let key = self.cluster_key(&secret, machine.key_wrap.as_ref())?;
+        let old_config = self.old_config.as_deref().map(|path| NodeConfig::load(path, [])).transpose()?;
+        let shared_http = &old_config.map(|old| old.http.shared_lines()).unwrap_or_default();
         let id = uuid::Uuid::new_v4().to_string();
         let ca = match self.ca_cert.as_deref().zip(self.ca_key.as_deref()) {
             Some((certificate, key)) => load_old_ca(certificate, key)?,
@@ -76,8 +82,8 @@ impl Restore {
         let install = async {
             let mut signals = InterruptSignals::install()?;
             installation.prepare(&machine)?;
-            let config =
-                installation.write_configuration(&machine, &self.cluster.settings(&id, &key, &ca))?;
+            let cluster = ClusterSettings { shared_http, ..self.cluster.settings(&id, &key, &ca) };
+            let config = installation.write_configuration(&machine, &cluster)?;
             let report = backup::restore(&self.file, &secret, &config, self.skip.restore_options())?;
             certificate_renewal::renew(&config)?;
             let caller = Caller {
@@ -93,7 +99,7 @@ impl Restore {
         let (config, invitations, report) =
             tokio::runtime::Runtime::new()?.block_on(install).context("failed to restore the backup")?;
         let node = NewNode {
-            needs_admin_token: false,
+            is_new_cluster: false,
             config_file: installation.commit()?,
             config,
             invitations,

@@ -1,6 +1,6 @@
 //! Starts the packaged systemd service.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, ToSocketAddrs as _};
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -40,7 +40,10 @@ fn check_not_rejected(config: &NodeConfig) -> anyhow::Result<()> {
 /// Needs a node with HTTPS and the CA's key that listens on the loopback address.
 pub(crate) async fn wait_until_ready(config: &NodeConfig) -> anyhow::Result<()> {
     let NodeConfig { node, cluster, http, .. } = config;
-    let address = (Ipv4Addr::LOCALHOST, http.listen.port()).into();
+    // A proxy on this machine makes the node expect a PROXY protocol header from the loopback address.
+    let own =
+        http.proxy_protocol.then(|| cluster.advertised_address.to_socket_addrs().ok()?.next()).flatten();
+    let address = (own.map_or(Ipv4Addr::LOCALHOST.into(), |own| own.ip()), http.listen.port()).into();
     let client = PinnedClient::new(address, &cluster.id, &prompt::read_text(&cluster.tls.ca)?)?;
     output::note(&format!("waiting for node {} at {} to become ready", node.id, cluster.advertised_address));
     let deadline = Instant::now() + READY_TIMEOUT;

@@ -25,6 +25,9 @@ pub(crate) struct List {
     /// large directory may need a longer timeout, such as 60 seconds.
     #[arg(long, conflicts_with_all = ["filter", "unused"])]
     orphaned: bool,
+    /// Show only tokens whose owner has left or was renamed, and forward tokens whose target is disabled
+    #[arg(long, conflicts_with_all = ["filter", "orphaned", "unused"])]
+    suspended: bool,
     /// Show only assigned tokens without a login for this long, such as 180d
     ///
     /// This requires the setting `token.last_access`. A token without a recorded login appears only once that setting
@@ -62,8 +65,9 @@ impl List {
             ..ShowRequest::default()
         };
         let orphaned = self.orphaned.then(|| "/:orphaned:/".to_owned());
+        let suspended = self.suspended.then(|| "/:suspended:/".to_owned());
         let unused = self.unused.map(|period| format!("/:unused {period}:/"));
-        let page = match self.filter.or(orphaned).or(unused) {
+        let page = match self.filter.or(orphaned).or(suspended).or(unused) {
             Some(text) if !token_search::is_keyword(&text) => search_page(client, request, &text).await?,
             filter => client.show_tokens(&ShowRequest { filter, ..request }).await?,
         };

@@ -207,9 +207,12 @@ impl Migration {
         count
     }
 
+    /// Gives a migrated administrator a token, and signs in.
     pub(super) async fn admin(&self, login: &str, password: &str) -> Client {
+        let token = [("type", "pw"), ("otpkey", "admin-code"), ("user", login), ("realm", "linotp_admins")];
+        self.client.call(tessera_client::Method::Post, "/admin/init", &token).await.unwrap();
         let client = Client::builder().urls(self.cluster.urls.clone()).timeout(WAIT_TIMEOUT).build().unwrap();
-        client.login(login, password).await.unwrap();
+        client.login_with_otp(login, password, "admin-code").await.unwrap();
         client
     }
 }

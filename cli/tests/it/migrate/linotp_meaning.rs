@@ -86,6 +86,27 @@ async fn time_windows_match_the_same_times() {
 }
 
 #[tokio::test]
+async fn exclusions_that_linotp_ignored_are_dropped() {
+    for (field, old, new) in [
+        ("realm", "*, !kunden", "*"),
+        ("realm", "hauptsitz, !kunden", "hauptsitz, !kunden"),
+        ("client", "-10.1.2.3, *", "*"),
+        ("client", "0.0.0.0/0, -10.1.2.3", "0.0.0.0/0, -10.1.2.3"),
+        ("time", "-* 9 * * * *; *; -* 10 * * * *", "-* 9 * * * *; *"),
+    ] {
+        let mut plan = plan_with("passthru", &[(field, old)]).await;
+        let policy = policy(&plan, "p").unwrap();
+        assert!([policy.realm, policy.client, policy.time].contains(&new.to_owned()), "{old}");
+        let report = format!("{:?}", plan.report.entry(Kind::Policy, "p"));
+        assert_eq!(
+            report.contains(&format!("is dropped from the {field} condition")),
+            old != new,
+            "{report}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn conditions_that_linotp_ignored_do_not_limit_an_action() {
     let plan = plan_with("serial=^OATH, tokentype=hmac", &[AUTHORIZATION, OFFICE_HOURS]).await;
     let serial = policy(&plan, "p_serial").unwrap();
@@ -189,6 +210,7 @@ async fn logins_that_linotp_rejected_stay_rejected() {
     assert!(!migration.can_log_in("notoken", "hauptsitz", "x").await);
     assert!(migration.can_log_in("aylin", "archiv", "x").await);
     assert!(!migration.can_log_in("linus", "archiv", "x").await);
+    migration.cluster.run_ok(&["app", "add", "remote", "--type=linotp", "--address=203.0.113.7"]);
     let tls = tessera_client::tls_config(None, false).unwrap();
     let http = reqwest::Client::builder().use_preconfigured_tls(tls).no_proxy().build().unwrap();
     for (client, expected) in [("127.0.0.9", ":-)"), ("203.0.113.7", ":-(")] {

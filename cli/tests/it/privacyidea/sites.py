@@ -118,7 +118,7 @@ class TesseraSite(Site):
             self.cli("realm", "set", realm, "--resolver", f"{realm}-users")
         self.admin("system/setDefaultRealm", realm="office")
         self.admin("system/setConfig", DefaultChallengeValidityTime="600")
-        self.cli("admin", "add", "service", "--new-password", SERVICE_PASSWORD)
+        self.cli("admin", "add", "service", "--role=administrator", "--password-only", "--new-password", SERVICE_PASSWORD)
         self.policy("challenge", "authentication", f"challenge_response=hmac, pushtoken_pairing_callback_url={url}/ttype/push")
         self.policy(
             "domain", "enrollment", f"fido2_rp_id={RP_ID}, fido2_origins={WEB_ORIGIN}, fido2_resident_key_requirement=required"

@@ -1,13 +1,11 @@
 """The requests of gateways, browsers and administrators' scripts."""
 
-import html
 import json
-import re
-from urllib.parse import parse_qsl, unquote, urlsplit
+from urllib.parse import parse_qsl, urlsplit
 
 from gateways.packets import Request
-from harness import otp
-from harness.client import Client, upload
+from harness import browser, otp
+from harness.client import upload
 
 # These values are stored in the data.
 ORIGIN, CALLBACK = "https://otp.example.org", "https://wiki.example.org/callback"
@@ -81,30 +79,8 @@ def migrated_token(serial, realm, **more):
     return token | {"info": {}, "pin": {"plain": "m"}, "usage": {"next_counter": 3, "fail_count": 0, "time_shift": 0}} | more
 
 
-class Browser(Client):
-    """Submits forms with their hidden fields, and follows redirects within the server."""
-
-    def visit(self, path, form=None):
-        self.location = path.removeprefix(ORIGIN)
-        if not self.location.startswith("/"):
-            return self
-        with self.open("GET" if form is None else "POST", self.location, form or "") as reply:
-            self.page, target = reply.read().decode(), reply.headers["Location"]
-        return self.visit(target) if target else self
-
-    def submit(self, field, **typed):
-        """Submits the form that has this field."""
-        forms = [form for form in re.findall(r"(?s)<form\b.*?</form>", self.page) if f'name="{field}"' in form]
-        assert forms, f"no field {field} in {self.page}"
-        form, *inputs = (dict(re.findall(r'([\w-]+)="([^"]*)"', tag)) for tag in re.findall("<(?:form|input)[^>]*>", forms[0]))
-        hidden = {tag["name"]: html.unescape(tag.get("value", "")) for tag in inputs if tag.get("type") == "hidden"}
-        return self.visit(html.unescape(form.get("action", self.location)), hidden | typed)
-
-    def enroll(self, link):
-        """Enrolls an authenticator app through a one-time link, and returns its next OTP."""
-        seed = otp.seed_in(unquote(self.visit(link).submit("key").page))
-        self.submit("otp", otp=otp.totp(seed))
-        return otp.totp(seed, ahead=30)
+class Browser(browser.Browser):
+    origin = ORIGIN
 
     def opens_portal(self, user, password):
         """Returns True if the portal accepts this OTP as the user's second factor."""

@@ -7,7 +7,8 @@ use lettre::Address;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::extension::ClientId;
 use rustls::ClientConfig;
-use tessera_core::configuration::fields::provider::OAUTH_URL;
+use tessera_core::configuration::fields::Role;
+use tessera_core::configuration::fields::provider::{OAUTH_URL, key_of};
 use tessera_core::configuration::transport;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::secret::SecretText;
@@ -47,34 +48,6 @@ pub(super) enum Login {
     Oauth,
 }
 
-/// The names of the SMTP settings, which differ between e-mail providers and SMS-by-e-mail providers.
-struct SettingNames {
-    server: &'static str,
-    port: &'static str,
-    user: &'static str,
-    password: &'static str,
-    start_tls: &'static str,
-    use_ssl: &'static str,
-}
-
-const EMAIL: SettingNames = SettingNames {
-    server: "SMTP_SERVER",
-    port: "SMTP_PORT",
-    user: "SMTP_USER",
-    password: "SMTP_PASSWORD",
-    start_tls: "START_TLS",
-    use_ssl: "USE_SSL",
-};
-
-const SMS_SETTING_NAMES: SettingNames = SettingNames {
-    server: "mailserver",
-    port: "mailserver_port",
-    user: "mailuser",
-    password: "mailpassword",
-    start_tls: "start_tls",
-    use_ssl: "use_ssl",
-};
-
 /// Returns the EHLO name: the configured one, else the host name if it is fully qualified, else the sender's domain.
 ///
 /// The library's default is `[127.0.0.1]`, which some servers reject, including Google's relay.
@@ -89,8 +62,9 @@ async fn ehlo_name(settings: &Settings, sender: &Address) -> ClientId {
 
 impl Server {
     pub(super) async fn from_settings(settings: &Settings) -> Result<Self, ProviderError> {
-        let names = if settings.class == ProviderClass::SmtpSms { &SMS_SETTING_NAMES } else { &EMAIL };
-        let server = settings.required(names.server)?;
+        let key = |role| key_of(settings.class, role);
+        let port_key = if settings.class == ProviderClass::SmtpSms { "mailserver_port" } else { "SMTP_PORT" };
+        let server = settings.required(key(Role::Server))?;
         let (host, port) = match server.rsplit_once(':') {
             Some((host, port)) if !host.contains(':') => (host, port.parse().ok()),
             _ => (server, None),
@@ -99,23 +73,27 @@ impl Server {
             transport::Encryption::None => (Encryption::None, 25),
             transport::Encryption::Implicit => (Encryption::Implicit(tls_config(settings).await?), 465),
             transport::Encryption::StartTls => {
-                let port = if settings.is_on(names.start_tls) { 587 } else { 25 };
+                let port = if settings.is_on(key(Role::StartTls)) { 587 } else { 25 };
                 (Encryption::StartTls(tls_config(settings).await?), port)
             }
         };
         let sender = sender(settings)?.email;
-        let (user, login) = login(settings, names, &sender);
+        let (user, login) = login(settings, &sender);
         if matches!((&login, &encryption), (Login::Oauth, Encryption::None)) && !transport::is_local(host) {
-            return Err(refused_error(format!("OAuth requires {} or {}", names.start_tls, names.use_ssl)));
+            return Err(refused_error(format!(
+                "OAuth requires {} or {}",
+                key(Role::StartTls),
+                key(Role::ImplicitTls)
+            )));
         }
         Ok(Self {
             host: host.to_owned(),
-            port: settings.port(names.port).or(port).unwrap_or(default_port),
+            port: settings.port(port_key).or(port).unwrap_or(default_port),
             connect_timeout: settings.total_timeout,
             deadline: settings.deadline,
             helo_name: ehlo_name(settings, &sender).await,
             encryption,
-            tls_switch: names.start_tls,
+            tls_switch: key(Role::StartTls),
             user,
             login,
         })
@@ -123,11 +101,12 @@ impl Server {
 }
 
 /// Returns the user name and the login method. With OAuth, the user defaults to the sender.
-fn login(settings: &Settings, names: &SettingNames, sender: &Address) -> (String, Login) {
-    match (settings.text(names.user), settings.text(OAUTH_URL.key)) {
+fn login(settings: &Settings, sender: &Address) -> (String, Login) {
+    match (settings.text(key_of(settings.class, Role::Account)), settings.text(OAUTH_URL.key)) {
         (user, Some(_)) => (user.unwrap_or_else(|| sender.as_ref()).to_owned(), Login::Oauth),
         (Some(user), None) => {
-            let password = settings.value(names.password).map(as_text).unwrap_or_default();
+            let password =
+                settings.value(key_of(settings.class, Role::Password)).map(as_text).unwrap_or_default();
             (user.to_owned(), Login::Password(Credentials::new(user.to_owned(), password)))
         }
         (None, None) => (String::new(), Login::Anonymous),

@@ -3,7 +3,7 @@
 //! As in LinOTP, incomplete settings can be stored. If a required field is missing, tests and deliveries fail.
 
 use super::FieldType::{Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text};
-use super::{Field, Role};
+use super::{Field, Role, by_role};
 use crate::message::provider_class::ProviderClass;
 
 /// The settings that can hold the proxy for a gateway. The first one that is not empty applies.
@@ -24,6 +24,12 @@ pub const fn fields(class: ProviderClass) -> &'static [Field] {
         ProviderClass::TwilioSms => TWILIO_SMS,
         ProviderClass::VonageSms => VONAGE_SMS,
     }
+}
+
+/// Returns the key of the setting that has `role`, or an empty string if the class has none.
+#[must_use]
+pub fn key_of(class: ProviderClass, role: Role) -> &'static str {
+    by_role(fields(class), role).map_or("", |field| field.key)
 }
 
 /// Returns every setting that the provider class reads: its [`fields`], and alternative or rare keys that forms do not

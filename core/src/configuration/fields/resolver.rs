@@ -113,11 +113,11 @@ const LDAP: &[Field] = &[
              never read.",
         ),
     Field::new("UIDTYPE", Text, "Unique ID attribute")
-        .with_default("DN")
+        .with_default("entryUUID")
         .advanced()
         .help("An attribute that never changes, such as entryUUID or objectGUID.")
         .details(
-            "`--type ldap` selects `entryUUID`, and `--type ad` selects `objectGUID`. Tokens belong to \
+            "A new resolver for Active Directory gets `objectGUID`, and an existing one keeps its value. Tokens belong to \
              this ID, so the attribute must have a single value. With several, the first one returned is \
              used, and a user's tokens are not found if the order changes. Users who share an ID cannot log \
              in. Unless the server assigns the ID, each login searches for it, so index the attribute. If \
@@ -330,7 +330,11 @@ pub const INCLUDE_GUESTS: Field = Field::new("INCLUDE_GUESTS", Switch, "Include 
 /// stored before the parameter existed.
 #[must_use]
 pub const fn implied_values(kind: ResolverKind) -> &'static [(&'static str, &'static str)] {
-    if matches!(kind, ResolverKind::Entra) { &[(INCLUDE_GUESTS.key, "True")] } else { &[] }
+    match kind {
+        ResolverKind::Entra => &[(INCLUDE_GUESTS.key, "True")],
+        ResolverKind::Ldap => &[("UIDTYPE", "DN")],
+        ResolverKind::Passwd | ResolverKind::Sql | ResolverKind::Scim => &[],
+    }
 }
 
 #[must_use]

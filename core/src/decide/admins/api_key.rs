@@ -6,7 +6,7 @@
 
 use super::roles;
 use crate::decision::facts::{API_KEY_RESOLVER_SPEC, Administrator};
-use crate::policy::role::Holder;
+use crate::policy::role::{Assignment, Holder, Role};
 use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
@@ -45,6 +45,8 @@ pub const REALM: &str = "api-keys";
 const PREFIX: &str = "tsk";
 const READ_SUFFIX: &str = ":read";
 const SECRET_BYTES: usize = 32;
+/// A fast hash protects only a long random secret.
+const DECLARED_SECRET_CHARS_MIN: usize = 32;
 /// The maximum lifetime of an API key. It is longer than any sensible key lifetime, but small enough not to overflow a
 /// timestamp.
 const LIFETIME_SECONDS_MAX: u64 = 20 * 365 * 86_400;
@@ -62,6 +64,15 @@ pub struct NewApiKey {
     /// The key itself, which cannot be shown again.
     pub key: SecretText,
     pub expires_at: Option<UnixMillis>,
+}
+
+/// Stores the key from a node's configuration file, replacing any other of its name. It is for jobs that are deployed
+/// together with the nodes. Whoever writes that file holds the cluster key, so this needs no administrator.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DeclareApiKey {
+    name: String,
+    secret_hash: [u8; 32],
+    scopes: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -87,11 +98,7 @@ impl Request for CreateApiKey {
             return Err(Refusal::invalid("lifetime", problem).into());
         }
         let login = AdminLogin::from(name);
-        if cx.view.get(&Key::Admin(login.clone())).is_some() {
-            return Err(Refusal::Conflict(format!("'{name}' is an administrator; choose another name"))
-                .about("name")
-                .into());
-        }
+        reject_administrator(cx, name)?;
         if cx.view.get(&Key::ApiKey(login.clone())).is_some() {
             return Err(Refusal::Conflict(format!("API key '{name}' already exists; revoke it first"))
                 .about("name")
@@ -113,6 +120,72 @@ impl Request for CreateApiKey {
         roles::store::assign_to_new_key(cx, name, &scopes)?;
         Ok(NewApiKey { key: SecretText::new(format!("{PREFIX}.{name}.{secret}")), expires_at })
     }
+}
+
+impl DeclareApiKey {
+    pub fn new(key: &SecretText, scopes: &[String]) -> Result<Self, Refusal> {
+        let Some((name, secret)) =
+            split(key.expose()).filter(|(_, secret)| secret.len() >= DECLARED_SECRET_CHARS_MIN)
+        else {
+            let form = format!(
+                "expected {PREFIX}.NAME.SECRET, with at least {DECLARED_SECRET_CHARS_MIN} random letters and digits"
+            );
+            return Err(Refusal::Invalid(form));
+        };
+        let name = validate_name("name", Some(name))?.to_owned();
+        Ok(Self { name, secret_hash: hash(secret), scopes: parse_scopes(scopes)? })
+    }
+
+    #[must_use]
+    pub fn is_stored(&self, state: &dyn StateRead) -> bool {
+        let stored = state.record(&Key::ApiKey(self.name.as_str().into())).map(|slot| slot.record);
+        matches!(stored, Some(Record::ApiKey(key)) if key.secret_hash == self.secret_hash
+            && key.scopes.iter().map(|scope| &**scope).eq(&self.scopes))
+    }
+}
+
+impl Request for DeclareApiKey {
+    type Reply = ();
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let Self { name, secret_hash, scopes } = self;
+        cx.audit.user = name.as_str().into();
+        cx.audit.realm = REALM.into();
+        reject_administrator(cx, name)?;
+        let record = ApiKeyV1 {
+            secret_hash: *secret_hash,
+            scopes: scopes.iter().map(|scope| scope.as_str().into()).collect(),
+            created_at: cx.facts.now,
+            created_by: "admin.api_key".into(),
+            expires_at: None,
+        };
+        cx.view.put(Key::ApiKey(name.as_str().into()), Record::ApiKey(Arc::new(record)));
+        cx.audit.success = true;
+        cx.note(&format!("API key with scopes {}, from the node's configuration", scopes.join(", ")));
+        // No operator is at hand to write a policy for the key.
+        if scopes.iter().any(|scope| scope == "system")
+            && cx.view.configuration().policies.limits_administrators()
+        {
+            let owner = Assignment { holder: Holder::ApiKey(name.clone()), role: Role::Owner };
+            return roles::store::assign(cx, &owner, None, &[]);
+        }
+        roles::store::assign_to_new_key(cx, name, scopes)
+    }
+}
+
+/// Policies could not tell a key from an administrator of the same name.
+fn reject_administrator(cx: &mut Context<'_>, name: &str) -> Result<(), Refusal> {
+    match cx.view.get(&Key::Admin(name.into())) {
+        Some(_) => {
+            Err(Refusal::Conflict(format!("'{name}' is an administrator; choose another name")).about("name"))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Returns a key's name and secret.
+fn split(key: &str) -> Option<(&str, &str)> {
+    key.strip_prefix(PREFIX)?.strip_prefix('.')?.rsplit_once('.')
 }
 
 fn parse_scopes(input: &[String]) -> Result<Vec<String>, Refusal> {
@@ -177,23 +250,13 @@ impl VerifiedApiKey {
     /// Verifies a presented key. Returns `None` if it is unknown, revoked or expired.
     #[must_use]
     pub fn verify(state: &dyn StateRead, presented: &str, now: UnixMillis) -> Option<Self> {
-        let (prefix, rest) = presented.split_once('.')?;
-        let (name, secret) = rest.rsplit_once('.')?;
-        if prefix != PREFIX {
-            return None;
-        }
+        let (name, secret) = split(presented)?;
         let Record::ApiKey(record) = state.record(&Key::ApiKey(AdminLogin::from(name)))?.record else {
             return None;
         };
         let valid = constant_time_eq(&hash(secret), &record.secret_hash)
             && record.expires_at.is_none_or(|end| now < end);
-        let administrator = Administrator {
-            login: name.to_owned(),
-            lowercase_login: None,
-            realm: REALM.to_owned(),
-            resolver: ResolverSpec::from(API_KEY_RESOLVER_SPEC),
-        };
-        valid.then_some(Self { administrator, record })
+        valid.then(|| Self { administrator: administrator_of_key(name), record })
     }
 
     /// Returns true if the key's scopes allow a read or write in the given API area.
@@ -204,6 +267,12 @@ impl VerifiedApiKey {
             None => **scope == *area,
         })
     }
+}
+
+/// Returns the administrator that policies and the audit log take a key for.
+pub(crate) fn administrator_of_key(name: &str) -> Administrator {
+    let resolver = ResolverSpec::from(API_KEY_RESOLVER_SPEC);
+    Administrator { login: name.to_owned(), lowercase_login: None, realm: REALM.to_owned(), resolver }
 }
 
 fn hash(secret: &str) -> [u8; 32] {
@@ -239,6 +308,26 @@ mod tests {
         ] {
             assert_eq!(api_key.allows(area, is_write), expected, "{area} {is_write}");
         }
+    }
+
+    #[test]
+    fn a_declared_key_replaces_the_earlier_one() {
+        let mut state = as_root();
+        let [old, new] = ["a", "b"].map(|letter| format!("tsk.jobs.{}", letter.repeat(32)));
+        let declare = |key: &str, scope: &str| DeclareApiKey::new(&key.into(), &[scope.to_owned()]);
+        for (key, scope) in [(&old, "cluster"), (&new, "cluster"), (&new, "backup")] {
+            let request = declare(key, scope).unwrap();
+            assert!(!request.is_stored(&state));
+            state.run(&request).unwrap();
+            assert!(request.is_stored(&state));
+        }
+        assert!(VerifiedApiKey::verify(&state, &old, state.now).is_none());
+        let verified = VerifiedApiKey::verify(&state, &new, state.now).unwrap();
+        assert!(verified.allows("backup", true) && !verified.allows("cluster", false));
+        for key in [&new[..new.len() - 1], &new[1..], &new.replace("jobs", "a b")] {
+            assert!(declare(key, "cluster").is_err(), "{key}");
+        }
+        assert!(state.run(&declare(&new.replace("jobs", "root"), "cluster").unwrap()).is_err());
     }
 
     #[test]

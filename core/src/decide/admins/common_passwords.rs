@@ -5,8 +5,7 @@ use crate::secret::SecretText;
 /// The source and its license, a separator, and then one password per line.
 const LIST: &str = include_str!("common_passwords.txt");
 
-#[must_use]
-pub fn is_common_password(password: &SecretText) -> bool {
+pub(super) fn is_common_password(password: &SecretText) -> bool {
     LIST.lines()
         .skip_while(|line| *line != "-----")
         .any(|common| common.eq_ignore_ascii_case(password.expose()))

@@ -109,18 +109,6 @@ pub(crate) fn sign_out(cx: &mut Context<'_>, users: &BTreeSet<Owner>) -> bool {
     true
 }
 
-/// Signs out every administrator, except for the caller's own session.
-pub(super) fn sign_out_all(cx: &mut Context<'_>) {
-    let own =
-        cx.facts.caller.session.as_ref().filter(|session| !has_ended(&mut |key| cx.view.get(key), session));
-    let at = own.map_or(cx.facts.now, |session| next_timestamp(cx, &session.owner));
-    for key in
-        cx.view.configuration().admin_resolvers().iter().map(resolver_key).chain(own.map(exemption_key))
-    {
-        store(cx, key, at);
-    }
-}
-
 fn store(cx: &mut Context<'_>, key: Key, at: UnixMillis) {
     let expires_at = at.plus_seconds(SESSION_SECONDS_MAX);
     cx.view.put(key, Record::SignedOut(SignedOutV1 { at, expires_at }));

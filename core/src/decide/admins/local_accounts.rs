@@ -2,20 +2,22 @@
 
 use super::common_passwords::is_common_password;
 use super::roles::{self, HolderParams, RoleParams, SetRole};
+use super::token_requirement::{end_exceptions, exempt};
 use crate::context::{Context, Request, TokenIntent};
+use crate::decide::rights::grants::{local_account, local_admins};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::facts::{Administrator, Question};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
-use crate::record::{AdminV1, IndexKey, Key, Record, ResolverKind};
-use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
+use crate::record::{AdminV1, IndexKey, Key, Record};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::secret::{Purpose, SecretText};
-use crate::user::{AdminLogin, Owner};
+use crate::user::AdminLogin;
 use std::sync::Arc;
 
 /// Minimum length of an administrator password in characters (NIST SP 800-63B section 5.1.1).
-pub const PASSWORD_LENGTH_MIN: usize = 8;
+const PASSWORD_LENGTH_MIN: usize = 8;
 const LOGIN_LENGTH_MAX: usize = 64;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -70,7 +72,7 @@ pub fn validate_admin_login(input: Option<&str>) -> Result<&str, Refusal> {
     validate_name("username", Some(login))
 }
 
-/// Checks that a password is present and long enough.
+/// Checks that a new password is present, long enough and not a common one.
 pub fn validate_password<'a>(
     parameter: &'static str,
     given: Option<&'a SecretText>,
@@ -80,34 +82,27 @@ pub fn validate_password<'a>(
         let problem = format!("must be at least {PASSWORD_LENGTH_MIN} characters long");
         return Err(Refusal::invalid(parameter, problem));
     }
-    Ok(password)
+    reject_common_password(parameter, password).map(|()| password)
 }
 
-/// Checks a new password against the cluster's rules.
-pub(super) fn new_password<'a>(
-    cx: &mut Context<'_>,
-    parameter: &'static str,
-    given: Option<&'a SecretText>,
-) -> Result<&'a SecretText, Refusal> {
-    let password = validate_password(parameter, given)?;
-    if cx.view.configuration().settings.has_strict_admin_accounts() && is_common_password(password) {
+pub(crate) fn reject_common_password(parameter: &'static str, password: &SecretText) -> Result<(), Refusal> {
+    if is_common_password(password) {
         return Err(Refusal::invalid(parameter, "is one of the most common passwords; choose another"));
     }
-    Ok(password)
+    Ok(())
 }
 
-/// A local administrator's ID is the login, so a later account of that name would inherit the tokens and links.
+/// A local administrator's ID is the login, so a later account of that name would inherit the tokens, links and
+/// exemption.
 pub(super) fn release_credentials(cx: &mut Context<'_>, login: &str) {
-    let owner = Owner { resolver: spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), user_id: login.into() };
+    let owner = local_account(login);
     cx.intent = TokenIntent::Removal;
     for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
         let Key::Token(serial) = key else { continue };
         change_token(cx, &serial, |token| (token.owner, token.active) = (None, false));
         cx.note(&format!("token {serial} disabled and unassigned"));
     }
-    if cx.view.untracked_state().record(&Key::AdminRecovery(login.into())).is_some() {
-        cx.view.delete(Key::AdminRecovery(login.into()));
-    }
+    end_exceptions(cx, login);
     for session in cx.view.index(&IndexKey::SessionsOfOwner(owner)) {
         cx.view.delete(session);
     }
@@ -136,8 +131,7 @@ impl Request for ListAdmins {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<AdminLogin>, Stop> {
         cx.audit.success = true;
-        let keys = cx.view.index(&IndexKey::Admins).into_iter();
-        Ok(keys.filter_map(|key| if let Key::Admin(login) = key { Some(login) } else { None }).collect())
+        Ok(local_admins(cx))
     }
 }
 
@@ -148,7 +142,7 @@ impl Request for AddAdmin {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let login = validate_admin_login(self.login.as_deref())?;
         set_audit_user(cx, login);
-        let password = new_password(cx, "password", self.password.as_ref())?;
+        let password = validate_password("password", self.password.as_ref())?;
         let name = AdminLogin::from(login);
         if cx.view.get(&Key::Admin(name.clone())).is_some() {
             return Err(Refusal::Conflict(format!("local administrator '{login}' already exists"))
@@ -173,11 +167,9 @@ impl Request for SetAdminPassword {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let login = self.login.as_deref().map(str::trim).ok_or(Refusal::MissingParameter("username"))?;
         set_audit_user(cx, login);
-        let password = new_password(cx, "password", self.password.as_ref())?;
+        let password = validate_password("password", self.password.as_ref())?;
         let caller = cx.facts.caller.administrator.as_ref();
-        if caller.is_some_and(|caller| caller.login == login && is_local_admin_resolver(&caller.resolver))
-            && cx.view.configuration().settings.has_strict_admin_accounts()
-        {
+        if caller.is_some_and(|caller| caller.login == login && is_local_admin_resolver(&caller.resolver)) {
             let problem = "changing your own password requires the current one; use --current-password or /tools/setPassword";
             return Err(Refusal::Denied(problem.to_owned()).into());
         }
@@ -225,6 +217,8 @@ pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText
 pub struct AddAdminWithRole {
     pub account: AddAdmin,
     pub role: RoleParams,
+    /// Whether a policy exempts the account from needing a token.
+    pub password_only: bool,
 }
 
 impl Request for AddAdminWithRole {
@@ -237,11 +231,12 @@ impl Request for AddAdminWithRole {
         if self.role != RoleParams::default() {
             let holder = HolderParams { username: self.account.login.clone(), ..HolderParams::default() };
             SetRole { holder, role: self.role.clone() }.decide(cx)?;
-        } else if configuration.settings.has_strict_admin_accounts()
-            && configuration.policies.open_permission_scopes().next().is_some()
-        {
+        } else if configuration.policies.open_permission_scopes().next().is_some() {
             let problem = "choose a role; without one, the account would have every permission that no policy restricts";
             return Err(Refusal::Invalid(problem.to_owned()).about("role").into());
+        }
+        if self.password_only {
+            exempt(cx, validate_admin_login(self.account.login.as_deref())?);
         }
         Ok(())
     }

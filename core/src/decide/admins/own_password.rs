@@ -1,6 +1,6 @@
 //! `tools/setPassword`: lets administrators change their own password. It requires the old password but no permission.
 
-use super::local_accounts::{new_password, put_admin};
+use super::local_accounts::{put_admin, validate_password};
 use super::session::AdminLogin;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
@@ -25,7 +25,7 @@ impl Request for ChangeOwnPassword {
             caller.ok_or_else(|| refuse("only local administrators can change their password here"))?;
         let missing = || Refusal::Invalid("'old_password' and 'new_password' are required".to_owned());
         let old = self.old_password.clone().ok_or_else(missing)?;
-        let new = new_password(cx, "new_password", Some(self.new.as_ref().ok_or_else(missing)?))?;
+        let new = validate_password("new_password", Some(self.new.as_ref().ok_or_else(missing)?))?;
         let login = AdminLogin { login: caller.login.clone(), password: old };
         cx.audit.user = caller.login.as_str().into();
         cx.audit.realm = caller.realm.as_str().into();

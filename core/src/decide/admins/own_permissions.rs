@@ -151,8 +151,11 @@ fn allowed_realms(cx: &mut Context<'_>, scope: Scope, action: &str) -> Result<Op
         check_all_conditions: false,
     };
     let found = configuration.policies.select(&lookup, &subject, cx)?;
-    let realms: BTreeSet<Box<str>> =
-        found.iter().flat_map(|found| found.policy.realm().raw_entries()).map(Box::from).collect();
+    let realms: BTreeSet<Box<str>> = found
+        .iter()
+        .flat_map(|found| found.policy.realm().covered(configuration.realms.keys()))
+        .map(Box::from)
+        .collect();
     Ok(match found.as_slice() {
         [] => None,
         [..] if realms.contains("*") => Some(AllowedRealms::Everywhere),

@@ -1,14 +1,15 @@
 //! `tessera admin recover`: gets a local Owner back in. The node has checked that the caller holds the cluster key.
 //!
 //! The policies and blocks that may have caused the lockout stay as they are. A grace period exempts the one account
-//! from them, so that its holder can repair them.
+//! from them until it has a token, so that its holder can repair them.
 
 use std::sync::Arc;
 
 use super::local_accounts::{
-    new_password, put_admin, release_credentials, set_audit_user, validate_admin_login,
+    put_admin, release_credentials, set_audit_user, validate_admin_login, validate_password,
 };
 use super::roles;
+use super::token_requirement::{FIRST_OWNER, awaits_first_token};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
@@ -41,7 +42,7 @@ impl Request for RecoverAdmin {
     fn decide(&self, cx: &mut Context<'_>) -> Result<RecoveredAdmin, Stop> {
         let login = validate_admin_login(Some(&self.login))?;
         set_audit_user(cx, login);
-        let password = new_password(cx, "password", Some(&self.password))?;
+        let password = validate_password("password", Some(&self.password))?;
         let is_new = cx.view.get(&Key::Admin(login.into())).is_none();
         if is_new && cx.view.get(&Key::ApiKey(login.into())).is_some() {
             return Err(Refusal::Conflict(format!("'{login}' is an API key; choose another name")).into());
@@ -96,5 +97,8 @@ fn make_owner(cx: &mut Context<'_>, login: &str) -> Result<(), Stop> {
 pub(crate) fn is_in_grace_period(cx: &Context<'_>, account: &Owner) -> bool {
     let stored = || cx.view.untracked_state().record(&Key::AdminRecovery(account.user_id.as_str().into()));
     is_local_admin_resolver(&account.resolver)
-        && stored().and_then(|slot| slot.record.expires_at()).is_some_and(|end| cx.facts.now < end)
+        && awaits_first_token(
+            stored().map(|slot| slot.record).filter(|end| *end != FIRST_OWNER),
+            cx.facts.now,
+        )
 }

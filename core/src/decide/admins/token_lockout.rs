@@ -1,98 +1,103 @@
-//! Keeps `security.admin_token_required` from locking everyone out: a local administrator who can turn it off again must
-//! have a token.
+//! Keeps the last local Owner who can sign in from losing their token or their exemption.
+
+use std::collections::BTreeSet;
 
 use super::roles::store::resulting_policies;
-use super::token_requirement::{is_self_enrolled, pending_mode};
+use super::token_requirement::{
+    NoDirectory, awaits_first_token, exemption, is_admin_token, is_self_enrolled,
+};
 use crate::context::Context;
 use crate::context::view::View;
-use crate::decide::rights::grants::{Grants, local_admins, local_identity};
+use crate::decide::rights::grants::{local_account, local_admins, local_identity};
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::{PolicySet, Subject};
-use crate::record::{
-    EntryPoint, IndexKey, Key, Record, ResolverKind, TokenType, TokenV1, UNVERIFIED_KEY, UsageV1,
-};
-use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
-use crate::settings::security::ADMIN_TOKEN_REQUIRED;
-use crate::time::UnixMillis;
-use crate::user::Owner;
+use crate::record::{EntryPoint, IndexKey, Key, Record, UsageV1};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use crate::user::AdminLogin;
 
 /// Reads a record as it is before or after the current request.
 type Reader = fn(&mut View<'_>, &Key) -> Option<Record>;
-const BEFORE: Reader = |view, key| view.read(key).map(|slot| slot.record);
+pub(crate) const BEFORE: Reader = |view, key| view.read(key).map(|slot| slot.record);
 const AFTER: Reader = |view, key| view.get(key);
+
+/// How the local Owners can sign in.
+#[derive(Default)]
+pub(crate) struct OwnerAccess {
+    has_owner: bool,
+    pub(crate) by_password: bool,
+    /// The owner of each usable token.
+    pub(crate) by_token: Vec<AdminLogin>,
+}
 
 pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
     let is_deliberate =
         (cx.facts.caller.administrator.is_some() && cx.subjects.is_empty()) || cx.session.is_some();
-    let is_relevant =
-        |key: &Key| matches!(key, Key::Token(_) | Key::Setting(_) | Key::Admin(_) | Key::Policy(_));
-    if !is_deliberate || !cx.view.written_keys().any(is_relevant) {
+    if !is_deliberate || !affects_local_admins(cx) {
         return Ok(());
     }
-    let configuration = cx.view.configuration();
-    let was_on = configuration.settings.admins_need_token();
-    if !pending_mode(cx).unwrap_or(was_on) || (was_on && !affects_local_admins(cx)) {
-        return Ok(());
+    let (before, after) = (cx.view.configuration(), resulting_policies(cx));
+    // If the last token has expired, for example, the repair must not be obstructed.
+    if OwnerAccess::load(cx, &after, AFTER).is_locked_out()
+        && !OwnerAccess::load(cx, &before.policies, BEFORE).is_locked_out()
+    {
+        let problem = "no local Owner could sign in any more; enroll a token for one of them first";
+        return Err(Refusal::Conflict(problem.to_owned()).into());
     }
-    let after = resulting_policies(cx);
-    let problem = if owner_has_token(cx, &after, AFTER)? {
-        return Ok(());
-    } else if !was_on {
-        "would lock out every local Owner; enroll a token such as TOTP for one of them first"
-    } else if owner_has_token(cx, &configuration.policies, BEFORE)? {
-        "is on, and no local Owner with a usable token would remain; enroll another token first"
-    } else {
-        // The last token has expired, for example. Do not obstruct the repair.
-        return Ok(());
-    };
-    Err(Refusal::Conflict(format!("{ADMIN_TOKEN_REQUIRED} {problem}")).into())
+    Ok(())
 }
 
 fn affects_local_admins(cx: &Context<'_>) -> bool {
-    let local = spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER);
+    let tokens = cx.view.token_changes().into_iter().flat_map(|change| [change.before, change.after]);
     cx.view.written_keys().any(|key| matches!(key, Key::Admin(_) | Key::Policy(_)))
-        || cx
-            .view
-            .token_changes()
-            .iter()
-            .filter_map(|change| change.before.as_ref()?.owner.as_ref())
-            .any(|owner| owner.resolver == local)
+        || tokens
+            .filter_map(|token| token?.owner.clone())
+            .any(|owner| is_local_admin_resolver(&owner.resolver))
 }
 
-fn owner_has_token(cx: &mut Context<'_>, policies: &PolicySet, read: Reader) -> Result<bool, Stop> {
-    let mut writers = Vec::new();
-    for login in local_admins(cx) {
-        let subject = Subject { user: Some(local_identity(login.as_str())), ..Subject::default() };
-        let grants = Grants::for_subject(cx, policies, &subject)?;
-        if grants.has(&WRITE) && read(&mut cx.view, &Key::Admin(login.clone())).is_some() {
-            writers.push((login, grants.is_complete()));
-        }
-    }
-    // Write access counts as Owner only while there is no Owner.
-    let has_owner = writers.iter().any(|(_, is_owner)| *is_owner);
-    for (login, _) in writers.iter().filter(|(_, is_owner)| *is_owner == has_owner) {
-        let owner =
-            Owner { resolver: spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), user_id: login.as_str().into() };
-        for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
-            if let Some(Record::Token(token)) = read(&mut cx.view, &key)
-                && token.owner.as_ref() == Some(&owner)
-                && matches!(&key, Key::Token(serial) if !is_self_enrolled(cx, serial))
-                && works_at_sign_in(&token, cx.facts.now)
-            {
-                return Ok(true);
+/// Write access to the configuration stands in for the role.
+pub(crate) fn is_owner(policies: &PolicySet, login: &str) -> bool {
+    let subject = Subject { user: Some(local_identity(login)), ..Subject::default() };
+    !policies.has_active_policy(WRITE.scope)
+        || policies.is_set(WRITE.scope, WRITE.name, &subject, &mut NoDirectory).unwrap_or(false)
+}
+
+impl OwnerAccess {
+    pub(crate) fn load(cx: &mut Context<'_>, policies: &PolicySet, read: Reader) -> Self {
+        let (mut access, now) = (Self::default(), cx.facts.now);
+        // Locks are ignored, because they end.
+        let context = UsageContext { now, realm: Some(&ADMIN_REALM.into()), entry: EntryPoint::Admin };
+        for login in local_admins(cx).into_iter().filter(|login| is_owner(policies, login.as_str())) {
+            if read(&mut cx.view, &Key::Admin(login.clone())).is_none() {
+                continue;
             }
+            let (account, mut has_token) = (local_account(login.as_str()), false);
+            let mut keys = BTreeSet::from_iter(cx.view.index(&IndexKey::TokensOfOwner(account.clone())));
+            keys.extend(cx.view.written_keys().filter(|key| matches!(key, Key::Token(_))).cloned());
+            for key in keys {
+                if let Some(Record::Token(token)) = read(&mut cx.view, &key)
+                    && token.owner.as_ref() == Some(&account)
+                    && is_admin_token(&token)
+                {
+                    has_token = true;
+                    if matches!(find_unusable_reason(&token, &UsageV1::default(), context), Ok(None))
+                        && matches!(&key, Key::Token(serial) if !is_self_enrolled(cx, serial))
+                    {
+                        access.by_token.push(login.clone());
+                    }
+                }
+            }
+            access.has_owner = true;
+            access.by_password |= !has_token
+                && (awaits_first_token(read(&mut cx.view, &Key::AdminRecovery(login.clone())), now)
+                    || exemption(policies, login.as_str(), Subject::default()).is_some());
         }
+        access
     }
-    Ok(false)
-}
 
-/// The sign-in takes only codes. Locks are ignored, because they end.
-pub(crate) fn works_at_sign_in(token: &TokenV1, now: UnixMillis) -> bool {
-    let context = UsageContext { now, realm: Some(&ADMIN_REALM.into()), entry: EntryPoint::Admin };
-    !matches!(token.token_type, TokenType::Fido2 | TokenType::U2f | TokenType::Push | TokenType::Qr)
-        && !token.info.contains_key(UNVERIFIED_KEY)
-        && token.token_type.rules().pending_state(&token.info).is_none()
-        && matches!(find_unusable_reason(token, &UsageV1::default(), context), Ok(None))
+    /// Other guards ask whether an Owner remains at all.
+    const fn is_locked_out(&self) -> bool {
+        self.has_owner && !self.by_password && self.by_token.is_empty()
+    }
 }

@@ -1,60 +1,134 @@
-//! The mode in which administrators cannot sign in without a token (`security.admin_token_required`).
+//! Administrators need a token. Only a local account that has none may use its password alone, in two cases:
+//!
+//! * It is the first Owner, or has just been [recovered](super::recovery). That is a record of the account, so no change
+//!   to the configuration brings it back.
+//! * A policy names it and its realm with `mfa_login=false`, because a plugin can send only a password.
 
-use super::end_all_sessions::sign_out_all;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::end_all_sessions::sign_out;
+use super::roles::store::resulting_policies;
 use crate::context::Context;
-use crate::decide::directory::user::KnownUser;
-use crate::decide::policy_lookup::{PolicyTarget, subject};
+use crate::decide::person::factor::{confirmed_tokens, is_factor};
+use crate::decide::rights::grants::{local_account, local_identity};
+use crate::decide::stored::settings::mark_modified;
+use crate::decide::system::doctor::policies::{unused_name, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::policy::condition::Specificity;
-use crate::policy::query::{Lookup, Match};
-use crate::record::{Key, Record};
-use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::settings::Settings;
-use crate::settings::security::ADMIN_TOKEN_REQUIRED;
-use crate::user::Serial;
+use crate::policy::query::{Lookup, Match, Precedence};
+use crate::policy::role::Holder;
+use crate::policy::{Directory, Identity, PolicySet, Subject};
+use crate::record::{GroupV1, IndexKey, Key, PolicyV1, Record, TokenV1};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use crate::time::UnixMillis;
+use crate::user::group::MatchEffect;
+use crate::user::{Owner, PolicyName, Serial, UserEntry};
 
-/// Returns true if this administrator needs a token, even without `mfa_login` and even if they own none.
-pub(crate) fn needs_token(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    let configuration = cx.view.configuration();
-    if !configuration.settings.admins_need_token() {
-        return Ok(false);
+/// The first Owner's [`Key::AdminRecovery`], which never expires.
+pub(crate) const FIRST_OWNER: Record = Record::AdminRecovery(UnixMillis(u64::MAX));
+
+/// Matches policies for a local account without waiting for a directory.
+pub(crate) struct NoDirectory;
+
+impl Directory for NoDirectory {
+    fn is_in_group(&mut self, _: &Identity<'_>, _: &GroupV1, _: MatchEffect) -> Result<bool, Stop> {
+        Ok(false)
     }
-    if !is_local_admin_resolver(&user.owner.resolver) {
-        return Ok(true);
+
+    fn find(&mut self, _: &str, _: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
+        Ok(None)
     }
-    let subject = subject(cx, PolicyTarget::user(user))?;
-    let lookup = Lookup::strict(MFA_LOGIN.scope, MFA_LOGIN.name);
-    let matches = configuration.policies.select(&lookup, &subject, cx)?;
-    Ok(matches.is_empty() || !matches.iter().all(is_exemption))
 }
 
-/// Returns true for `mfa_login=false` in a policy that names both the account and the realm. The service accounts of
-/// plugins need this, because they can send only a password.
-pub(crate) fn is_exemption(found: &Match<'_>) -> bool {
-    [found.user, found.realm] == [Some(Specificity::Exact); 2] && !found.policy.grants(MFA_LOGIN.name)
+pub(crate) fn is_admin_token(token: &TokenV1) -> bool {
+    is_factor(token) && token.realms.iter().any(|realm| realm.as_str() == ADMIN_REALM)
 }
 
-/// Returns true for a token that does not count in this mode. A stolen password may have enrolled it, or the token that
+/// Returns true for a token that proves no administrator. A stolen password may have enrolled it, or the token that
 /// confirmed its enrollment.
 pub(crate) fn is_self_enrolled(cx: &Context<'_>, serial: &Serial) -> bool {
     cx.view.stored_trust(serial).is_some_and(|trust| trust.issuer.is_owner())
 }
 
-/// Returns the value that the current request gives the setting, or `None` if it does not write it.
-pub(super) fn pending_mode(cx: &mut Context<'_>) -> Option<bool> {
-    let is_mode = |key: &&Key| matches!(key, Key::Setting(name) if name.as_str() == ADMIN_TOKEN_REQUIRED);
-    let key = cx.view.written_keys().find(is_mode)?.clone();
-    let mut settings = Settings::default();
-    if let Some(Record::Setting(setting)) = cx.view.get(&key) {
-        settings.insert(ADMIN_TOKEN_REQUIRED.into(), setting);
-    }
-    Some(settings.admins_need_token())
+/// Disabled and locked tokens count, or a password would be enough to get rid of them.
+pub(crate) fn has_token(cx: &mut Context<'_>, login: &str) -> bool {
+    confirmed_tokens(cx, &local_account(login)).iter().any(|(_, token)| is_admin_token(token))
 }
 
-/// Ends the other administrators' sessions when the mode is turned on, because a password may have opened them.
-pub(crate) fn end_earlier_sessions(cx: &mut Context<'_>) {
-    if pending_mode(cx) == Some(true) && !cx.view.configuration().settings.admins_need_token() {
-        sign_out_all(cx);
+/// Returns true if the record of [`Key::AdminRecovery`] still lets its account use the password alone.
+pub(crate) fn awaits_first_token(record: Option<Record>, now: UnixMillis) -> bool {
+    matches!(record, Some(Record::AdminRecovery(end)) if now < end)
+}
+
+/// Returns the policy that exempts a local account. `request` has the client and the time, if they matter.
+pub(crate) fn exemption(policies: &PolicySet, login: &str, request: Subject<'_>) -> Option<PolicyName> {
+    let subject = Subject { user: Some(local_identity(login)), realm: Some(ADMIN_REALM), ..request };
+    let lookup = Lookup { precedence: Precedence::Lazy, ..Lookup::strict(MFA_LOGIN.scope, MFA_LOGIN.name) };
+    let is_exemption = |found: &Match<'_>| {
+        (found.user == Some(Specificity::Exact) || *found.policy.fields.user == condition(login))
+            && found.realm == Some(Specificity::Exact)
+            && value(found.policy, &MFA_LOGIN) == Some(false)
+    };
+    let matches = policies.select(&lookup, &subject, &mut NoDirectory).ok()?;
+    matches.into_iter().find(is_exemption).map(|found| found.policy.name.clone())
+}
+
+fn condition(login: &str) -> String {
+    Holder::Local(login.to_owned()).condition()
+}
+
+/// Writes the policy that exempts a local account.
+pub(crate) fn exempt(cx: &mut Context<'_>, login: &str) {
+    let name: String = login.chars().filter(char::is_ascii_alphanumeric).take(40).collect();
+    let policies = resulting_policies(cx);
+    let policy = PolicyV1 {
+        active: "True".into(),
+        scope: MFA_LOGIN.scope.name().into(),
+        action: format!("{}=false", MFA_LOGIN.name).into(),
+        realm: ADMIN_REALM.into(),
+        user: condition(login).into(),
+        client: "*".into(),
+        time: "".into(),
+    };
+    let key = Key::Policy(unused_name(&policies, &format!("password_only_{name}")));
+    cx.view.put(key, Record::Policy(Arc::new(policy)));
+    mark_modified(cx);
+}
+
+/// Ends both exceptions for a local account. A policy that also does something else stays.
+pub(super) fn end_exceptions(cx: &mut Context<'_>, login: &str) {
+    if cx.view.get(&Key::AdminRecovery(login.into())).is_some() {
+        cx.view.delete(Key::AdminRecovery(login.into()));
     }
+    let names = [login.to_owned(), format!("{login}@{ADMIN_REALM}"), condition(login)];
+    for policy in cx.view.configuration().policies.iter() {
+        if value(policy, &MFA_LOGIN) == Some(false)
+            && policy.parsed_actions().is_ok_and(|actions| actions.iter().count() == 1)
+            && names.iter().any(|name| name == policy.fields.user.trim())
+        {
+            cx.view.delete(Key::Policy(policy.name.clone()));
+            cx.note(&format!("policy {} deleted", policy.name));
+            mark_modified(cx);
+        }
+    }
+}
+
+/// An account's first token ends its exceptions, and the other sessions that its password alone has opened.
+pub(crate) fn follow_writes(cx: &mut Context<'_>) {
+    let tokens = cx.view.token_changes().into_iter().filter_map(|change| change.after);
+    let owners = tokens.filter(|token| is_admin_token(token)).filter_map(|token| token.owner.clone());
+    let mut accounts: BTreeSet<Owner> =
+        owners.filter(|owner| is_local_admin_resolver(&owner.resolver)).collect();
+    let state = cx.view.untracked_state();
+    accounts.retain(|account| {
+        let stored = state.index(&IndexKey::TokensOfOwner(account.clone())).1;
+        let mut records = stored.iter().filter_map(|key| state.record(key));
+        !records.any(|slot| matches!(&slot.record, Record::Token(token) if is_admin_token(token)))
+    });
+    for account in &accounts {
+        end_exceptions(cx, account.user_id.as_str());
+    }
+    sign_out(cx, &accounts);
 }

@@ -9,8 +9,9 @@ use super::origin;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
+use crate::decide::person::block;
 use crate::decision::Stop;
-use crate::record::{ChallengeOriginV1, EntryPoint};
+use crate::record::{BlockV1, ChallengeOriginV1, EntryPoint};
 use crate::user::TransactionId;
 
 /// The other server does not say when its challenge expires.
@@ -27,14 +28,20 @@ pub(crate) fn remember(cx: &mut Context<'_>, transaction: &str, auth: AuthContex
     origin::store(cx, origin_id(transaction), auth, end);
 }
 
-/// Returns the origin of a transaction that was opened through this entry point.
+/// Returns the origin of a transaction that was opened through this entry point, unless its user has been blocked since.
 pub(crate) fn find(
     cx: &mut Context<'_>,
     transaction: &str,
     entry: EntryPoint,
 ) -> Option<Arc<ChallengeOriginV1>> {
-    origin::load(cx, &origin_id(transaction))
-        .filter(|origin| origin.entry == entry && cx.facts.now < origin.expires_at)
+    let found = origin::load(cx, &origin_id(transaction))?;
+    // A block in any realm counts, because `setrealm` may have led the login to this one.
+    let blocks = found.user.as_ref().and_then(|(owner, _)| block::stored(cx, owner));
+    let is_later = |block: &BlockV1| {
+        block.at.plus_seconds(LIFETIME_SECONDS + origin::MARGIN_SECONDS) >= found.expires_at
+    };
+    let is_ended = blocks.is_some_and(|blocks| blocks.realms.values().any(is_later));
+    (found.entry == entry && cx.facts.now < found.expires_at && !is_ended).then_some(found)
 }
 
 pub(crate) fn belongs_to(origin: &ChallengeOriginV1, user: &KnownUser) -> bool {

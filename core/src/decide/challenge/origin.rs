@@ -22,7 +22,7 @@ use crate::token::forward;
 use crate::user::{ApplicationName, RealmName, Serial, TransactionId};
 
 /// Extra lifetime of an origin record, to ensure that it outlives its challenges.
-const MARGIN_SECONDS: u64 = 60;
+pub(super) const MARGIN_SECONDS: u64 = 60;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Responder {
@@ -136,7 +136,7 @@ pub(crate) fn is_opened_by(cx: &mut Context<'_>, id: &TransactionId, auth: AuthC
         && is_at_same_application(cx, id)
 }
 
-/// Returns true if the challenge was opened at this login's application, or both belong to none.
+/// Returns true if the challenge was opened at this login's application, or neither has rules of its own.
 pub(crate) fn is_at_same_application(cx: &mut Context<'_>, id: &TransactionId) -> bool {
     let opener = load_with_application(cx, id).and_then(|(_, name)| name);
     opener.as_ref() == cx.login.application().map(|found| &found.name)
@@ -146,6 +146,11 @@ pub(crate) fn is_at_same_application(cx: &mut Context<'_>, id: &TransactionId) -
 pub(crate) fn application(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<Application>> {
     let name = load_with_application(cx, id)?.1?;
     cx.view.configuration().applications.get(&name).cloned()
+}
+
+/// Returns true if a caller opened the challenge, rather than a sign-in or an enrollment.
+pub(crate) fn is_from_caller(cx: &mut Context<'_>, id: &TransactionId) -> bool {
+    load(cx, id).is_some_and(|origin| origin.entry.rules().is_relayed)
 }
 
 /// Returns the realm of the login that opened a challenge, if that login named a user.

@@ -1,15 +1,18 @@
 //! Initializes a new cluster.
 
-use crate::decide::admins::local_accounts::put_admin;
+use crate::decide::admins::local_accounts::{put_admin, reject_common_password};
 use std::sync::Arc;
 
 use super::audit_signing::generate_signing_secret;
 use crate::context::{Context, Request};
 use crate::decide::admins::session::{SIGNING_KEY_NAME, cluster_secret};
+use crate::decide::admins::token_requirement::FIRST_OWNER;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
+use crate::decide::system::applications::SetApplication;
+use crate::decide::system::self_enrollment::SetSelfEnrollment;
 use crate::decision::Stop;
-use crate::record::{FORMAT_LEVEL, Key, RealmV1, Record, ResolverKind, ResolverV1};
+use crate::record::{ApplicationKind, FORMAT_LEVEL, Key, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Keyring, SealError, SecretText};
 use crate::state::StateRead;
@@ -28,8 +31,8 @@ const LINOTP_ENTRIES: [(&str, &str); 3] = [
     ("sql_data_model_version", "4.0.0.0"),
 ];
 
-/// Creates the initial settings, the admin realm and its resolver, the first administrator and the cluster secrets.
-/// Does nothing if the cluster is already initialized.
+/// Creates the initial settings, the admin realm and its resolver, the first administrator, the portal's policy and the
+/// cluster secrets. Does nothing if the cluster is already initialized.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Bootstrap {
     /// Login and password of the first administrator.
@@ -38,6 +41,8 @@ pub struct Bootstrap {
     pub level: Option<u32>,
     /// The initial value of the `site_name` setting.
     pub site_name: Option<String>,
+    /// For `tessera dev`, which starts as LinOTP does: without policies, and open to clients on its own machine.
+    pub is_development: bool,
 }
 
 impl Request for Bootstrap {
@@ -50,7 +55,9 @@ impl Request for Bootstrap {
             return Ok(false);
         }
         if let Some((login, password)) = &self.admin {
+            reject_common_password("admin", password)?;
             put_admin(cx, login, password)?;
+            cx.view.put(Key::AdminRecovery(login.as_str().into()), FIRST_OWNER);
         }
         cx.view.put(Key::FormatLevel, Record::FormatLevel(self.level.unwrap_or(FORMAT_LEVEL)));
         upgrade::skip_all(cx);
@@ -71,6 +78,13 @@ impl Request for Bootstrap {
         put_cluster_secret(cx, SIGNING_KEY_NAME, &signing_key)?;
         generate_signing_secret(cx)?;
         put_cluster_secret(cx, KEY_CHECK, KEY_CHECK_TEXT)?;
+        if self.is_development {
+            let (kind, addresses) = (Some(ApplicationKind::Linotp), Some("127.0.0.0/8, ::1".to_owned()));
+            SetApplication { name: "linotp".to_owned(), kind, addresses, ..SetApplication::default() }
+                .decide(cx)?;
+        } else {
+            SetSelfEnrollment { portal: true, ..SetSelfEnrollment::default() }.decide(cx)?;
+        }
         mark_modified(cx);
         Ok(true)
     }
@@ -86,6 +100,7 @@ mod tests {
     use super::*;
     use crate::decide::admins::session::{AdminLogin as Login, signing_key};
     use crate::decide::fixtures::root_admin;
+    use crate::decide::system::self_enrollment::GetSelfEnrollment;
     use crate::decide::system::settings::{ConfigView, GetConfig};
     use crate::decide::test_state::TestState;
     use crate::decision::Refusal;
@@ -125,7 +140,6 @@ mod tests {
             ("totp.timeWindow", "300"),
             ("EmailChallengeValidityTime", "600"),
             ("user_lookup_cache.expiration", "64800"),
-            ("security.admin_token_pin", "True"),
             ("sql_data_model_version", "4.0.0.0"),
             ("Config", "2026-11-21 20:30:00.000000"),
             (
@@ -136,6 +150,29 @@ mod tests {
             assert_eq!(all.get(key).map(String::as_str), Some(value), "{key}");
         }
         assert!(!all.contains_key("DefaultRealm"));
+    }
+
+    #[test]
+    fn a_public_url_is_all_that_the_portal_and_passkeys_need() {
+        let mut state = TestState::new();
+        state.run(&bootstrap()).unwrap();
+        state.set("selfservice.url", "https://otp.example.com");
+        let portal = state.run(&GetSelfEnrollment).unwrap();
+        assert_eq!((portal.has_portal, portal.is_enabled), (true, false));
+        assert_eq!(portal.passkey_domain.as_deref(), Some("otp.example.com"));
+    }
+
+    #[test]
+    fn a_development_cluster_admits_its_own_machine_and_has_no_portal() {
+        let mut state = TestState::new();
+        state.run(&Bootstrap { is_development: true, ..bootstrap() }).unwrap();
+        let Some(Record::Application(found)) =
+            state.record(&Key::Application("linotp".into())).map(|slot| slot.record)
+        else {
+            panic!("no application");
+        };
+        assert_eq!((found.kind, found.connection.networks.len()), (ApplicationKind::Linotp, 2));
+        assert!(!state.run(&GetSelfEnrollment).unwrap().has_portal);
     }
 
     #[test]
@@ -153,7 +190,7 @@ mod tests {
 
     #[test]
     fn an_administrator_needs_login_and_password() {
-        for (login, password) in [("", "x"), (" ", "x"), ("root", "")] {
+        for (login, password) in [("", "x"), (" ", "x"), ("root", ""), ("root", "password")] {
             let mut state = TestState::new();
             let request =
                 Bootstrap { admin: Some((login.to_owned(), SecretText::from(password))), ..bootstrap() };

@@ -11,6 +11,7 @@ use super::bootstrap::KEY_CHECK;
 use super::unseen_otps;
 use crate::context::{Context, Request};
 use crate::decide::admins::session::SIGNING_KEY_NAME;
+use crate::decide::admins::token_requirement::FIRST_OWNER;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decision::{Refusal, Stop};
 use crate::record::{ApiKeyV1, Key, Record};
@@ -47,7 +48,7 @@ impl Request for Restore {
         let mut dropped = Vec::new();
         let mut api_keys = Vec::new();
         state.scan(&Key::Token("".into()), &mut |key, slot| {
-            if !survives_restore(key) {
+            if !survives_restore(key) && slot.record != FIRST_OWNER {
                 dropped.push(key.clone());
             }
             if let (Key::ApiKey(_), Record::ApiKey(record)) = (key, &slot.record) {

@@ -54,9 +54,9 @@ pub(super) fn describe(Application { record, networks, .. }: &Application) -> It
     Item::default()
         .with("type", record.kind.name())
         .with("enabled", record.enabled)
-        .with("realm", record.realm.as_str())
+        .with("realm", (!record.is_linotp()).then(|| record.realm.as_str()))
         .with("groups", json!(record.groups))
-        .with("first_factor", record.first_factor.name())
+        .with("first_factor", (!record.is_linotp()).then(|| record.first_factor.name()))
         .with("otp_prompt", record.prompts_for_otp.then_some(true))
         .with("methods", Value::from_iter(record.methods.iter().flatten().map(|method| method.name())))
         .with("grace_until", record.grace_until.map(format_last_day))
@@ -82,16 +82,17 @@ pub(super) fn describe(Application { record, networks, .. }: &Application) -> It
 
 pub(super) fn set(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
     item.allow_only(&FIELDS)?;
-    let kind = item.parse("type", "radius, pam, api or oidc", ApplicationKind::find)?;
+    let kind = item.parse("type", "radius, pam, api, oidc or linotp", ApplicationKind::find)?;
     let first_factor = item.parse("first_factor", "password, pin or application", FirstFactor::find)?;
     let algorithm = item.parse("algorithm", "RS256 or ES256", SigningAlgorithm::find)?;
+    let (realm, is_linotp) = (item.text("realm"), kind == Some(ApplicationKind::Linotp));
     let request = SetApplication {
         name: id.name.clone(),
         kind: Some(kind.ok_or(Refusal::MissingParameter("type"))?),
         enabled: Some(item.flag("enabled", true)?),
-        realm: Some(required(Some(&item.text("realm")), "realm")?.to_owned()),
+        realm: Some(if is_linotp { realm } else { required(Some(&realm), "realm")?.to_owned() }),
         groups: Some(list(item, "groups", "names, or tables with name, resolver and id")?),
-        first_factor: Some(first_factor.unwrap_or_default()),
+        first_factor: first_factor.or_else(|| (!is_linotp).then(FirstFactor::default)),
         prompts_for_otp: Some(item.flag("otp_prompt", false)?),
         methods: Some(parse_methods(&item.text("methods"))?),
         grace_until: Some(parse_last_day(&item.text("grace_until"))?),

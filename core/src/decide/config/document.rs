@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 use super::item::{Item, ItemId, Kind, Targets};
 use crate::decision::Refusal;
 use crate::settings::{is_always_secret, stored_key};
+use crate::upgrade::is_retired;
 use crate::user::RealmName;
 
 /// Leaves room for the history entry in a transaction of 4 MiB.
@@ -86,6 +87,9 @@ fn add(targets: &mut Targets, kind: Kind, name: &str, value: Value) -> Result<()
     } else {
         ItemId::new(kind, if kind == Kind::Setting { stored_key(name) } else { name.trim() })
     };
+    if kind == Kind::Setting && is_retired(name) {
+        return Err(invalid("this setting no longer exists; delete it from the file"));
+    }
     if id.is_internal() {
         return Err(invalid("Tessera maintains this item itself"));
     }

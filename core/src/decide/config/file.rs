@@ -9,18 +9,16 @@ use super::describe::{USER_COUNT, USER_DIGEST, current, is_imported};
 use super::document;
 use super::item::{Item, ItemId, Kind};
 use super::masking::masked;
+use super::prune::add_removals;
 use super::transaction::{ChangeOptions, ChangeReport, Plan, QUESTIONS_MAX};
 use crate::context::{Context, Request};
-use crate::decide::system::provider::LegacyProviderKey;
-use crate::decision::{Refusal, Stop};
-use crate::policy::Scope;
+use crate::decision::Stop;
+use crate::decision::facts::is_api_key;
 use crate::policy::catalogue::access::SystemRight;
-use crate::policy::role::Assignment;
+use crate::policy::role::Holder;
 use crate::record::IndexKey;
-use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::secret::SecretText;
 use crate::settings::TABLE;
-use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 
 /// Returns the whole configuration, with secrets masked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -73,52 +71,20 @@ impl Request for ApplyConfig {
     fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeReport, Stop> {
         let mut plan = Plan { targets: document::parse(self.document.expose())?, ..Plan::default() };
         if self.prune {
-            add_removals(cx, &mut plan)?;
+            add_removals(&mut plan.targets, prunable_items(cx))?;
         }
         plan.execute(cx, self.options)
     }
 }
 
-fn add_removals(cx: &mut Context<'_>, plan: &mut Plan) -> Result<(), Refusal> {
-    if plan.targets.is_empty() {
-        return Err(Refusal::Invalid(
-            "the file is empty, so pruning would remove the whole configuration".to_owned(),
-        ));
-    }
-    let configuration = cx.view.configuration();
-    let is_role = |id: &ItemId| {
-        id.kind == Kind::Policy
-            && configuration
-                .policies
-                .get(&id.name.as_str().into())
-                .is_some_and(|policy| policy.role.is_some())
-    };
-    // Roles belong to accounts and API keys, which are not in the file. A file manages roles only if it has some.
-    let manages_roles =
-        plan.targets.iter().any(|(id, item)| item.as_ref().is_some_and(|item| defines_role(id, item)));
-    for (id, item) in all_items(cx) {
-        if plan.targets.contains_key(&id) || is_built_in(&id) || (is_role(&id) && !manages_roles) {
-            continue;
-        }
-        if id.default_item().is_none_or(|default| default.text("value") != item.text("value")) {
-            plan.targets.insert(id, None);
+/// Leaves out the role of the API key that applies the file, without which it could not apply the next one.
+fn prunable_items(cx: &mut Context<'_>) -> Vec<(ItemId, Item)> {
+    let (mut items, configuration) = (all_items(cx), cx.view.configuration());
+    if let Some(key) = cx.facts.caller.administrator.as_ref().filter(|caller| is_api_key(caller)) {
+        let holder = Holder::ApiKey(key.login.clone());
+        for policy in configuration.policies.for_holder(&holder) {
+            items.retain(|(id, _)| id.kind != Kind::Policy || id.name != policy.name.as_str());
         }
     }
-    Ok(())
-}
-
-fn defines_role(id: &ItemId, item: &Item) -> bool {
-    let is_role =
-        |scope| Assignment::from_policy(&id.name.as_str().into(), scope, &item.text("user")).is_some();
-    id.kind == Kind::Policy && Scope::find(&item.text("scope")).is_some_and(is_role)
-}
-
-/// Returns true for items that exist without anyone having defined them.
-fn is_built_in(id: &ItemId) -> bool {
-    let name = id.name.as_str();
-    let is_automatic =
-        [NAME_KEY, HIDE_CHECKLIST_KEY].contains(&name) || LegacyProviderKey::parse(name).is_some();
-    id.selects_default()
-        || (id.kind == Kind::Setting && is_automatic)
-        || (id.kind == Kind::Realm && name == ADMIN_REALM)
+    items
 }

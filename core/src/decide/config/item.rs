@@ -127,6 +127,11 @@ impl ItemId {
         (self.kind == Kind::Setting).then(|| Item::default().with("value", spec.default))
     }
 
+    /// Returns true for the settings that say how long data is kept.
+    pub(super) fn is_retention(&self) -> bool {
+        self.kind == Kind::Setting && find(&self.name).is_some_and(|spec| spec.is_retention)
+    }
+
     /// Returns true for the settings that name the default realm and the default providers.
     pub(super) fn selects_default(&self) -> bool {
         let is_provider = Channel::ALL.iter().any(|channel| channel.default_provider_key() == self.name);

@@ -8,12 +8,14 @@ use super::application::take_keys;
 use super::describe::current;
 use super::history::{self, Details};
 use super::item::{Item, ItemChange, ItemId, Kind};
+use super::prune::{Purpose, purpose};
 use super::transaction::{ChangeOptions, ChangeReport, Plan, QUESTIONS_MAX};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::condition::user::with_resolver_renamed;
 use crate::settings::organizations::organization_key;
+use crate::upgrade::is_retired;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RollbackTarget {
@@ -75,13 +77,8 @@ impl Request for RollbackConfig {
             if before.is_some() && old_keys != new_keys {
                 plan.warnings.push(format!("the keys of {id} are not rolled back"));
             }
-            if id.is_internal() {
-                plan.warnings.push(format!("{id} is kept, because Tessera maintains it"));
-                continue;
-            }
-            // The history normally has the default of such a setting. Guessing could, for one, delete audit rows.
-            if before.is_none() && id.default_item().is_some() {
-                plan.warnings.push(format!("{id} is kept, because the history has no value for it"));
+            if let Some(reason) = reason_to_skip(&id, before.as_ref(), now.as_ref()) {
+                plan.warnings.push(format!("{id} {reason}"));
                 continue;
             }
             if let RollbackTarget::Undo(version) = self.target
@@ -110,6 +107,24 @@ impl Request for RollbackConfig {
         }
         pin_organizations(cx, &mut plan);
         plan.execute(cx, self.options)
+    }
+}
+
+/// Explains why an item does not get its `earlier` value back.
+fn reason_to_skip(id: &ItemId, earlier: Option<&Item>, now: Option<&Item>) -> Option<&'static str> {
+    let is_exemption = |item: &Item| purpose(id, item) == Some(Purpose::Exemption);
+    if id.kind == Kind::Setting && is_retired(&id.name) {
+        Some("is skipped, because it no longer exists")
+    } else if id.is_internal() {
+        Some("is kept, because Tessera maintains it")
+    } else if earlier == now {
+        None
+    } else if id.is_retention() {
+        Some("is kept, because another value could delete data; change it with `tessera config set`")
+    } else if earlier.is_some_and(is_exemption) && !now.is_some_and(is_exemption) {
+        Some("is not restored, because it lets an administrator sign in without a token")
+    } else {
+        None
     }
 }
 

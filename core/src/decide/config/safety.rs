@@ -18,7 +18,7 @@ use crate::record::IndexKey;
 use crate::resolver::resolver_name::{name_from_spec, name_of};
 use crate::user::ResolverSpec;
 
-/// Fails if the new policies could lock administrators out, or would lift all restrictions from a scope.
+/// Fails if the new policies could lock administrators out.
 pub(super) fn check_administrators(
     cx: &mut Context<'_>,
     after: &Arc<Configuration>,
@@ -28,17 +28,11 @@ pub(super) fn check_administrators(
         return Ok(());
     }
     check_sign_in(cx)?;
-    let before = cx.view.configuration();
-    let opened =
-        after.policies.open_permission_scopes().find(|scope| before.policies.has_active_policy(*scope));
-    let problem = match (opened, lockout(cx, after)?) {
-        (_, Some(reason)) => format!("administrators might lock themselves out: {reason}"),
-        (Some(scope), None) => {
-            format!("scope {scope} would have no active policy, which opens it to every administrator")
-        }
-        (None, None) => return Ok(()),
-    };
-    Err(Refusal::Conflict(format!("{problem}; use --enforce to apply the change anyway")).into())
+    let Some(reason) = lockout(cx, after)? else { return Ok(()) };
+    Err(Refusal::Conflict(format!(
+        "administrators might lock themselves out: {reason}; use --enforce to apply the change anyway"
+    ))
+    .into())
 }
 
 fn lockout(cx: &mut Context<'_>, after: &Arc<Configuration>) -> Result<Option<String>, Stop> {
@@ -75,7 +69,7 @@ fn lockout(cx: &mut Context<'_>, after: &Arc<Configuration>) -> Result<Option<St
     Ok((!remaining?.includes_caller).then(|| "you could no longer change the configuration".to_owned()))
 }
 
-/// Fails if a caller would leave its application for the policies. If that is enforced, returns a warning instead.
+/// Fails if a caller would leave its application for LinOTP's rules. If that is enforced, returns a warning instead.
 pub(super) fn check_released(
     before: &Configuration,
     after: &Configuration,

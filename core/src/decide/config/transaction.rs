@@ -18,9 +18,10 @@ use crate::decide::admins::token_lockout;
 use crate::decide::rights::{escalation, has_all_rights};
 use crate::decide::size_limits;
 use crate::decide::system::applications::consistency;
-use crate::decide::system::policy::{SIGN_IN_WARNING, loses_sign_in};
+use crate::decide::system::policy::{SIGN_IN_WARNING, check_policies, loses_sign_in};
 use crate::decide::system::provider::config_warnings;
-use crate::decide::system::settings::{Origin, write_warnings};
+use crate::decide::system::settings::{Origin, check_written_names, write_warnings};
+use crate::decide::system::strict::check_swaps;
 use crate::decision::facts::{LongList, Question};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -149,13 +150,9 @@ impl Plan {
             }
             self.warnings.extend(write_warnings(cx));
             self.warnings.extend(ended_role_warnings(&before.policies, &after.policies));
-            self.warnings.extend(unknown_realm_warnings(&before, &after));
+            self.check_names(cx, &before, &after, options.enforce)?;
             self.warnings.extend(after.realms_shut_out().difference(&before.realms_shut_out()).map(|realm| {
- format!("no user of realm {realm} can log in, because policies allow only certain logins and none covers it")
-}));
-            let known = before.unknown_resolvers();
-            self.warnings.extend(after.unknown_resolvers().difference(&known).map(|(policy, resolver)| {
-                format!("policy {policy} names a resolver that does not exist: {resolver}")
+                format!("no user of realm {realm} can log in, because policies allow only certain logins and none covers it")
             }));
         }
         if self.is_rollback {
@@ -175,6 +172,23 @@ impl Plan {
         let version = version + u64::from(is_stored);
         audit(cx, &items, options.dry_run, is_stored.then_some(version));
         Ok(ChangeReport { version, items, warnings: self.warnings })
+    }
+
+    /// A rollback restores what was stored before, whatever it named.
+    fn check_names(
+        &mut self,
+        cx: &mut Context<'_>,
+        before: &Configuration,
+        after: &Configuration,
+        enforce: bool,
+    ) -> Result<(), Refusal> {
+        if self.is_rollback {
+            self.warnings.extend(check_policies(before, after).err().map(|problem| problem.to_string()));
+            return Ok(());
+        }
+        check_written_names(cx)?;
+        check_policies(before, after)?;
+        if enforce { Ok(()) } else { check_swaps(before, after) }
     }
 
     fn limit_work(&self, cx: &Context<'_>) -> Result<(), Stop> {
@@ -327,18 +341,4 @@ fn audit(cx: &mut Context<'_>, items: &[ItemDiff], dry_run: bool, new_version: O
     let changes: Vec<String> =
         items.iter().map(|item| format!("{} {}", item.item, item.operation.name())).collect();
     cx.note(&if changes.is_empty() { "no changes".to_owned() } else { changes.join(", ") });
-}
-
-/// Returns the warnings that are new, because either a policy changed or a realm was removed.
-fn unknown_realm_warnings(before: &Configuration, after: &Configuration) -> Vec<String> {
-    let warnings = |configuration: &Configuration| -> BTreeSet<String> {
-        let realms = configuration.known_realms();
-        let policies = configuration.policies.iter();
-        policies
-            .filter_map(|policy| {
-                realms.warning(policy.name.as_str(), &policy.fields.scope, &policy.fields.realm)
-            })
-            .collect()
-    };
-    warnings(after).difference(&warnings(before)).cloned().collect()
 }

@@ -268,6 +268,7 @@ fn set_policy(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop
         time: text("time"),
         // The lockout check runs once, on the final policies.
         enforce: true,
+        kept: Vec::new(),
     };
     request.decide(cx).map(drop)
 }

@@ -12,7 +12,7 @@ use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
 /// An account that had a login when it was last seen.
 pub(crate) struct KnownAccount {
     pub(crate) owner: Owner,
-    /// The key of its trust record, required factor or block.
+    /// The key of its ownership record, required factor or block.
     pub(crate) key: Key,
     /// The realms of its factor. Empty means all.
     pub(crate) realms: Vec<RealmName>,
@@ -100,4 +100,15 @@ pub(crate) fn recorded_login(cx: &Context<'_>, serial: &Serial) -> Option<Box<st
 /// Like [`recorded_login`], for display: `None` if the owner had already left when it was recorded.
 pub(crate) fn last_known_login(cx: &Context<'_>, serial: &Serial) -> Option<String> {
     recorded_login(cx, serial).filter(|login| !login.is_empty()).map(String::from)
+}
+
+/// Returns true if `holder` has the account's ID, but may not be the person who had it under `login`.
+pub(crate) fn has_changed_hands(cx: &Context<'_>, account: &Owner, login: &str, holder: &UserEntry) -> bool {
+    // Another resolver of the same directory may take its logins from another attribute.
+    let has_own_entry = || looked_up_users(cx).get(account).is_some_and(|own| own.has_login(login));
+    !(login.is_empty()
+        || holder.login.is_empty()
+        || holder.has_login(login)
+        || account.has_permanent_id()
+        || has_own_entry())
 }

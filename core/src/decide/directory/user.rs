@@ -156,8 +156,7 @@ impl KnownUser {
 
     /// Returns true if this user owns the token and it is valid in the user's realm.
     pub(crate) fn has_token(&self, token: &TokenV1) -> bool {
-        token.owner.as_ref().is_some_and(|owner| self.matches_owner(owner))
-            && (token.realms.is_empty() || token.realms.contains(&self.realm))
+        token.owner.as_ref().is_some_and(|owner| self.matches_owner(owner)) && token.is_valid_in(&self.realm)
     }
 
     #[must_use]
@@ -368,14 +367,14 @@ pub fn realms_of(cx: &mut Context<'_>, owner: &Owner) -> Vec<RealmName> {
     realms
 }
 
-/// Returns the user's tokens that are in the user's realm or have no realm, ordered by serial.
+/// Returns the user's tokens that are valid in the user's realm, ordered by serial.
 pub fn tokens_of(cx: &mut Context<'_>, user: &KnownUser) -> Vec<Serial> {
     let mut serials = Vec::new();
     for owner in user.owners() {
         for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
             let Key::Token(serial) = key else { continue };
             let Some(token) = cx.view.token(&serial) else { continue };
-            if token.realms.is_empty() || token.realms.contains(&user.realm) {
+            if token.is_valid_in(&user.realm) {
                 serials.push(serial);
             }
         }

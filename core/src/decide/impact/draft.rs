@@ -47,7 +47,7 @@ impl<R: Request> Request for DraftChange<R> {
             stored.map(|key| (key.clone(), state.record(&key).map(|slot| slot.record))).collect();
         records.extend(decision.txn.writes);
         let records = records.into_iter().filter_map(|(key, record)| Some((key, record?)));
-        let after = Arc::new(Configuration::compile(before.revision, records, None));
+        let after = Arc::new(Configuration::compile(state, before.revision, records, None));
         cx.audit.success = true;
         cx.note("impact on recent logins");
         Ok((reply, Draft { before, after }))

@@ -75,6 +75,14 @@ pub enum Effect {
     Unknown(Uncertainty),
 }
 
+impl Effect {
+    /// Returns true if someone would get in with fewer factors than before, or newly with fewer than two.
+    #[must_use]
+    pub const fn waives_factor(self) -> bool {
+        matches!(self, Self::FewerFactors(_) | Self::Unchecked | Self::Admitted(0 | 1))
+    }
+}
+
 /// Why a person's login could not be evaluated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Uncertainty {

@@ -10,10 +10,9 @@ use crate::configuration::{ALIAS_PREFIX, Configuration};
 use crate::policy::Scope;
 use crate::policy::action_syntax::RawValue;
 use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
-use crate::settings::security::REJECT_OTHER_CLIENTS;
 use crate::settings::{DEFAULT_REALM, MODIFIED_KEY};
 
-const EVALUATED_SETTINGS: &[&str] = &[DEFAULT_REALM, REJECT_OTHER_CLIENTS, "PassOnUserNoToken"];
+const EVALUATED_SETTINGS: &[&str] = &[DEFAULT_REALM, "PassOnUserNoToken"];
 const UNRELATED_SETTINGS: &[&str] = &[MODIFIED_KEY, NAME_KEY, HIDE_CHECKLIST_KEY, "pagesize", "LOG_LEVEL"];
 const UNRELATED_PREFIXES: &[&str] = &["audit.", "autopilot.", "notifications.", "undo."];
 const EVALUATED_ACTIONS: &[&str] = &[

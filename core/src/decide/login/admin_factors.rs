@@ -1,17 +1,15 @@
 //! Which second factor an administrator needs. Only their own tokens count, and the rules for regular users do not apply.
 
 use crate::context::Context;
-use crate::decide::admins::recovery::is_in_grace_period;
 use crate::decide::admins::session::find_account;
-use crate::decide::admins::token_requirement::{is_self_enrolled, needs_token};
-use crate::decide::directory::user::{KnownUser, tokens_of};
-use crate::decide::person::enrollment::{Enrollment, TokenOwnership};
-use crate::decide::person::factor::is_factor;
-use crate::decide::policy_lookup::{PolicyTarget, is_on};
+use crate::decide::admins::token_requirement::{awaits_first_token, exemption, has_token, is_self_enrolled};
+use crate::decide::directory::user::KnownUser;
+use crate::decide::person::enrollment::Enrollment;
+use crate::decide::policy_lookup::{PolicyTarget, subject};
 use crate::decide::rights::grants::lacks_role;
-use crate::decide::tokens::trust::proving_tokens;
 use crate::decision::Stop;
-use crate::policy::catalogue::authentication::MFA_LOGIN;
+use crate::record::Key;
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::Serial;
 
 #[derive(Debug)]
@@ -24,26 +22,12 @@ pub(crate) enum Requirement {
 
 impl Requirement {
     pub(crate) fn load(cx: &mut Context<'_>, user: &KnownUser) -> Result<Self, Stop> {
-        if is_in_grace_period(cx, &user.owner) && !has_own_factor(cx, user) {
+        if password_suffices(cx, user)? {
             return Ok(Self::Password);
         }
-        // Fail closed: a policy whose condition could not be evaluated might apply.
-        let is_required = cx.view.configuration().policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name)
-            && (is_on(cx, &MFA_LOGIN, PolicyTarget::user(user))? || cx.resolver_unavailable);
-        let needs_token = needs_token(cx, user)?;
-        if !is_required && !needs_token {
-            return Ok(Self::Password);
-        }
-        let enrollment = Enrollment::load(cx, user)?;
-        let mut tokens = proving_tokens(cx, &enrollment);
-        tokens.retain(|serial| !needs_token || !is_self_enrolled(cx, serial));
-        Ok(match enrollment.any {
-            _ if needs_token && tokens.is_empty() => Self::NoToken,
-            TokenOwnership::NoTokens => Self::Password,
-            TokenOwnership::OtherRealms | TokenOwnership::Unknown | TokenOwnership::ThisRealm => {
-                Self::OneOf(tokens)
-            }
-        })
+        let mut tokens = Enrollment::load(cx, user)?.serials_in_realm;
+        tokens.retain(|serial| !is_self_enrolled(cx, serial));
+        Ok(if tokens.is_empty() { Self::NoToken } else { Self::OneOf(tokens) })
     }
 
     pub(crate) fn into_tokens(self) -> Vec<Serial> {
@@ -51,8 +35,14 @@ impl Requirement {
     }
 }
 
-fn has_own_factor(cx: &mut Context<'_>, user: &KnownUser) -> bool {
-    tokens_of(cx, user).iter().filter_map(|serial| cx.view.token(serial)).any(|token| is_factor(&token))
+fn password_suffices(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    let login = user.owner.user_id.as_str();
+    if !is_local_admin_resolver(&user.owner.resolver) || has_token(cx, login) {
+        return Ok(false);
+    }
+    let request = subject(cx, PolicyTarget::user(user))?;
+    Ok(awaits_first_token(cx.view.get(&Key::AdminRecovery(login.into())), cx.facts.now)
+        || exemption(&cx.view.configuration().policies, login, request).is_some())
 }
 
 /// Returns the administrator of this name for whom the token is a second factor.

@@ -145,7 +145,7 @@ const fn failure(cx: &Context<'_>) -> SecondFactorResult {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_policy, root_admin, state_with_admins};
+    use crate::decide::fixtures::{root_admin, state_with_admins};
     use crate::decide::test_state::TestState;
     use crate::decide::tokens::verify_enrollment::VerifyEnrollment;
     use crate::token::init::{Init, SeedSource};
@@ -173,10 +173,9 @@ mod tests {
     }
 
     #[test]
-    fn mfa_login_applies_to_administrators_with_a_token() {
+    fn the_first_owner_needs_their_token_once_it_is_confirmed() {
         let mut state = state_with_admins();
         let missing = SecondFactorResult::Needed { prompt: String::new(), transaction: None };
-        add_policy(&mut state, "p", "authentication", "mfa_login", &root_admin().realm);
         assert!(
             matches!(submit_second_factor(&mut state, None), SecondFactorResult::NotNeeded(_)),
             "without a token"
@@ -196,10 +195,5 @@ mod tests {
         );
         assert!(matches!(submit_second_factor(&mut state, Some(CODES[1])), SecondFactorResult::Accepted(_)));
         assert_eq!(submit_second_factor(&mut state, Some(CODES[1])), SecondFactorResult::Rejected);
-        add_policy(&mut state, "p", "authentication", "mfa_login=false", &root_admin().realm);
-        assert!(
-            matches!(submit_second_factor(&mut state, None), SecondFactorResult::NotNeeded(_)),
-            "without the policy"
-        );
     }
 }

@@ -6,12 +6,14 @@
 //! replies are bound to it. Its groups are stored by ID, and searched only when a decision needs them.
 
 use std::borrow::Cow;
+use std::net::IpAddr;
 
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
-use crate::configuration::application::{Application, LoginClient, is_second_factor};
+use crate::configuration::application::{Application, LoginClient, admitting_command, is_second_factor};
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, UserResolution};
+use crate::decide::challenge::origin;
+use crate::decide::directory::user::{KnownUser, UserResolution, realms_of};
 use crate::decide::directory::{groups, subject};
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::tokens::lost_device::is_lost;
@@ -20,9 +22,10 @@ use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::decision::facts::Caller;
 use crate::record::{FirstFactor, Pin, TokenType, TokenV1};
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::secret::Purpose;
 use crate::token::forward;
-use crate::user::Serial;
+use crate::user::{RealmName, Serial, TransactionId};
 
 /// Determines the login's application from its connection, unless that is known already.
 pub(crate) fn identify(cx: &mut Context<'_>, radius_client: Option<&str>) {
@@ -32,8 +35,8 @@ pub(crate) fn identify(cx: &mut Context<'_>, radius_client: Option<&str>) {
     let configuration = cx.view.configuration();
     let client = match radius_client {
         Some(name) => {
-            let application = configuration.application_of_radius_client(name);
-            application.cloned().map_or(LoginClient::Other, LoginClient::Application)
+            let application = configuration.any_application_of_radius_client(name);
+            application.cloned().map_or(LoginClient::Unknown, LoginClient::Application)
         }
         None => http_client(&configuration, cx.facts.caller),
     };
@@ -48,27 +51,44 @@ fn http_client(configuration: &Configuration, caller: &Caller) -> LoginClient {
             .find(|application| application.oidc().is_none() && application.has_key(hash));
         return found.cloned().map_or(LoginClient::InvalidKey, LoginClient::Application);
     }
-    let address = caller.connection.or_else(|| caller.address());
+    let address = connection_address(caller);
     match address.and_then(|address| configuration.application_at(address)).cloned() {
         Some(found) if found.record.first_factor == FirstFactor::Application => {
             LoginClient::MissingKey(found)
         }
         Some(found) => LoginClient::Application(found),
-        None => LoginClient::Other,
+        None if configuration.admits_unknown_callers => LoginClient::Exempt,
+        // Only a dry run lacks an address. It then stands for any caller with LinOTP's rules.
+        None if address.is_none() && configuration.has_linotp_callers() => LoginClient::Exempt,
+        None => LoginClient::Unknown,
     }
 }
 
+/// A phone has no key, so it answers under the rules of the application that opened the challenge.
+pub(super) fn identify_phone(cx: &mut Context<'_>, transaction: &TransactionId) {
+    if cx.login.application().is_some() || cx.login.client() == Some(&LoginClient::InvalidKey) {
+        return;
+    }
+    let opener = origin::application(cx, transaction);
+    // A caller with LinOTP's rules may also pass on the answer to its own challenge.
+    if opener.is_some() || client_objection(cx).is_some() || !origin::is_from_caller(cx, transaction) {
+        cx.login.set_client(Some(opener.map_or(LoginClient::Exempt, LoginClient::Application)));
+    }
+}
+
+fn connection_address(caller: &Caller) -> Option<IpAddr> {
+    caller.connection.or_else(|| caller.address())
+}
+
 /// Returns the reason if the client may not log anyone in.
-pub(super) fn client_objection(cx: &mut Context<'_>) -> Option<FailureReason> {
+pub(super) fn client_objection(cx: &Context<'_>) -> Option<FailureReason> {
     match cx.login.client()? {
         LoginClient::Application(found) => {
             (!found.record.enabled).then_some(FailureReason::ApplicationDisabled)
         }
         LoginClient::MissingKey(_) => Some(FailureReason::ApplicationKeyRequired),
         LoginClient::InvalidKey => Some(FailureReason::InvalidApplicationKey),
-        LoginClient::Other => {
-            cx.view.configuration().settings.rejects_other_clients().then_some(FailureReason::NoApplication)
-        }
+        LoginClient::Unknown => Some(FailureReason::NoApplication),
         LoginClient::Exempt => None,
     }
 }
@@ -76,7 +96,45 @@ pub(super) fn client_objection(cx: &mut Context<'_>) -> Option<FailureReason> {
 /// Returns true if the client may log users in. If not, the audit row says why.
 pub(super) fn admits_client(cx: &mut Context<'_>) -> bool {
     let objection = client_objection(cx);
+    if objection == Some(FailureReason::NoApplication) {
+        // A stranger's attempts must not count against the user whom they name.
+        cx.subjects.clear();
+        if let Some(address) = connection_address(cx.facts.caller) {
+            cx.note_once(&format!("to admit this caller, run `{}`", admitting_command(address)));
+        }
+    }
     passes(cx, objection)
+}
+
+/// Returns false if a caller with LinOTP's rules names the administrators' realm, or a token that is in no other. The
+/// audit row then says why, and the attempt counts against nobody.
+pub(super) fn admits_realm(cx: &mut Context<'_>, realm: Option<&RealmName>, token: Option<&Serial>) -> bool {
+    let is_closed = cx.login.is_at_linotp_application()
+        && (realm.is_some_and(|realm| realm.as_str() == ADMIN_REALM)
+            || token.is_some_and(|serial| is_only_for_administration(cx, serial)));
+    if is_closed {
+        cx.subjects.clear();
+    }
+    passes(cx, is_closed.then_some(FailureReason::NotInRealm))
+}
+
+fn is_only_for_administration(cx: &mut Context<'_>, serial: &Serial) -> bool {
+    let Some(token) = cx.view.token(serial) else { return false };
+    let is_admin_only = |realms: &[RealmName]| matches!(realms, [only] if only.as_str() == ADMIN_REALM);
+    match &token.owner {
+        Some(owner) if token.realms.is_empty() => is_admin_only(&realms_of(cx, owner)),
+        _ => is_admin_only(&token.realms),
+    }
+}
+
+/// Drops the tokens that [`admits_realm`] rejects, unless that leaves none.
+pub(super) fn drop_administrators_tokens(cx: &mut Context<'_>, serials: &mut Vec<Serial>) {
+    if serials.len() > 1
+        && cx.login.is_at_linotp_application()
+        && !serials.iter().all(|serial| is_only_for_administration(cx, serial))
+    {
+        serials.retain(|serial| !is_only_for_administration(cx, serial));
+    }
 }
 
 /// Returns true if the user is in the application's realm and groups. If not, the audit row says why.

@@ -60,7 +60,7 @@ impl LoginUser {
                 .any(|action| configuration.policies.may_set(Scope::Authorization, action));
         let Some(token) = cx.view.token(serial).filter(|_| is_restricted) else { return Ok(Some(anonymous)) };
         let preferred = realm.or(anonymous.default_realm.as_ref()).cloned();
-        let preferred = preferred.filter(|realm| token.realms.is_empty() || token.realms.contains(realm));
+        let preferred = preferred.filter(|realm| token.is_valid_in(realm));
         if token.owner.is_none() {
             let default_realm = preferred.or_else(|| token.realms.first().cloned());
             return Ok(Some(Self { default_realm, ..anonymous }));
@@ -114,7 +114,7 @@ impl LoginUser {
         // Another realm must not take in a user who is blocked in this one, even while their resolver is down.
         let is_blocked = match login_user.as_known_user() {
             Some(user) => block::find(cx, user)?.is_some(),
-            None => target.realm.is_some_and(|realm| block::names_login(cx, canonical, realm)),
+            None => target.realm.is_some_and(|realm| block::account_named(cx, canonical, realm).is_some()),
         };
         if is_blocked {
             return Ok(login_user);

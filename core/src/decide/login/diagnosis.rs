@@ -27,7 +27,6 @@ use crate::decide::policy_lookup::parse_simulated_client;
 use crate::decide::protection::status::ProtectionStatus;
 use crate::decide::rights::{granted_realms, user_access_denied};
 use crate::decide::tokens::link_issuer::usable_invitation;
-use crate::decide::tokens::trust;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decide::usage::lockout::Lock;
@@ -35,7 +34,7 @@ use crate::decision::{Refusal, Stop};
 use crate::message::RecipientProblem;
 use crate::policy::catalogue::admin;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, TokenType, TrustLevel};
+use crate::record::{EntryPoint, TokenType};
 use crate::resolver::hash_problem::HashProblem;
 use crate::time::UnixMillis;
 use crate::token::forward;
@@ -57,8 +56,6 @@ pub struct DiagnosedToken {
     /// When the lock expires, if it is temporary.
     pub locked_until: Option<UnixMillis>,
     pub recipient_problem: Option<RecipientProblem>,
-    /// `None` unless the token is less than fully trusted in other realms.
-    pub limited_trust: Option<TrustLevel>,
 }
 
 /// An invitation whose link still works.
@@ -172,10 +169,10 @@ impl Diagnose {
         let (mut user, mut client) = (self.user.clone(), Client::at(&configuration, entered));
         if let Some(name) = application {
             let missing = || Refusal::NotFound(format!("application {name} not found"));
-            let record = &configuration.applications.get(name).ok_or_else(missing)?.record;
+            let record = &configuration.application(name).ok_or_else(missing)?.record;
             client.radius_client.take_if(|gateway| !record.connection.radius_clients.contains(gateway));
             client.application = Some(name.clone());
-            user.realm.get_or_insert_with(|| record.realm.to_string());
+            user.realm = user.realm.or_else(|| (!record.is_linotp()).then(|| record.realm.to_string()));
         }
         if cx.uncached(|cx| identify_user(cx, &user))? == UserResolution::NoUser {
             return Err(Refusal::MissingParameter("user").into());
@@ -324,9 +321,7 @@ fn diagnose_tokens(
             Err(_) => DiagnosisReason::Corrupt,
         };
         let is_suspended = departure::find(cx, &serial, Some(&user.entry)).is_some();
-        let level = trust::stored(cx, &serial).map(|trust| trust.level);
         tokens.push(DiagnosedToken {
-            limited_trust: level.filter(|level| matches!(level, TrustLevel::OwnRealms | TrustLevel::Reserve)),
             recipient_problem: report.recipient_problems.get(&serial).cloned(),
             serial,
             token_type: token.token_type,

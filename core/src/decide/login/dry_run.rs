@@ -26,8 +26,8 @@ use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decision::facts::{Answer, ClientKind, Facts, Question};
 use crate::decision::{Refusal, Stop};
 use crate::message::RecipientProblem;
+use crate::policy::Scope;
 use crate::policy::condition::client::RequestClient;
-use crate::policy::{Policy, Scope};
 use crate::record::{FirstFactor, TokenType};
 use crate::user::{ApplicationName, RadiusClientName, RealmName, Serial};
 
@@ -49,7 +49,7 @@ pub struct Client {
     /// Stands for the application's key, or for its first RADIUS client. Ignored if `radius_client` is set.
     pub application: Option<ApplicationName>,
     pub radius_client: Option<RadiusClientName>,
-    /// Defaults to the connection's first address. For another client without one, policies for all addresses apply.
+    /// Defaults to the connection's first address. Without either, policies for all addresses apply.
     pub address: Option<IpAddr>,
     pub nas: Option<NasKey>,
 }
@@ -64,9 +64,10 @@ impl Client {
             }
             None => clients.iter().find(|client| nas.is_some() && client.nas == nas),
         };
+        let is_http = address.is_none_or(|address| configuration.application_at(address).is_some());
         let radius_client = gateway
             .map(|client| client.name.clone())
-            .filter(|name| configuration.application_of_radius_client(name.as_str()).is_some());
+            .filter(|name| !is_http || configuration.application_of_radius_client(name.as_str()).is_some());
         Self { application: None, radius_client, address, nas }
     }
 }
@@ -178,7 +179,7 @@ impl DryRun {
     }
 
     /// Like [`Self::run`], but takes the address for the user's own, which may be blocked. Without any client, evaluates
-    /// the user and the policies even if other clients are rejected.
+    /// the user and the policies even if no caller has LinOTP's rules.
     pub(super) fn diagnose(&self, cx: &mut Context<'_>) -> Result<Report, Stop> {
         let configuration = cx.view.configuration();
         let mut login = SimulatedLogin::new(cx.view.untracked_state(), &configuration, cx.facts, self)?;
@@ -213,15 +214,12 @@ impl DryRun {
     }
 }
 
-pub(crate) fn login_policies(configuration: &Configuration) -> impl Iterator<Item = &Policy> {
-    configuration.policies.iter().map(|policy| &**policy).filter(|policy| {
-        policy.fields.active && matches!(policy.scope, Some(Scope::Authentication | Scope::Authorization))
-    })
-}
-
 /// Returns the addresses at which the policies for logins can change.
-pub(crate) fn policy_addresses(configuration: &Configuration) -> BTreeSet<IpAddr> {
-    login_policies(configuration).flat_map(Policy::network_edges).collect()
+fn policy_addresses(configuration: &Configuration) -> BTreeSet<IpAddr> {
+    let policies = configuration.policies.iter().filter(|policy| {
+        policy.fields.active && matches!(policy.scope, Some(Scope::Authentication | Scope::Authorization))
+    });
+    policies.flat_map(|policy| policy.network_edges()).collect()
 }
 
 /// A key works from any address, so without one, tries each network that policies name, and an address outside them.

@@ -51,7 +51,7 @@ pub(crate) fn learn(
     // Any input works under some exemptions, so a stranger could otherwise make a user need a token after the switch.
     let submitted = check.pass.as_ref().map_or("", |pass| pass.expose());
     if suggests_token(check) && !is_explained_by_exemption(cx, user, submitted)? {
-        record_upstream_factor(cx, user);
+        record_upstream_factor(cx, user)?;
     }
     let outcome = match check_locally(cx, user, check, verdict) {
         Ok(outcome) => outcome,

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::attempt::append_audit_detail;
-use super::authorize::LoginUser;
+use super::authorize::{LoginUser, implied_user};
 use super::check_request::Check;
 use super::forward_learn;
 use super::forward_server::servers::{find_service_account, usable_servers};
@@ -14,9 +14,11 @@ use super::verdict::{LoginDetail, Verdict};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
-use crate::decide::challenge::{forwarded, origin};
+use crate::decide::auth_context::AuthContext;
+use crate::decide::challenge::{find_by_transaction, forwarded, origin};
 use crate::decide::directory::user::{KnownUser, UserResolution, tokens_of};
 use crate::decide::person::required::record_upstream_factor;
+use crate::decide::rights::token_selection::audit_serials;
 use crate::decision::availability::Availability;
 use crate::decision::facts::{ForwardedLogin, Question, RemoteReply, RemoteServer};
 use crate::decision::upstream_reply::{is_success, reports_outage};
@@ -39,6 +41,28 @@ pub(super) fn forward_and_learn(
         forward_learn::learn(cx, user, check, &verdict)?;
     }
     Ok(verdict)
+}
+
+/// Forwards an application's login by serial like its owner's, or the code would stay valid at the other server.
+pub(super) fn forward_for_owner(
+    cx: &mut Context<'_>,
+    check: &Check,
+    serials: &[Serial],
+) -> Result<Option<Verdict>, Stop> {
+    let is_own_challenge =
+        check.transaction_id.as_ref().is_some_and(|id| !find_by_transaction(cx, id).is_empty());
+    if cx.login_rules().first_factor.is_none() || is_own_challenge {
+        return Ok(None);
+    }
+    let auth = AuthContext::new(cx, &check.source, None);
+    let Some(owner) = implied_user(cx, auth, serials)? else { return Ok(None) };
+    if !is_forwarded(cx, &owner)? {
+        return Ok(None);
+    }
+    owner.record_in(&mut cx.audit);
+    audit_serials(cx, serials);
+    let serial = if let [only] = serials { Some(only.to_string()) } else { None };
+    forward_and_learn(cx, &owner, &Check { serial, ..check.clone() }).map(Some)
 }
 
 /// Lets the other server challenge the user's tokens. Returns `None` if the policy has no service account there.
@@ -149,7 +173,7 @@ pub(super) fn status(
         let Some(answered) = answered else { return Ok(Verdict { detail, ..Verdict::default() }) };
         let serial = answered.pointer("/token/serial").and_then(Value::as_str).map(Serial::from);
         let local_copy = serial.filter(|serial| tokens_of(cx, user).contains(serial));
-        record_upstream_factor(cx, user);
+        record_upstream_factor(cx, user)?;
         Ok(Verdict { detail, ..Verdict::verified(Evidence::Upstream(local_copy)) })
     })?;
     Ok(outcome.verdict.detail)

@@ -14,15 +14,15 @@ use crate::decide::admins::recovery::is_in_grace_period;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::subject::confirm_holder;
 use crate::decide::directory::user::{KnownUser, UserResolution};
-use crate::decide::person::account_status;
+use crate::decide::person::account_status::{self, BlockReason};
 use crate::decide::person::departure;
 use crate::decide::person::enrollment::Enrollment;
-use crate::decide::person::required::is_forwarding_blocked;
+use crate::decide::person::required::{has_lost_forwarding, is_forwarding_blocked};
 use crate::decide::protection;
-use crate::decide::tokens::trust;
+use crate::decide::tokens::ownership;
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
-use crate::decision::Stop;
-use crate::record::{EntryPoint, ReplyV1, TokenType, UsageV1};
+use crate::decision::{Refusal, Stop};
+use crate::record::{EntryPoint, ReplyV1, UsageV1};
 use crate::user::{RealmName, Serial};
 
 /// A successful login. No other module can construct one.
@@ -86,6 +86,13 @@ pub(super) fn admit<'a>(
         return Ok(None);
     }
     let (named, authorization) = (&claim.user.resolution, auth.entry.rules().authorization);
+    let realm = match named {
+        UserResolution::NoUser => claim.realm.as_ref(),
+        _ => claim.user.policy_subject().realm,
+    };
+    if !application::admits_realm(cx, realm, claim.token.as_ref()) {
+        return Ok(None);
+    }
     let mut subject = Cow::Borrowed(&claim.user);
     let is_recovered = auth.entry == EntryPoint::Admin
         && claim.user.as_known_user().is_some_and(|user| is_in_grace_period(cx, &user.owner));
@@ -128,8 +135,13 @@ impl Admission<'_> {
                 self.check_token(cx, Some(user), serial)?
             }
             (Evidence::Token(serial), UserResolution::NoUser) => self.check_token(cx, None, serial)?,
-            (Evidence::Upstream(serial), UserResolution::Known(user)) if rules.accepts_upstream => {
-                upstream_objection(cx, user, serial.as_ref())?
+            (Evidence::Upstream(serial), UserResolution::Known(_) | UserResolution::NoUser)
+                if rules.accepts_upstream =>
+            {
+                let user = self.subject.as_known_user();
+                user.map_or(Ok(Some(FailureReason::UnknownUser)), |user| {
+                    upstream_objection(cx, user, serial.as_ref())
+                })?
             }
             (Evidence::Password, UserResolution::Known(_)) if !self.entry.is_login() => None,
             (_, UserResolution::Ambiguous(_)) => Some(FailureReason::UnknownUser),
@@ -167,20 +179,18 @@ impl Admission<'_> {
         }
         if let Some(user) = user {
             let counts_here = user.has_token(&token)
-                || (rules.accepts_trusted_tokens
-                    && Enrollment::load(cx, user)
-                        .map(|found| trust::proving_tokens(cx, &found))?
-                        .contains(serial));
+                || (!self.entry.is_login() && Enrollment::load(cx, user)?.serials_in_realm.contains(serial));
             if !counts_here {
                 return Ok(Some(FailureReason::TokenRealmMismatch));
             }
-            if departure::find(cx, serial, Some(&user.entry)).is_some() {
-                return Ok(Some(FailureReason::TokenSuspended));
+            if let Some(reason) = BlockReason::check_token(cx, Some(user), serial)? {
+                return Ok(Some(reason.failure()));
             }
             departure::end(cx, serial);
             confirm_holder(cx, user, serial, &token);
+            // The token is not suspended, so a new login is the same person's, or the first to be recorded.
             if token.owner.as_ref() == Some(&user.owner) {
-                trust::update_login(cx, serial, &user.login);
+                ownership::record_login(cx, serial, &user.login);
             }
         } else if !account_status::allows_token(cx, serial)? {
             return Ok(Some(cx.login.failure.unwrap_or(FailureReason::AccountDisabled)));
@@ -202,21 +212,31 @@ pub(crate) fn upstream_objection(
     {
         return Ok(Some(FailureReason::TokenDisabled));
     }
-    // One sign-in serves several of these applications, so an unknown method must not pass for a chosen one.
-    let Some(application) = cx.login.application().filter(|found| found.oidc().is_some()) else {
-        return Ok(None);
-    };
-    match copy {
-        Some(serial) => lasting_objection(cx, user, serial),
-        None => Ok(application.record.methods.is_some().then_some(FailureReason::MethodNotAllowed)),
+    if let Some(serial) = copy
+        && let Some(reason) = BlockReason::check_token(cx, Some(user), serial)?
+    {
+        return Ok(Some(reason.failure()));
+    }
+    if has_lost_forwarding(cx, user) {
+        return Ok(Some(FailureReason::UserHasNoToken));
+    }
+    match (copy, cx.login_rules().first_factor) {
+        (_, None) => Ok(None),
+        (Some(serial), Some(_)) => lasting_objection(cx, user, serial),
+        // An unknown method must not pass for a chosen one.
+        (None, Some(_)) => {
+            let has_choice = cx.login.application().is_some_and(|found| found.record.methods.is_some());
+            Ok(has_choice.then_some(FailureReason::MethodNotAllowed))
+        }
     }
 }
 
 /// Returns true if an earlier sign-in satisfies the login's application now. If not, the audit row says why.
-///
-/// The request may come from the application's server, so rules that depend on the address do not apply.
 pub(crate) fn still_holds(cx: &mut Context<'_>, user: &KnownUser, evidence: &Evidence) -> Result<bool, Stop> {
-    if !application::admits_client(cx) || !application::admits_user(cx, &UserResolution::Known(user.clone()))?
+    let subject = LoginUser::known(user.clone());
+    if !(application::admits_client(cx)
+        && application::admits_user(cx, &subject.resolution)?
+        && may_log_in(cx, &subject)?)
     {
         return Ok(false);
     }
@@ -228,7 +248,7 @@ pub(crate) fn still_holds(cx: &mut Context<'_>, user: &KnownUser, evidence: &Evi
     Ok(objection.inspect(|reason| cx.record_failure_reason(*reason)).is_none())
 }
 
-/// Returns the reason if the token cannot back a session at the login's application.
+/// Returns the reason if the token cannot back a session or a forwarded login at the login's application.
 ///
 /// Its counters play no part: anyone can lock a token by guessing, and the sign-in may have been its last allowed use.
 pub(crate) fn lasting_objection(
@@ -240,23 +260,20 @@ pub(crate) fn lasting_objection(
     let (Some(token), Some(application)) = (token, cx.login.application().cloned()) else {
         return Ok(Some(FailureReason::NoMatchingToken));
     };
+    match BlockReason::check_token(cx, Some(user), serial)?.map(BlockReason::failure) {
+        Some(reason) if reason.is_outage() => {
+            return Err(Refusal::Unavailable(reason.sentence().to_owned()).into());
+        }
+        Some(reason) => return Ok(Some(reason)),
+        None => {}
+    }
     let context = UsageContext { now: cx.facts.now, realm: Some(&user.realm), entry: EntryPoint::Oidc };
     match find_unusable_reason(&token, &UsageV1::default(), context) {
-        Ok(None) => application::token_objection(cx, &application, serial),
+        Ok(None) => match application::token_objection(cx, &application, serial)? {
+            None => policy_violation(cx, &LoginUser::known(user.clone()), serial, token.token_type),
+            reason => Ok(reason),
+        },
         Ok(Some(unusable)) => Ok(unusable.reason().or(Some(FailureReason::NoMatchingToken))),
         Err(_) => Ok(Some(FailureReason::TokenDisabled)),
-    }
-}
-
-/// Like [`lasting_objection`], for the browser's own request, to which authorization policies apply as well.
-pub(crate) fn sign_in_objection(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-    serial: &Serial,
-    token_type: TokenType,
-) -> Result<Option<FailureReason>, Stop> {
-    match lasting_objection(cx, user, serial)? {
-        None => policy_violation(cx, &LoginUser::known(user.clone()), serial, token_type),
-        reason => Ok(reason),
     }
 }

@@ -16,11 +16,11 @@ use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, tokens_of};
-use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, resolve_owner};
 use crate::decide::tokens::passkey_standing;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
-use crate::policy::catalogue::enrollment::{FIDO2_ORIGINS, FIDO2_RP_ID};
+use crate::policy::catalogue::enrollment::FIDO2_ORIGINS;
 use crate::policy::value::{ActionValue, OtpPinMode, words};
 use crate::record::{ChallengeV1, EntryPoint, IndexKey, Key, Record, RevocationV1, TokenType};
 use crate::secret::{SealError, SecretText, constant_time_eq};
@@ -28,7 +28,7 @@ use crate::text::base64url;
 use crate::time::UnixMillis;
 use crate::token::AnsweredChallenge;
 use crate::token::challenge::capitalize;
-use crate::token::fido2::{Assertion, Fido2Challenge, PASSWORDLESS_VERIFICATION, domain_of};
+use crate::token::fido2::{Assertion, Fido2Challenge, PASSWORDLESS_VERIFICATION, passkey_domain};
 use crate::user::{RealmName, Serial, TransactionId};
 use std::sync::Arc;
 
@@ -61,10 +61,7 @@ impl Request for BeginPasskey {
         let default_realm = default_realm.or_else(|| cx.view.configuration().settings.default_realm());
         let realm = requested.map(|name| cx.view.configuration().canonical_realm(name)).or(default_realm);
         let target = PolicyTarget { user: None, realm: realm.as_ref() };
-        let rp_id = value(cx, &FIDO2_RP_ID, target)?.map(|raw| domain_of(&raw)).unwrap_or_default();
-        if rp_id.is_empty() {
-            return Err(Refusal::NoRelyingParty.into());
-        }
+        let rp_id = passkey_domain(cx, target)?.ok_or(Refusal::NoRelyingParty)?;
         let ticket = Ticket { random: cx.random.bytes(), issued_at: cx.facts.now };
         let challenge = ticket.to_text(cx)?;
         cx.audit.success = true;

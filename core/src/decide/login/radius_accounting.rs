@@ -34,7 +34,7 @@ impl Request for RecordAccounting {
         cx.audit.success = true;
         cx.audit.action_detail = status.into();
         cx.audit.user = event.user.as_deref().unwrap_or_default().into();
-        let application = configuration.application_of_radius_client(client.name.as_str());
+        let application = configuration.any_application_of_radius_client(client.name.as_str());
         let source = SourceNote {
             application: application.map(|application| application.name.as_str()),
             radius_client: Some(client.name.as_str()),

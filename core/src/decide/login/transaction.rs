@@ -5,7 +5,6 @@
 use super::application;
 use crate::audit::detail::PUSH_CONFIRMED;
 use crate::audit::reason::FailureReason;
-use crate::configuration::application::LoginClient;
 use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::login::verdict::UsedToken;
 use crate::decide::person::account_status;
@@ -168,10 +167,8 @@ impl CheckTransaction {
         let is_out_of_band = serials.iter().any(|serial| {
             cx.view.token(serial).is_some_and(|token| origin::is_answered_by_app(cx, &token, auth.entry))
         });
-        // A phone has no key, so it answers under the rules of the application that opened the challenge.
-        if is_out_of_band && cx.login.client() == Some(&LoginClient::Other) {
-            let opener = origin::application(cx, &requested.into());
-            cx.login.set_client(Some(opener.map_or(LoginClient::Exempt, LoginClient::Application)));
+        if is_out_of_band {
+            application::identify_phone(cx, &requested.into());
         }
         Ok(Ok((Claim { user: anonymous, token: Some(last), realm, is_out_of_band }, serials)))
     }

@@ -27,7 +27,6 @@ use super::pipeline::{Extras, Login};
 use super::verdict::LoginOutcome;
 pub use super::verdict::{UsedToken, Verdict};
 use super::{application, autoassign, credential, forward_relay, push_only, tokenless_user, unknown_user};
-use crate::configuration::application::LoginClient;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::person::enrollment::{Enrollment, TokenOwnership};
@@ -73,27 +72,6 @@ impl Request for FixedResult {
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         cx.audit.success = self.0;
         Ok(self.0)
-    }
-}
-
-/// A check on the portal's test page. It belongs to no application, whatever the browser's address.
-#[derive(Clone, Debug)]
-pub struct TestPageCheck(pub Check);
-
-impl Request for TestPageCheck {
-    type Reply = Verdict;
-
-    fn on_delivery_failure(reply: Verdict, challenge: &TransactionId) -> Verdict {
-        reply.without_challenge(challenge)
-    }
-
-    fn queue_key(&self) -> Option<String> {
-        self.0.queue_key()
-    }
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        cx.login.set_client(Some(LoginClient::Other));
-        self.0.decide(cx)
     }
 }
 
@@ -152,7 +130,8 @@ impl Check {
     ) -> Result<Verdict, Stop> {
         self.check_decoded(cx, user, |cx, request| {
             let check = |cx: &mut Context<'_>| match &user.resolution {
-                UserResolution::NoUser => request.check_selected(cx, None, serials),
+                UserResolution::NoUser => forward_relay::forward_for_owner(cx, request, serials)?
+                    .map_or_else(|| request.check_selected(cx, None, serials), Ok),
                 UserResolution::Known(user) => request.check(cx, user),
                 UserResolution::Unknown(user) => handle_unknown_user(cx, &self.user, user),
                 // Such a login is not admitted.
@@ -441,6 +420,9 @@ impl CheckSerial {
         }
         if let Some(token) = serials.first().and_then(|serial| cx.view.token(serial)) {
             audit_realms(&mut cx.audit, &token);
+        }
+        if let Some(verdict) = forward_relay::forward_for_owner(cx, request, serials)? {
+            return Ok(verdict);
         }
         // Omit the user, so that only the token's realms apply.
         let login = request.login_input(cx, None, submitted);

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::attempt::{LoginInput, check_login_if_decodable};
 use super::authorize::LoginUser;
 use super::check_request::Check;
+use super::forward_relay::forward_for_owner;
 use super::grant::Claim;
 use super::idempotency::Retry;
 use super::transaction::audit_realm;
@@ -18,6 +19,7 @@ use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{UserLookup, user_by_id};
 use crate::decision::{Refusal, Stop};
 use crate::record::EntryPoint;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::secret::SecretText;
 use crate::user::Serial;
 use crate::user::user_input::strip_whitespace;
@@ -51,7 +53,8 @@ impl Request for CheckYubikey {
         let outcome = check.to_login(Retry::with_names(&check, "check_yubikey")).run(
             cx,
             |cx| {
-                let serials = find_slots(cx, submitted)?;
+                let mut serials = find_slots(cx, submitted)?;
+                super::application::drop_administrators_tokens(cx, &mut serials);
                 Ok(Some((
                     Claim { token: serials.first().cloned(), ..LoginUser::anonymous(cx).into() },
                     serials,
@@ -61,6 +64,9 @@ impl Request for CheckYubikey {
                 if serials.is_empty() {
                     cx.record_failure_reason(FailureReason::NoMatchingToken);
                     return Ok(Verdict::default());
+                }
+                if let Some(verdict) = forward_for_owner(cx, &check, &serials)? {
+                    return Ok(verdict);
                 }
                 let login = LoginInput { options: &self.options, ..LoginInput::new(auth, submitted) };
                 check_login_if_decodable(cx, login, &serials)
@@ -73,7 +79,8 @@ impl Request for CheckYubikey {
         if !accepted {
             return Ok(YubikeyVerdict { accepted, owner: None, detail });
         }
-        let token = used.and_then(|used| cx.view.token(&used.serial));
+        // A forwarded login names its token only in the audit row.
+        let token = cx.view.token(&used.map_or_else(|| Serial::from(&*cx.audit.serial), |used| used.serial));
         let owner = match token.as_ref().and_then(|token| token.owner.as_ref()) {
             Some(owner) => match user_by_id(cx, owner)? {
                 UserLookup::Entry(entry) => Some(entry.login.clone()),
@@ -82,8 +89,10 @@ impl Request for CheckYubikey {
             None => None,
         };
         let realm = cx.login_rules().realm.as_ref();
-        let realm =
-            realm.or_else(|| token.as_ref()?.realms.first()).map(ToString::to_string).unwrap_or_default();
+        let realm = realm
+            .or_else(|| token.as_ref()?.realms.iter().find(|realm| realm.as_str() != ADMIN_REALM))
+            .map(ToString::to_string)
+            .unwrap_or_default();
         Ok(YubikeyVerdict { accepted, owner: Some((owner.unwrap_or_default(), realm)), detail })
     }
 }

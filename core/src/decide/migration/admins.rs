@@ -11,6 +11,7 @@ use crate::algo::foreign_hash::ForeignHash;
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::validate_admin_login;
+use crate::decide::users::realm::SetRealm;
 use crate::decision::{Refusal, Stop};
 use crate::record::{AdminV1, Key, MigratedItemV1, Record};
 use crate::resolver::resolver_name::ADMIN_REALM;
@@ -26,6 +27,8 @@ pub struct SourceAdmin {
 #[derive(Clone, Debug, Default)]
 pub struct MigrateAdmins {
     pub admins: Vec<SourceAdmin>,
+    /// The new resolvers of the admin realm, as for [`SetRealm`].
+    pub resolvers: Option<String>,
     /// Reports what would happen without changing anything.
     pub dry_run: bool,
 }
@@ -36,6 +39,10 @@ impl Request for MigrateAdmins {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Outcome>, Stop> {
         require_owner(cx)?;
+        if self.resolvers.is_some() && !self.dry_run {
+            cx.migrates_administrators = true;
+            SetRealm { realm: Some(ADMIN_REALM.to_owned()), resolvers: self.resolvers.clone() }.decide(cx)?;
+        }
         let outcomes = self.admins.iter().map(|admin| Outcome::catch_refusal(migrate(cx, admin)));
         let outcomes = outcomes.collect::<Result<Vec<_>, _>>()?;
         finish_batch(cx, &outcomes, self.dry_run);

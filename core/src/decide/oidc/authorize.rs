@@ -11,10 +11,9 @@ use crate::decide::login::grant::Grant;
 use crate::decide::login::pipeline::log_in_user;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
-use crate::decide::selfservice::session::is_verified_upstream;
 use crate::decide::stored::sessions::SessionKind;
 use crate::decision::{LoginSubject, Refusal, Stop};
-use crate::record::{AuthorizationV1, EntryPoint, ProvenFactor};
+use crate::record::{AuthorizationV1, EntryPoint};
 
 const CODE_SECONDS: u64 = 60;
 
@@ -26,6 +25,8 @@ pub struct SignInPage {
     pub login_page: LoginPageInfo,
     /// The user who is signed in, if they may not use the application.
     pub denied_login: Option<String>,
+    /// The user who is signed in, if they only have to agree to continue.
+    pub continuing_login: Option<String>,
 }
 
 /// Validates an authorization request and describes its sign-in page, whatever the session.
@@ -68,12 +69,17 @@ fn page(
         login_hint: request.browser.params.get("login_hint").map(str::to_owned),
         login_page: LoginPageInfo { realms: None, has_code_field: false, ..login_page },
         denied_login,
+        continuing_login: None,
     })))
 }
 
 /// `oidc/authorize`. Writes nothing unless a session decides the login.
 #[derive(Clone, Debug)]
-pub struct Authorize(pub BrowserRequest);
+pub struct Authorize {
+    pub request: BrowserRequest,
+    /// Whether the user has agreed on our own page.
+    pub is_confirmed: bool,
+}
 
 impl Request for Authorize {
     type Reply = Response;
@@ -82,24 +88,28 @@ impl Request for Authorize {
 
     /// A browser that restores its tabs sends many requests at once, which all write its session.
     fn queue_key(&self) -> Option<String> {
-        self.0.cookie.as_ref().map(|cookie| format!("o\0{}", SessionKind::Oidc.id(cookie)))
+        self.request.cookie.as_ref().map(|cookie| format!("o\0{}", SessionKind::Oidc.id(cookie)))
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        if let Ok(request) = self.0.validate(cx)
-            && let Some(response) = single_sign_on(cx, &request)?
+        if let Ok(request) = self.request.validate(cx)
+            && let Some(response) = single_sign_on(cx, &request, self.is_confirmed)?
         {
             return Ok(response);
         }
         cx.discard_changes();
-        ShowSignIn(self.0.clone()).decide(cx)
+        ShowSignIn(self.request.clone()).decide(cx)
     }
 }
 
 /// Returns `None` if the user has to sign in.
-fn single_sign_on(cx: &mut Context<'_>, request: &ValidRequest<'_>) -> Result<Option<Response>, Stop> {
+fn single_sign_on(
+    cx: &mut Context<'_>,
+    request: &ValidRequest<'_>,
+    is_confirmed: bool,
+) -> Result<Option<Response>, Stop> {
     let id = request.browser.cookie.as_ref().map(|cookie| SessionKind::Oidc.id(cookie));
-    let Some(session) = id.and_then(|id| OidcSession::of_browser(cx, id)) else { return Ok(None) };
+    let Some(mut session) = id.and_then(|id| OidcSession::of_browser(cx, id)) else { return Ok(None) };
     // Whole seconds, because that is how the client checks `auth_time`.
     let age = cx.facts.now.seconds().saturating_sub(session.proof.at.seconds());
     if request.max_age.is_some_and(|max| age >= max)
@@ -111,7 +121,20 @@ fn single_sign_on(cx: &mut Context<'_>, request: &ValidRequest<'_>) -> Result<Op
     cx.subjects.insert(LoginSubject::User(session.record.base.owner.clone()));
     cx.note("single sign-on");
     cx.login.is_single_sign_on = true;
-    let is_outage = match grant(cx, request, &session) {
+    // The browser may have moved. The code and its refreshes then follow the rules for its new address.
+    Arc::make_mut(&mut session.record.base).client = cx.facts.caller.client.as_str().into();
+    let granted = match session.recheck(cx, &request.application) {
+        Ok(Some(user)) if request.needs_confirmation && !is_confirmed => {
+            return ask_to_continue(cx, request, &user.login).map(Some);
+        }
+        // The login is decided like any other, with the session's proof in place of a credential.
+        Ok(Some(user)) => {
+            log_in_user(cx, EntryPoint::Oidc, &user, |_, _| Ok(Verdict::verified(session.evidence())))
+                .map(|outcome| outcome.verdict.grant())
+        }
+        rejected => rejected.map(|_| None),
+    };
+    let is_outage = match granted {
         Ok(Some(grant)) => return Ok(Some(Err(issue_code(cx, request, session, grant)))),
         Ok(None) => cx.login.is_outage(),
         Err(Stop::Refuse(Refusal::Unavailable(_))) => true,
@@ -130,19 +153,13 @@ fn single_sign_on(cx: &mut Context<'_>, request: &ValidRequest<'_>) -> Result<Op
     })
 }
 
-/// Decides the login like any other, with the session's proof in place of a credential.
-fn grant(
-    cx: &mut Context<'_>,
-    request: &ValidRequest<'_>,
-    session: &OidcSession,
-) -> Result<Option<Grant>, Stop> {
-    let Some(user) = session.recheck(cx, &request.application)? else { return Ok(None) };
-    if matches!(session.proof.factor, ProvenFactor::Upstream(_)) && !is_verified_upstream(cx, &user)? {
-        return Ok(None);
+fn ask_to_continue(cx: &mut Context<'_>, request: &ValidRequest<'_>, login: &str) -> Result<Response, Stop> {
+    cx.skip_commit();
+    if request.is_silent() {
+        return Ok(Err(request.error("interaction_required", "the user must agree to continue")));
     }
-    Ok(log_in_user(cx, EntryPoint::Oidc, &user, |_, _| Ok(Verdict::verified(session.evidence())))?
-        .verdict
-        .grant())
+    let continuing_login = Some(login.to_owned());
+    Ok(page(cx, request, None)?.map(|page| Box::new(SignInPage { continuing_login, ..*page })))
 }
 
 /// The only source of codes. The grant must have been obtained at the request's application.

@@ -9,7 +9,7 @@ use super::session::{OidcSession, hash};
 use crate::context::{Context, Request};
 use crate::decide::stored::sessions;
 use crate::decision::Stop;
-use crate::record::{AuthorizationV1, Key, OidcClientV1, RefreshGrantV1, RotationV1};
+use crate::record::{AuthorizationV1, Key, OidcClientV1, RefreshGrantV1, RotationV1, ScopesV1};
 use crate::secret::{SecretText, constant_time_eq, hmac_sha256};
 use crate::text::base64url;
 
@@ -45,6 +45,8 @@ pub(super) fn start(
 pub struct Refresh {
     pub client: TokenClient,
     pub token: SecretText,
+    /// Narrows the scopes of this reply. The refresh token keeps its own (RFC 6749 section 6).
+    pub scope: Option<String>,
 }
 
 impl Request for Refresh {
@@ -67,6 +69,15 @@ impl Request for Refresh {
 impl Refresh {
     fn family(&self) -> &str {
         self.token.expose().rsplit_once('.').map_or("", |(family, _)| family)
+    }
+
+    fn narrow(&self, ScopesV1 { profile, email, groups }: ScopesV1) -> ScopesV1 {
+        let has = |name| self.scope.as_ref().is_none_or(|scope| scope.split(' ').any(|word| word == name));
+        ScopesV1 {
+            profile: profile && has("profile"),
+            email: email && has("email"),
+            groups: groups && has("groups"),
+        }
     }
 
     fn take(
@@ -114,7 +125,7 @@ impl Refresh {
         let authorization = AuthorizationV1 {
             application: grant.application.clone(),
             instance: grant.instance,
-            scopes: grant.scopes,
+            scopes: self.narrow(grant.scopes),
             code_hash: grant.code_hash,
             redirect_uri_hash: previous.map_or([0; 32], |found| found.redirect_uri_hash),
             code_challenge: previous.and_then(|found| found.code_challenge),

@@ -137,6 +137,8 @@ pub(super) struct ValidRequest<'a> {
     pub(super) code_challenge: Option<[u8; 32]>,
     /// In seconds. Zero if the user must sign in again.
     pub(super) max_age: Option<u64>,
+    /// Any program can listen on a port or claim a scheme, and so pose as such a client (RFC 8252 section 8.6).
+    pub(super) needs_confirmation: bool,
     issuer: String,
 }
 
@@ -176,6 +178,7 @@ impl BrowserRequest {
                 .into_iter()
                 .chain(must_sign_in.then_some(0))
                 .min(),
+            needs_confirmation: client.is_public && !redirect_uri.starts_with("https://"),
             issuer: issuer.ok_or(Exit::Page(RequestError::NoIssuer))?.to_owned(),
         };
         if let Some(name) = params.malformed().next() {

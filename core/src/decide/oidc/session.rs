@@ -13,9 +13,10 @@ use crate::context::Context;
 use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::grant::{self, Evidence};
+use crate::decide::selfservice::session::is_verified_upstream;
 use crate::decide::stored::session_check::{self, StoredSession};
 use crate::decide::stored::sessions;
-use crate::decision::{Refusal, Stop};
+use crate::decision::Stop;
 use crate::record::{
     AuthorizationV1, Key, OidcSessionV1, ProofV1, ProvenFactor, RefreshGrantV1, UserSession,
 };
@@ -92,29 +93,33 @@ impl OidcSession {
     }
 
     /// Returns the user if the sign-in satisfies the application now. Fails if an outage leaves that unknown.
+    ///
+    /// The request may come from the application's server, so policies see the address of the session's browser.
     pub(super) fn recheck(
         &self,
         cx: &mut Context<'_>,
         application: &Arc<Application>,
     ) -> Result<Option<KnownUser>, Stop> {
         cx.login.set_client(Some(LoginClient::Application(application.clone())));
-        let key = Key::Session(self.id.clone());
-        let Some(user) = session_check::check(cx, &StoredSession(&key, &self.record.base))? else {
-            return Ok(None);
-        };
-        if subject::current(cx, &user) != Some(self.proof.subject) {
-            return Ok(None);
+        let (key, base) = (Key::Session(self.id.clone()), &self.record.base);
+        session_check::check(cx, &StoredSession(&key, base), |cx, user| {
+            cx.as_login_from(&base.client, |cx| self.would_be_issued(cx, user))
+        })
+    }
+
+    fn would_be_issued(&self, cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+        if subject::current(cx, user) != Some(self.proof.subject) {
+            return Ok(false);
         }
-        if let ProvenFactor::Token { serial, method } = &self.proof.factor {
-            (cx.audit.serial, cx.audit.token_type) = (serial.as_str().into(), method.stored_name().into());
+        match &self.proof.factor {
+            ProvenFactor::Token { serial, method } => {
+                (cx.audit.serial, cx.audit.token_type) =
+                    (serial.as_str().into(), method.stored_name().into());
+            }
+            ProvenFactor::Upstream(_) if !is_verified_upstream(cx, user)? => return Ok(false),
+            ProvenFactor::Upstream(_) => {}
         }
-        if grant::still_holds(cx, &user, &self.evidence())? {
-            return Ok(Some(user));
-        }
-        if cx.login.is_outage() {
-            return Err(Refusal::Unavailable("the resolver is unavailable".to_owned()).into());
-        }
-        Ok(None)
+        grant::still_holds(cx, user, &self.evidence())
     }
 
     /// Names the session's user in the audit row.

@@ -29,6 +29,8 @@ pub enum SignOutStep {
     Done {
         location: Option<String>,
     },
+    /// The request names no session, so the user may still have one.
+    NotFound,
 }
 
 impl Request for OidcSignOut {
@@ -67,6 +69,9 @@ impl OidcSignOut {
             && request.hint.as_ref().is_some_and(|hint| hint.session.len() != session::ID_LEN)
         {
             return Err(RequestError::UnknownSession);
+        }
+        if request.cookie.is_none() && request.hint.is_none() && location.is_none() {
+            return Ok(SignOutStep::NotFound);
         }
         self.end_hinted(cx);
         Ok(SignOutStep::Done { location })

@@ -27,6 +27,14 @@ impl OtpFormat {
     pub(crate) const COMMON_FORMATS: [Self; 2] =
         [Self { length: 6, alphabet: Alphabet::Digits }, Self { length: 8, alphabet: Alphabet::Digits }];
 
+    /// The common formats, and that of a YubiKey.
+    pub(crate) const TYPED_FORMATS: [Self; 3] =
+        [Self::COMMON_FORMATS[0], Self::COMMON_FORMATS[1], Self { length: 44, alphabet: Alphabet::Letters }];
+
+    pub(crate) fn length(self) -> u32 {
+        u32::try_from(self.length).unwrap_or(u32::MAX)
+    }
+
     /// Returns `None` if the token has no OTP that users type together with their password.
     pub(crate) fn for_token(token: &TokenV1) -> Option<Self> {
         let length = usize::try_from(token.digits).ok()?;

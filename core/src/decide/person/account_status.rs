@@ -34,6 +34,8 @@ pub(crate) enum BlockReason {
     Blocked,
     /// The token belongs to a former holder of the ID.
     Departed,
+    /// A forward token's target is disabled, or its owner may not log in.
+    TargetStopped,
     /// The account no longer exists in the directory.
     Deleted,
     /// The account status is unknown because the directory did not respond.
@@ -100,13 +102,47 @@ impl BlockReason {
         }
     }
 
-    /// Checks the owner of a token that a login names by serial. A block in any of the token's realms counts.
+    /// Checks whether a token may log `user` in, or else its owner. The user's own status is not checked.
+    pub(crate) fn check_token(
+        cx: &mut Context<'_>,
+        user: Option<&KnownUser>,
+        serial: &Serial,
+    ) -> Result<Option<Self>, Stop> {
+        let Some(token) = cx.view.token(serial) else { return Ok(None) };
+        let reason = match (&token.owner, user) {
+            (None, _) => None,
+            (Some(owner), Some(user)) if user.matches_owner(owner) => {
+                departure::find(cx, serial, Some(&user.entry)).map(|_| Self::Departed)
+            }
+            (Some(owner), _) => {
+                let (reason, entry) = Self::check_owner(cx, serial, &token, owner)?;
+                // Name the user, so that a search of the audit log finds the row.
+                if let Some(entry) = entry.filter(|_| reason.is_some() && cx.audit.user.is_empty()) {
+                    cx.audit.user = entry.login.as_str().into();
+                    cx.audit.account = account_of(owner);
+                }
+                reason.filter(|reason| {
+                    *reason != Self::Unverified || reports_account_status(cx, &owner.resolver)
+                })
+            }
+        };
+        let Some((serial, target)) = cx.view.forward_target(&token).filter(|_| reason.is_none()) else {
+            return Ok(reason);
+        };
+        let Some(owner) = target.owner.as_ref().filter(|_| target.active) else {
+            return Ok((!target.active).then_some(Self::TargetStopped));
+        };
+        let (reason, _) = Self::check_owner(cx, &serial, &target, owner)?;
+        Ok(reason.map(|reason| if reason == Self::Unverified { reason } else { Self::TargetStopped }))
+    }
+
+    /// Looks up and checks a token's owner. A block in any of the token's realms counts.
     fn check_owner(
         cx: &mut Context<'_>,
         serial: &Serial,
         token: &TokenV1,
         owner: &Owner,
-    ) -> Result<Option<Self>, Stop> {
+    ) -> Result<(Option<Self>, Option<Arc<UserEntry>>), Stop> {
         let has_status = reports_account_status(cx, &owner.resolver);
         let found =
             match is_deleted(cx, &owner.resolver) {
@@ -115,41 +151,41 @@ impl BlockReason {
                     if has_status { user_by_id(cx, owner) } else { look_up_elsewhere(cx, owner) }
                 })?,
             };
-        let entry = if let UserLookup::Entry(entry) = &found { Some(&**entry) } else { None };
-        let mut reason =
-            Self::from_lookup(cx, &found).filter(|reason| has_status || *reason != Self::Unverified);
-        if reason.is_none() && cx.view.configuration().has_suspensions {
-            reason = departure::find(cx, serial, entry).map(|_| Self::Departed);
-            let login = entry
-                .map(|entry| entry.login.clone())
-                .or_else(|| last_known_login(cx, serial))
-                .unwrap_or_default();
+        let mut reason = Self::from_lookup(cx, &found);
+        let entry = if let UserLookup::Entry(entry) = found { Some(entry) } else { None };
+        if reason.is_some_and(|reason| has_status || reason != Self::Unverified) {
+            return Ok((reason, entry));
+        }
+        reason = departure::find(cx, serial, entry.as_deref()).map(|_| Self::Departed).or(reason);
+        if cx.view.configuration().has_suspensions {
+            let login =
+                entry.as_ref().map(|entry| entry.login.clone()).or_else(|| last_known_login(cx, serial));
             for realm in if token.realms.is_empty() { realms_of(cx, owner) } else { token.realms.clone() } {
-                let is_checked = realm.as_str() != ADMIN_REALM || token.realms.contains(&realm);
-                if is_checked && block::find(cx, &KnownUser::recorded(owner, &login, realm))?.is_some() {
+                let user = KnownUser::recorded(owner, login.as_deref().unwrap_or_default(), realm);
+                if token.is_valid_in(&user.realm) && block::find(cx, &user)?.is_some() {
                     reason = Some(Self::Blocked);
                 }
             }
         }
-        // Name the user, so that a search of the audit log finds the row.
-        if let Some(entry) = entry.filter(|_| reason.is_some() && cx.audit.user.is_empty()) {
-            cx.audit.user = entry.login.as_str().into();
-            cx.audit.account = account_of(owner);
-        }
-        Ok(reason)
+        Ok((reason, entry))
     }
 
-    /// Writes the reason to the audit row.
-    pub(crate) fn record(self, cx: &mut Context<'_>) {
-        let reason = match self {
+    pub(crate) const fn failure(self) -> FailureReason {
+        match self {
             Self::Disabled => FailureReason::AccountDisabled,
             Self::Expired => FailureReason::AccountExpired,
             Self::Guest => FailureReason::GuestAccount,
             Self::Blocked => FailureReason::UserBlocked,
             Self::Departed => FailureReason::TokenSuspended,
+            Self::TargetStopped => FailureReason::ForwardTargetStopped,
             Self::Deleted => FailureReason::UnknownUser,
             Self::Unverified => FailureReason::ResolverUnavailable,
-        };
+        }
+    }
+
+    /// Writes the reason to the audit row.
+    pub(crate) fn record(self, cx: &mut Context<'_>) {
+        let reason = self.failure();
         if !cx.audit.action_detail.ends_with(reason.sentence()) {
             cx.record_failure_reason(reason);
         }
@@ -207,12 +243,11 @@ pub(crate) fn account_status_allows(cx: &mut Context<'_>, user: &KnownUser) -> R
     Ok(false)
 }
 
-/// Like [`account_status_allows`], for the owner of a token. A token without an owner is allowed.
+/// Like [`account_status_allows`], for a token that a login names without a user.
 pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(true) };
-    let Some(owner) = &token.owner else { return Ok(true) };
-    let Some(block_reason) = BlockReason::check_owner(cx, serial, &token, owner)? else { return Ok(true) };
-    block_reason.record_for(cx, [owner.clone()]);
+    let Some(block_reason) = BlockReason::check_token(cx, None, serial)? else { return Ok(true) };
+    block_reason.record_for(cx, token.owner.clone());
     if cx.audit.serial.is_empty() {
         cx.audit.serial = serial.as_str().into();
         cx.audit.token_type = token.token_type.stored_name().into();
@@ -234,17 +269,20 @@ pub(crate) fn allowed_tokens<'s>(
     {
         return Ok(None);
     }
+    let mut objection = None;
     for serial in serials {
         let is_allowed = match user {
-            Some(user) => departure::find(cx, serial, Some(&user.entry)).is_none(),
+            Some(_) => BlockReason::check_token(cx, user, serial)?
+                .inspect(|found| objection = Some(*found))
+                .is_none(),
             None => allows_token(cx, serial)?,
         };
         if !is_allowed {
             allowed.to_mut().retain(|other| other != serial);
         }
     }
-    if user.is_some() && allowed.is_empty() && !serials.is_empty() {
-        BlockReason::Departed.record(cx);
+    if let Some(objection) = objection.filter(|_| allowed.is_empty()) {
+        objection.record(cx);
     }
     Ok((serials.is_empty() || !allowed.is_empty()).then_some(allowed))
 }

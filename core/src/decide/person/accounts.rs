@@ -19,7 +19,6 @@ use crate::decide::directory::{
 };
 use crate::decision::Stop;
 use crate::decision::availability::Outage;
-use crate::policy::NO_REALM;
 use crate::record::{IndexKey, Key};
 use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::settings::organizations::Organizations;
@@ -38,7 +37,7 @@ pub enum Match {
     Organization,
     /// Tokens were moved between the two.
     Moved,
-    /// It last had the login, and has left a second factor behind in one of the person's realms.
+    /// It last had the login, in the same resolver or with a second factor in one of the person's realms.
     Earlier,
 }
 
@@ -141,15 +140,6 @@ impl Person {
         let named =
             self.unchecked.iter().filter(|spec| shares_named_organization(&configuration, user, spec));
         named.filter_map(|spec| Some((spec, resolver_covers(cx, spec, &user.realm)?))).collect()
-    }
-
-    /// Returns the realms in which the person may have a token that an outage hides.
-    pub(crate) fn unchecked_realms(&self, cx: &mut Context<'_>, user: &KnownUser) -> Vec<RealmName> {
-        let realms = self
-            .outages(cx, user)
-            .into_iter()
-            .map(|(resolver, _)| resolver_history::realms_served(cx, resolver));
-        realms.flat_map(|served| if served.is_empty() { vec![NO_REALM.into()] } else { served }).collect()
     }
 }
 
@@ -415,7 +405,7 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Returns true if the user may have had this account before a move in or between directories that nothing recorded.
+    /// Returns true if the user may have had this account before it was created again, or moved without a record.
     fn is_earlier(
         &self,
         cx: &mut Context<'_>,
@@ -436,18 +426,20 @@ impl<'a> Search<'a> {
             // If the directory could confirm a token's owner, `by_id` has found it.
             return Ok(is_here || !is_token || is_deleted(cx, &owner.resolver));
         }
-        let may_have_moved = match owner.resolver == user.owner.resolver {
-            true => owner.user_id.class().is_name,
-            false => is_here || realms.is_empty() || realms.iter().any(|realm| ours.contains(realm)),
-        };
-        if !may_have_moved {
+        let is_own = self.is_own(&owner.resolver);
+        if !(is_own || is_here || realms.is_empty() || realms.iter().any(|realm| ours.contains(realm))) {
             return Ok(false);
         }
         let UserLookup::Entry(entry) = self.look_up(cx, owner)? else { return Ok(true) };
+        // Within one resolver, a login is one person. A token or block stays theirs if its ID has been reused.
+        if is_own && !user.has_login(&entry.login) {
+            return Ok(!owner.has_permanent_id() && !matches!(key, Key::RequiredFactor(_)));
+        }
         // The factor is meant for one of the user's realms, in which its own account cannot log in.
         let is_stranded = (realms.is_empty() && related_realms(cx, owner).is_empty())
             || realms.iter().any(|realm| ours.contains(realm) && !theirs.contains(realm));
         Ok((is_here || is_stranded)
+            && (!is_own || owner.user_id.class().is_name)
             && user.has_login(&entry.login)
             && !user.precedes(self.configuration, &owner.resolver))
     }

@@ -1,18 +1,22 @@
 //! Blocks keep a user out of a realm, whether or not they have tokens.
+//!
+//! A block belongs to the ID and, unless that is permanent, to the login. The ID's holder under another login is not
+//! rejected, but needs a second factor, because they may be the same person.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::accounts::{Match, Person};
 use crate::context::Context;
-use crate::decide::directory::known_logins::accounts_named;
+use crate::decide::directory::known_logins::{accounts_named, has_changed_hands};
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Stop;
 use crate::record::{BlockV1, BlocksV1, Key, Record};
 use crate::user::{Owner, RealmName, ResolverSpec};
 
 pub(crate) fn stored(cx: &mut Context<'_>, account: &Owner) -> Option<Arc<BlocksV1>> {
-    let has_any = cx.view.configuration().has_suspensions;
+    // The cluster's first block may be one of this request.
+    let has_any = cx.view.configuration().has_suspensions || cx.view.peek(&Key::Suspensions).is_some();
     let record = has_any.then(|| cx.view.peek(&Key::Blocks(account.key_text())))??;
     if let Record::Blocks(blocks) = record { Some(blocks) } else { None }
 }
@@ -33,10 +37,10 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Bloc
     Ok(blocked_accounts(cx, user)?.iter().find_map(|account| of_account(cx, account, realm)))
 }
 
-/// Returns true if an account was blocked in this realm under this login, without asking a resolver.
-pub(crate) fn names_login(cx: &mut Context<'_>, login: &str, realm: &RealmName) -> bool {
-    cx.view.configuration().has_suspensions
-        && accounts_named(cx, login).iter().any(|named| of_account(cx, &named.owner, Some(realm)).is_some())
+/// Returns an account that was blocked in this realm under this login, without asking a resolver.
+pub(crate) fn account_named(cx: &mut Context<'_>, login: &str, realm: &RealmName) -> Option<Owner> {
+    let named = cx.view.configuration().has_suspensions.then(|| accounts_named(cx, login))?;
+    named.into_iter().map(|named| named.owner).find(|account| of_account(cx, account, Some(realm)).is_some())
 }
 
 /// Returns the person's accounts that are blocked somewhere. Asks resolvers only if the user's login was blocked under
@@ -56,7 +60,11 @@ pub(crate) fn blocked_accounts(cx: &mut Context<'_>, user: &KnownUser) -> Result
         let found = found.filter(|(_, matched)| !matches!(matched, Match::Namesake | Match::UncheckedId));
         accounts.extend(found.map(|(account, _)| account));
     }
-    accounts.retain(|account| stored(cx, account).is_some());
+    accounts.retain(|account| {
+        stored(cx, account).is_some_and(|blocks| {
+            !user.matches_owner(account) || !has_changed_hands(cx, account, &blocks.login, &user.entry)
+        })
+    });
     Ok(accounts)
 }
 
@@ -67,6 +75,14 @@ pub(crate) fn store(cx: &mut Context<'_>, blocks: BlocksV1) {
         false => cx.view.put(key, Record::Blocks(Arc::new(blocks))),
     }
     cx.view.put(Key::Suspensions, Record::Increment);
+}
+
+/// Makes the account's blocks apply to this login, so the caller must know that it is the same person's.
+pub(crate) fn record_login(cx: &mut Context<'_>, account: &Owner, login: &str) {
+    let login = login.to_lowercase();
+    if let Some(blocks) = stored(cx, account).filter(|blocks| *blocks.login != login) {
+        store(cx, BlocksV1 { login: login.into(), ..Arc::unwrap_or_clone(blocks) });
+    }
 }
 
 /// Moves a resolver's blocks to their users' new accounts.
@@ -83,7 +99,9 @@ pub(crate) fn move_accounts(
         ControlFlow::Continue(())
     });
     // Clear all first, because one user's new ID can be another's old one.
-    for (blocks, _) in &moving {
+    for (blocks, _) in &mut moving {
+        // The request may have recorded a new login.
+        *blocks = stored(cx, &blocks.owner).unwrap_or_else(|| blocks.clone());
         cx.view.delete(Key::Blocks(blocks.owner.key_text()));
     }
     for (blocks, owner) in moving {

@@ -46,6 +46,9 @@ pub(crate) fn implied_realms(cx: &mut Context<'_>, account: &Owner) -> Vec<Realm
 
 /// A token that names none of its owner's realms counts in all of them, so that moving it never exempts the owner.
 pub(super) fn token_covers(cx: &mut Context<'_>, owner: &Owner, token: &TokenV1, realm: &RealmName) -> bool {
+    if realm.as_str() == ADMIN_REALM {
+        return token.is_valid_in(realm);
+    }
     let current = realms_of(cx, owner);
     let served = if current.contains(realm) { current } else { related_realms(cx, owner) };
     names_realm(&token.realms, realm)

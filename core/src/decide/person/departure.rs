@@ -1,16 +1,28 @@
 //! Suspends the tokens of a user who has left, so that they never pass to the next holder of the ID.
 //!
+//! A departure may go unnoticed, so a token of a reusable ID is also suspended while that ID has another login than the
+//! recorded one.
+//!
 //! The tokens stay as they are. An account that was dropped by mistake therefore works again as soon as it is back.
 
 use std::sync::Arc;
 
 use crate::context::Context;
-use crate::decide::directory::known_logins::{accounts_named, recorded_login};
+use crate::decide::directory::known_logins::{accounts_named, has_changed_hands, recorded_login};
 use crate::decide::directory::subject::{self, hash_name};
 use crate::decide::directory::user::realms_of;
+use crate::decide::tokens::ownership;
 use crate::record::{DepartureV1, IndexKey, Key, Recognition, Record};
 use crate::state::StateRead;
 use crate::user::{Owner, RealmName, Serial, UserEntry};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Suspension {
+    /// The login of the token's owner in lower case, or empty.
+    pub login: Box<str>,
+    /// Whether the holder of the ID may be the owner, which an administrator can confirm.
+    pub may_resume: bool,
+}
 
 pub(crate) fn stored(state: &dyn StateRead, serial: &Serial) -> Option<Arc<DepartureV1>> {
     let record = state.record(&Key::Departure(serial.clone()))?.record;
@@ -64,15 +76,45 @@ pub(crate) fn is_name(owner: &Owner, login: &str) -> bool {
     owner.user_id.class().is_name || owner.user_id.as_str().to_lowercase() == login
 }
 
-/// Returns the departure that suspends a token. `holder` has the owner's ID now, if that is known.
-pub(crate) fn find(cx: &mut Context<'_>, serial: &Serial, holder: Option<&UserEntry>) -> Option<DepartureV1> {
+/// Returns why a token is suspended. `holder` has the owner's ID now, if that is known.
+pub(crate) fn find(cx: &mut Context<'_>, serial: &Serial, holder: Option<&UserEntry>) -> Option<Suspension> {
     let has_any = cx.view.configuration().has_suspensions;
-    let departure = has_any.then(|| stored(cx.view.untracked_state(), serial))??;
-    holder.is_none_or(|holder| !is_back(&departure, holder)).then(|| Arc::unwrap_or_clone(departure))
+    let departure = has_any.then(|| stored(cx.view.untracked_state(), serial)).flatten();
+    if let Some(left) = departure.filter(|left| holder.is_none_or(|holder| !is_back(left, holder))) {
+        let may_resume = holder.is_some_and(|holder| holder.has_login(&left.login));
+        let recorded = recorded_login(cx, serial).filter(|_| !left.login.is_empty());
+        return Some(Suspension { login: recorded.unwrap_or_else(|| left.login.clone()), may_resume });
+    }
+    let login = other_login(cx, serial, holder?)?;
+    Some(Suspension { login, may_resume: true })
+}
+
+/// Returns the login that is recorded for the token, if `holder` may not be that person.
+fn other_login(cx: &Context<'_>, serial: &Serial, holder: &UserEntry) -> Option<Box<str>> {
+    // A record that expires is that of a previous owner.
+    let record = cx.view.stored_trust(serial).filter(|record| record.expires_at.is_none())?;
+    let login = record.login.as_deref().filter(|login| !holder.has_login(login))?;
+    let Record::Token(token) = cx.view.peek(&Key::Token(serial.clone()))? else { return None };
+    has_changed_hands(cx, token.owner.as_ref()?, login, holder).then(|| login.into())
+}
+
+/// Keeps the tokens of an account that is about to move as they are, whether or not its new ID is permanent.
+pub(crate) fn prepare_move(cx: &mut Context<'_>, account: &Owner, holder: &UserEntry) {
+    let state = cx.view.untracked_state();
+    for key in state.index(&IndexKey::TokensOfOwner(account.clone())).1 {
+        let Key::Token(serial) = key else { continue };
+        if stored(state, &serial).is_some_and(|left| !is_back(&left, holder)) {
+            continue;
+        }
+        match other_login(cx, &serial, holder) {
+            Some(_) => suspend(cx, serial, holder.login.to_lowercase().into(), Recognition::Administrator),
+            None => ownership::record_login(cx, &serial, &holder.login),
+        }
+    }
 }
 
 pub(crate) fn is_back(departure: &DepartureV1, holder: &UserEntry) -> bool {
-    let has_login = holder.login.to_lowercase() == *departure.login;
+    let has_login = holder.has_login(&departure.login);
     match departure.recognized_by {
         Recognition::Id => true,
         Recognition::Login => has_login,
@@ -82,7 +124,7 @@ pub(crate) fn is_back(departure: &DepartureV1, holder: &UserEntry) -> bool {
 }
 
 /// Returns the suspended tokens of a realm's former user.
-pub(super) fn by_login(cx: &mut Context<'_>, login: &str, realm: &RealmName) -> Vec<(Serial, DepartureV1)> {
+pub(super) fn by_login(cx: &mut Context<'_>, login: &str, realm: &RealmName) -> Vec<(Serial, Suspension)> {
     let mut found = Vec::new();
     for named in accounts_named(cx, login) {
         if let Key::TokenTrust(serial) = named.key

@@ -1,7 +1,5 @@
 //! Whether a person has, had or might have a second factor, under any of their accounts.
 
-use std::sync::Arc;
-
 use super::accounts::{Match, Person};
 use super::factor::{awaits_first_use, confirmed_tokens, has_completed_enrollment, is_withdrawn};
 use super::{block, coverage, required};
@@ -12,7 +10,6 @@ use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm};
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
 use crate::policy::value::ActionValue;
-use crate::record::TokenV1;
 use crate::user::{Owner, RealmName, ResolverSpec, Serial};
 
 /// Where a person has tokens, relative to the current realm. Variants are ordered from least to most restrictive.
@@ -118,7 +115,7 @@ pub(crate) struct Enrollment {
     /// Whether the person has had a device that could log in.
     has_history: bool,
     has_withdrawn_device: bool,
-    in_other_realms: Vec<(Serial, Arc<TokenV1>)>,
+    /// The only tokens that prove the person's identity here: those of certain accounts that are valid in this realm.
     pub(crate) serials_in_realm: Vec<Serial>,
 }
 
@@ -135,9 +132,7 @@ impl Enrollment {
             found.add_records(cx, user, account, *matched);
         }
         for (resolver, may_cover) in person.outages(cx, user) {
-            // Administrators get no exemptions anyway, and must still be able to use their tokens of other realms.
-            let is_here = may_cover && !user.is_administrator();
-            let reach = if is_here { TokenOwnership::Unknown } else { TokenOwnership::OtherRealms };
+            let reach = if may_cover { TokenOwnership::Unknown } else { TokenOwnership::OtherRealms };
             found.count(reach, Reason::Outage, Some(resolver));
         }
         if !user.is_administrator() {
@@ -180,14 +175,6 @@ impl Enrollment {
         self.anywhere() == TokenOwnership::OtherRealms
     }
 
-    /// Returns the certain accounts' tokens in other realms, or `None` unless the person has tokens only there. A token on
-    /// another server for this realm rules them all out.
-    pub(crate) fn tokens_elsewhere(&self) -> Option<&[(Serial, Arc<TokenV1>)]> {
-        let tokens =
-            if self.upstream() == TokenOwnership::ThisRealm { &[] } else { &self.in_other_realms[..] };
-        (self.completed == TokenOwnership::OtherRealms).then_some(tokens)
-    }
-
     fn of_own_accounts(cx: &mut Context<'_>, user: &KnownUser) -> Self {
         let mut found = Self::default();
         user.owners().for_each(|own| found.add_tokens(cx, user, own, Match::SameId));
@@ -209,7 +196,9 @@ impl Enrollment {
 
     fn add_tokens(&mut self, cx: &mut Context<'_>, user: &KnownUser, account: &Owner, matched: Match) {
         let is_linked = matches!(matched, Match::Organization | Match::Moved | Match::Earlier);
-        let can_log_in = matched.is_certain() && realms_of(cx, account).contains(&user.realm);
+        // The admin realm may have a resolver of its own for the directory in which the tokens are assigned.
+        let can_log_in =
+            matched.is_certain() && (user.is_administrator() || realms_of(cx, account).contains(&user.realm));
         for (serial, token) in confirmed_tokens(cx, account) {
             let is_here = (is_linked && token.realms.is_empty())
                 || coverage::token_covers(cx, account, &token, &user.realm);
@@ -235,10 +224,8 @@ impl Enrollment {
             } else {
                 self.explain(TokenOwnership::NoTokens, Reason::SetupUnfinished, resolver);
             }
-            if can_log_in && (token.realms.is_empty() || token.realms.contains(&user.realm)) {
+            if can_log_in && token.is_valid_in(&user.realm) {
                 self.serials_in_realm.push(serial);
-            } else if reason == Reason::TokenElsewhere && has_completed_enrollment(&token) {
-                self.in_other_realms.push((serial, token));
             }
         }
     }

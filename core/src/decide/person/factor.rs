@@ -1,6 +1,7 @@
 //! Which tokens count as a second factor: those that do not await their setup. Disabled and locked ones do, or someone who
 //! knows the password could lock the token and enroll another.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::context::Context;
@@ -68,4 +69,18 @@ pub(crate) fn confirmed_tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Seri
             .map(|token| (serial, token))
     };
     keys.into_iter().filter_map(read).collect()
+}
+
+/// Returns the second factors that these accounts had before this request. Records no precondition.
+pub(crate) fn stored_factors(cx: &Context<'_>, accounts: Vec<Owner>) -> BTreeMap<Serial, Arc<TokenV1>> {
+    let state = cx.view.untracked_state();
+    let read = |key| match (state.record(&key)?.record, key) {
+        (Record::Token(token), Key::Token(serial)) if is_factor(&token) => Some((serial, token)),
+        _ => None,
+    };
+    accounts
+        .into_iter()
+        .flat_map(|account| state.index(&IndexKey::TokensOfOwner(account)).1)
+        .filter_map(read)
+        .collect()
 }

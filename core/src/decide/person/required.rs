@@ -1,5 +1,6 @@
 //! Users who need a second factor although they have no token here.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::accounts::{Match, Person};
@@ -9,12 +10,14 @@ use crate::context::Context;
 use crate::decide::directory::known_logins::{accounts_named, required_factor as stored, required_factors};
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, tokens_of};
 use crate::decide::directory::{is_deleted, look_up_elsewhere};
+use crate::decide::policy_lookup::{PolicyTarget, is_on};
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
+use crate::policy::catalogue::authentication::FORWARD_ON_NO_TOKEN;
 use crate::record::{Key, Record, RequiredFactorV1, TokenV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::user::{Owner, RealmName, ResolverSpec};
+use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
 pub(crate) fn read(cx: &mut Context<'_>, owner: &Owner) -> RequiredFactorV1 {
     match cx.view.get(&Key::RequiredFactor(owner.key_text())) {
@@ -91,6 +94,19 @@ pub(crate) fn move_accounts(
     }
     for (found, account) in moving {
         merge(cx, &account, &found, &found.login);
+    }
+}
+
+/// Updates the logins in the records that this request has moved to `users`. They identify those users while the new
+/// resolver is unavailable.
+pub(crate) fn update_moved_logins(cx: &mut Context<'_>, users: &[Arc<UserEntry>]) {
+    let logins: BTreeMap<_, _> = users.iter().map(|user| (&user.user_id, user.login.as_str())).collect();
+    let moved = cx.view.pending_records().filter_map(|(_, record)| {
+        let Record::RequiredFactor(required) = record else { return None };
+        Some((RequiredFactorV1::clone(required), *logins.get(&required.owner.user_id)?))
+    });
+    for (required, login) in moved.collect::<Vec<_>>() {
+        store(cx, required, login);
     }
 }
 
@@ -208,10 +224,32 @@ pub(crate) fn reset(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop
 }
 
 /// Remembers that a `forward_server` has verified the second factor of a user who has no token here.
-pub(crate) fn record_upstream_factor(cx: &mut Context<'_>, user: &KnownUser) {
+pub(crate) fn record_upstream_factor(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
     if local_factors(cx, user).is_empty() {
-        update(cx, &user.owner, &user.login, |required| required.upstream_in.push(user.realm.clone()));
+        // A token that was removed here must not return to the applications through a login under LinOTP's rules. A
+        // requirement of the other kind would end `forward_on_no_token` for those logins too.
+        let is_removed = has_lost_last_token(cx, user)
+            && (read(cx, &user.owner).removed_in.contains(&user.realm)
+                || !is_on(cx, &FORWARD_ON_NO_TOKEN, PolicyTarget::user(user))?);
+        update(cx, &user.owner, &user.login, |required| {
+            if is_removed { &mut required.removed_in } else { &mut required.upstream_in }
+                .push(user.realm.clone());
+        });
     }
+    Ok(())
+}
+
+/// Returns true if the user's last token was removed here, so that its copy on another server must not work either.
+/// Under LinOTP's rules, a user is forwarded with or without tokens.
+pub(crate) fn has_lost_forwarding(cx: &mut Context<'_>, user: &KnownUser) -> bool {
+    let follows_linotp = cx.login.client().is_some() && cx.login_rules().first_factor.is_none();
+    !follows_linotp && has_lost_last_token(cx, user)
+}
+
+fn has_lost_last_token(cx: &mut Context<'_>, user: &KnownUser) -> bool {
+    let is_loss =
+        |record: Arc<RequiredFactorV1>| record.is_lifted() || record.removed_in.contains(&user.realm);
+    local_factors(cx, user).is_empty() && user.owners().filter_map(|own| stored(cx, own)).any(is_loss)
 }
 
 /// Blocks or unblocks the forwarded logins of a user who has no token to disable. Returns true if that changes anything.
@@ -232,8 +270,13 @@ pub(crate) fn block_forwarding(
     accounts.retain(|_, matched| !matches!(matched, Match::UncheckedId | Match::Namesake));
     for account in accounts.into_keys() {
         has_changed |= update(cx, &account, &user.login, |required| {
+            let was_blocked = required.blocked_in.contains(&user.realm);
             required.blocked_in.retain(|realm| *realm != user.realm);
             required.blocked_in.extend(is_blocked.then(|| user.realm.clone()));
+            // An empty record would stand for a removed token.
+            if was_blocked && required.is_lifted() {
+                required.upstream_in.push(user.realm.clone());
+            }
         });
     }
     if has_changed {

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::context::login_origin::Familiarity;
-use crate::record::token_info::{self, FORWARD_SERIAL};
-use crate::record::{FamiliarNetworksV1, Key, LoginNetwork, Record, TokenType, TokenV1, TrustLevel};
+use crate::decide::person::factor::stored_factors;
+use crate::record::{FamiliarNetworksV1, Key, LoginNetwork, Record, TokenType, TokenV1};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
-use crate::user::{Owner, Serial};
+use crate::user::Owner;
 
 /// Networks per user. A new one replaces the one that expires first.
 const NETWORKS_MAX: usize = 16;
@@ -60,14 +60,17 @@ pub(super) fn learn(cx: &mut Context<'_>) -> Option<(Owner, LoginNetwork)> {
     if look_up(cx, owner)? == (Familiarity::Familiar { needs_renewal: false }) {
         return None;
     }
-    let token_type = forward_target(cx, &token).map_or(token.token_type, |(_, target)| target.token_type);
+    let token_type = cx.view.forward_target(&token).map_or(token.token_type, |(_, target)| target.token_type);
     // These types are static passwords, which prove no possession.
     if matches!(token_type, TokenType::Spass | TokenType::Pw) {
         return None;
     }
     // A password may have obtained this token in one realm, but the network would be familiar in all.
-    if let Some(trust) = cx.view.stored_trust(cx.login.verified_token.as_ref()?)
-        && trust.level == TrustLevel::OwnRealms
+    let is_foreign = |other: &TokenV1| {
+        other.created_at < token.created_at && other.realms.iter().any(|realm| !token.is_valid_in(realm))
+    };
+    if cx.view.stored_trust(cx.login.verified_token.as_ref()?).is_some_and(|record| record.issuer.is_owner())
+        && stored_factors(cx, vec![owner.clone()]).values().any(|other| is_foreign(other))
     {
         return None;
     }
@@ -78,11 +81,4 @@ pub(super) fn learn(cx: &mut Context<'_>) -> Option<(Owner, LoginNetwork)> {
     networks.drain(..networks.len().saturating_sub(NETWORKS_MAX));
     cx.view.put(key(owner), Record::FamiliarNetworks(Arc::new(FamiliarNetworksV1 { networks })));
     Some((owner.clone(), network))
-}
-
-pub(crate) fn forward_target(cx: &mut Context<'_>, token: &TokenV1) -> Option<(Serial, Arc<TokenV1>)> {
-    let serial =
-        token_info::text(&token.info, FORWARD_SERIAL).filter(|_| token.token_type == TokenType::Forward);
-    let serial = Serial::from(serial?);
-    cx.view.token(&serial).map(|target| (serial, target))
 }

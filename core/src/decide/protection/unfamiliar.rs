@@ -85,7 +85,7 @@ pub(super) fn refund(cx: &mut Context<'_>, owner: &Owner, network: &LoginNetwork
     };
     let mut serials = std::mem::take(&mut cx.login.candidates);
     serials.retain(|serial| *serial != used && cx.view.token(serial).is_some_and(|token| is_covered(&token)));
-    serials.extend(familiar::forward_target(cx, &verified).map(|(target, _)| target));
+    serials.extend(cx.view.forward_target(&verified).map(|(target, _)| target));
     for serial in serials.into_iter().chain([used]) {
         let Some(mut failures) = load(cx, &serial).filter(|failures| failures.recent.contains(network))
         else {

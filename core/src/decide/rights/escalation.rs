@@ -22,7 +22,7 @@ use crate::decision::facts::Administrator;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
-use crate::policy::{Identity, Policy, PolicyChanges, Scope};
+use crate::policy::{Identity, Policy, PolicyChanges, PolicySet, Scope};
 use crate::record::{Key, RealmV1, Record};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::settings::MODIFIED_KEY;
@@ -42,7 +42,11 @@ pub(crate) fn check_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> 
     }
     super::token_effects::check_writes(cx)?;
     let policies = pending_policies(cx);
-    check_role_boundaries(cx, &policies)?;
+    if !policies.is_empty() || cx.view.is_written(&Key::Realm(ADMIN_REALM.into())) {
+        let after = cx.view.configuration().policies.with_changes(&policies);
+        check_role_boundaries(cx, &after)?;
+        super::open_scopes::check_writes(cx, &after)?;
+    }
     let Some(limits) = limiting_grants(cx, caller)? else { return Ok(()) };
     let configuration = cx.view.configuration();
     for (name, after) in &policies {
@@ -93,16 +97,12 @@ pub(crate) fn pending_policies(cx: &mut Context<'_>) -> PolicyChanges {
 }
 
 /// Fails if roles exist and the changes would grant permissions to users who are not named.
-fn check_role_boundaries(cx: &mut Context<'_>, changes: &PolicyChanges) -> Result<(), Stop> {
-    if changes.is_empty() {
-        return Ok(());
-    }
+fn check_role_boundaries(cx: &mut Context<'_>, after: &PolicySet) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let before = &configuration.policies;
-    if !before.has_roles() && changes.values().flatten().all(|policy| policy.role.is_none()) {
+    if !before.has_roles() && !after.has_roles() {
         return Ok(());
     }
-    let after = before.with_changes(changes);
     if let Some(scope) = after.open_permission_scopes().next().filter(|_| after.has_roles()) {
         let problem = format!(
             "scope {scope} would have no active policy, which would open it to every role; give another \
@@ -117,7 +117,7 @@ fn check_role_boundaries(cx: &mut Context<'_>, changes: &PolicyChanges) -> Resul
         let anyone = Identity { resolver: Some(resolver), entry: Some(&entry), ..local_identity("") };
         if after.role_of(&Holder::Resolver(resolver.to_owned())).is_none()
             && Grants::upper_bound(cx, before, anyone)?.is_empty()
-            && !Grants::upper_bound(cx, &after, anyone)?.is_empty()
+            && !Grants::upper_bound(cx, after, anyone)?.is_empty()
         {
             let problem = format!(
                 "this change would make every user of resolver {resolver} an administrator; name the \

@@ -10,9 +10,9 @@ use crate::policy::catalogue::{Action, access, admin, cluster, definitions};
 use crate::policy::query::{Lookup, Match, Precedence};
 use crate::policy::role::PERMISSION_SCOPES;
 use crate::policy::{Identity, Policy, PolicySet, Scope, Subject};
-use crate::record::{IndexKey, Key};
-use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
-use crate::user::AdminLogin;
+use crate::record::{IndexKey, Key, ResolverKind};
+use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
+use crate::user::{AdminLogin, Owner};
 
 const ALL_REALMS: &str = "*";
 
@@ -42,6 +42,11 @@ pub(crate) fn matching_policies<'p>(
 pub(crate) fn local_admins(cx: &mut Context<'_>) -> Vec<AdminLogin> {
     let keys = cx.view.index(&IndexKey::Admins).into_iter();
     keys.filter_map(|key| if let Key::Admin(login) = key { Some(login) } else { None }).collect()
+}
+
+/// A local administrator's ID is the login.
+pub(crate) fn local_account(login: &str) -> Owner {
+    Owner { resolver: spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), user_id: login.into() }
 }
 
 pub(crate) fn local_identity(login: &str) -> Identity<'_> {
@@ -152,7 +157,9 @@ impl Grants {
     fn add(&mut self, scope: Scope, action: &'static str, policy: &Policy) {
         let realms: Vec<&str> =
             match matches!(scope, Scope::Admin | Scope::Monitoring | Scope::ReportingAccess) {
-                true => policy.realm().raw_entries().collect(),
+                // The column stands for itself, so that only `*` and the same column include it.
+                true if policy.realm().is_all_except() => vec![&policy.fields.realm],
+                true => policy.realm().covered(std::iter::empty()),
                 false => vec![ALL_REALMS],
             };
         let implied = [&admin::SHOW, &cluster::READ].into_iter().filter(|implied| implied.scope == scope);

@@ -7,6 +7,7 @@ use crate::context::Context;
 use crate::context::view::TokenChange;
 use crate::decision::{Refusal, Stop};
 use crate::record::TokenV1;
+use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::{RealmName, Serial};
 
 /// No realm name contains a colon, so creating the realm again does not revive its former tokens.
@@ -14,7 +15,7 @@ const DELETED_PREFIX: &str = "deleted:";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Reach {
-    /// Includes realms that are created later. A token stores this as an empty list.
+    /// Includes realms that are created later, but not that of the administrators. A token stores this as an empty list.
     AllRealms,
     Realms(BTreeSet<RealmName>),
 }
@@ -40,7 +41,7 @@ impl Reach {
 
     pub(crate) fn contains(&self, realm: &RealmName) -> bool {
         match self {
-            Self::AllRealms => true,
+            Self::AllRealms => realm.as_str() != ADMIN_REALM,
             Self::Realms(realms) => realms.contains(realm),
         }
     }

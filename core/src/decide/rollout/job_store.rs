@@ -18,7 +18,7 @@ pub(super) const RETRY_DELAY_SECONDS: u64 = 30;
 const ROUND_DELAY_SECONDS_MAX: u64 = 3600;
 
 /// Returns all jobs, newest first.
-pub(super) fn all_jobs(state: &dyn StateRead) -> Vec<Arc<InvitationJobV1>> {
+pub(crate) fn all_jobs(state: &dyn StateRead) -> Vec<Arc<InvitationJobV1>> {
     let mut jobs = Vec::new();
     state.scan(&Key::InvitationJob("".into()), &mut |_, slot| {
         let Record::InvitationJob(job) = &slot.record else { return ControlFlow::Break(()) };
@@ -29,7 +29,7 @@ pub(super) fn all_jobs(state: &dyn StateRead) -> Vec<Arc<InvitationJobV1>> {
     jobs
 }
 
-pub(super) fn job_key(id: u32) -> Key {
+pub(crate) fn job_key(id: u32) -> Key {
     Key::InvitationJob(id.to_string().into())
 }
 

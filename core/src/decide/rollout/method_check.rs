@@ -9,8 +9,8 @@ use crate::decide::tokens::enrollment_link::prepare_token;
 use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::PUSHTOKEN_CHALLENGE_URL;
-use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
 use crate::record::{Channel, TokenType};
+use crate::token::fido2::passkey_domain;
 use crate::token::push::uses_privacyidea_app;
 use crate::user::{ApplicationName, RealmName};
 
@@ -75,8 +75,7 @@ impl CheckMethod {
             // This slow step comes after the checks of a push token.
             Err(Stop::Ask(Question::GenerateSigningKey)) => return Ok(None),
             Err(Stop::Refuse(refusal)) => {
-                let lacks_domain =
-                    self.method == TokenType::Fido2 && value(cx, &FIDO2_RP_ID, target)?.is_none();
+                let lacks_domain = self.method == TokenType::Fido2 && passkey_domain(cx, target)?.is_none();
                 return Ok(Some(if lacks_domain {
                     MethodProblem::NoPasskeyDomain
                 } else {

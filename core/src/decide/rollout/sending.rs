@@ -6,13 +6,15 @@
 
 use std::collections::BTreeSet;
 
-use super::invitations::check_configuration;
+use super::invitations::{check_configuration, require_invite_permission};
 use super::job_store::{
     RETENTION_SECONDS, RETRY_DELAY_SECONDS, all_jobs, read_chunk, read_job, save_progress, write_job,
 };
 use super::recipient::{self, Preparation, audit, revoke_link, shorten};
+use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::directory::login_questions;
+use crate::decide::tokens::link_issuer::{issuer_of_job, may_issue};
 use crate::decision::Stop;
 use crate::message::OutgoingMessage;
 use crate::message::failover::REPEATED_ERROR_RECIPIENTS;
@@ -115,6 +117,23 @@ fn revoke_chunk(cx: &mut Context<'_>, job: InvitationJobV1) {
 
 fn prepare_emails(cx: &mut Context<'_>, mut job: InvitationJobV1) -> Result<Batch, Stop> {
     let configuration = cx.view.configuration();
+    let issuer = issuer_of_job(cx, &job)?;
+    if !may_issue(cx, issuer, job.started_at, |cx| {
+        require_invite_permission(cx, &job.realm, job.options.token_type)
+    })? {
+        let info = format!(
+            "invitation job {}: revoked, because {} could no longer start it",
+            job.id, job.started_by
+        );
+        cx.rows.push(AuditRowV1 {
+            realm: job.realm.as_str().into(),
+            info: info.into(),
+            ..AuditRowV1::default()
+        });
+        (job.is_cancelled, job.reminders_left) = (true, 0);
+        job.start_pass(JobPhase::Revoking, cx.facts.now);
+        return Ok(Batch { id: BatchId::for_job(&write_job(cx, job)), emails: Vec::new() });
+    }
     check_configuration(&configuration)?;
     cx.simulated_client = Some(job.client.to_string());
     let mut chunk = read_chunk(cx, &job);

@@ -362,3 +362,15 @@ fn cancelling_keeps_sent_links_and_revoking_removes_them() {
     assert!(!site.link_works(&sent[0]));
     assert_eq!(site.0.run(&start_request(60)).unwrap().progress.total, 2);
 }
+
+#[test]
+fn a_job_and_its_links_end_with_its_administrator() {
+    let mut site = Site::with_started_job(1);
+    let emails = site.send_after(0);
+    assert!(site.link_works(&emails[0]));
+    site.0.delete(Key::Admin("root".into()));
+    assert!(!site.link_works(&emails[0]));
+    assert!(site.send_after(DAY).is_empty());
+    let job = &super::job_store::all_jobs(&site.0)[0];
+    assert_eq!((job.phase, job.is_cancelled), (JobPhase::Finished, true));
+}

@@ -25,19 +25,35 @@ use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decision::Stop;
 use crate::policy::Scope;
-use crate::policy::catalogue::enrollment::{FIDO2_RP_ID, MAXTOKEN, max_token_action_for_type};
+use crate::policy::catalogue::enrollment::{MAXTOKEN, max_token_action_for_type};
 use crate::policy::catalogue::selfservice::{DELETE, HISTORY};
 use crate::policy::catalogue::{Action, definitions};
 use crate::policy::value::ValueType;
-use crate::record::{Pin, SessionStage, TokenType, TokenV1};
+use crate::record::{Pin, SessionStage, TokenType, TokenV1, token_info};
 use crate::settings::LastAccess;
 use crate::token::LoginModes;
+use crate::token::fido2::passkey_domain;
 use crate::token::push::uses_privacyidea_app;
 use crate::user::Serial;
 
 /// Prefixes of token info keys to hide, because they describe servers or could be used to hijack an enrollment.
 const HIDDEN_INFO_PREFIXES: [&str; 7] =
     ["registration_challenge", "challenge", "enrollment_", "sharedSecret", "nonce", "remote.", "radius."];
+
+/// The token info keys of the phone number or email address that receives codes.
+pub const ADDRESS_KEYS: [&str; 2] = ["phone", "email_address"];
+
+/// Masks a phone number or email address, because it is shown before the second factor has been verified.
+#[must_use]
+pub fn mask_address(address: &str) -> String {
+    match address.split_once('@') {
+        Some((name, domain)) => format!("{}•••@{domain}", name.chars().take(1).collect::<String>()),
+        None => format!(
+            "•••{}",
+            address.chars().skip(address.chars().count().saturating_sub(2)).collect::<String>()
+        ),
+    }
+}
 
 /// `userservice/context`: the data that every page needs. The caller must show only what the session's stage allows.
 #[derive(Clone, Copy, Debug)]
@@ -222,7 +238,7 @@ impl Account {
             )?;
             self.type_limits.extend(limit.filter(|limit| *limit >= 0).map(|limit| (*token_type, limit)));
         }
-        let has_rp_id = value(cx, &FIDO2_RP_ID, target)?.is_some();
+        let has_rp_id = passkey_domain(cx, target)?.is_some();
         let may_add_codes = session.may_add_recovery_codes(cx);
         let is_offered = |token_type: &TokenType| {
             actions.contains(rights::enroll_action(*token_type).as_str())
@@ -302,6 +318,12 @@ fn to_own_tokens(
     for (serial, token) in tokens {
         let Some(mut row) = row_without_owner(cx, &serial) else { continue };
         row.info.0.retain(|key, _| !HIDDEN_INFO_PREFIXES.iter().any(|prefix| key.starts_with(prefix)));
+        for key in ADDRESS_KEYS.into_iter().filter(|_| session.record.stage == SessionStage::Password) {
+            if let Some(address) = token_info::text(&token.info, key).filter(|text| !text.is_empty()) {
+                row.description = row.description.replace(address, &mask_address(address));
+                token_info::set_text(&mut row.info.0, key, &mask_address(address));
+            }
+        }
         // Replace this field, because it contains the resolver's file path or server, which only administrators may
         // see.
         row.resolver_id =

@@ -26,8 +26,8 @@ pub(super) fn check_writes(
         if affected == Reach::NOWHERE {
             continue;
         }
-        require_realms(cx, &forwards, user, factor, serial, &affected)?;
-        for application in configuration.applications.values() {
+        require_realms(cx, &forwards, factor, serial, &affected)?;
+        for application in configuration.applications.values().filter(|one| !one.record.is_linotp()) {
             if affected.contains(&application.record.realm)
                 && !factor.methods.iter().any(|method| application.allows_method(*method))
                 && opens_without_proof(cx, user, factor, application, &change)
@@ -42,22 +42,20 @@ pub(super) fn check_writes(
 /// Unlocking a token allows more guesses wherever it is valid.
 pub(super) fn check_unlock(
     cx: &mut Context<'_>,
-    user: &KnownUser,
     factor: &ShownFactorV1,
     (serial, token): (&Serial, &TokenV1),
 ) -> Result<(), Stop> {
-    require_realms(cx, &ForwardTokens::default(), user, factor, serial, &Reach::of(token))
+    require_realms(cx, &ForwardTokens::default(), factor, serial, &Reach::of(token))
 }
 
 fn require_realms(
     cx: &mut Context<'_>,
     forwards: &ForwardTokens,
-    user: &KnownUser,
     factor: &ShownFactorV1,
     serial: &Serial,
     affected: &Reach,
 ) -> Result<(), Stop> {
-    let mut opened = Reach::of_realms(&factor.realms).union(Reach::Realms([user.realm.clone()].into()));
+    let mut opened = Reach::of_realms(&factor.realms);
     // Tokens that forward to the shown one must not keep its holder from replacing it.
     if factor.serial.as_ref() == Some(serial) {
         opened = opened.union(forwarded_reach(cx, forwards, serial));

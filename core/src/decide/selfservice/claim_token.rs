@@ -59,6 +59,7 @@ impl SelfServiceAction for ClaimToken {
             set_pin(cx, session, &serial, pin)?;
         }
         clear_failures(cx, &serial);
+        session.record.enrolling_token = Some(serial);
         cx.audit.success = true;
         Ok(())
     }

@@ -5,11 +5,11 @@ use std::str;
 use crate::context::{Context, Request};
 use crate::decide::login::passkey::{BeginPasskey, PasskeyChallenge};
 use crate::decide::policy_lookup::{PolicyTarget, value};
-use crate::decide::selfservice::rights::allows;
+use crate::decide::selfservice::rights::{allows, waives_factor};
 use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOENROLLMENT};
 use crate::policy::catalogue::selfservice::{
-    FOOTER_TEXT, HELPDESK_TEXT, IMPRINT_URL, MFA_3_FIELDS, MFA_LOGIN, PRIVACY_NOTICE_URL,
+    FOOTER_TEXT, HELPDESK_TEXT, IMPRINT_URL, MFA_3_FIELDS, PRIVACY_NOTICE_URL,
 };
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
@@ -26,7 +26,7 @@ pub struct LoginPageInfo {
     pub default_realm: Option<RealmName>,
     /// The realms to choose from; `None` unless `selfservice.realmbox` is on.
     pub realms: Option<Vec<RealmName>>,
-    /// Whether the `mfa_login` policy is set.
+    /// Whether users who have a token need it to sign in.
     pub requires_mfa: bool,
     /// Whether the `mfa_3_fields` policy is set.
     pub has_code_field: bool,
@@ -67,7 +67,7 @@ impl LoginPageInfo {
                 .map(str::to_owned),
             default_realm: settings.default_realm(),
             realms: settings.shows_realm_selector().then(|| realms.cloned().collect()),
-            requires_mfa: allows(cx, any_user, MFA_LOGIN.name)?,
+            requires_mfa: !waives_factor(cx, any_user)?,
             has_code_field: allows(cx, any_user, MFA_3_FIELDS.name)?,
             // LinOTP reads these two policy actions from the `selfservice` scope here, although it enforces them in the
             // `enrollment` scope.

@@ -4,11 +4,11 @@ use super::session::{is_verified_upstream, second_factors};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::login::grant::{sign_in_objection, upstream_objection};
+use crate::decide::login::grant::{lasting_objection, upstream_objection};
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::Stop;
-use crate::record::{EntryPoint, SessionStage};
+use crate::record::EntryPoint;
 use crate::token::LoginModes;
 
 /// Returns the reason if no code that the other server accepts would count at the login's application.
@@ -17,7 +17,7 @@ pub(super) fn forwarding_obstacle(
     user: &KnownUser,
 ) -> Result<Option<FailureReason>, Stop> {
     let Some(reason) = upstream_objection(cx, user, None)? else { return Ok(None) };
-    for (serial, token) in second_factors(cx, user, SessionStage::Password)? {
+    for (serial, token) in second_factors(cx, user)? {
         let modes = effective_token(cx, &token).token_type.rules().profile().modes;
         if modes != LoginModes::Challenge && upstream_objection(cx, user, Some(&serial))?.is_none() {
             return Ok(None);
@@ -34,8 +34,8 @@ pub(super) fn obstacle(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<
         fallback = reason;
     }
     let (mut exhausted, mut excluded) = (None, None);
-    for (serial, token) in second_factors(cx, user, SessionStage::Password)? {
-        match sign_in_objection(cx, user, &serial, token.token_type)? {
+    for (serial, token) in second_factors(cx, user)? {
+        match lasting_objection(cx, user, &serial)? {
             Some(reason) if token.active => excluded = Some(reason),
             Some(reason) => fallback = reason,
             None => {

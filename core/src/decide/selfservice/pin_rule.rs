@@ -119,8 +119,7 @@ pub(super) fn can_choose_pin(cx: &mut Context<'_>, session: &Session) -> Result<
     if records.any(|record| record.first_factor == FirstFactor::Pin && record.realm == session.user.realm) {
         return Ok(true);
     }
-    let policies_apply = !configuration.settings.rejects_other_clients() || session.user.is_administrator();
-    Ok(policies_apply
+    Ok(configuration.has_linotp_callers()
         && value(cx, &OTPPIN, session.policy_subject())?.unwrap_or_default() == OtpPinMode::TokenPin)
 }
 

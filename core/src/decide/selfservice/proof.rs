@@ -10,7 +10,7 @@ use crate::decide::stored::session_check::password_version;
 use crate::decide::tokens::losttoken::replaced_methods;
 use crate::decide::tokens::passkey_standing;
 use crate::decision::Stop;
-use crate::record::{SessionProofV1, ShownFactorV1, token_info};
+use crate::record::{SessionProofV1, ShownFactorV1, TrustLevel, token_info};
 use crate::user::Serial;
 
 /// Token info keys that let a token expire.
@@ -56,7 +56,7 @@ pub(super) fn factor(cx: &mut Context<'_>, user: &KnownUser, evidence: &Evidence
         serial: Some(serial.clone()),
         methods,
         realms: token.realms.clone(),
-        level: cx.view.stored_trust(serial).map(|trust| trust.level).unwrap_or_default(),
+        level: TrustLevel::OwnRealms,
         is_self_enrolled: is_self_enrolled(cx, serial),
         is_temporary: expires || is_rollout_token(&token),
     })

@@ -3,11 +3,14 @@
 use std::collections::BTreeSet;
 
 use crate::context::Context;
-use crate::decide::policy_lookup::{PolicyTarget, subject};
+use crate::decide::policy_lookup::{PolicyTarget, all_values, subject, value};
 use crate::decision::Stop;
 use crate::policy::Scope;
-use crate::policy::catalogue::selfservice::{ACTIVATE_PUSH_TOKEN, ACTIVATE_QR_TOKEN};
+use crate::policy::catalogue::selfservice::{
+    ACTIVATE_PUSH_TOKEN, ACTIVATE_QR_TOKEN, FRESH_FACTOR, MFA_LOGIN,
+};
 use crate::policy::query::{Lookup, Precedence};
+use crate::policy::value::IntOrDuration;
 use crate::record::TokenType;
 
 /// Returns true if a matching policy enables the action.
@@ -20,6 +23,21 @@ pub(super) fn allows(cx: &mut Context<'_>, target: PolicyTarget<'_>, action: &st
     let (configuration, subject) = (cx.view.configuration(), subject(cx, target)?);
     let found = configuration.policies.select(&lookup, &subject, cx)?;
     Ok(found.iter().any(|found| found.policy.parsed_actions().is_ok_and(|items| items.get(action).is_some())))
+}
+
+/// Returns true if `mfa_login` is on. The login page must know that before the user is known, so it cannot vary by user.
+pub(super) fn requires_factor(cx: &mut Context<'_>) -> Result<bool, Stop> {
+    allows(cx, PolicyTarget::default(), MFA_LOGIN.name)
+}
+
+/// Returns true if a policy lets even users who have a token sign in with their password alone.
+pub(super) fn waives_factor(cx: &mut Context<'_>, target: PolicyTarget<'_>) -> Result<bool, Stop> {
+    Ok(!requires_factor(cx)?
+        && (all_values(cx, &MFA_LOGIN, target)?.contains(&false)
+            || matches!(
+                value(cx, &FRESH_FACTOR, target)?,
+                Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0))
+            )))
 }
 
 /// Returns the actions of the user's most specific policies. LinOTP's frontends offer only these actions, although

@@ -5,18 +5,19 @@ use std::sync::Arc;
 use crate::audit::account::account_of;
 use crate::configuration::application::Application;
 use crate::context::{Context, Request};
+use crate::decide::admins::token_requirement::is_admin_token;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::login::admin_factors::Requirement;
 use crate::decide::login::application::has_pin;
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::forward_server::is_forwarded;
-use crate::decide::login::grant::{Evidence, Grant, sign_in_objection};
+use crate::decide::login::grant::{Evidence, Grant, lasting_objection};
 use crate::decide::login::without_pin::effective_token;
-use crate::decide::person::enrollment::{Enrollment, TokenOwnership, has_factor_in_realm};
+use crate::decide::person::enrollment::{Enrollment, has_factor_in_realm};
 use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::{PolicyTarget, value};
-use crate::decide::selfservice::rights::allows;
+use crate::decide::selfservice::rights::{allows, requires_factor, waives_factor};
 use crate::decide::selfservice::{authority, proof};
 use crate::decide::stored::session_check::{self, StoredSession};
 use crate::decide::stored::sessions;
@@ -24,12 +25,13 @@ use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decide::tokens::link_issuer::has_lost_its_issuer;
 use crate::decide::tokens::pending::{EnrollmentOrigin, is_first_factor_only, is_pending};
 use crate::decide::tokens::revocation::is_enrolled;
-use crate::decide::tokens::trust::proving_tokens;
 use crate::decision::{LoginSubject, Refusal, Stop, required};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
-use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_LOGIN, MFA_PASS_ON_NO_TOKEN};
+use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::value::{IntOrDuration, OtpPinMode};
-use crate::record::{Key, SessionProofV1, SessionStage, SessionV1, ShownFactorV1, TokenType, TokenV1};
+use crate::record::{
+    Key, Record, SessionProofV1, SessionStage, SessionV1, ShownFactorV1, TokenType, TokenV1,
+};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
 use crate::user::{Serial, TransactionId};
@@ -125,15 +127,9 @@ impl Session {
         if *kind == SessionKind::Userservice && *record.client != cx.facts.caller.client {
             return Err(Refusal::NoSession.into());
         }
-        let user = session_check::check(cx, &StoredSession(&key, &record))?.ok_or(Refusal::NoSession)?;
-        if record.stage == SessionStage::Invited
-            && let Some(serial) = &record.enrolling_token
-            && let Some(token) = cx.view.token(serial)
-            && ((is_first_factor_only(&token) && has_factor_in_realm(cx, &user)?)
-                || has_lost_its_issuer(cx, &user, (serial, &token))?)
-        {
-            return Err(Refusal::NoSession.into());
-        }
+        let rule = |cx: &mut Context<'_>, user: &KnownUser| would_be_issued(cx, user, &record);
+        let user =
+            session_check::check(cx, &StoredSession(&key, &record), rule)?.ok_or(Refusal::NoSession)?;
         cx.session = Some(key.clone());
         cx.subjects.insert(LoginSubject::User(user.owner.clone()));
         // Without a recorded proof, a link or a passkey may have opened a session of the portal.
@@ -317,10 +313,8 @@ impl Session {
                 .collect());
         }
         let mut accepted = Vec::new();
-        for (serial, token) in second_factors(cx, &self.user, self.record.stage)? {
-            if self.kind != SessionKind::Oidc
-                || sign_in_objection(cx, &self.user, &serial, token.token_type)?.is_none()
-            {
+        for (serial, token) in second_factors(cx, &self.user)? {
+            if self.kind != SessionKind::Oidc || lasting_objection(cx, &self.user, &serial)?.is_none() {
                 accepted.push((serial, token));
             }
         }
@@ -411,12 +405,17 @@ impl Session {
         cx: &mut Context<'_>,
         proof: SessionProofV1,
     ) -> Result<Option<ShownFactorV1>, Stop> {
-        let needs_factor =
-            self.fresh_seconds(cx)?.is_some() || allows(cx, PolicyTarget::default(), MFA_LOGIN.name)?;
+        let needs_factor = self.fresh_seconds(cx)?.is_some() || requires_factor(cx)?;
         // Whether a password alone may make this change was the action's question, with `require_recent_mfa`.
         let is_unconfirmed =
             sessions::get_unexpired(cx, &self.key).is_some_and(|stored| stored.confirmed_at.is_none());
-        if proof.has_password && (is_unconfirmed || !needs_factor) {
+        // No policy lets a password replace an administrator's token.
+        let changes = cx.view.token_changes();
+        let mut tokens = changes.iter().flat_map(|change| change.before.iter().chain(&change.after));
+        if proof.has_password
+            && (is_unconfirmed || !needs_factor)
+            && !tokens.any(|token| is_admin_token(token))
+        {
             return Ok(None);
         }
         let unknown = || ShownFactorV1 { realms: vec![self.user.realm.clone()], ..ShownFactorV1::default() };
@@ -429,7 +428,7 @@ impl Session {
         token: (&Serial, &TokenV1),
     ) -> Result<(), Stop> {
         let factor = self.limiting_factor(cx, self.proof.clone())?;
-        factor.map_or(Ok(()), |factor| authority::check_unlock(cx, &self.user, &factor, token))
+        factor.map_or(Ok(()), |factor| authority::check_unlock(cx, &factor, token))
     }
 
     /// Fails if the enrollment was started with only a password and the user has since gained a second factor.
@@ -466,12 +465,32 @@ pub(super) fn select_token(
     Ok((serial, token))
 }
 
+/// Returns true if the rule that has opened a session without a second factor, or its link, still applies.
+fn would_be_issued(cx: &mut Context<'_>, user: &KnownUser, record: &SessionV1) -> Result<bool, Stop> {
+    let own = record.enrolling_token.as_ref().and_then(|serial| Some((serial, cx.view.token(serial)?)));
+    match (record.stage, own) {
+        (SessionStage::Invited, Some((serial, token))) => Ok(!((is_first_factor_only(&token)
+            && has_factor_in_realm(cx, user)?)
+            || has_lost_its_issuer(cx, user, (serial, &token))?)),
+        (SessionStage::Complete, own) if record.confirmed_at.is_none() => {
+            // The token that the session is setting up or activating must not end it.
+            let challenge = record.pending_challenge.clone().and_then(|id| cx.view.get(&Key::Challenge(id)));
+            let has_own_token = own.is_some_and(|(_, token)| is_enrolled(&token))
+                || matches!(challenge, Some(Record::Challenge(challenge)) if challenge.valid);
+            Ok((has_own_token && admits_without_token(cx, user)?) || password_suffices(cx, user)?)
+        }
+        (SessionStage::Password | SessionStage::Complete | SessionStage::Invited, _) => Ok(true),
+    }
+}
+
 /// Returns true if the portal lets this user in with the password alone.
 pub(super) fn password_suffices(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    // The login page must know whether MFA is required before the user is known, so this cannot vary by user.
-    let requires_mfa = allows(cx, PolicyTarget::default(), MFA_LOGIN.name)?;
-    Ok(!requires_mfa
-        || (!has_factor(cx, user)? && allows(cx, PolicyTarget::user(user), MFA_PASS_ON_NO_TOKEN.name)?))
+    Ok(waives_factor(cx, PolicyTarget::user(user))?
+        || (admits_without_token(cx, user)? && !has_factor(cx, user)?))
+}
+
+fn admits_without_token(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    Ok(!requires_factor(cx)? || allows(cx, PolicyTarget::user(user), MFA_PASS_ON_NO_TOKEN.name)?)
 }
 
 /// Returns true if the user has, had or might have a second factor in any realm.
@@ -479,22 +498,12 @@ pub(super) fn has_factor(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool,
     Ok(Enrollment::load(cx, user)?.needs_factor())
 }
 
-/// Returns the fully enrolled tokens that can serve as a second factor at this stage, oldest first.
-///
-/// Tokens from other realms are accepted for sign-in only if this realm also lets users sign in without a token.
+/// Returns the fully enrolled tokens that can serve as a second factor, oldest first.
 pub(super) fn second_factors(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    stage: SessionStage,
 ) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
-    let enrollment = Enrollment::load(cx, user)?;
-    if enrollment.completed == TokenOwnership::OtherRealms
-        && stage == SessionStage::Password
-        && !allows(cx, PolicyTarget::user(user), MFA_PASS_ON_NO_TOKEN.name)?
-    {
-        return Ok(Vec::new());
-    }
-    let serials = proving_tokens(cx, &enrollment);
+    let serials = Enrollment::load(cx, user)?.serials_in_realm;
     let read = |serial| cx.view.token(&serial).map(|token| (serial, token));
     let mut tokens: Vec<_> = serials.into_iter().filter_map(read).collect();
     tokens.retain(|(_, token)| token.token_type.rules().pending_state(&token.info).is_none());

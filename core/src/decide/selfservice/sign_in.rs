@@ -244,7 +244,7 @@ impl SignInFields {
     ) -> Result<Verdict, Stop> {
         let (ownership, is_upstream) =
             (Enrollment::load(cx, user)?.completed, is_verified_upstream(cx, user)?);
-        let mut tokens = second_factors(cx, user, SessionStage::Password)?;
+        let mut tokens = second_factors(cx, user)?;
         tokens.retain(|(_, token)| token.active);
         if !tokens.is_empty() && !is_upstream && (!single_step || ownership == TokenOwnership::OtherRealms) {
             let serials: Vec<Serial> = tokens.into_iter().map(|(serial, _)| serial).collect();

@@ -1,4 +1,5 @@
-//! The check that every session passes, whether a user's, a link's or an administrator's: it ends when its proof does.
+//! The check that every session passes, whether a user's, a link's or an administrator's: it ends when its proof does, and
+//! works only while it would still be issued.
 //!
 //! Revoking a token or blocking a user ends their sessions at once, in `tokens::revocation`. This module notices what
 //! happens in the directory.
@@ -36,7 +37,13 @@ pub(crate) trait CheckedSession {
 }
 
 /// Returns the session's user if the session still holds. Fails if an outage leaves that unknown.
-pub(crate) fn check(cx: &mut Context<'_>, session: &impl CheckedSession) -> Result<Option<KnownUser>, Stop> {
+///
+/// `would_be_issued` applies today's rules for this kind of session to its proof.
+pub(crate) fn check(
+    cx: &mut Context<'_>,
+    session: &impl CheckedSession,
+    would_be_issued: impl FnOnce(&mut Context<'_>, &KnownUser) -> Result<bool, Stop>,
+) -> Result<Option<KnownUser>, Stop> {
     let Some(user) = session.find_user(cx)? else {
         if cx.resolver_unavailable {
             return Err(outage());
@@ -58,7 +65,13 @@ pub(crate) fn check(cx: &mut Context<'_>, session: &impl CheckedSession) -> Resu
             return Ok(None);
         }
     }
-    Ok(Some(user))
+    let (holds, has_met_outage) = cx.isolating_outages(|cx| would_be_issued(cx, &user))?;
+    cx.resolver_unavailable |= has_met_outage;
+    // A recorded reason says more than an outage that may have played no part.
+    if !holds && (cx.login.is_outage() || (has_met_outage && cx.login.failure.is_none())) {
+        return Err(outage());
+    }
+    Ok(holds.then_some(user))
 }
 
 /// Ends the stored sessions that this request has found to be over, and all others of a disabled account. Returns

@@ -19,6 +19,7 @@ pub use rules::{GroupChoice, ReplyChoice, format_last_day, parse_last_day, parse
 pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications, with_current_names};
 pub use test_login::TestApplication;
 
+use self::connection::take_radius_clients;
 use super::radius_clients::{NAME_MAX, is_valid_name};
 use crate::configuration::Configuration;
 use crate::configuration::application::Application;
@@ -35,6 +36,8 @@ use crate::user::{ApplicationName, PolicyName, RadiusClientName};
 
 /// Bounds the cost of matching a request against every application.
 const APPLICATIONS_MAX: usize = 200;
+/// Callers without a key are listed one by one, and can be a whole fleet.
+pub const LINOTP_NETWORKS_MAX: usize = 1000;
 
 /// Adds or updates an application. Fields that are `None` are left unchanged.
 #[derive(Clone, Debug, Default)]
@@ -56,7 +59,7 @@ pub struct SetApplication {
     /// `Some(None)` ends the grace period.
     pub grace_until: Option<Option<UnixMillis>>,
     pub replies: Option<Vec<ReplyChoice>>,
-    /// Existing RADIUS clients. A client that is dropped from the list is deleted, unless `release` is set.
+    /// Existing RADIUS clients. A client that is dropped from the list is deleted.
     pub radius_clients: Option<Vec<RadiusClientName>>,
     /// Separated by commas or spaces. For RADIUS, this and the next five fields describe the only client.
     pub addresses: Option<String>,
@@ -69,8 +72,6 @@ pub struct SetApplication {
     pub oidc: OidcChange,
     /// For OpenID Connect. `Some(None)` claims all of a user's groups.
     pub claimed_groups: Option<Option<Vec<GroupChoice>>>,
-    /// Lets dropped addresses and RADIUS clients log in under the policies alone.
-    pub release: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -98,10 +99,11 @@ impl ApplicationEntry {
         }
     }
 
-    /// Returns the application's own addresses, or those of its RADIUS clients.
+    /// Returns the application's own addresses, or else those of its RADIUS clients.
     #[must_use]
     pub fn addresses(&self) -> Vec<String> {
-        let of_clients = self.radius_clients.iter().flat_map(|client| &client.networks);
+        let clients = self.radius_clients.iter().filter(|_| self.application.record.is_radius());
+        let of_clients = clients.flat_map(|client| &client.networks);
         self.application.networks.iter().chain(of_clients).map(format_network).collect()
     }
 }
@@ -123,7 +125,7 @@ impl Request for SetApplication {
     fn decide(&self, cx: &mut Context<'_>) -> Result<SavedApplication, Stop> {
         let name = ApplicationName::from(self.name.trim());
         let before = cx.view.configuration();
-        let stored = before.applications.get(&name);
+        let stored = self.existing(&before, &name);
         let is_new = stored.is_none();
         cx.note(name.as_str());
         let mut record = self.updated_record(cx, &name)?;
@@ -135,8 +137,12 @@ impl Request for SetApplication {
         // A client that stops being public gets its first key, like a new one.
         let was_public = stored.is_some_and(|stored| stored.record.connection.is_public());
         let secret = self.connect(cx, &name, &mut record, is_new || was_public)?;
-        put(cx, &name, record);
-        let after = check_change(cx, self.release)?;
+        take_radius_clients(cx, &name, &record);
+        // An implied application stays implied for as long as only its RADIUS client changes.
+        if before.implied_applications.get(&name).is_none_or(|implied| *implied.record != record) {
+            put(cx, &name, record);
+        }
+        let after = check_change(cx)?;
         let application = find_application(&after, name.as_str())?;
         let warnings = status::warnings(cx, &application)?;
         Ok(SavedApplication {
@@ -160,6 +166,25 @@ impl SetApplication {
         Ok(())
     }
 
+    /// Returns the application of this name. A new one may take the name of an implied application, or of one with
+    /// LinOTP's rules whose only connection are the RADIUS clients that it adopts.
+    fn existing<'c>(
+        &self,
+        configuration: &'c Configuration,
+        name: &ApplicationName,
+    ) -> Option<&'c Arc<Application>> {
+        if !self.is_new.unwrap_or_else(|| self.kind.is_some_and(|kind| kind != ApplicationKind::Linotp)) {
+            return configuration.application(name);
+        }
+        let adopted = self.radius_clients.as_deref().unwrap_or_default();
+        configuration.applications.get(name).filter(|found| {
+            let mut clients = found.record.connection.radius_clients.iter();
+            !(found.record.is_linotp()
+                && found.record.is_radius()
+                && clients.all(|own| adopted.contains(own)))
+        })
+    }
+
     /// Returns the record with the requested rules and the stored connection.
     fn updated_record(&self, cx: &mut Context<'_>, name: &ApplicationName) -> Result<ApplicationV1, Stop> {
         // The name is also a segment of the page's URL, where `..` would mean something else.
@@ -169,12 +194,12 @@ impl SetApplication {
             );
             return Err(Refusal::invalid("name", problem).into());
         }
-        let stored = match (find_application(&cx.view.configuration(), name.as_str()), self.is_new) {
-            (Ok(_), Some(true)) => {
+        let stored = match (self.existing(&cx.view.configuration(), name).cloned(), self.is_new) {
+            (Some(_), Some(true)) => {
                 return Err(conflict("name", format!("application {name} already exists")).into());
             }
-            (Err(unknown), Some(false)) => return Err(unknown.into()),
-            (found, _) => found.ok(),
+            (None, Some(false)) => return Err(not_found(name.as_str()).into()),
+            (found, _) => found,
         };
         if self.expected_version.is_some_and(|expected| expected != version(cx, name)) {
             return Err(
@@ -191,21 +216,23 @@ pub(crate) fn find_application(
     configuration: &Configuration,
     name: &str,
 ) -> Result<Arc<Application>, Refusal> {
-    let found = configuration.applications.get(&ApplicationName::from(name.trim())).cloned();
-    found.ok_or_else(|| Refusal::NotFound(format!("application {name} not found")))
+    configuration.application(&name.trim().into()).cloned().ok_or_else(|| not_found(name))
+}
+
+fn not_found(name: &str) -> Refusal {
+    Refusal::NotFound(format!("application {name} not found"))
 }
 
 /// Returns the named application, or all of them.
 fn select(configuration: &Configuration, name: Option<&str>) -> Result<Vec<Arc<Application>>, Refusal> {
     match name {
         Some(name) => Ok(vec![find_application(configuration, name)?]),
-        None => Ok(configuration.applications.values().cloned().collect()),
+        None => {
+            let mut all: Vec<_> = configuration.all_applications().cloned().collect();
+            all.sort_by(|one, other| one.name.cmp(&other.name));
+            Ok(all)
+        }
     }
-}
-
-fn owner_of<'c>(configuration: &'c Configuration, client: &RadiusClientName) -> Option<&'c ApplicationName> {
-    let mut all = configuration.applications.values();
-    all.find(|one| one.record.connection.radius_clients.contains(client)).map(|one| &one.name)
 }
 
 fn version(cx: &mut Context<'_>, name: &ApplicationName) -> u64 {
@@ -221,16 +248,13 @@ fn conflict(parameter: &str, problem: String) -> Refusal {
 }
 
 /// Runs the guards before any warning is computed, and returns the resulting configuration.
-fn check_change(cx: &mut Context<'_>, release: bool) -> Result<Configuration, Stop> {
+fn check_change(cx: &mut Context<'_>) -> Result<Configuration, Stop> {
     escalation::check_writes(cx, Some(SystemRight::Write))?;
     consistency::check_writes(cx)?;
     let after = consistency::pending_configuration(cx);
     if let Some(problem) = consistency::released_caller(&cx.view.configuration(), &after) {
-        if !release {
-            let advice = "disable the application instead, reject other clients, or confirm with 'release'";
-            return Err(Refusal::Conflict(format!("{problem}; {advice}")).about("release").into());
-        }
-        cx.note("callers released to the policies");
+        let advice = "disable the application instead, or narrow the other one first";
+        return Err(Refusal::Conflict(format!("{problem}; {advice}")).into());
     }
     cx.audit.success = true;
     Ok(after)
@@ -240,8 +264,6 @@ fn check_change(cx: &mut Context<'_>, release: bool) -> Result<Configuration, St
 #[derive(Clone, Debug, Default)]
 pub struct RemoveApplication {
     pub name: String,
-    /// Keeps the RADIUS clients, and lets them and the addresses log in under the policies alone.
-    pub release: bool,
 }
 
 impl Request for RemoveApplication {
@@ -253,11 +275,12 @@ impl Request for RemoveApplication {
         let application = find_application(&cx.view.configuration(), &self.name)?;
         cx.note(application.name.as_str());
         cx.audit.realm = application.record.realm.as_str().into();
-        let clients =
-            if self.release { Vec::new() } else { application.record.connection.radius_clients.clone() };
+        let clients = application.record.connection.radius_clients.clone();
         connection::delete_radius_clients(cx, &clients);
-        cx.view.delete(Key::Application(application.name.clone()));
-        check_change(cx, self.release)?;
+        if cx.view.configuration().applications.contains_key(&application.name) {
+            cx.view.delete(Key::Application(application.name.clone()));
+        }
+        check_change(cx)?;
         Ok(clients)
     }
 }
@@ -268,28 +291,14 @@ pub struct ListApplications {
     pub name: Option<String>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ApplicationList {
-    pub applications: Vec<ApplicationEntry>,
-    /// The RADIUS clients that belong to no application.
-    pub other_radius_clients: Vec<RadiusClientEntry>,
-    pub rejects_other_clients: bool,
-}
-
 impl Request for ListApplications {
-    type Reply = ApplicationList;
+    type Reply = Vec<ApplicationEntry>;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<ApplicationList, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let configuration = cx.view.configuration();
         let selected = select(&configuration, self.name.as_deref())?.into_iter();
-        let mut other_radius_clients = configuration.radius_clients.clone();
-        other_radius_clients.retain(|client| owner_of(&configuration, &client.name).is_none());
         cx.audit.success = true;
-        Ok(ApplicationList {
-            applications: selected.map(|one| ApplicationEntry::new(cx, &configuration, one)).collect(),
-            other_radius_clients,
-            rejects_other_clients: configuration.settings.rejects_other_clients(),
-        })
+        Ok(selected.map(|one| ApplicationEntry::new(cx, &configuration, one)).collect())
     }
 }

@@ -10,8 +10,7 @@ mod faults;
 mod finding;
 mod leavers;
 mod namesakes;
-mod one_factor;
-pub(super) mod policies;
+pub(crate) mod policies;
 mod providers;
 mod resolvers;
 #[cfg(test)]
@@ -25,8 +24,7 @@ pub use self::cluster::{
 pub use self::conditions::CheckConditions;
 pub use self::faults::{Fault, FaultKind, check_connection_faults, check_member_faults};
 pub use self::finding::{
-    Administrators, AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk, Severity,
-    SharedResolver,
+    AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk, Severity, SharedResolver,
 };
 pub use self::leavers::check_leavers;
 pub use self::tokens::check_tokens;
@@ -35,10 +33,8 @@ use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::catalogue::access::SystemRight;
-use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::settings::masking::{Syntax, mask};
 use crate::settings::{find, has_path, needs_plaintext, stored_key};
-use crate::user::ResolverSpec;
 
 /// `system/doctor`: records that the findings were viewed. The checks themselves run on every page load and are not
 /// audited.
@@ -63,18 +59,16 @@ impl Request for CheckConfiguration {
     type Reply = Vec<Finding>;
     const AUDITED: bool = false;
     const NEEDS_READ_BARRIER: bool = true;
-    /// Slow because it lists the users of every resolver in the admin realm.
+    /// Slow because it asks every resolver.
     const NEEDS_LONG_TIMEOUT: bool = true;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
-        let configuration = cx.view.configuration();
-        let mut findings = check_stored(cx, configuration.admin_resolvers())?;
-        findings.extend(administrators::check_spare_token(cx)?);
+        let mut findings = check_stored(cx);
+        findings.extend(administrators::check_spare_token(cx));
         findings.extend(administrators::check_role_holders(cx)?);
         findings.extend(resolvers::unavailable(cx)?);
         let mut problems = conditions::check_all(cx)?;
-        problems.extend(one_factor::check_clients(cx)?);
         problems.extend(namesakes::check(cx)?);
         findings.extend(conditions::into_findings(problems));
         Ok(findings)
@@ -90,26 +84,22 @@ impl Request for CheckWithoutDirectories {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
-        let mut local = cx.view.configuration().admin_resolvers().to_vec();
-        local.retain(is_local_admin_resolver);
-        check_stored(cx, &local)
+        Ok(check_stored(cx))
     }
 }
 
-fn check_stored(cx: &mut Context<'_>, admin_resolvers: &[ResolverSpec]) -> Result<Vec<Finding>, Stop> {
+fn check_stored(cx: &mut Context<'_>) -> Vec<Finding> {
     let configuration = cx.view.configuration();
     let mut findings = permissive_settings(&configuration);
     findings.extend(unreadable_settings(&configuration));
     findings.extend(has_path(configuration.settings.selfservice_url()).then_some(Finding::PublicUrlPath));
     findings.extend(policies::risky_actions(&configuration));
-    findings.extend(administrators::check_second_factor(cx, admin_resolvers)?);
+    findings.extend(administrators::check_exemptions(cx));
     findings.extend(unsigned_radius_clients(&configuration));
     findings.extend(self_enrolled_passkeys(&configuration));
     findings.extend(resolvers::unstable_user_ids(&configuration));
-    let unknown = configuration.unknown_resolvers().into_iter();
-    findings.extend(unknown.map(|(policy, resolver)| Finding::UnknownResolver { policy, resolver }));
     findings.extend(providers::check_settings(&configuration, cx.facts.keyring));
-    Ok(findings)
+    findings
 }
 
 fn permissive_settings(Configuration { settings, .. }: &Configuration) -> Vec<Finding> {

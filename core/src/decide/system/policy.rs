@@ -13,6 +13,7 @@ mod names;
 mod preview;
 mod query;
 mod sign_in_lockout;
+mod unknown_names;
 mod write_access;
 
 use std::sync::Arc;
@@ -27,7 +28,7 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, keep_exceptions, seal_secrets, sealed_urls};
 use crate::policy::masking::{mask_actions, unmask_actions, with_actions};
 use crate::policy::validate::{InvalidAction, check_actions, normalize_policy};
-use crate::policy::{Policy, PolicyChanges, Scope, import_export};
+use crate::policy::{Policy, PolicyChanges, PolicyFields, Scope, import_export};
 use crate::record::{Key, PolicyV1, Record};
 use crate::secret::url_password::SECRET_MASK;
 use crate::secret::{Purpose, SealError};
@@ -42,6 +43,7 @@ pub use preview::{ActionEffect, LoginEffect, PolicyImpact, PolicyPreview, Previe
 pub use query::{CheckPolicy, GetPolicy, GetPolicyDef, ListPolicies, PolicyCheckResult, SortBy};
 pub use sign_in_lockout::SIGN_IN_WARNING;
 pub(crate) use sign_in_lockout::{check_sign_in, loses_sign_in};
+pub(crate) use unknown_names::check_policies;
 pub use write_access::PolicyWriters;
 pub(crate) use write_access::writers;
 
@@ -62,6 +64,8 @@ pub struct SetPolicy {
     pub active: Option<String>,
     /// Skips the lockout check.
     pub enforce: bool,
+    /// The names of the fields that keep their stored value if the policy exists.
+    pub kept: Vec<String>,
 }
 
 /// `system/delPolicy`: deletes policies.
@@ -79,6 +83,8 @@ pub struct ImportPolicy {
     pub file: Option<String>,
     /// Reports what would happen without changing anything.
     pub dry_run: bool,
+    /// Rejects realms and resolvers that do not exist.
+    pub is_strict: bool,
 }
 
 /// The policies in an imported file, grouped by outcome.
@@ -157,9 +163,10 @@ impl PolicyWriter {
         if let Some(cause) = policy.first_error() {
             return Err(invalid(cause.to_string()).into());
         }
-        let strict = self.configuration.settings.validates_policy_actions();
-        if let Ok(items) = policy.parsed_actions() {
-            check_actions(&policy.fields.scope, items, strict)
+        if let Ok(items) = policy.parsed_actions()
+            && has_new_actions(&self.configuration, &policy)
+        {
+            check_actions(&policy.fields.scope, items)
                 .map_err(|error| invalid(redacted_error(&error, &policy.record.action)))?;
         }
         let stored = self.configuration.policies.iter().find(|stored| stored.name == name && !cx.is_rollback);
@@ -207,6 +214,12 @@ impl PolicyWriter {
             ))),
         }
     }
+}
+
+/// Stored actions are not validated again, so that a policy with invalid ones can still be limited or disabled.
+fn has_new_actions(configuration: &Configuration, Policy { name, fields, .. }: &Policy) -> bool {
+    let stored = configuration.policies.get(name).map(|stored| &stored.fields);
+    stored.is_none_or(|stored| stored.scope != fields.scope || stored.action != fields.action)
 }
 
 /// Formats an error without leaking secrets. If a secret contains a comma, the part after the comma is parsed as an
@@ -274,16 +287,23 @@ pub(crate) fn seal(cx: &mut Context<'_>, action: &str) -> Result<String, Stop> {
 
 impl SetPolicy {
     /// Builds the record to store. Missing parameters become empty fields.
-    fn record(&self) -> PolicyV1 {
-        let text = |text: &Option<String>| -> Box<str> { text.as_deref().unwrap_or_default().into() };
+    fn record(&self, configuration: &Configuration) -> PolicyV1 {
+        let stored = self.name.as_deref().and_then(|name| configuration.policies.get(&name.into()));
+        let field = |name: &str, given: Option<&str>, read: fn(&PolicyV1) -> &str| -> Box<str> {
+            let kept = stored.filter(|_| self.kept.iter().any(|kept| kept == name));
+            kept.map(|stored| read(&stored.record)).or(given).unwrap_or_default().into()
+        };
         PolicyV1 {
-            action: text(&self.action),
-            scope: text(&self.scope),
-            realm: text(&self.realm),
-            active: self.active.as_deref().unwrap_or("True").into(),
-            user: text(&self.user),
-            client: text(&self.client),
-            time: text(&self.time),
+            action: field("action", self.action.as_deref(), |stored| &stored.action),
+            scope: field("scope", self.scope.as_deref(), |stored| &stored.scope),
+            realm: field("realm", self.realm.as_deref(), |stored| &stored.realm),
+            // A stored `yes` means inactive, but would be saved as active.
+            active: field("active", self.active.as_deref().or(Some("True")), |stored| {
+                if PolicyFields::from_record(stored).active { "True" } else { "False" }
+            }),
+            user: field("user", self.user.as_deref(), |stored| &stored.user),
+            client: field("client", self.client.as_deref(), |stored| &stored.client),
+            time: field("time", self.time.as_deref(), |stored| &stored.time),
         }
     }
 }
@@ -304,7 +324,8 @@ impl Request for SetPolicy {
                 return Err(Refusal::MissingParameter(name).into());
             }
         }
-        PolicyWriter::new(cx).write(cx, name, self.record(), self.enforce)?;
+        let record = self.record(&cx.view.configuration());
+        PolicyWriter::new(cx).write(cx, name, record, self.enforce)?;
         if !self.enforce {
             check_sign_in(cx)?;
         }
@@ -378,12 +399,14 @@ impl Request for ImportPolicy {
             };
             group.push(policy);
         }
+        if self.is_strict {
+            check_policies(&writer.configuration, &writer.resulting_configuration())?;
+        }
         check_sign_in(cx)?;
         imported.stored = import_export::export(file.values().flatten().map(Arc::as_ref));
         if self.dry_run {
             cx.view.discard_writes();
-            cx.view
-                .override_configuration(Arc::new(writer.configuration.with_policy_changes(&writer.changed)));
+            cx.view.override_configuration(Arc::new(writer.resulting_configuration()));
             imported.writers = Some(writers(cx)?);
             cx.audit.info = format!("dry run: {} policies would be imported", imported.count()).into();
         } else {

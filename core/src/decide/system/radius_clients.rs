@@ -18,7 +18,7 @@ use crate::user::{RadiusClientName, TransactionId};
 
 /// Maximum number of RADIUS clients. This bounds the cost of matching each packet against every client's networks.
 const CLIENTS_MAX: usize = 1000;
-const NETWORKS_MAX: usize = 32;
+pub(super) const NETWORKS_MAX: usize = 32;
 pub(super) const NAME_MAX: usize = 64;
 const HOST_NAME_MAX: usize = 253;
 /// Allowed secret length. Short secrets can be cracked from one packet, so RFC 2865 section 3 recommends 16 bytes.
@@ -62,7 +62,7 @@ impl Request for SetRadiusClient {
         let existing = self.existing_client(cx, &name)?;
         let networks = match (&self.addresses, &existing) {
             (None, Some(existing)) => existing.networks.clone(),
-            (text, _) => parse_networks(text.as_deref().unwrap_or_default())?,
+            (text, _) => parse_networks(text.as_deref().unwrap_or_default(), NETWORKS_MAX)?,
         };
         let configuration = cx.view.configuration();
         let realm = match self.realm.as_deref().map(|name| configuration.canonical_realm(name)) {
@@ -196,10 +196,10 @@ impl SetRadiusClient {
     }
 }
 
-pub(super) fn parse_networks(text: &str) -> Result<Vec<Box<str>>, Refusal> {
+pub(super) fn parse_networks(text: &str, max: usize) -> Result<Vec<Box<str>>, Refusal> {
     let words: Vec<&str> = text.split([',', ';']).flat_map(str::split_whitespace).collect();
-    if !(1..=NETWORKS_MAX).contains(&words.len()) {
-        let problem = format!("expected 1 to {NETWORKS_MAX} addresses or networks");
+    if !(1..=max).contains(&words.len()) {
+        let problem = format!("expected 1 to {max} addresses or networks");
         return Err(Refusal::invalid("address", problem));
     }
     let read = |word: &str| {

@@ -1,33 +1,30 @@
 //! The portal's two switches: whether enrolled users manage their tokens there, and whether others may enroll their
 //! first. They work by writing ordinary policies.
 
-use std::net::IpAddr;
-
 use super::doctor::policies::{active_policies, value};
 use super::policy::{DelPolicy, SetPolicy};
 use crate::algo::webauthn::origin;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
-use crate::decide::reports::token_counts::for_each_token;
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::{Policy, PolicySet, Scope};
-use crate::record::TokenType;
+use crate::settings::{PATH_PROBLEM, Settings, base_url, has_path};
 use crate::text::url::Url;
-use crate::token::fido2::domain_of;
+use crate::token::fido2::{domain_of, public_domain};
 use crate::user::PolicyName;
 
 /// The policy that lets users without a token sign in with their password. Disabling self-enrollment deletes only this
 /// policy, so the portal still requires a second factor and passkeys keep working.
 const FIRST_TOKEN_POLICY: &str = "self_enrollment";
 const FIRST_TOKEN_ACTIONS: &str = "mfa_login, mfa_passOnNoToken";
-const PORTAL_POLICY: &str = "self_enrollment_portal";
+/// The policy that lets enrolled users manage their tokens. Every new cluster has it.
+pub const PORTAL_POLICY: &str = "self_enrollment_portal";
 const PORTAL_ACTIONS: &str = "mfa_login, enrollTOTP, enrollFIDO2, enrollTAN, setOTPPIN, setDescription, verify, \
     resync, reset, disable, delete, history";
-const PASSKEY_POLICY: &str = "self_enrollment_passkeys";
 const URL_BYTES_MAX: usize = 255;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -55,8 +52,7 @@ impl SelfEnrollment {
                 .any(|policy| policy.name.as_str() == FIRST_TOKEN_POLICY && waives_mfa(policy)),
             has_portal: active_policies(policies).any(|policy| policy.name.as_str() == PORTAL_POLICY),
             url: url.map(str::to_owned),
-            passkey_domain: url
-                .and_then(|url| active_policies(policies).find_map(|policy| passkey_domain_for(policy, url))),
+            passkey_domain: url.and_then(|url| passkey_domain_at(url, settings, policies)),
             other_policies: others.map(|policy| policy.name.clone()).collect(),
         }
     }
@@ -70,10 +66,18 @@ pub(super) fn allows_enrollment(policy: &Policy) -> bool {
         })
 }
 
-/// Returns the policy's passkey domain if browsers accept that domain at `url`.
-fn passkey_domain_for(policy: &Policy, url: &str) -> Option<String> {
-    let domain = domain_of(&value(policy, &FIDO2_RP_ID)?);
-    origin::is_within_domain(&origin::from_url(url)?, &domain).then_some(domain)
+/// Returns a passkey domain that browsers accept at the public URL. Where a policy sets none, the URL's host applies.
+fn passkey_domain_at(url: &str, settings: &Settings, policies: &PolicySet) -> Option<String> {
+    let page = origin::from_url(url)?;
+    let mut is_overridden = false;
+    for policy in active_policies(policies) {
+        let Some(domain) = value(policy, &FIDO2_RP_ID).map(|raw| domain_of(&raw)) else { continue };
+        if origin::is_within_domain(&page, &domain) {
+            return Some(domain);
+        }
+        is_overridden |= policy.realm().accepts_any();
+    }
+    public_domain(settings).filter(|_| !is_overridden)
 }
 
 /// Returns true for an HTTP or HTTPS URL without credentials, query or fragment.
@@ -126,6 +130,9 @@ impl Request for SetSelfEnrollment {
                 );
                 return Err(Refusal::Invalid(problem).about("url").into());
             }
+            if has_path(url) && configuration.settings.selfservice_base_url() != base_url(url) {
+                return Err(Refusal::Invalid(PATH_PROBLEM.to_owned()).about("url").into());
+            }
             set_plaintext_setting(cx, "selfservice.url", url);
             cx.note(&format!("selfservice.url={url}"));
         }
@@ -136,9 +143,6 @@ impl Request for SetSelfEnrollment {
         }
         if self.enabled || self.portal {
             write_policy(cx, PORTAL_POLICY, Scope::Selfservice, &portal_actions(policies))?;
-            if let Some(url) = new_url.or_else(|| configuration.settings.selfservice_base_url()) {
-                set_passkey_domain(cx, policies, url)?;
-            }
         }
         mark_modified(cx);
         cx.audit.success = true;
@@ -159,7 +163,6 @@ fn check_policy_names(policies: &PolicySet) -> Result<(), Refusal> {
         match policy.name.as_str() {
             FIRST_TOKEN_POLICY => !has_only(Scope::Selfservice, FIRST_TOKEN_ACTIONS),
             PORTAL_POLICY => policy.scope != Some(Scope::Selfservice),
-            PASSKEY_POLICY => policy.scope != Some(Scope::Enrollment),
             _ => false,
         }
     };
@@ -185,33 +188,6 @@ fn portal_actions(policies: &PolicySet) -> String {
     }
 }
 
-/// Sets the passkey domain to the URL's host, unless an administrator has chosen a domain or existing passkeys depend
-/// on the current one.
-fn set_passkey_domain(cx: &mut Context<'_>, policies: &PolicySet, url: &str) -> Result<(), Stop> {
-    let domain = domain_of(url);
-    let is_set_elsewhere = active_policies(policies).any(|policy| {
-        policy.name.as_str() != PASSKEY_POLICY
-            && value(policy, &FIDO2_RP_ID).is_some()
-            && policy.realm().raw_entries().any(|realm| realm == "*")
-    });
-    if is_set_elsewhere || origin::from_url(url).is_none() || domain.parse::<IpAddr>().is_ok() {
-        return Ok(());
-    }
-    if let Some(existing) = policies.get(&PASSKEY_POLICY.into()) {
-        let is_edited = existing.parsed_actions().is_ok_and(|actions| actions.iter().count() > 1);
-        if is_edited || passkey_domain_for(existing, url).is_some() || has_passkeys(cx) {
-            return Ok(());
-        }
-    }
-    write_policy(cx, PASSKEY_POLICY, Scope::Enrollment, &format!("{}={domain}", FIDO2_RP_ID.name))
-}
-
-fn has_passkeys(cx: &Context<'_>) -> bool {
-    let mut found = false;
-    for_each_token(cx.view.untracked_state(), &mut |_, token| found |= token.token_type == TokenType::Fido2);
-    found
-}
-
 /// Writes an active policy. An existing policy keeps its conditions, and a new one applies to all users.
 fn write_policy(cx: &mut Context<'_>, name: &str, scope: Scope, action: &str) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
@@ -232,7 +208,7 @@ fn write_policy(cx: &mut Context<'_>, name: &str, scope: Scope, action: &str) ->
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_policy, add_token, as_root};
+    use crate::decide::fixtures::{add_policy, as_root};
     use crate::decide::test_state::TestState;
 
     fn switch(state: &mut TestState, enabled: bool, url: &str) -> Result<SelfEnrollment, Refusal> {
@@ -259,27 +235,29 @@ mod tests {
     fn an_invalid_url_changes_nothing() {
         let mut state = as_root();
         let long = format!("https://{}", "a".repeat(248));
-        for url in
-            ["otp.example.com", "https://", "https://a,maxtoken=0", "https://u:p@a", "https://a:99999", &long]
-        {
+        for url in [
+            "otp.example.com",
+            "https://",
+            "https://a,maxtoken=0",
+            "https://u:p@a",
+            "https://a:99999",
+            "https://a/otp",
+            &long,
+        ] {
             assert!(switch(&mut state, true, url).is_err(), "{url}");
         }
         assert_eq!(state.run(&GetSelfEnrollment).unwrap(), SelfEnrollment::default());
     }
 
     #[test]
-    fn the_domain_follows_the_url_until_a_passkey_exists() {
+    fn the_domain_follows_the_url_unless_a_policy_sets_it() {
         let mut state = as_root();
-        switch(&mut state, true, "https://a.example").unwrap();
-        assert_eq!(
-            switch(&mut state, true, "https://b.example").unwrap().passkey_domain.unwrap(),
-            "b.example"
-        );
-        add_token(&mut state, "KEY", None, &[]);
-        state.change_token("KEY", |token| token.token_type = TokenType::Fido2);
-        assert_eq!(switch(&mut state, true, "https://c.example").unwrap().passkey_domain, None);
-        let off = switch(&mut state, false, "https://b.example").unwrap();
-        assert_eq!((off.is_enabled, off.passkey_domain.as_deref()), (false, Some("b.example")));
+        let domain = |state: &mut TestState, url| switch(state, false, url).unwrap().passkey_domain;
+        assert_eq!(domain(&mut state, "https://a.example").as_deref(), Some("a.example"));
+        assert_eq!(domain(&mut state, "https://b.example").as_deref(), Some("b.example"));
+        add_policy(&mut state, "webauthn", "enrollment", "fido2_rp_id=b.example", "*");
+        assert_eq!(domain(&mut state, "https://otp.b.example").as_deref(), Some("b.example"));
+        assert_eq!(domain(&mut state, "https://c.example"), None);
     }
 
     #[test]

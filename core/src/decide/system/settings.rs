@@ -7,14 +7,17 @@ mod warnings;
 
 use crate::decide::stored::settings::{mark_modified, remove_setting};
 use crate::settings::masking::{mask, unmask};
-use crate::settings::{branding, check, is_always_secret, needs_plaintext, stored_key, stored_value};
+use crate::settings::{
+    PATH_PROBLEM, branding, check, has_path, is_always_secret, needs_plaintext, stored_key, stored_value,
+};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use self::conditional_update::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
 use self::flat_table::{display_value, value};
 pub(crate) use self::flat_table::{flat_config, setting_syntax};
-pub(crate) use self::warnings::write_warnings;
+pub use self::warnings::is_known_key;
+pub(crate) use self::warnings::{check_written_names, write_warnings};
 use super::provider::{LegacyProviderKey, config_warnings};
 use crate::context::{Context, Request};
 use crate::decide::users::resolver::ResolverField;
@@ -32,7 +35,7 @@ const KEY_LEN_MAX: usize = 255;
 const MASK: &str = "XXXXXXXX";
 
 /// Parameters common to all API calls. They are never stored as settings.
-const CONTROL_PARAMETERS: [&str; 4] = ["session", "httperror", "client", "csrf_token"];
+const CONTROL_PARAMETERS: [&str; 5] = ["session", "httperror", "client", "csrf_token", "strict"];
 
 /// Key prefixes that are read-only in the configuration calls, each with a hint for the error message.
 const RESERVED_PREFIXES: [(&[&str], &str); 5] = [
@@ -187,6 +190,9 @@ impl Entry<'_> {
             // Clients send back whole forms, so a stored invalid value must not block their other changes.
             if value != stored {
                 check(self.key, &value).map_err(|problem| Refusal::invalid(self.key, problem))?;
+                if key == "selfservice.url" && has_path(&value) {
+                    return Err(Refusal::invalid(self.key, PATH_PROBLEM).into());
+                }
             }
             if self.is_secret() && needs_plaintext(self.key) {
                 return Err(Refusal::invalid(self.key, "this setting cannot be stored encrypted").into());

@@ -7,13 +7,15 @@ use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, identify_user};
 use crate::decide::messages::notifications::compose_link_email;
 use crate::decide::messages::outbox::{DeliveryMode, enqueue};
+use crate::decide::person::block;
 use crate::decide::rights::require_enroll_permission;
 use crate::decide::stored::sessions;
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
+use crate::decide::stored::tokens::change_token;
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decide::tokens::pending::EnrollmentOrigin;
 use crate::decision::{Refusal, Stop};
-use crate::record::{SessionStage, SessionV1, TokenType};
+use crate::record::{Pin, SessionStage, SessionV1, TokenType};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
 use crate::token::init::{Init, SeedSource};
@@ -67,9 +69,14 @@ impl Request for Invite {
         let user = identified.into_new_owner()?.ok_or(Refusal::MissingParameter("user"))?;
         let serial = prepare_token(cx, &token, &user)?;
         link_issuer::record(cx, &serial);
+        // Nobody would tell an administrator the random PIN of a policy for all realms.
+        if user.is_administrator() && token.pin.is_none() {
+            change_token(cx, &serial, |token| token.pin = Pin::Unset);
+        }
         let mut invitation = create_link(cx, &user, serial, LIFETIME_HOURS)?;
         let id = fresh_id(cx, 0)?;
         if self.send_email
+            && link_base_url(&cx.view.configuration()).is_ok()
             && let Some(message) =
                 compose_link_email(cx, &user, (&invitation.serial, &id), &invitation.link, LIFETIME_HOURS)?
         {
@@ -100,23 +107,30 @@ pub(crate) fn link_base_url(configuration: &Configuration) -> Result<&str, Refus
 }
 
 pub(crate) fn link_url(configuration: &Configuration, secret: &SecretText) -> Result<SecretText, Refusal> {
-    Ok(SecretText::new(format!("{}/selfservice/link?key={}", link_base_url(configuration)?, secret.expose())))
+    Ok(link_at(link_base_url(configuration)?, secret))
 }
 
-/// Creates a link to a pending token.
+fn link_at(base_url: &str, secret: &SecretText) -> SecretText {
+    SecretText::new(format!("{base_url}/selfservice/link?key={}", secret.expose()))
+}
+
+/// Creates a link to a pending token. Administrators are added before the public URL is set, and then get only a path.
 pub(crate) fn create_link(
     cx: &mut Context<'_>,
     user: &KnownUser,
     serial: Serial,
     hours: u64,
-) -> Result<Invitation, Refusal> {
+) -> Result<Invitation, Stop> {
     let configuration = cx.view.configuration();
-    link_base_url(&configuration)?;
+    let base_url =
+        link_base_url(&configuration).or_else(|unset| user.is_administrator().then_some("").ok_or(unset))?;
+    if block::find(cx, user)?.is_some() {
+        return Err(Refusal::Conflict(format!("user {} is blocked; unblock them first", user.login)).into());
+    }
     let session = SessionV1 {
         enrolling_token: Some(serial.clone()),
         ..sessions::new(cx, user, SessionStage::Invited, hours * 3600)
     };
     let IssuedSession { secret, expires_at } = sessions::issue(cx, SessionKind::Link, session, None);
-    let link = link_url(&configuration, &secret)?;
-    Ok(Invitation { serial, link, expires_at, sent_to: None })
+    Ok(Invitation { serial, link: link_at(base_url, &secret), expires_at, sent_to: None })
 }

@@ -10,6 +10,7 @@ use super::enrollment_policies::{
     stored_pin,
 };
 use super::lost_device::is_lost;
+use super::ownership;
 use super::revocation::user::revoke_access;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::undo_journal;
@@ -273,8 +274,9 @@ impl Request for Assign {
             });
             clear_failures(cx, serial);
             // Giving the token to the next holder of its owner's ID may leave it unchanged.
-            if owner.is_some() {
+            if let Some(user) = &owner {
                 departure::end(cx, serial);
+                ownership::record_login(cx, serial, &user.login);
             }
         }
         match &owner {

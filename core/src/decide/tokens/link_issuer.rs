@@ -1,38 +1,48 @@
-//! An enrollment link works only while its administrator could still create it, because they may have kept a copy.
-//!
-//! Links of bulk invitations are only ever mailed to their users, so they have no issuer.
+//! An enrollment link works only while its issuer could still create it: an administrator, an API key, or whoever
+//! started its invitation job.
 
 use std::sync::Arc;
 
-use super::pending::{INVITED_BY_PREFIX, open_invitation_with_expiry};
+use super::pending::{INVITED_BY_PREFIX, is_first_factor_only, open_invitation_with_expiry};
 use crate::context::Context;
 use crate::context::view::View;
+use crate::decide::admins::api_key::{self, administrator_of_key};
+use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::admins::session::administrator_from_entry;
 use crate::decide::directory::user::{
-    KnownUser, UserLookup, UserParams, UserResolution, tokens_of, user_by_id,
+    KnownUser, UserLookup, UserParams, UserResolution, tokens_of, user_by_id, user_by_login,
 };
 use crate::decide::person::account_status::BlockReason;
 use crate::decide::rights::{require_enroll_permission, require_unprotected_users};
+use crate::decide::rollout::job_store::{all_jobs, job_key};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::facts::{Administrator, Caller, Facts};
 use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, Key, TokenV1, token_info};
-use crate::resolver::resolver_name::is_local_admin_resolver;
+use crate::record::{InvitationJobV1, Key, Record, TokenV1, token_info};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::time::UnixMillis;
-use crate::user::{Owner, Serial};
+use crate::user::{Owner, ResolverSpec, Serial};
 
-fn keys() -> [String; 2] {
-    ["resolver", "id"].map(|part| format!("{INVITED_BY_PREFIX}_{part}"))
+/// Returns the token info keys of an administrator's resolver and ID, and of an API key's name.
+fn keys() -> [String; 3] {
+    ["resolver", "id", "key"].map(|part| format!("{INVITED_BY_PREFIX}_{part}"))
 }
 
-/// Records the signed-in administrator as the issuer of a pending token.
-pub(super) fn record(cx: &mut Context<'_>, serial: &Serial) {
-    let Some(Owner { resolver, user_id }) = cx.facts.caller.session.as_ref().map(|session| &session.owner)
-    else {
-        return;
-    };
-    let values = [resolver.as_str(), user_id.as_str()].map(|text| InfoValue::Text(text.into()));
-    change_token(cx, serial, |token| token.info.extend(keys().into_iter().map(Into::into).zip(values)));
+/// Records the caller as the issuer of a pending token.
+pub(crate) fn record(cx: &mut Context<'_>, serial: &Serial) {
+    let caller = cx.facts.caller;
+    let account = caller.session.as_ref().map(|session| &session.owner);
+    let key = caller.administrator.as_ref().filter(|found| found.realm == api_key::REALM);
+    let values = [
+        account.map(|account| account.resolver.as_str()),
+        account.map(|account| account.user_id.as_str()),
+        key.map(|key| key.login.as_str()),
+    ];
+    change_token(cx, serial, |token| {
+        for (name, value) in keys().iter().zip(values).filter_map(|(name, value)| Some((name, value?))) {
+            token_info::set_text(&mut token.info, name, value);
+        }
+    });
 }
 
 /// Returns the pending token of an invitation whose link still works for `user`, and when that link expires.
@@ -58,43 +68,100 @@ pub(crate) fn has_lost_its_issuer(
     user: &KnownUser,
     (serial, token): (&Serial, &TokenV1),
 ) -> Result<bool, Stop> {
-    let [Some(resolver), Some(user_id)] = keys().map(|key| token_info::text(&token.info, &key)) else {
-        return Ok(false);
+    let issued = Key::Token(serial.clone());
+    let (issuer, at) = match keys().map(|key| token_info::text(&token.info, &key)) {
+        [Some(resolver), Some(user_id), _] => {
+            let account = Owner { resolver: resolver.into(), user_id: user_id.into() };
+            let is_known = cx.view.configuration().admin_resolvers().contains(&account.resolver);
+            let found = if is_known { user_by_id(cx, &account)? } else { UserLookup::Absent };
+            (active_administrator(cx, &account.resolver, found, &issued)?, token.created_at)
+        }
+        [.., Some(name)] => (active_key(cx, name, &issued), token.created_at),
+        _ if is_first_factor_only(token) => {
+            // Only one job of a realm creates links at a time, and it stays listed for as long as they last.
+            let mut jobs = all_jobs(cx.view.untracked_state()).into_iter();
+            let job = jobs.find(|job| job.realm == user.realm && job.started_at <= token.created_at);
+            let Some(job) = job else { return Ok(false) };
+            (issuer_of_job(cx, &job)?, job.started_at)
+        }
+        _ => return Ok(false),
     };
-    let account = Owner { resolver: resolver.into(), user_id: user_id.into() };
-    if !cx.view.configuration().admin_resolvers().contains(&account.resolver) {
-        return Ok(true);
+    let params = UserParams { realm: Some(user.realm.to_string()), ..UserParams::login(&user.login) };
+    let is_allowed = may_issue(cx, issuer, at, |cx| {
+        require_enroll_permission(cx, token.token_type, &params, &UserResolution::Known(user.clone()), None)?;
+        require_unprotected_users(cx, &[user.owner.clone()].into())
+    })?;
+    Ok(!is_allowed)
+}
+
+/// Returns the administrator or API key that has started a job, unless it is gone or disabled.
+pub(crate) fn issuer_of_job(
+    cx: &mut Context<'_>,
+    job: &InvitationJobV1,
+) -> Result<Option<Administrator>, Stop> {
+    let nameless_key = administrator_of_key("");
+    if let Some(name) = job.started_by.strip_suffix(&audit_name(&nameless_key)) {
+        return Ok(active_key(cx, name, &job_key(job.id)));
     }
-    let entry = match user_by_id(cx, &account)? {
-        UserLookup::Absent => return Ok(true),
+    for resolver in cx.view.configuration().admin_resolvers() {
+        let nameless = Administrator {
+            realm: ADMIN_REALM.to_owned(),
+            resolver: resolver.clone(),
+            ..nameless_key.clone()
+        };
+        if let Some(login) = job.started_by.strip_suffix(&audit_name(&nameless)) {
+            let found = user_by_login(cx, resolver, login)?;
+            return active_administrator(cx, resolver, found, &job_key(job.id));
+        }
+    }
+    Ok(None)
+}
+
+fn active_key(cx: &mut Context<'_>, name: &str, issued: &Key) -> Option<Administrator> {
+    let key = Key::ApiKey(name.into());
+    let Record::ApiKey(record) = cx.view.get(&key)? else { return None };
+    let is_valid = !record.is_invalidated() && record.expires_at.is_none_or(|end| cx.facts.now < end);
+    (is_valid && !is_younger(cx, &key, issued)).then(|| administrator_of_key(name))
+}
+
+fn active_administrator(
+    cx: &mut Context<'_>,
+    resolver: &ResolverSpec,
+    found: UserLookup,
+    issued: &Key,
+) -> Result<Option<Administrator>, Stop> {
+    let entry = match found {
+        UserLookup::Absent => return Ok(None),
         UserLookup::Unavailable(outage) => return Err(outage.refusal("check who sent the link").into()),
         UserLookup::Entry(entry) => entry,
     };
-    // A local account has no ID but its name, so one that is younger than the token is somebody else's.
-    let mut created = |key| cx.view.read(&key).map(|slot| slot.created);
-    let is_namesake = is_local_admin_resolver(&account.resolver)
-        && created(Key::Admin(entry.login.as_str().into())) > created(Key::Token(serial.clone()));
-    Ok(is_namesake
-        || BlockReason::check_administrator(cx, &account, &entry)?.is_some()
-        || !may_issue(cx, administrator_from_entry(&entry, "", &account.resolver), user, token)?)
+    let account = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+    let is_gone = (is_local_admin_resolver(resolver)
+        && is_younger(cx, &Key::Admin(entry.login.as_str().into()), issued))
+        || BlockReason::check_administrator(cx, &account, &entry)?.is_some();
+    Ok((!is_gone).then(|| administrator_from_entry(&entry, "", resolver)))
 }
 
-/// Repeats the invitation's checks under today's policies, at its own time and from any address.
-fn may_issue(
+/// A key or a local account has no ID but its name, so one that is younger than what it has issued is a namesake.
+fn is_younger(cx: &mut Context<'_>, issuer: &Key, issued: &Key) -> bool {
+    let issued = cx.view.untracked_state().record(issued).map(|slot| slot.created);
+    cx.view.read(issuer).map(|slot| slot.created) > issued
+}
+
+/// Repeats an invitation's checks under today's policies, at its own time and from any address.
+pub(crate) fn may_issue(
     cx: &mut Context<'_>,
-    issuer: Administrator,
-    user: &KnownUser,
-    token: &TokenV1,
+    issuer: Option<Administrator>,
+    at: UnixMillis,
+    checks: impl FnOnce(&mut Context<'_>) -> Result<(), Stop>,
 ) -> Result<bool, Stop> {
-    let caller = Caller { administrator: Some(issuer), session: None, ..cx.facts.caller.clone() };
+    if issuer.is_none() {
+        return Ok(false);
+    }
+    let caller = Caller { administrator: issuer, session: None, ..cx.facts.caller.clone() };
     let view = View::new(cx.view.untracked_state(), cx.view.configuration());
-    let mut as_issuer = Context::new(view, Facts { caller: &caller, now: token.created_at, ..cx.facts });
-    let params = UserParams { realm: Some(user.realm.to_string()), ..UserParams::login(&user.login) };
-    let result = as_issuer.as_login_from("", |cx| {
-        require_enroll_permission(cx, token.token_type, &params, &UserResolution::Known(user.clone()), None)?;
-        require_unprotected_users(cx, &[user.owner.clone()].into())
-    });
-    match result {
+    let mut as_issuer = Context::new(view, Facts { caller: &caller, now: at, ..cx.facts });
+    match as_issuer.as_login_from("", checks) {
         Err(Stop::Refuse(_)) if as_issuer.resolver_unavailable => {
             Err(Refusal::Unavailable("failed to check who sent the link".to_owned()).into())
         }

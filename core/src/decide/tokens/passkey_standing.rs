@@ -4,7 +4,6 @@
 use super::pending::EnrollmentOrigin;
 use crate::context::view::TokenChange;
 use crate::context::{Context, TokenIntent};
-use crate::decide::directory::known_logins::last_known_login;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, is_on};
 use crate::decide::stored::sessions;
@@ -44,10 +43,7 @@ pub(crate) fn replaces_password(
     serial: &Serial,
 ) -> Result<bool, Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(false) };
-    // A new login may be a new holder of the ID, whose predecessor's departure nobody saw.
-    let is_same_holder = user.owner.has_permanent_id()
-        || last_known_login(cx, serial).is_none_or(|login| user.has_login(&login));
-    Ok((is_same_holder && has_standing(cx.view.untracked_state(), serial, &token))
+    Ok(has_standing(cx.view.untracked_state(), serial, &token)
         || is_on(cx, &FIDO2_WITHOUT_PASSWORD, PolicyTarget::user(user))?)
 }
 

@@ -179,7 +179,7 @@ impl ShowTokens {
                         && leavers.is_none_or(|filter| filter.may_match(state, serial, token))
                 };
                 let orphans = match leavers {
-                    Some(LeaverFilter::Orphaned) => {
+                    Some(filter @ (LeaverFilter::Orphaned | LeaverFilter::Suspended)) => {
                         let owned = self.candidates(
                             cx,
                             &owners,
@@ -187,7 +187,7 @@ impl ShowTokens {
                             &passes,
                             &mut GroupCounts::default(),
                         );
-                        Some(leaver_filter::orphans_among(cx, owned)?)
+                        Some(leaver_filter::confirm(cx, filter, owned)?)
                     }
                     Some(LeaverFilter::Unused(_)) | None => None,
                 };

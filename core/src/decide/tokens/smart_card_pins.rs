@@ -17,11 +17,6 @@ const SEPARATOR: char = '\n';
 
 impl CardPins {
     #[must_use]
-    pub const fn from_user_pin(pin: SecretText) -> Self {
-        Self { user: Some(pin), security_officer_pin: None }
-    }
-
-    #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.user.is_none() && self.security_officer_pin.is_none()
     }

@@ -1,7 +1,6 @@
 //! Decides whether a token may be put back into an earlier state.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use super::limits::Limits;
 use super::outcome::SkipReason;
@@ -59,7 +58,7 @@ impl<'a> Eligibility<'a> {
         let affected = affected_realms(cx, &self.forwards, &entry.serial, current, Some(restored));
         let reason = if !self.permissions.may_undo(entry, current)
             || !self.permissions.covers(entry, &affected)
-            || forward_target(cx, &entry.token).is_some_and(|target| !granted.covers_token(&target))
+            || cx.view.forward_target(&entry.token).is_some_and(|(_, target)| !granted.covers_token(&target))
         {
             SkipReason::NotAllowed
         } else if self.protected.contains(&entry.serial) {
@@ -88,10 +87,6 @@ impl<'a> Eligibility<'a> {
     }
 }
 
-fn forward_target(cx: &mut Context<'_>, token: &TokenV1) -> Option<Arc<TokenV1>> {
-    cx.view.token(&token_info::text(&token.info, FORWARD_SERIAL)?.into())
-}
-
 /// Returns the tokens that an administrator who has a permission that the caller lacks can use, or could use before.
 ///
 /// The escalation guard would reject the whole batch because of one such token, and it does not know former owners.
@@ -108,7 +103,9 @@ pub(super) fn protected_serials(
         for entry in entries_of(cx, serial) {
             users.push((serial.clone(), entry.token.owner.clone()));
             users.extend(
-                forward_target(cx, &entry.token).map(|target| (serial.clone(), target.owner.clone())),
+                cx.view
+                    .forward_target(&entry.token)
+                    .map(|(_, target)| (serial.clone(), target.owner.clone())),
             );
         }
     }

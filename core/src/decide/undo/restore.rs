@@ -11,12 +11,12 @@ use super::permissions::Permissions;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::context::{Context, Request, TokenIntent};
+use crate::decide::directory::known_logins::recorded_login;
 use crate::decide::directory::users_by_id;
 use crate::decide::person;
 use crate::decide::rights::token_selection::audit_realms;
 use crate::decide::tokens::pending::is_pending;
 use crate::decide::tokens::revocation::{allow_pairing, has_new_credential, is_enrolled};
-use crate::decide::tokens::trust;
 use crate::decide::tokens::undo_journal::{
     BYTES_PER_TRANSACTION_MAX, entries_of, estimated_bytes, key_of, put_with_current_key,
 };
@@ -186,7 +186,7 @@ fn remember_use(cx: &mut Context<'_>, entry: &UndoEntryV1, holder: &Owner) {
     }
     let (before, now) = (&entry.usage, cx.view.usage(&entry.serial));
     if now.next_counter > before.next_counter || now.last_success_at > before.last_success_at {
-        let login = trust::stored(cx, &entry.serial).and_then(|record| record.login);
+        let login = recorded_login(cx, &entry.serial);
         person::required::remember(cx, holder, login.as_deref().unwrap_or_default());
     }
 }

@@ -71,7 +71,7 @@ pub fn find_unusable_reason(
     usage: &UsageV1,
     context: UsageContext<'_>,
 ) -> Result<Option<UnusableReason>, InvalidTokenInfo> {
-    let is_other_realm = |realm: &RealmName| !token.realms.is_empty() && !token.realms.contains(realm);
+    let is_other_realm = |realm: &RealmName| !token.is_valid_in(realm);
     if context.realm.is_some_and(is_other_realm) {
         return Ok(Some(UnusableReason::RealmMismatch));
     }

@@ -7,7 +7,7 @@
 //!
 //! The lock state lives in the usage record's `info` map.
 
-use crate::decide::protection::{familiar, unfamiliar};
+use crate::decide::protection::unfamiliar;
 use crate::decide::token_holder::TokenHolder;
 use crate::policy::value::LockDuration;
 use std::sync::Arc;
@@ -215,7 +215,7 @@ pub(crate) fn reject_if_unfamiliar(
         return Ok(true);
     }
     // A forward token must not add to the guesses at its target.
-    match familiar::forward_target(cx, token) {
+    match cx.view.forward_target(token) {
         Some((serial, target)) => count_if_locked(cx, None, (&serial, &target)),
         None => Ok(false),
     }

@@ -3,10 +3,14 @@
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{KnownUser, UserParams, identify_user, queue_key, realms_of, tokens_of};
+use crate::decide::directory::subject::confirm_holder;
+use crate::decide::directory::user::{
+    KnownUser, RequestUser, UserParams, UserResolution, identify_user, queue_key, realms_of, tokens_of,
+};
 use crate::decide::person::{block, departure, required};
 use crate::decide::rights::{granted_realms, require_unprotected_users, require_user};
-use crate::decide::tokens::revocation::user::revoke_access;
+use crate::decide::tokens::ownership;
+use crate::decide::tokens::revocation::user::{or_last_known, revoke_access};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{BlockV1, BlocksV1};
@@ -31,9 +35,9 @@ pub struct BlockSummary {
     pub has_changed: bool,
     /// The user's other realms, in which the opposite applies.
     pub other_realms: Vec<RealmName>,
-    /// The suspended tokens that work again, because their owner has returned under the same login.
+    /// The suspended tokens that work again, because their owner has returned or was renamed.
     pub resumed: Vec<Serial>,
-    /// The tokens that stay suspended, because they were another login's.
+    /// The tokens that stay suspended, because their owner is known to have left.
     pub suspended: Vec<Serial>,
 }
 
@@ -47,10 +51,23 @@ impl Request for SetBlocked {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<BlockSummary, Stop> {
-        let user = self.find_user(cx)?;
+        // The cache may still have a former holder of the login.
+        let identified = cx.uncached(|cx| identify_user(cx, &self.user))?;
+        let identified = if self.is_blocked { or_last_known(cx, identified) } else { identified };
+        require_user(
+            cx,
+            if self.is_blocked { &admin::DISABLE } else { &admin::ENABLE },
+            &self.user,
+            &identified,
+        )?;
+        let is_present = !identified.is_unmatched();
+        let user = self.find_user(cx, identified)?;
         let (has_changed, (resumed, suspended)) = match self.is_blocked {
             true => (add_block(cx, &user)?, Default::default()),
-            false => (lift_block(cx, &user)?, resume_tokens(cx, &user)),
+            false => (
+                lift_block(cx, &user)?,
+                if is_present { resume_tokens(cx, &user) } else { Default::default() },
+            ),
         };
         let mut other_realms: Vec<_> = user.owners().flat_map(|own| realms_of(cx, own)).collect();
         other_realms.sort_unstable();
@@ -99,18 +116,15 @@ impl SetBlocked {
         Ok(covered)
     }
 
-    fn find_user(&self, cx: &mut Context<'_>) -> Result<KnownUser, Stop> {
-        // The cache may still have a former holder of the login.
-        let identified = cx.uncached(|cx| identify_user(cx, &self.user))?;
-        require_user(
-            cx,
-            if self.is_blocked { &admin::DISABLE } else { &admin::ENABLE },
-            &self.user,
-            &identified,
-        )?;
+    fn find_user(&self, cx: &mut Context<'_>, identified: UserResolution) -> Result<KnownUser, Stop> {
+        if let UserResolution::Unknown(RequestUser { login, realm: Some(realm) }) = &identified
+            && let Some(account) = block::account_named(cx, login, realm).filter(|_| !self.is_blocked)
+        {
+            return Ok(KnownUser::recorded(&account, login, realm.clone()));
+        }
         let user = identified.into_new_owner()?.ok_or(Refusal::MissingParameter("user"))?;
         require_unprotected_users(cx, &user.owners().cloned().collect())?;
-        if user.is_administrator() || is_local_admin_resolver(&user.owner.resolver) {
+        if self.is_blocked && (user.is_administrator() || is_local_admin_resolver(&user.owner.resolver)) {
             let text = format!(
                 "users cannot be blocked in {ADMIN_REALM}; name their own realm, or remove the administrator"
             );
@@ -130,6 +144,7 @@ fn add_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     let has_changed = block::find(cx, user)?.is_none();
     let new = BlockV1 { at: cx.facts.now, by: caller.map_or("", |caller| &caller.login).into() };
     for owner in user.owners() {
+        block::record_login(cx, owner, &user.login);
         let mut realms = block::stored(cx, owner).map(|blocks| blocks.realms.clone()).unwrap_or_default();
         if !realms.contains_key(&user.realm) {
             realms.insert(user.realm.clone(), new.clone());
@@ -145,6 +160,8 @@ fn add_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
 
 fn lift_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     let mut has_changed = required::block_forwarding(cx, user, false)?;
+    // This confirms a rename, after which the blocks in other realms apply again.
+    user.owners().for_each(|own| block::record_login(cx, own, &user.login));
     for account in block::blocked_accounts(cx, user)? {
         if let Some(mut blocks) = block::stored(cx, &account).map(Arc::unwrap_or_clone)
             && blocks.realms.remove(&user.realm).is_some()
@@ -161,8 +178,12 @@ fn resume_tokens(cx: &mut Context<'_>, user: &KnownUser) -> (Vec<Serial>, Vec<Se
     let (mut resumed, mut suspended) = (Vec::new(), Vec::new());
     for serial in tokens_of(cx, user) {
         match departure::find(cx, &serial, Some(&user.entry)) {
-            Some(left) if user.has_login(&left.login) => {
+            Some(suspension) if suspension.may_resume => {
+                if let Some(token) = cx.view.token(&serial) {
+                    confirm_holder(cx, user, &serial, &token);
+                }
                 departure::end(cx, &serial);
+                ownership::record_login(cx, &serial, &user.login);
                 cx.note(&format!("token {serial} is no longer suspended"));
                 resumed.push(serial);
             }

@@ -67,12 +67,15 @@ actions! { SETTINGS in Selfservice;
     EDIT_SMS: i64 = "edit_sms", OneOf(&["0", "1"]);
     /// If 0, an e-mail token must use the user's address from the resolver.
     EDIT_EMAIL: i64 = "edit_email", OneOf(&["0", "1"]);
-    /// Users log in with password and OTP.
+    /// All users sign in with their password and a token. Without this action, only those who have a token need it.
     ///
     /// # Details
     ///
     /// This action, `mfa_3_fields` and the page texts are needed before the user is known, so only a policy's client
     /// and time limit them.
+    ///
+    /// With `mfa_login=false` or `fresh_factor=0`, the policy's users sign in with their password alone, unless another
+    /// policy turns the action on.
     MFA_LOGIN: bool = "mfa_login";
     /// The login page has a separate field for the OTP.
     MFA_3_FIELDS: bool = "mfa_3_fields";

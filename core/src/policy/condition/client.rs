@@ -117,12 +117,14 @@ impl ClientCondition {
         self.entries.iter().filter_map(|entry| entry.nas)
     }
 
-    /// Matches a client. A `*` takes priority over exclusions, and all networks are equally specific.
+    /// Returns true if the column matches every client.
+    pub(crate) fn accepts_any(&self) -> bool {
+        self.matches_all && !self.excludes_all && self.entries.iter().all(|entry| !entry.is_negated)
+    }
+
+    /// Matches a client. An exclusion always wins, and all networks are equally specific.
     #[must_use]
     pub fn specificity(&self, client: RequestClient) -> Option<Specificity> {
-        if self.matches_all {
-            return Some(Specificity::Wildcard);
-        }
         if self.excludes_all {
             return None;
         }
@@ -137,7 +139,7 @@ impl ClientCondition {
                 Specificity::Exact
             }));
         }
-        class
+        if self.matches_all { Some(Specificity::Wildcard) } else { class }
     }
 }
 
@@ -165,7 +167,10 @@ mod tests {
         check(networks, "127.0.0.1", None);
         check("-10.1.2.3, 10.0.0.0/8", "10.1.2.3", None);
         check("10.0.0.0/8, -10.1.2.3", "10.1.2.3", None);
-        check("*, -10.1.2.3", "10.1.2.3", wildcard);
+        check("*, -10.1.2.3", "10.1.2.3", None);
+        check("*, -10.1.2.3", "10.1.2.4", wildcard);
+        check("*, 10.1.2.4", "10.1.2.4", wildcard);
+        check("*, -nas:admin", "10.1.2.3 nas:admin", None);
         check("-10.1.2.3", "10.1.2.4", None);
         check("-*", "10.1.2.4", None);
         check("10.1.2.4, -*", "10.1.2.4", None);

@@ -1,15 +1,14 @@
 //! Parsing and matching of a policy's realm column.
 
 use super::{Specificity, entries, split_negation};
+use crate::user::RealmName;
 
 /// Realm names, compared literally and case-insensitively.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RealmCondition {
     matches_all: bool,
-    /// Lowercase realm names, each paired with a flag that is true if the realm is excluded.
-    names: Vec<(bool, Box<str>)>,
-    /// Lowercase entries, including any negation sign.
-    raw_entries: Vec<Box<str>>,
+    included: Vec<Box<str>>,
+    excluded: Vec<Box<str>>,
 }
 
 impl RealmCondition {
@@ -17,43 +16,51 @@ impl RealmCondition {
     #[must_use]
     pub fn parse(text: &str) -> Self {
         let mut condition = Self::default();
-        for entry in entries(text, ',') {
-            let lowercase = entry.to_lowercase();
-            let (negated, name) = split_negation(&lowercase);
-            condition.matches_all |= lowercase == "*";
-            condition.names.push((negated, name.into()));
-            condition.raw_entries.push(lowercase.into());
+        for entry in entries(&text.to_lowercase(), ',') {
+            match split_negation(entry) {
+                (false, "*") => condition.matches_all = true,
+                (false, name) => condition.included.push(name.into()),
+                (true, name) => condition.excluded.push(name.into()),
+            }
         }
         condition
     }
 
-    /// Matches a lowercase realm name. A `*` takes priority over exclusions.
+    /// Matches a lowercase realm name. An exclusion always wins.
     #[must_use]
     pub fn specificity(&self, realm: &str) -> Option<Specificity> {
-        if self.matches_all {
-            return Some(Specificity::Wildcard);
+        let has_realm = |names: &[Box<str>]| names.iter().any(|name| **name == *realm);
+        if has_realm(&self.excluded) {
+            None
+        } else if self.matches_all {
+            Some(Specificity::Wildcard)
+        } else {
+            has_realm(&self.included).then_some(Specificity::Exact)
         }
-        let mut class = None;
-        for (negated, name) in &self.names {
-            if **name != *realm {
-                continue;
-            }
-            if *negated {
-                return None;
-            }
-            class = Some(Specificity::Exact);
-        }
-        class
+    }
+
+    /// Returns true if the column matches every realm.
+    pub(crate) fn accepts_any(&self) -> bool {
+        self.matches_all && self.excluded.is_empty()
     }
 
     /// Returns the lowercase names, whether included or excluded.
-    pub fn names(&self) -> impl Iterator<Item = &str> {
-        self.names.iter().map(|(_, name)| &**name)
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        self.included.iter().chain(&self.excluded).map(|name| &**name)
     }
 
-    /// Returns the unparsed entries. An administrator may access the realms listed in any applicable policy.
-    pub fn raw_entries(&self) -> impl Iterator<Item = &str> {
-        self.raw_entries.iter().map(|entry| &**entry)
+    /// Returns the realms that a permission with this column covers, or `*` for all. They need not exist.
+    pub(crate) fn covered<'a>(&'a self, existing: impl Iterator<Item = &'a RealmName>) -> Vec<&'a str> {
+        if self.accepts_any() {
+            return vec!["*"];
+        }
+        let others = existing.map(RealmName::as_str).filter(|_| self.matches_all);
+        self.names().chain(others).filter(|name| self.specificity(name).is_some()).collect()
+    }
+
+    /// Returns true for all realms but some, which includes those that do not exist yet.
+    pub(crate) fn is_all_except(&self) -> bool {
+        self.matches_all && !self.excluded.is_empty()
     }
 }
 
@@ -66,8 +73,9 @@ mod tests {
         for (text, realm, expected) in [
             ("R1", "r1", Some(Specificity::Exact)),
             ("r1,r2", "r2", Some(Specificity::Exact)),
-            ("*, -r1", "r1", Some(Specificity::Wildcard)),
-            ("-r1, *", "r1", Some(Specificity::Wildcard)),
+            ("*, -r1", "r1", None),
+            ("!R1, *", "r1", None),
+            ("-r1, *", "r2", Some(Specificity::Wildcard)),
             ("r1, *", "r1", Some(Specificity::Wildcard)),
             ("-r1", "r2", None),
             ("!r1, r2", "r2", Some(Specificity::Exact)),
@@ -86,8 +94,12 @@ mod tests {
     }
 
     #[test]
-    fn raw_entries_keep_negation_prefix() {
-        let condition = RealmCondition::parse("R1, -r2,, *");
-        assert_eq!(condition.raw_entries().collect::<Vec<_>>(), ["r1", "-r2", "*"]);
+    fn a_permission_covers_no_excluded_realm() {
+        let existing = ["r1", "r2", "r3"].map(RealmName::from);
+        for (text, expected) in
+            [("R1, *", "*"), ("*, -r2", "r1 r3"), ("r1, r2, -r2, gone", "r1 gone"), ("-r1", "")]
+        {
+            assert_eq!(RealmCondition::parse(text).covered(existing.iter()).join(" "), expected, "{text}");
+        }
     }
 }

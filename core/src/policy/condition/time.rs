@@ -10,7 +10,7 @@ use crate::time::time_zone::WallTime;
 
 pub use normalize::{never_matches_warning, normalize};
 
-/// Time windows, evaluated in order.
+/// Time windows, and exclusions from them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimeCondition(Vec<Entry>);
 
@@ -110,10 +110,6 @@ impl Entry {
 }
 
 impl TimeCondition {
-    pub(crate) fn is_always(&self) -> bool {
-        self.0.first() == Some(&Entry::Always)
-    }
-
     pub fn parse(text: &str) -> Result<Self, InvalidTime> {
         let mut windows: Vec<Entry> =
             entries(text, ';').map(Entry::parse).collect::<Result<_, InvalidTime>>()?;
@@ -126,14 +122,17 @@ impl TimeCondition {
         Ok(Self(windows))
     }
 
-    /// Returns true if the condition matches at `time`. The first `*` entry or matching exclusion ends the evaluation.
+    /// Returns true if the condition matches at `time`. An exclusion always wins.
     #[must_use]
     pub fn matches(&self, time: WallTime) -> bool {
         let WallTime { minute, hour, day, month, weekday, year } = time;
         let values = [minute, hour, day, month, weekday, year];
         let mut matched = false;
         for entry in &self.0 {
-            let Entry::Window { negated, fields } = entry else { return true };
+            let Entry::Window { negated, fields } = entry else {
+                matched = true;
+                continue;
+            };
             if !fields.iter().zip(values).all(|(field, value)| field.matches(value)) {
                 continue;
             }
@@ -177,7 +176,8 @@ mod tests {
             ("*/15 * * * * *", at(10, 46, 2), false),
             ("0-30/5 * * * * *", at(10, 10, 2), false),
             ("* 22-6 * * * *", at(23, 0, 2), false),
-            ("*; -* 10 * * * *", at(10, 0, 2), true),
+            ("*; -* 10 * * * *", at(10, 0, 2), false),
+            ("*; -* 10 * * * *", at(11, 0, 2), true),
             ("-* 10 * * * *; *", at(10, 0, 2), false),
             ("- * 10 * * * *; *", at(10, 0, 2), false),
             ("! * 0-24 * * * *", at(10, 0, 2), false),

@@ -5,6 +5,7 @@ use crate::decision::Stop;
 use crate::policy::catalogue::authorization::AUTHORIZE;
 use crate::policy::combination::is_in_wildcard;
 use crate::policy::condition::Specificity;
+use crate::policy::condition::client::ClientCondition;
 use crate::policy::condition::user::UserCoverage;
 use crate::policy::set::{Policy, PolicySet};
 use crate::resolver::resolver_name::ADMIN_REALM;
@@ -90,12 +91,11 @@ impl Policy {
 impl Match<'_> {
     /// Returns, for user, realm and client, the specificity of the match and whether the policy accepts any value.
     fn columns(&self) -> [(Option<Specificity>, bool); 3] {
-        let Policy { user, fields, .. } = self.policy;
-        let has_wildcard = |list: &str| list.split(',').any(|entry| entry.trim() == "*");
+        let Policy { user, realm, client, .. } = self.policy;
         [
             (self.user, user.as_ref().is_ok_and(|users| users.coverage() == UserCoverage::AllUsers)),
-            (self.realm, has_wildcard(&fields.realm)),
-            (self.client, has_wildcard(&fields.client)),
+            (self.realm, realm.accepts_any()),
+            (self.client, client.as_ref().is_ok_and(ClientCondition::accepts_any)),
         ]
     }
 

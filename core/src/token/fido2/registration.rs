@@ -27,6 +27,7 @@ use crate::policy::catalogue::enrollment::{
 use crate::policy::value::WordList;
 use crate::record::token_info::set_text;
 use crate::record::{CREDENTIAL_ID, IndexKey, InfoValue, Key, token_info};
+use crate::settings::Settings;
 use crate::text::base64url;
 use crate::text::url::Url;
 use crate::token::TokenDraft;
@@ -38,6 +39,19 @@ const CHALLENGE_KEY: &str = "registration_challenge";
 const RESPONSE_PARAM: &str = "attestationResponse";
 /// Length of challenges and user handles.
 const RANDOM_BYTES: usize = 32;
+
+/// Returns the domain of new passkeys: the one that a policy sets, or else the public URL's.
+pub(crate) fn passkey_domain(cx: &mut Context<'_>, target: PolicyTarget<'_>) -> Result<Option<String>, Stop> {
+    let chosen =
+        value(cx, &FIDO2_RP_ID, target)?.map(|raw| domain_of(&raw)).filter(|domain| !domain.is_empty());
+    Ok(chosen.or_else(|| public_domain(&cx.view.configuration().settings)))
+}
+
+/// Returns the host of the public URL, if browsers allow passkeys there.
+pub(crate) fn public_domain(settings: &Settings) -> Option<String> {
+    let url = settings.selfservice_base_url().filter(|url| origin::from_url(url).is_some())?;
+    Some(domain_of(url)).filter(|domain| domain.parse::<IpAddr>().is_err())
+}
 
 /// Extracts the domain from a policy value, which may be a full URL.
 pub(crate) fn domain_of(configured: &str) -> String {
@@ -74,11 +88,7 @@ struct RegistrationPolicy {
 impl RegistrationPolicy {
     fn load(cx: &mut Context<'_>, owner: &KnownUser, issuer: &str) -> Result<Self, Stop> {
         let subject = PolicyTarget::user(owner);
-        let rp_id =
-            value(cx, &FIDO2_RP_ID, subject)?.map(|configured| domain_of(&configured)).unwrap_or_default();
-        if rp_id.is_empty() {
-            return Err(Refusal::NoRelyingParty.into());
-        }
+        let rp_id = passkey_domain(cx, subject)?.ok_or(Refusal::NoRelyingParty)?;
         if rp_id.parse::<IpAddr>().is_ok() {
             let text = format!("fido2_rp_id is the IP address {rp_id}, but passkeys require a domain name");
             return Err(Refusal::Conflict(text).into());

@@ -1,6 +1,6 @@
 //! Files and rollbacks allow no more than the single calls do.
 
-use tessera_core::decide::admins::local_accounts::{AddAdmin, AddAdminWithRole};
+use tessera_core::decide::admins::local_accounts::{AddAdmin, AddAdminWithRole, RemoveAdmin};
 use tessera_core::decide::admins::roles::RoleParams;
 use tessera_core::decide::config::DiffConfig;
 use tessera_core::decide::system::policy::GetPolicy;
@@ -16,7 +16,11 @@ fn with_roles() -> TestState {
     let mut state = configured();
     let account = AddAdmin { login: Some("eve".into()), password: Some(PASSWORD.into()) };
     state
-        .run(&AddAdminWithRole { account, role: RoleParams { name: Some("helpdesk".into()), realms: None } })
+        .run(&AddAdminWithRole {
+            account,
+            role: RoleParams { name: Some("helpdesk".into()), realms: None },
+            password_only: false,
+        })
         .unwrap();
     state
 }
@@ -38,7 +42,7 @@ fn a_limited_administrator_is_judged_by_the_rights_before_the_change() {
         json!({ "settings": { "DefaultOtpLen": 7 } }),
         json!({ "sinks": { "mine": { "url": "tcp://eve.example:514" } } }),
         // A right guess gets the same answer as a wrong one.
-        json!({ "settings": { "vault": { "value": "hush-setting", "type": "password" } } }),
+        json!({ "settings": { "radius.server": { "value": "hush-setting", "type": "password" } } }),
         json!({ "radius_clients": site()["radius_clients"] }),
     ] {
         assert_rejected(&mut state, request(&document), "requires the Owner role");
@@ -97,14 +101,14 @@ fn roles_are_not_removed_by_accident() {
     let mut state = with_roles();
     assert_eq!(state.run(&pruning(&site())).unwrap().items, []);
     let target = RollbackTarget::Version(1);
-    assert_fails(roll_back(&mut state, target), "opens it to every administrator");
+    let options = ChangeOptions { enforce: true, ..ChangeOptions::default() };
+    assert_fails(state.run(&RollbackConfig { target, options }), "would open it to local administrator eve");
 
     let mut document = export(&mut state);
     document["policies"].as_object_mut().unwrap().retain(|name, _| !name.starts_with("role_helpdesk"));
     assert_eq!(state.run(&pruning(&document)).unwrap().items.len(), 1);
-    state
-        .run(&RollbackConfig { target, options: ChangeOptions { enforce: true, ..ChangeOptions::default() } })
-        .unwrap();
+    state.run(&RemoveAdmin { login: Some("eve".into()) }).unwrap();
+    state.run(&RollbackConfig { target, options }).unwrap();
     assert_eq!(export(&mut state), export(&mut configured()));
 }
 
@@ -129,7 +133,6 @@ fn a_managed_provider_stays_hidden_and_needs_its_password() {
 #[test]
 fn a_forwarding_secret_cannot_be_read_by_moving_it() {
     let mut state = configured();
-    set(&mut state, "policy_action_validation", "False");
     let stored = |state: &TestState| {
         Configuration::load(state).policies.get(&"forward".into()).unwrap().record.action.to_string()
     };

@@ -4,8 +4,8 @@ use tessera_core::decide::cluster::key_rotation::{Reseal, SwitchKey, stale_recor
 use tessera_core::decide::config::DiffConfig;
 use tessera_core::decide::config::RollbackTarget::{Undo, Version};
 use tessera_core::decide::users::resolver::SetResolver;
-use tessera_core::record::{ConfigChangeV1, Key, Record};
-use tessera_core::secret::{KeyId, Keyring, Purpose};
+use tessera_core::record::Key;
+use tessera_core::secret::{KeyId, Keyring};
 
 use super::*;
 
@@ -19,8 +19,8 @@ fn single_calls_are_recorded_unless_they_change_nothing() {
     for (key, value) in [
         ("DefaultOtpLen", "8"),
         ("DefaultOtpLen", "8"),
-        ("vault", "hush-setting"),
-        ("vault", "new"),
+        ("radius.server", "hush-setting"),
+        ("radius.server", "new"),
         ("DefaultOtpLen", "7"),
     ] {
         set(&mut state, key, value);
@@ -30,7 +30,7 @@ fn single_calls_are_recorded_unless_they_change_nothing() {
     assert!(page.changes[0].administrator.as_ref().unwrap().starts_with("admin@"));
     assert_eq!(
         diff(&mut state, 1, 4),
-        ["settings.DefaultOtpLen value: 6 > 7", "settings.vault value: ******** > ********"]
+        ["settings.DefaultOtpLen value: 6 > 7", "settings.radius.server value: ******** > ********"]
     );
     assert_eq!(diff(&mut state, 2, 1), ["settings.DefaultOtpLen value: 8 > 6"]);
     for (before, version, has_more) in [(None, 4, true), (Some(4), 2, false)] {
@@ -43,9 +43,9 @@ fn single_calls_are_recorded_unless_they_change_nothing() {
 #[test]
 fn a_value_that_was_encrypted_later_is_masked_in_earlier_changes() {
     let mut state = cluster();
-    set(&mut state, "vault", "hush-setting");
+    set(&mut state, "radius.server", "hush-setting");
     apply(&mut state, &site()).unwrap();
-    assert_eq!(diff(&mut state, 0, 1), ["settings.vault value: - > ********"]);
+    assert_eq!(diff(&mut state, 0, 1), ["settings.radius.server value: - > ********"]);
 }
 
 #[test]
@@ -62,8 +62,7 @@ fn a_rollback_restores_secrets_after_the_old_key_is_gone() {
     assert_eq!(history(&mut state).current, 2);
 
     let empty = (export(&mut cluster()), Vec::new());
-    // One warning is about the unknown key `vault`.
-    for (version, expected, warnings) in [(1, &before, 1), (0, &empty, 0), (3, &before, 3)] {
+    for (version, expected, warnings) in [(1, &before, 0), (0, &empty, 0), (3, &before, 2)] {
         assert_eq!(roll_back(&mut state, Version(version)).unwrap().warnings.len(), warnings);
         assert_eq!(&(export(&mut state), stored_secrets(&state)), expected, "{version}");
     }
@@ -139,27 +138,4 @@ fn large_changes_shorten_the_history_but_are_never_rejected() {
     state.run(&SetConfig::Bulk((0..17).map(|key| (key.to_string(), "x".repeat(64_000))).collect())).unwrap();
     assert_eq!(history(&mut state).changes[0].item_count, 17);
     assert_fails(roll_back(&mut state, Version(70)), "change 71 were not kept");
-}
-
-#[test]
-fn a_rollback_restores_a_default_but_never_guesses_one() {
-    const ROWS: &str = "audit.retention_rows";
-    let mut state = cluster();
-    set(&mut state, ROWS, "0");
-    let report = roll_back(&mut state, Version(0)).unwrap();
-    assert_eq!(lines(&report.items), ["settings.audit.retention_rows value: 0 > 10000000"]);
-
-    set(&mut state, ROWS, "0");
-    let key = Key::ConfigChange("3".into());
-    let Record::ConfigChange(change) = state.record(&key).unwrap().record else { panic!("no change") };
-    let item =
-        json!({ "id": { "kind": "Setting", "name": ROWS }, "before": null, "after": { "value": "0" } });
-    let details = json!({ "items": [item], "renamed_resolvers": {} }).to_string();
-    let details = Some(state.keyring.seal(Purpose::ConfigChange, "3", details.as_bytes(), [1; 12]).unwrap());
-    state.put(key, Record::ConfigChange(ConfigChangeV1 { details, ..ConfigChangeV1::clone(&change) }.into()));
-    for target in [Version(2), Undo(3)] {
-        let warnings = roll_back(&mut state, target).unwrap().warnings;
-        assert_eq!(warnings, [format!("settings.{ROWS} is kept, because the history has no value for it")]);
-        assert_eq!(setting(&state, ROWS).unwrap(), "0");
-    }
 }

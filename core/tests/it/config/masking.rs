@@ -47,7 +47,7 @@ fn no_reply_or_audit_row_shows_a_credential() {
         format!("{policies:?}"),
         format!("{:?}", state.run(&ExplainPolicy { scope, action, ..ExplainPolicy::default() })),
         format!("{:?}", state.run(&GetEffectiveRules { user: UserParams::login("alice") })),
-        format!("{:?}", state.run(&ImportPolicy { file: Some(file), dry_run: true })),
+        format!("{:?}", state.run(&ImportPolicy { file: Some(file), dry_run: true, is_strict: false })),
         format!("{:?}", state.run(&DiffConfig { from: Some(0), to: None })),
         export(&mut state).to_string(),
         format!("{:?}", state.audit),

@@ -185,13 +185,13 @@ fn unknown_key_is_stored_with_a_warning() {
         ("defaultotplen", "(did you mean DefaultOtpLen?)"),
         ("linotp.linotp.pagesize", "(did you mean pagesize?)"),
         ("DefualtChallengeValidityTime", "(did you mean DefaultChallengeValidityTime?)"),
-        ("welcome_screen.version", "has no effect"),
+        ("welcome_screen.version", "is not a Tessera setting"),
         ("DefaultRealm", "names a realm that does not exist"),
     ] {
         let warnings = state.run(&form(&[(key, "x")])).unwrap().warnings;
         assert!(matches!(&warnings[..], [only] if only.ends_with(end)), "{warnings:?}");
         assert_eq!(setting(&state, key).as_deref(), Some("x"));
     }
-    let report = apply(&mut state, &json!({ "settings": { "pagsize": 5, "SMS_CHALLENGE_PROMPT": "Code?" } }));
-    assert!(matches!(&report.unwrap().warnings[..], [only] if only.contains("pagesize?")));
+    let exported = export(&mut state);
+    assert_eq!(apply(&mut state, &exported).unwrap().items, []);
 }

@@ -40,7 +40,7 @@ fn all() -> GetPolicy {
 }
 
 fn import(site: &mut Site, file: &str) -> Result<usize, Refusal> {
-    let request = ImportPolicy { file: Some(file.to_owned()), dry_run: false };
+    let request = ImportPolicy { file: Some(file.to_owned()), dry_run: false, is_strict: false };
     site.state.run(&request).map(|imported| imported.count())
 }
 
@@ -271,30 +271,24 @@ cases! {
         assert!(delete(&mut site, "", false).is_err());
     }
 
-    /// Unparsable policies are rejected even if action validation is off.
     unparsable_columns_are_refused(site) {
-        for validation in ["True", "False"] {
-            site.state.set("policy_action_validation", validation);
-            for policy in [
-                policy_with_action("smstext=It's <otp>"),
-                policy_with_action("otppin=1, otppin=2"),
-                policy_with_action("autosms").client("10.1"),
-                policy_with_action("autosms").client("vpn.example.org"),
-                policy_with_action("autosms").time("* * * * *"),
-                policy_with_action("autosms").user("han[s"),
-            ] {
-                assert!(site.set(policy).is_err(), "{policy:?}");
-            }
+        for policy in [
+            policy_with_action("smstext=It's <otp>"),
+            policy_with_action("otppin=1, otppin=2"),
+            policy_with_action("autosms").client("10.1"),
+            policy_with_action("autosms").client("vpn.example.org"),
+            policy_with_action("autosms").time("* * * * *"),
+            policy_with_action("autosms").user("han[s"),
+        ] {
+            assert!(site.set(policy).is_err(), "{policy:?}");
         }
         assert!(get(&mut site, &all()).is_empty());
     }
 
-    invalid_actions_are_stored_only_without_validation(site) {
+    invalid_actions_are_rejected_unless_they_are_already_stored(site) {
         for action in ["challenge_response=HMAC,TOTP", "support_offline=totp", "smstext=Hello, your otp is <otp>"] {
-            site.state.set("policy_action_validation", "True");
             assert!(site.set(policy_with_action(action)).is_err(), "{action}");
-            site.state.set("policy_action_validation", "False");
-            site.policy(policy_with_action(action));
+            site.invalid_policy(policy_with_action(action)).policy(policy_with_action(action).inactive());
         }
     }
 

@@ -70,8 +70,7 @@ cases! {
 
     types_after_a_comma_are_rejected_or_ignored(site) {
         site.set(policy_with_action("challenge_response=HMAC,TOTP")).unwrap_err();
-        site.state.set("policy_action_validation", "False");
-        site.policy(policy_with_action("challenge_response=HMAC,TOTP")).challenge(&request("hans", "1234"));
+        site.invalid_policy(policy_with_action("challenge_response=HMAC,TOTP")).challenge(&request("hans", "1234"));
         site.remove("H1");
         enroll(&mut site, "totp", "T1", crate::tokens::SEED);
         site.assert_no_challenge(&request("hans", "1234"));

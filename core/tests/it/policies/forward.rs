@@ -103,7 +103,7 @@ cases! {
         site.policy(policy_with_action(&before));
         assert_eq!(displayed_action(&mut site, "P"), before);
         let file = export(site.state.run(&GetPolicy::default()).unwrap().iter().map(AsRef::as_ref));
-        site.state.run(&ImportPolicy { file: Some(file), dry_run: false }).unwrap();
+        site.state.run(&ImportPolicy { file: Some(file), dry_run: false, is_strict: false }).unwrap();
         assert_eq!(displayed_action(&mut site, "P"), before);
     }
 
@@ -291,7 +291,6 @@ cases! {
     }
 
     servers_with_an_undecryptable_secret_are_skipped(site) {
-        site.state.set("policy_action_validation", "False");
         let foreign = format!("1%3A{}%3A{}", "00".repeat(12), "00".repeat(20));
         let action = format!("forward_server=radius://one/?encsecret={foreign} radius://two https://three/");
         site.policy(policy_with_action(&action)).check("hans", "x", false);

@@ -183,14 +183,3 @@ fn names_the_realms_that_are_shut_out() {
         assert_eq!(warnings(site.policy(ALLOW.name("r2_users").realm("r2"))), []);
     }
 }
-
-#[test]
-fn warns_about_an_exclusion_that_a_wildcard_overrides() {
-    assert_eq!(warnings(site().policy(ALLOW.client("0.0.0.0/0, -10.1.2.3"))), []);
-    for policy in [ALLOW.client("*, -10.1.2.3"), ALLOW.realm("!r2, *")] {
-        assert_eq!(
-            warnings(site().policy(policy)),
-            [Finding::Login(LoginProblem::IgnoredExclusion("P".into()))]
-        );
-    }
-}

@@ -20,6 +20,7 @@ mod model;
 mod named_realms;
 mod one_sign_in;
 mod organizations;
+mod other_accounts;
 mod pairing;
 mod person_states;
 mod proofs;
@@ -33,7 +34,6 @@ mod single_sign_on;
 mod spraying;
 mod takeovers;
 mod trust;
-mod trust_across_accounts;
 mod waivers;
 
 use tessera_core::decide::auth_context::{CallingStation, LoginSource};
@@ -54,7 +54,6 @@ use tessera_core::decide::system::radius_clients::SetRadiusClient;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::Administrator;
 use tessera_core::record::{EntryPoint, Key, Record, SessionStage};
-use tessera_core::settings::security;
 use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 

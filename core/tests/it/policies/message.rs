@@ -236,11 +236,8 @@ cases! {
         }
     }
 
-    /// Action validation is turned off here, because it would reject unquoted text that contains a comma. A separate
-    /// test covers that.
     an_unquoted_text_ends_at_the_comma(site) {
-        site.state.set("policy_action_validation", "False");
-        site.with_phones().policy(policy_with_action("smstext=Hello, your otp is <otp>"));
+        site.with_phones().invalid_policy(policy_with_action("smstext=Hello, your otp is <otp>"));
         assert_eq!(site.sms_message_text(&[]), "287082 Hello");
     }
 

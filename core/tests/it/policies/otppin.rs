@@ -164,10 +164,8 @@ cases! {
 
     unknown_modes_are_rejected_or_fall_back_to_the_token_pin(site) {
         for action in ["otppin=4", "otppin=Password"] {
-            site.state.set("policy_action_validation", "True");
             assert!(site.set(policy_with_action(action)).is_err(), "{action}");
-            site.state.set("policy_action_validation", "False");
-            site.policy(policy_with_action(action));
+            site.invalid_policy(policy_with_action(action));
         }
         site.check("hans", "1234755224", true).check("hans", "287082", false);
     }

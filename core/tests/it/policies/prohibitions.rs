@@ -141,9 +141,8 @@ cases! {
     }
 
     a_wildcard_that_grants_nothing_overrides_no_prohibition(site) {
-        site.state.set("policy_action_validation", "False");
         for (name, action, user) in [("a", "mfa_passOnNoToken", "*"), ("b", "!mfa_passOnNoToken", "e*"), ("c", "*", "eva")] {
-            site.policy(policy_with_action(action).name(name).scope("selfservice").user(user));
+            site.invalid_policy(policy_with_action(action).name(name).scope("selfservice").user(user));
         }
         assert!(!password_opens_portal(&mut site));
     }

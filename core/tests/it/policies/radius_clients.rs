@@ -210,8 +210,7 @@ cases! {
         }
     }
 
-    invalid_actions_are_rejected_even_without_validation(site) {
-        site.state.set("policy_action_validation", "False");
+    invalid_actions_are_rejected(site) {
         for policy in [reply("radius_reply=Clas=a"), policy_with_action("auth_cache=25h"), policy_with_action("auth_cache=4h/5m"), policy_with_action("auth_cache")] {
             assert!(site.set(policy).is_err(), "{policy:?}");
         }

@@ -226,7 +226,7 @@ cases! {
         }
         site.as_admin("admin");
         let set =
-            |serial: &str| SetPin { serial: Some(serial.to_owned()), pins: CardPins::from_user_pin("34".into()) };
+            |serial: &str| SetPin { serial: Some(serial.to_owned()), pins: CardPins { user: Some("34".into()), security_officer_pin: None } };
         for (action, motp, ocra) in
             [("setMOTPPIN", true, false), ("setOCRAPIN", false, true), ("set, setOTPPIN", false, false)]
         {

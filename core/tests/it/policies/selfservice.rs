@@ -14,7 +14,7 @@ use tessera_core::decide::selfservice::verify_factor::{
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
-use tessera_core::record::Key;
+use tessera_core::record::{Key, SessionStage};
 use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
@@ -30,7 +30,10 @@ const ALL: &str =
     "enrollTOTP, enrollTAN, setOTPPIN, verify, resync, reset, disable, enable, delete, unassign";
 
 impl Site {
+    /// Unless the actions set `mfa_login`, the password alone signs in.
     pub(super) fn allow(&mut self, action: &str) {
+        let action =
+            &format!("{action}{}", if action.contains("mfa_login") { "" } else { ", mfa_login=false" });
         self.policy(policy_with_action(action).name("self").scope("selfservice"));
     }
 
@@ -162,8 +165,7 @@ cases! {
     }
 
     wildcard_grants_nothing_and_specific_policies_only_narrow_the_list(site) {
-        site.state.set("policy_action_validation", "False");
-        site.allow("*");
+        site.invalid_policy(policy_with_action("*").name("self").scope("selfservice"));
         let session = site.sign_in(SessionKind::Userservice, "hans");
         assert!(matches!(site.change(&session, Change::Reset), Err(Refusal::NotAllowed(_))));
         site.allow("reset, fresh_factor=0");
@@ -189,6 +191,60 @@ cases! {
         site.state.directory.clear();
         site.state.add_user("res1", "hans", "a-namesake");
         assert!(is_over(&mut site, &session));
+    }
+
+    a_token_is_needed_unless_a_policy_waives_it_by_name(site) {
+        for (action, user, is_open) in [
+            ("", "", false),
+            ("history, verify", "*", false),
+            ("mfa_passOnNoToken", "*", false),
+            ("mfa_login=false", "eva", false),
+            ("mfa_login, fresh_factor=0", "*", false),
+            ("mfa_login=false", "hans", true),
+            ("fresh_factor=0", "*", true),
+        ] {
+            if !action.is_empty() {
+                site.policy(policy_with_action(action).scope("selfservice").user(user));
+            }
+            for kind in [SessionKind::Portal, SessionKind::Userservice] {
+                let session = site.sign_in(kind, "hans");
+                assert_eq!(site.run_action(&session, ShowAccount).unwrap().stage == SessionStage::Complete, is_open, "{action}");
+            }
+        }
+    }
+
+    a_password_session_ends_with_the_policy_that_opened_it(site) {
+        for (login, before, after) in [("eva", "mfa_login, mfa_passOnNoToken", "mfa_login"), ("hans", "mfa_login=false", "verify")] {
+            site.policy(policy_with_action(&format!("enrollTOTP, {before}")).scope("selfservice"));
+            let session = site.sign_in(SessionKind::Portal, login);
+            assert_eq!(site.run_action(&session, ShowAccount).unwrap().stage, SessionStage::Complete);
+            site.policy(policy_with_action(&format!("enrollTOTP, {after}")).scope("selfservice"));
+            assert_eq!(site.begin(&session, "totp", None), Err(Refusal::NoSession), "{login}");
+        }
+    }
+
+    the_upgrade_keeps_the_password_for_the_users_of_a_policy_without_mfa_login(site) {
+        site.enroll("E1", "", "eva", "");
+        site.policy(policy_with_action("helpdesk_text=Call").name("text").scope("selfservice"));
+        site.policy(policy_with_action("resync").name("old").scope("selfservice").user("hans"));
+        site.policy(policy_with_action("history").name("same").scope("selfservice").user("hans"));
+        assert_eq!([site.convert("password-sign-in"), site.convert("password-sign-in")], [1, 0]);
+        for (login, stage) in [("hans", SessionStage::Complete), ("eva", SessionStage::Password)] {
+            let session = site.sign_in(SessionKind::Userservice, login);
+            assert_eq!(site.run_action(&session, ShowAccount).unwrap().stage, stage);
+        }
+        site.state.delete(Key::Policy("old_password".into()));
+        site.allow("mfa_login");
+        assert_eq!(site.convert("password-sign-in"), 0);
+    }
+
+    the_password_does_not_reveal_the_phone_number(site) {
+        site.allow("mfa_login");
+        let sms = Init { token_type: Some("sms".into()), phone: Some("+49170123456".into()), ..init_request("S1", "5678", "hans", "") };
+        site.init(&sms).unwrap();
+        let session = site.sign_in(SessionKind::Userservice, "hans");
+        let listed = format!("{:?}", site.run_action(&session, ShowAccount).unwrap().tokens);
+        assert!(listed.contains("•••56") && !listed.contains("170123456"), "{listed}");
     }
 
     session_limit_evicts_the_oldest_session(site) {

@@ -83,6 +83,15 @@ impl<'a> TestPolicy<'a> {
         Self { active: "False", ..self }
     }
 
+    /// Stores the policy without validation, as earlier releases could.
+    pub(crate) fn store(self, state: &mut TestState) {
+        let Self { action, scope, realm, user, client, time, active, .. } = self;
+        let [action, scope, realm, user, client, time, active] =
+            [action, scope, realm, user, client, time, active].map(Box::from);
+        let record = tessera_core::record::PolicyV1 { action, scope, realm, user, client, time, active };
+        state.put(Key::Policy(self.name.into()), Record::Policy(record.into()));
+    }
+
     pub(crate) fn request(self) -> SetPolicy {
         SetPolicy {
             name: some_string(self.name),
@@ -93,7 +102,7 @@ impl<'a> TestPolicy<'a> {
             client: some_string(self.client),
             time: some_string(self.time),
             active: some_string(self.active),
-            enforce: false,
+            ..SetPolicy::default()
         }
     }
 }
@@ -124,7 +133,6 @@ impl Site {
         state.add_realm("r2", &["res2"]);
         state.add_realm("r12", &["res1", "res2"]);
         state.set("DefaultRealm", "r1");
-        state.set("policy_action_validation", "True");
         state.caller.client = "127.0.0.1".to_owned();
         let mut site = Self { state };
         site.add_user("res1", "hans", &[("mobile", "+49 170 111"), ("email", "hans@example.org")]);
@@ -188,6 +196,11 @@ impl Site {
     #[track_caller]
     pub(super) fn policy(&mut self, policy: TestPolicy<'_>) -> &mut Self {
         self.set(policy).unwrap_or_else(|refusal| panic!("{policy:?}: {refusal}"));
+        self
+    }
+
+    pub(super) fn invalid_policy(&mut self, policy: TestPolicy<'_>) -> &mut Self {
+        policy.store(&mut self.state);
         self
     }
 

@@ -18,6 +18,7 @@ cases! {
         site.with_client("10.0.0.1").check("eva", "anything", true);
         make_unreadable(&mut site).check("eva", "anything", false);
         site.policy(policy_with_action("passOnNoToken").client("0.0.0.0/0, -203.0.113.0/24")).check("eva", "anything", false);
+        site.policy(policy_with_action("passOnNoToken").client("*, -203.0.113.0/24")).check("eva", "anything", false);
         site.policy(policy_with_action("passOnNoToken")).check("eva", "anything", true);
     }
 

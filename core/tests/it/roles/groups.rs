@@ -1,6 +1,5 @@
 //! Roles of groups, by ID and by `memberOf`.
 
-use tessera_core::decide::system::doctor::{Administrators, CheckConfiguration, Finding};
 use tessera_core::decision::facts::{Answer, Question};
 
 use super::*;
@@ -110,16 +109,6 @@ fn a_role_by_member_of_gains_no_members_until_the_group_is_named_again() {
     let entry = assign(&mut state, &group("it"), "auditor", "*").unwrap();
     assert_eq!(group_roles(&mut state), [(entry.holder, Role::Auditor)]);
     assert_eq!(signs_in(&mut state), [true, true]);
-}
-
-#[test]
-fn the_doctor_counts_the_users_who_have_the_role() {
-    let mut state = cluster_with_member_of_role();
-    for count in [1, 2] {
-        let holders = Administrators::InResolver { resolver: "staff".into(), count };
-        assert!(state.run(&CheckConfiguration).unwrap().contains(&Finding::AdminWithoutToken(holders)));
-        assign(&mut state, &group("it"), "helpdesk", "*").unwrap();
-    }
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! An enrollment link works only while its administrator could still create it.
 
+use tessera_core::decide::admins::api_key::{CreateApiKey, RevokeApiKey, VerifiedApiKey};
 use tessera_core::decide::login::diagnosis::Diagnose;
 use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
@@ -79,4 +80,38 @@ fn a_link_follows_its_administrators_directory_account() {
     state.unavailable_resolvers.clear();
     replace_user(&mut state, "bob", "bob", "u9");
     assert_eq!(follow(&mut state, &link), Err(Refusal::NoSession));
+}
+
+#[test]
+fn a_link_ends_with_its_api_key() {
+    let create =
+        |lifetime| CreateApiKey { name: Some("hr".to_owned()), scopes: vec!["admin".to_owned()], lifetime };
+    let revoke = RevokeApiKey { name: Some("hr".to_owned()) };
+    for end in ["expired", "revoked", "recreated", "demoted"] {
+        let mut state = cluster();
+        state.set("selfservice.url", "https://otp.example.com");
+        let key = state.run(&create(Some(60))).unwrap().key;
+        assign(&mut state, &Holder::ApiKey("hr".into()), "helpdesk", "*").unwrap();
+        state.caller.administrator =
+            Some(VerifiedApiKey::verify(&state, key.expose(), state.now).unwrap().administrator);
+        state.caller.session = None;
+        let token = Init { user: UserParams::login("alice"), ..Init::default() };
+        let link = state.run(&Invite { token, send_email: false }).unwrap().link;
+        let link = SessionCredential {
+            kind: SessionKind::Link,
+            secret: link.expose().split_once("key=").unwrap().1.into(),
+        };
+        as_local(&mut state, "admin");
+        assert_eq!(follow(&mut state, &link), Ok(()), "{end}");
+        match end {
+            "expired" => state.now = state.now.plus_seconds(60),
+            "demoted" => drop(assign(&mut state, &Holder::ApiKey("hr".into()), "auditor", "*").unwrap()),
+            _ => assert_eq!(state.run(&revoke), Ok(true)),
+        }
+        if end == "recreated" {
+            state.run(&create(None)).unwrap();
+            assign(&mut state, &Holder::ApiKey("hr".into()), "helpdesk", "*").unwrap();
+        }
+        assert_eq!(follow(&mut state, &link), Err(Refusal::NoSession), "{end}");
+    }
 }

@@ -37,9 +37,8 @@ fn store_policy(state: &mut TestState, scope: &str, action: &str, user: &str) {
 
 #[test]
 fn every_kind_of_lockout_ends() {
-    let lockouts: [fn(&mut TestState); 10] = [
-        |state| store_policy(state, "authentication", "mfa_login", "*"),
-        |state| state.set("security.admin_token_required", "True"),
+    let lockouts: [fn(&mut TestState); 9] = [
+        |_| {},
         |state| store_policy(state, "authorization", "authorize=false", "admin"),
         |state| store_policy(state, "authorization", "authorize", "nobody"),
         |state| store_policy(state, "system", "read, write", "nobody"),
@@ -48,10 +47,12 @@ fn every_kind_of_lockout_ends() {
         |state| state.delete(Key::Admin("admin".into())),
         |state| {
             add(state, "eve", role("owner", "*")).unwrap();
+            enroll(state, "EVE", "eve@linotp_admins").unwrap();
             assign(state, &Holder::Local("admin".into()), "auditor", "*").unwrap();
         },
         |state| {
             add(state, "eve", role("owner", "*")).unwrap();
+            enroll(state, "EVE", "eve@linotp_admins").unwrap();
             remove_admin(state, "admin").unwrap();
         },
     ];
@@ -76,6 +77,7 @@ fn the_grace_period_covers_one_account_until_it_has_a_token() {
         |state| enroll(state, "NEW", "admin@linotp_admins").unwrap(),
         |state| {
             as_local(state, "eve");
+            enroll(state, "EVE", "eve@linotp_admins").unwrap();
             remove_admin(state, "admin").unwrap();
             state
                 .run(&AddAdmin { login: Some("admin".into()), password: Some(NEW_PASSWORD.into()) })
@@ -85,7 +87,6 @@ fn the_grace_period_covers_one_account_until_it_has_a_token() {
     for end in endings {
         let mut state = cluster();
         add(&mut state, "eve", role("owner", "*")).unwrap();
-        state.set("security.admin_token_required", "True");
         recover(&mut state, "admin");
         assert!(!password_suffices(&mut state, "eve", LOCAL_PASSWORD));
         assert!(password_suffices(&mut state, "admin", NEW_PASSWORD));
@@ -98,7 +99,6 @@ fn the_grace_period_covers_one_account_until_it_has_a_token() {
 fn a_lost_phone_is_disabled() {
     let mut state = cluster();
     enroll(&mut state, "PHONE", "admin@linotp_admins").unwrap();
-    store_policy(&mut state, "authentication", "mfa_login", "*");
     let RecoveredAdmin { is_new, disabled_tokens, .. } = recover(&mut state, "admin");
     assert_eq!((is_new, disabled_tokens), (false, vec!["PHONE".into()]));
     assert!(acts_as_owner(&mut state, NEW_PASSWORD));
@@ -110,9 +110,8 @@ fn the_doctor_warns_while_one_token_is_the_only_way_in() {
     let warns = |state: &mut TestState| {
         state.run(&CheckConfiguration).unwrap().contains(&Finding::NoSpareOwnerToken("admin".into()))
     };
-    enroll(&mut state, "PHONE", "admin@linotp_admins").unwrap();
     assert!(!warns(&mut state));
-    store_policy(&mut state, "authentication", "mfa_login", "*");
+    enroll(&mut state, "PHONE", "admin@linotp_admins").unwrap();
     add(&mut state, "eve", role("helpdesk", "*")).unwrap();
     enroll(&mut state, "EVE", "eve@linotp_admins").unwrap();
     assert!(warns(&mut state));

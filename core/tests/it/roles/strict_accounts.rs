@@ -1,25 +1,16 @@
-//! The setting `security.strict_admin_accounts`.
+//! Local administrators need a good password, and nobody gets permissions without a role or a policy.
 
 use tessera_core::decide::admins::local_accounts::SetAdminPassword;
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
+use tessera_core::decide::migration::admins::MigrateAdmins;
+use tessera_core::decide::users::realm::SetRealm;
 
 use super::*;
 
-fn with_setting(is_strict: bool) -> TestState {
-    let mut state = cluster();
-    state.set("security.strict_admin_accounts", &is_strict.to_string());
-    state
-}
-
 #[test]
 fn common_passwords_are_rejected_wherever_one_is_set() {
-    for (is_strict, text, is_accepted) in [
-        (true, "password", false),
-        (true, "QWERTYuiop", false),
-        (true, "kettle moss", true),
-        (false, "password", true),
-    ] {
-        let mut state = with_setting(is_strict);
+    for (text, is_accepted) in [("password", false), ("QWERTYuiop", false), ("kettle moss", true)] {
+        let mut state = cluster();
         add(&mut state, "eve", role("auditor", "*")).unwrap();
         let password = || Some(text.into());
         let results = [
@@ -34,15 +25,44 @@ fn common_passwords_are_rejected_wherever_one_is_set() {
 #[test]
 fn changing_ones_own_password_needs_the_current_one() {
     let reset = SetAdminPassword { login: Some(" admin".into()), password: Some("kettle moss".into()) };
-    assert_fails(with_setting(true).run(&reset), "requires the current one");
-    assert_eq!(with_setting(false).run(&reset), Ok(()));
+    assert_fails(cluster().run(&reset), "requires the current one");
 }
 
 #[test]
 fn a_new_administrator_gets_no_implicit_permissions() {
-    let mut state = with_setting(true);
+    let mut state = cluster();
     assert_fails(add(&mut state, "eve", RoleParams::default()), "choose a role");
     add(&mut state, "helen", role("helpdesk", "*")).unwrap();
     add(&mut state, "eve", RoleParams::default()).unwrap();
     assert!(as_local(&mut state, "eve").global_permissions.is_empty());
+}
+
+#[test]
+fn only_a_migration_lets_a_directory_into_scopes_without_policies() {
+    let resolvers = Some(format!("sqlresolver.LinOTP_local_admins,{}", TestState::spec("staff")));
+    let request = SetRealm { realm: Some("linotp_admins".into()), resolvers: resolvers.clone() };
+    let mut state = cluster();
+    assert_fails(state.run(&request), "would open it to all users of resolver staff");
+    assign(&mut state, &Holder::Local("admin".into()), "owner", "*").unwrap();
+    state.run(&request).unwrap();
+    assert_eq!(sign_in(&mut state, "bob", "bob-password"), None);
+
+    let mut state = cluster();
+    state.run(&MigrateAdmins { resolvers, ..MigrateAdmins::default() }).unwrap();
+    assert!(sign_in(&mut state, "bob", "bob-password").unwrap().has_right_in_any_realm("system/write"));
+}
+
+#[test]
+fn deleting_a_policy_opens_no_scope_to_a_limited_administrator() {
+    let mut state = cluster();
+    add_migrated(&mut state, "eve");
+    for scope in ["system", "audit"] {
+        state.run(&policy(scope, "*", "admin")).unwrap();
+    }
+    let delete = |name: &str| DelPolicy { name: Some(name.into()), enforce: true };
+    for name in ["system", "audit"] {
+        assert_fails(state.run(&delete(name)), "would open it to local administrator eve");
+    }
+    remove_admin(&mut state, "eve").unwrap();
+    state.run(&delete("audit")).unwrap();
 }

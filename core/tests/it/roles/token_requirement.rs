@@ -1,17 +1,14 @@
-//! The setting `security.admin_token_required`.
+//! Administrators need a token, apart from the first Owner and exempt accounts.
 
 use tessera_core::decide::admins::end_all_sessions::is_signed_out;
+use tessera_core::decide::admins::invite::InviteAdmin;
+use tessera_core::decide::cluster::restore::Restore;
 use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
 use tessera_core::decision::facts::AdminSession;
+use tessera_core::record::Key;
 use tessera_core::user::Owner;
 
 use super::*;
-
-fn set_mode(state: &mut TestState, value: &str) -> Result<(), Refusal> {
-    state
-        .run(&SetConfig::Bulk([("security.admin_token_required".to_owned(), value.to_owned())].into()))
-        .map(drop)
-}
 
 /// `admin` has the token `A`, and the Owner `eve` has none.
 fn prepared() -> TestState {
@@ -30,83 +27,111 @@ fn second_step(state: &mut TestState, login: &str, otp: &str) -> SecondFactorRes
     result
 }
 
-fn admin_findings(state: &mut TestState) -> Vec<&'static str> {
-    state
-        .run(&CheckConfiguration)
-        .unwrap()
-        .iter()
-        .map(Finding::code)
-        .filter(|code| code.starts_with("admin_"))
-        .collect()
+fn password_suffices(state: &mut TestState, login: &str) -> bool {
+    matches!(second_step(state, login, ""), SecondFactorResult::NotNeeded(_))
+}
+
+fn exemption(users: &str, realm: &str) -> SetPolicy {
+    SetPolicy { realm: Some(realm.into()), ..policy("authentication", "mfa_login=false", users) }
+}
+
+fn add_plugin(state: &mut TestState, login: &str) {
+    let account = AddAdmin { login: Some(login.into()), password: Some(LOCAL_PASSWORD.into()) };
+    state.run(&AddAdminWithRole { account, role: role("auditor", "*"), password_only: true }).unwrap();
 }
 
 #[test]
 fn an_administrator_signs_in_only_after_getting_a_token() {
-    for (login, owner) in [("eve", "eve@linotp_admins"), ("alice", "alice@corp")] {
+    for (login, holder) in [("eve", Holder::Local("eve".into())), ("alice", user("alice"))] {
         let mut state = prepared();
-        assign(&mut state, &group(GROUP), "auditor", "*").unwrap();
-        set_mode(&mut state, "True").unwrap();
+        assign(&mut state, &holder, "helpdesk", "*").unwrap();
+        let invite = InviteAdmin((&holder).into());
+        let invitation = state.run(&invite).unwrap().unwrap();
+        assert!(invitation.link.expose().starts_with("/selfservice/link?key="));
+        assert_eq!(state.token(invitation.serial.as_str()).realms, ["linotp_admins".into()]);
         assert_eq!(second_step(&mut state, login, ""), SecondFactorResult::NoToken);
-        enroll(&mut state, "B", owner).unwrap();
+
+        enroll(&mut state, "B", &format!("{login}@linotp_admins")).unwrap();
+        assert_eq!(state.run(&invite), Ok(None));
         assert!(matches!(second_step(&mut state, login, ""), SecondFactorResult::Needed { .. }));
         assert!(matches!(second_step(&mut state, login, "1234755224"), SecondFactorResult::Accepted { .. }));
     }
 }
 
 #[test]
+fn the_first_owner_uses_the_password_until_the_first_token_and_never_again() {
+    let mut state = cluster();
+    state.now = state.now.plus_seconds(1000 * 86_400);
+    state.run(&Restore { origin: String::new(), otps_to_skip: 0 }).unwrap();
+    assert!(password_suffices(&mut state, "admin"));
+    enroll(&mut state, "A", "admin@linotp_admins").unwrap();
+    assert!(!password_suffices(&mut state, "admin"));
+    state.delete(Key::Token("A".into()));
+    assert_eq!(second_step(&mut state, "admin", ""), SecondFactorResult::NoToken);
+}
+
+#[test]
 fn only_a_policy_that_names_a_local_account_and_the_realm_exempts_it() {
-    for (users, realm, is_exempt) in
-        [("*", "linotp_admins", false), ("eve", "*", false), ("eve", "linotp_admins", true)]
-    {
+    for (login, users, realm, is_exempt) in [
+        ("eve", "*", "linotp_admins", false),
+        ("eve", "e.*", "linotp_admins", false),
+        ("eve", "eve", "*", false),
+        ("alice", "alice", "linotp_admins", false),
+        ("eve", "eve", "linotp_admins", true),
+    ] {
         let mut state = prepared();
-        set_mode(&mut state, "True").unwrap();
-        assert_eq!(admin_findings(&mut state), ["admin_without_token"]);
-        state
-            .run(&SetPolicy {
-                realm: Some(realm.into()),
-                ..policy("authentication", "mfa_login=false", users)
-            })
-            .unwrap();
-        assert_eq!(
-            matches!(second_step(&mut state, "eve", ""), SecondFactorResult::NotNeeded { .. }),
-            is_exempt
-        );
-        assert_eq!(admin_findings(&mut state).contains(&"admin_mfa_overridden"), is_exempt);
+        assign(&mut state, &group(GROUP), "auditor", "*").unwrap();
+        state.run(&exemption(users, realm)).unwrap();
+        assert_eq!(password_suffices(&mut state, login), is_exempt, "{users} {realm}");
+        let findings = state.run(&CheckConfiguration).unwrap();
+        assert_eq!(findings.iter().map(Finding::code).any(|code| code == "admin_password_only"), is_exempt);
     }
 }
 
 #[test]
-fn turning_it_on_needs_a_local_owner_with_a_token() {
+fn an_exemption_ends_with_the_first_token_or_the_account() {
     let mut state = prepared();
-    add(&mut state, "helen", role("helpdesk", "*")).unwrap();
-    enroll(&mut state, "H", "helen@linotp_admins").unwrap();
-    state.change_token("A", |token| token.active = false);
-    assert_fails(set_mode(&mut state, "True"), "would lock out");
-    assert_fails(set_mode(&mut state, "Ture"), "True or False");
+    let count = |state: &TestState| {
+        let policies = Configuration::load(state).policies;
+        policies.iter().filter(|policy| policy.scope == Some(Scope::Authentication)).count()
+    };
+    for login in ["vpn.plugin", "vpnplugin"] {
+        add_plugin(&mut state, login);
+        assert!(password_suffices(&mut state, login));
+    }
+    remove_admin(&mut state, "vpn.plugin").unwrap();
+    assert_eq!(count(&state), 1);
+    enroll(&mut state, "P", "vpnplugin@linotp_admins").unwrap();
+    assert_eq!(count(&state), 0);
+    state.run(&exemption("vpnplugin", "linotp_admins")).unwrap();
+    state.change_token("P", |token| token.active = false);
+    assert!(!password_suffices(&mut state, "vpnplugin"));
 }
 
 #[test]
-fn the_last_local_owner_with_a_token_stays() {
+fn the_last_local_owner_who_can_sign_in_stays() {
     let mut state = prepared();
-    set_mode(&mut state, "True").unwrap();
     let disable = SetActive { selection: Selection::serial("A"), active: false };
-    assert_fails(state.run(&disable), "would remain");
-    assert_fails(remove_admin(&mut state, "admin"), "would remain");
-    assert_fails(assign(&mut state, &Holder::Local("admin".into()), "auditor", "*"), "would remain");
-    enroll(&mut state, "E", "eve@linotp_admins").unwrap();
+    assert_fails(state.run(&disable), "no local Owner could sign in");
+    assert_fails(remove_admin(&mut state, "admin"), "no local Owner could sign in");
+    assert_fails(assign(&mut state, &Holder::Local("admin".into()), "auditor", "*"), "could sign in");
+    state.run(&exemption("eve", "linotp_admins")).unwrap();
     state.run(&disable).unwrap();
+    let delete = DelPolicy { name: Some("authentication".into()), enforce: true };
+    assert_fails(state.run(&delete), "no local Owner could sign in");
+    enroll(&mut state, "E", "eve@linotp_admins").unwrap();
 }
 
 #[test]
-fn turning_it_on_ends_the_other_sessions() {
-    let mut state = prepared();
+fn the_first_token_ends_the_other_sessions() {
+    let mut state = cluster();
     let resolver = state.caller.administrator.clone().unwrap().resolver;
-    let [own, other] = ["admin", "eve"].map(|login| AdminSession {
-        id: login.into(),
-        owner: Owner { resolver: resolver.clone(), user_id: login.into() },
+    let [own, other] = ["own", "other"].map(|id| AdminSession {
+        id: id.into(),
+        owner: Owner { resolver: resolver.clone(), user_id: "admin".into() },
         started_at: state.now,
     });
     state.caller.session = Some(own.clone());
-    set_mode(&mut state, "True").unwrap();
+    enroll(&mut state, "A", "admin@linotp_admins").unwrap();
     assert!(is_signed_out(&state, &other) && !is_signed_out(&state, &own));
 }

@@ -50,11 +50,10 @@ fn forward_token_has_its_own_pin() {
     }
 }
 
-/// A disabled or locked target does not block the forward token, but failures count against both.
+/// A locked target does not block the forward token, but failures count against both.
 #[test]
 fn failures_are_forwarded_and_cleared() {
     let mut state = state();
-    state.change_token("B", |token| token.active = false);
     state.change_usage("B", |usage| usage.fail_count = 20);
     login(&mut state, "pin000000", false);
     assert_eq!((state.usage("A").fail_count, state.usage("B").fail_count), (1, 21));

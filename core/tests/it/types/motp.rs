@@ -61,7 +61,7 @@ fn device_pin_is_sealed_and_can_be_changed() {
     login(&mut state, "pin7abf75", false);
     let pin = |serial: &str| SetPin {
         serial: Some(serial.to_owned()),
-        pins: CardPins::from_user_pin("77777777".into()),
+        pins: CardPins { user: Some("77777777".into()), security_officer_pin: None },
     };
     state.run(&pin("A")).unwrap();
     assert!(state.last_audit().success);

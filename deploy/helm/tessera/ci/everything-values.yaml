@@ -9,7 +9,7 @@ extraEnv: [{ name: TESSERA_LOG_LEVEL, value: debug }]
 files:
   users: |
     alice:*:1001:1001:Alice Example,,,,alice@example.com:/home/alice:/bin/sh
-backup: { enabled: true, schedule: "@hourly", keep: 48, size: 20Gi, storageClass: slow }
+backup: { schedule: "@hourly", keep: 48, size: 20Gi, storageClass: slow }
 monitoring: { serviceMonitor: true, rules: true, dashboard: true }
 service: { type: NodePort, port: 8443 }
 http: { drainSeconds: 25 }

@@ -57,6 +57,15 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ default (printf "%s-admin" (include "tessera.name" .)) .Values.admin.existingSecret }}
 {{- end -}}
 
+{{- define "tessera.apiKeySecret" -}}
+{{ default (printf "%s-api-key" (include "tessera.name" .)) (.Values.jobs).existingSecret }}
+{{- end -}}
+
+{{/* Not empty if backups are taken. Without persistence, there may be no storage class for their volume. */}}
+{{- define "tessera.hasBackups" -}}
+{{- if and .Values.backup.enabled (or .Values.persistence.enabled .Values.backup.existingClaim .Values.backup.storageClass) }}true{{ end -}}
+{{- end -}}
+
 {{- define "tessera.backupSecret" -}}
 {{ default (printf "%s-backup-key" (include "tessera.name" .)) .Values.backup.existingSecret }}
 {{- end -}}
@@ -137,13 +146,19 @@ readOnlyRootFilesystem: true
 capabilities: { drop: [ALL] }
 {{- end -}}
 
-{{/* The environment that a job needs to connect to the cluster as the administrator. */}}
+{{/* The environment that a job needs to connect to the cluster. Takes a dict with `root`, and `early` as for a job. */}}
 {{- define "tessera.clientEnv" -}}
 - name: TESSERA_URL
-  value: {{ include "tessera.url" . | quote }}
-- name: TESSERA_USER
+  value: {{ include "tessera.url" .root | quote }}
+- name: TESSERA_API_KEY
+  valueFrom: { secretKeyRef: { name: {{ include "tessera.apiKeySecret" .root }}, key: api-key{{ if .early }}, optional: true{{ end }} } }
+{{- end -}}
+
+{{/* The initial administrator, created together with the cluster. */}}
+{{- define "tessera.adminEnv" -}}
+- name: TESSERA_ADMIN_USER
   valueFrom: { secretKeyRef: { name: {{ include "tessera.adminSecret" . }}, key: username } }
-- name: TESSERA_PASSWORD
+- name: TESSERA_ADMIN_PASSWORD
   valueFrom: { secretKeyRef: { name: {{ include "tessera.adminSecret" . }}, key: password } }
 {{- end -}}
 
@@ -188,8 +203,8 @@ secret:
 {{- end -}}
 
 {{/*
-A pod that runs one command as the administrator. Takes a dict with `root`, `command`, `mounts` and `volumes`; set `early`
-if the pod may run before the CA exists. `restartPolicy` is optional.
+A pod that runs one command with the jobs' API key. Takes a dict with `root`, `command`, `mounts` and `volumes`; set `early`
+if the pod may run before the CA and that key exist. `restartPolicy` is optional.
 */}}
 {{- define "tessera.job" -}}
 restartPolicy: {{ default "Never" .restartPolicy }}
@@ -210,7 +225,7 @@ containers:
     command:
       {{- concat (list "/usr/bin/tessera") .command (list "--ca" "/run/secrets/ca/ca.pem") | toYaml | nindent 6 }}
     env:
-      {{- include "tessera.clientEnv" .root | nindent 6 }}
+      {{- include "tessera.clientEnv" . | nindent 6 }}
       # A network policy engine may take a while to admit a new pod.
       - { name: TESSERA_CONNECT_RETRY, value: "30" }
     securityContext:

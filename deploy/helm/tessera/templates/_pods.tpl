@@ -114,7 +114,9 @@ spec:
           valueFrom: { secretKeyRef: { name: {{ include "tessera.keysSecret" . }}, key: cluster-id } }
         - name: TESSERA_CLUSTER_ADVERTISE
           value: $(POD_NAME).{{ $name }}-nodes.{{ include "tessera.domain" . }}:7580
-        {{- include "tessera.clientEnv" . | nindent 8 }}
+        {{- include "tessera.clientEnv" (dict "root" .) | nindent 8 }}
+        # For a pod that must join before any node has stored a new API key.
+        {{- include "tessera.adminEnv" . | nindent 8 }}
         {{- with and $readsData $wrap.env }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -163,11 +165,13 @@ spec:
         - name: TESSERA_NODE_ZONE
           valueFrom: { fieldRef: { fieldPath: "metadata.labels['{{ . }}']" } }
         {{- end }}
-        # The initial administrator, created together with the cluster.
-        - name: TESSERA_ADMIN_USER
-          valueFrom: { secretKeyRef: { name: {{ include "tessera.adminSecret" . }}, key: username } }
-        - name: TESSERA_ADMIN_PASSWORD
-          valueFrom: { secretKeyRef: { name: {{ include "tessera.adminSecret" . }}, key: password } }
+        {{- include "tessera.adminEnv" . | nindent 8 }}
+        - name: TESSERA_ADMIN_API_KEY
+          valueFrom: { secretKeyRef: { name: {{ include "tessera.apiKeySecret" . }}, key: api-key } }
+        {{- if .Values.apply.file }}
+        # A file can define event sinks, which read the audit log.
+        - { name: TESSERA_ADMIN_API_KEY_SCOPES, value: "cluster,system,audit:read" }
+        {{- end }}
         {{- with $wrap.env }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -21,8 +21,9 @@ metadata:
     helm.sh/hook: post-install,post-upgrade,post-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
-  # Retries cover a node that restarts during the upgrade. They are safe, because applying twice changes nothing.
-  backoffLimit: 3
+  # Retries cover a node that restarts during the upgrade, and the wait for the first node that knows a new API key.
+  # They are safe, because applying twice changes nothing.
+  backoffLimit: 4
   activeDeadlineSeconds: 900
   template:
     metadata:

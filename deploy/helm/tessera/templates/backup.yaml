@@ -1,4 +1,20 @@
-{{- if .Values.backup.enabled }}
+{{- define "tessera.backupJob" -}}
+{{- $root := .root -}}
+backoffLimit: 5
+template:
+  metadata:
+    labels:
+      {{- include "tessera.selector" $root | nindent 6 }}
+      app.kubernetes.io/component: backup
+  spec:
+    {{- $command := list "backup" "create" "/var/backups/tessera" (printf "--keep=%v" $root.Values.backup.keep) "--backup-key=/run/secrets/backup/backup.key" }}
+    {{- $mounts := list (dict "name" "backups" "mountPath" "/var/backups/tessera") (dict "name" "backup-key" "mountPath" "/run/secrets/backup" "readOnly" true) }}
+    {{- $key := dict "name" "backup-key" "secret" (dict "secretName" (include "tessera.backupSecret" $root) "defaultMode" 288) }}
+    {{- $volumes := list (dict "name" "backups" "persistentVolumeClaim" (dict "claimName" .claim)) $key }}
+    {{- include "tessera.job" (dict "root" $root "command" (concat $command .options) "mounts" $mounts "volumes" $volumes) | nindent 4 }}
+{{- end -}}
+
+{{- if include "tessera.hasBackups" . }}
 {{- $name := include "tessera.name" . }}
 {{- $claim := default (printf "%s-backups" $name) .Values.backup.existingClaim }}
 apiVersion: batch/v1
@@ -13,19 +29,26 @@ spec:
   startingDeadlineSeconds: 3600
   jobTemplate:
     spec:
-      backoffLimit: 5
-      template:
-        metadata:
-          labels:
-            {{- include "tessera.selector" . | nindent 12 }}
-            app.kubernetes.io/component: backup
-        spec:
-          {{- $command := list "backup" "create" "/var/backups/tessera" (printf "--keep=%v" .Values.backup.keep) "--backup-key=/run/secrets/backup/backup.key" }}
-          {{- $mounts := list (dict "name" "backups" "mountPath" "/var/backups/tessera") (dict "name" "backup-key" "mountPath" "/run/secrets/backup" "readOnly" true) }}
-          {{- $key := dict "name" "backup-key" "secret" (dict "secretName" (include "tessera.backupSecret" .) "defaultMode" 288) }}
-          {{- $volumes := list (dict "name" "backups" "persistentVolumeClaim" (dict "claimName" $claim)) $key }}
-          {{- include "tessera.job" (dict "root" . "command" $command "mounts" $mounts "volumes" $volumes) | nindent 10 }}
+      {{- include "tessera.backupJob" (dict "root" . "claim" $claim "options" list) | nindent 6 }}
+---
+{{- /*
+The first backup. Its pod also binds the volume, for which `helm --wait` would otherwise wait until the night. A job cannot be
+changed, so its name follows its contents.
+*/}}
+{{- $first := include "tessera.backupJob" (dict "root" . "claim" $claim "options" (list "--connect-retry=600")) }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-first-backup-{{ sha256sum $first | trunc 8 }}
+  labels:
+    {{- include "tessera.labels" . | nindent 4 }}
+    app.kubernetes.io/component: first-backup
+spec:
+  {{- $first | nindent 2 }}
 {{- if not .Values.backup.existingClaim }}
+{{- /* A claim's class cannot change. */}}
+{{- $existing := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim }}
+{{- $class := ternary .Values.persistence.storageClass (dig "spec" "storageClassName" "" $existing) (empty $existing) }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -37,7 +60,7 @@ metadata:
     helm.sh/resource-policy: keep
 spec:
   accessModes: [ReadWriteOnce]
-  {{- with .Values.backup.storageClass }}
+  {{- with default $class .Values.backup.storageClass }}
   storageClassName: {{ . }}
   {{- end }}
   resources: { requests: { storage: {{ .Values.backup.size }} } }

@@ -1,6 +1,6 @@
 {{- /* Reads a stopped pod's volume, so it needs neither a quorum nor an administrator. */ -}}
 {{- with .Values.export.pod }}
-{{- if not $.Values.backup.enabled }}{{ fail "export.pod requires backup.enabled, whose key and volume it uses" }}{{ end }}
+{{- if not (include "tessera.hasBackups" $) }}{{ fail "export.pod requires backup.enabled, whose key and volume it uses" }}{{ end }}
 {{- $pod := . }}
 {{- $name := include "tessera.name" $ }}
 {{- $wrap := include "tessera.keyWrap" $ | fromYaml }}

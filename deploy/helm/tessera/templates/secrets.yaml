@@ -66,7 +66,24 @@ data:
   username: {{ $user }}
   password: {{ dig "data" "password" (b64enc (randAlphaNum 24)) $secret }}
 {{- end }}
-{{- if and .Values.backup.enabled (not .Values.backup.existingSecret) }}
+{{- if not (.Values.jobs).existingSecret }}
+{{- $name := include "tessera.apiKeySecret" . }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- $labels | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false
+immutable: true
+type: Opaque
+data:
+  api-key: {{ lookup "v1" "Secret" .Release.Namespace $name | dig "data" "api-key" (printf "tsk.chart-jobs.%s" (randAlphaNum 43) | b64enc) }}
+{{- end }}
+{{- if and (include "tessera.hasBackups" .) (not .Values.backup.existingSecret) }}
 {{- $name := include "tessera.backupSecret" . }}
 {{- $data := (lookup "v1" "Secret" .Release.Namespace $name).data }}
 {{- $key := printf "tessera-backup-key 1\n%x\n" (randBytes 32 | b64dec) }}

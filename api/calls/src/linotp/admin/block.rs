@@ -36,8 +36,8 @@ pub(crate) const BLOCK: Doc = Doc::new("Blocks a user, with or without tokens.",
 pub(crate) const UNBLOCK: Doc = Doc::new("Lifts a user's block.", &[value::<UserBlock>()])
     .notes(
         "Covers the named realm, or else all of the user's realms in which the caller has the `enable` permission. \
-         Also resumes the tokens that were suspended when a user with this \
-         ID and login left. Tessera extension.",
+         Also confirms that the user has returned or was renamed, which resumes their suspended tokens. The user may \
+         have been deleted. Tessera extension.",
     )
     .with_params(&[USER]);
 

@@ -8,20 +8,32 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::enroll_params;
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::tokens::enrollment_link::Invite;
+use tessera_core::decide::tokens::enrollment_link::{Invitation, Invite};
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Invitation")]
-struct InviteResponse<'a> {
+pub(crate) struct InviteResponse<'a> {
     serial: &'a str,
+    /// For an administrator, this is only the path while `selfservice.url` is unset.
     link: &'a str,
     expires: String,
     /// The address that the link was sent to, or null if it was not sent.
     sent_to: Option<&'a str>,
 }
 
+impl<'a> From<&'a Invitation> for InviteResponse<'a> {
+    fn from(Invitation { serial, link, expires_at, sent_to }: &'a Invitation) -> Self {
+        Self {
+            serial: serial.as_str(),
+            link: link.expose(),
+            expires: timestamp(*expires_at),
+            sent_to: sent_to.as_deref(),
+        }
+    }
+}
+
 pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-time link to set it up.", &[value::<InviteResponse<'_>>()])
-    .notes("Requires the `selfservice.url` setting and permission to enroll this token type. Revokes the user's previous link. Tessera extension.")
+    .notes("Requires permission to enroll this token type and, except for administrators, the `selfservice.url` setting. Revokes the user's previous link. Tessera extension.")
     .with_params(&[
         USER,
         &[
@@ -36,12 +48,5 @@ pub(crate) async fn invite(mut call: Call) -> Result<Reply, Failure> {
         token: enroll_params::read(&mut call)?,
         send_email: call.params.flag("send")?.unwrap_or(true),
     };
-    let invitation = call.run(request).await?;
-    let (serial, link) = (invitation.serial.as_str(), invitation.link.expose());
-    Ok(reply::value(InviteResponse {
-        serial,
-        link,
-        expires: timestamp(invitation.expires_at),
-        sent_to: invitation.sent_to.as_deref(),
-    }))
+    Ok(reply::value(InviteResponse::from(&call.run(request).await?)))
 }

@@ -35,7 +35,7 @@ pub(crate) const LOGIN: Doc = Doc::new(
 .with_params(&[&[
     required("username", Text, "username"),
     required("password", Secret, "password"),
-    optional("otp", Secret, "OTP of the administrator's own token, if a policy requires it (`mfa_login`)"),
+    optional("otp", Secret, "OTP of the administrator's own token, after its PIN if it has one"),
     optional("transactionid", Text, "transaction ID of the challenge being answered"),
 ]])
 .statuses(&[
@@ -60,7 +60,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     )
 }
 
-/// Checks the password and, if a policy requires it, the OTP. `alternative` is a second reading of the password.
+/// Checks the password and, unless the account is exempt, the OTP. `alternative` is a second reading of the password.
 pub(crate) async fn sign_in(
     call: &Call,
     login: &str,
@@ -110,7 +110,7 @@ pub(crate) struct Rejection {
 const BAD_CREDENTIALS: Rejection =
     Rejection { message: "Bad username or password", reason: "bad_credentials" };
 const NEEDS_TOKEN: Rejection = Rejection {
-    message: "Administrators need a token; ask an Owner to enroll one for you",
+    message: "Administrators need a token; ask an Owner for an enrollment link",
     reason: "token_required",
 };
 /// Do not change the message: existing clients use it to decide when to prompt for the OTP.

@@ -78,7 +78,7 @@ pub(crate) const SHOW: Doc =
             &[
                 optional("serial", Text, "serial number; `*` is a wildcard"),
                 optional("viewrealm", Text, "filter by realm: comma-separated names or a pattern"),
-                optional("filter", Text, "text to find in the description, serial number, type or owner; or `/:orphaned:/` or `/:unused 180d:/`"),
+                optional("filter", Text, "text to find in the description, serial number, type or owner; or `/:orphaned:/`, `/:suspended:/` or `/:unused 180d:/`"),
                 optional(
                     "sortby",
                     OneOf(&[

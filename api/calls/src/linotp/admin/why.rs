@@ -146,9 +146,6 @@ struct Token {
     reason: &'static str,
     /// When the lock expires.
     locked_until: Option<String>,
-    /// `reserve` or `untrusted`, if the token does not count in other realms like a trusted one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    trust: Option<&'static str>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -252,7 +249,6 @@ impl From<DiagnosedToken> for Token {
             token_type: token.token_type.stored_name(),
             description: token.description.into(),
             reason: token.reason.name(),
-            trust: token.limited_trust.map(person::trust_name),
             locked_until: token.locked_until.map(timestamp),
         }
     }

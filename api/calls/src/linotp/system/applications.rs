@@ -24,19 +24,13 @@ use tessera_core::secret::SecretText;
 use self::listing::{Application, warning_texts};
 
 const NAME: &[Param] = &[required("name", Text, "name of the application")];
-const OPTIONS: &[Param] = &[
-    optional(
-        "release",
-        Flag,
-        "let addresses and RADIUS clients that leave the application log in under the policies alone",
-    ),
-    optional("dry_run", Flag, "report the impact on the last week's logins, and store nothing"),
-];
+const OPTIONS: &[Param] =
+    &[optional("dry_run", Flag, "report the impact on the last week's logins, and store nothing")];
 const FIELDS: &[Param] = &[
     optional(
         "type",
-        OneOf(&["radius", "pam", "api", "oidc"]),
-        "required for a new application; cannot be changed",
+        OneOf(&["radius", "pam", "api", "oidc", "linotp"]),
+        "required for a new application; cannot be changed; `linotp` takes only `enabled` and the connection",
     ),
     optional("enabled", Flag, "a disabled application rejects every login"),
     optional("realm", Text, "realm of the users; defaults to the default realm"),
@@ -141,14 +135,11 @@ struct RemovedApplication {
 
 pub(crate) const REMOVE: Doc =
     Doc::new("Removes an application with its keys and RADIUS clients.", &[value::<RemovedApplication>()])
-        .notes("An application with HTTP addresses needs `release`, unless other clients are rejected.")
+        .notes("Fails if one of its addresses would pass to an application of type `linotp`.")
         .with_params(&[NAME, OPTIONS]);
 
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
-    let request = RemoveApplication {
-        name: call.params.required("name")?.to_owned(),
-        release: call.params.flag("release")?.unwrap_or(false),
-    };
+    let request = RemoveApplication { name: call.params.required("name")?.to_owned() };
     let (clients, impact) = run_or_preview(&call, request).await?;
     let removed_radius_clients = clients.iter().map(ToString::to_string).collect();
     Ok(reply::value(RemovedApplication { removed_radius_clients, impact }))

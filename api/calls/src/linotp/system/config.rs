@@ -11,6 +11,7 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Members, Reply};
+use tessera_api_ops::config_params::{STRICT, checked};
 use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig, SetConfig, SetDefault};
 use tessera_core::time::time_zone::WallTime;
 
@@ -56,6 +57,7 @@ pub(crate) const SET_CONFIG: Doc =
             optional("value", Text, "the value"),
             optional("type", Text, "`password` stores the value encrypted"),
             optional("description", Text, "the description"),
+            STRICT,
         ]])
         .extra_params("sets the configuration entry of the same name")
         .differs_from_linotp(
@@ -77,7 +79,7 @@ pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
         },
         None => SetConfig::Bulk(param_map(params)),
     };
-    let stored = call.run(request).await?;
+    let stored = call.run(checked(params, request)?).await?;
     let value = Members(stored.names.into_iter().map(|name| (name, true)).collect());
     let detail =
         SetConfigDetail { policy_clock: stored.policy_clock.map(format_clock), warnings: stored.warnings };

@@ -16,12 +16,13 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure, xml_success};
+use tessera_api_ops::config_params::{STRICT, checked, set_policy_request};
 use tessera_api_ops::doctor::logins::policy_warnings;
 use tessera_api_ops::impact::{self, ImpactReply};
 use tessera_api_ops::login_outcome::ExpectedLogin;
 use tessera_core::decide::system::policy::{
     CheckPolicy, DelPolicy, ExplainLogins, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy,
-    ImportedPolicies, ListPolicies, PolicyCheckResult, PreviewLostRights, SIGN_IN_WARNING, SetPolicy, SortBy,
+    ImportedPolicies, ListPolicies, PolicyCheckResult, PreviewLostRights, SIGN_IN_WARNING, SortBy,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::{AllowedValues, Definition};
@@ -117,7 +118,7 @@ pub(crate) const SET_POLICY: Doc = Doc::new(
     "Creates or updates a policy.",
     &[value_with_detail::<Members<Members<bool>>, Message>()],
 )
-.notes("`detail.message` warns about realms that do not exist, and OTP parameters that some apps ignore.")
+.notes("`detail.message` warns about OTP parameters that some apps ignore.")
 .with_params(&[&[
     required("name", Text, "policy name"),
     required("action", Text, "comma-separated actions"),
@@ -127,40 +128,32 @@ pub(crate) const SET_POLICY: Doc = Doc::new(
     optional("client", Text, "comma-separated addresses, networks and `nas:IDENTIFIER` entries"),
     optional("time", Text, "time windows"),
     optional("active", Flag, "`true`, `yes`, `on` or `1`; or `false`, `no`, `off` or `0`"),
+    optional(
+        "keep",
+        Text,
+        "comma-separated fields, such as `user,client`, that keep their stored value if the policy exists",
+    ),
+    STRICT,
     ENFORCE,
 ]])
 .differs_from_linotp(
     "`active` also accepts `1`, `yes` and `on`. Time windows can span midnight, and those that can \
-             never match are rejected. `otppin` and text actions are rejected without a value.",
+             never match are rejected. Unknown actions and invalid values are rejected.",
 );
 
 pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
-    let request = SetPolicy {
-        name: raw_param(params, "name"),
-        action: raw_param(params, "action"),
-        scope: raw_param(params, "scope"),
-        realm: raw_param(params, "realm"),
-        user: raw_param(params, "user"),
-        client: raw_param(params, "client"),
-        time: raw_param(params, "time"),
-        active: raw_param(params, "active"),
-        enforce: is_forced(params),
-    };
-    let [scope, realm, action] = ["scope", "realm", "action"].map(|key| params.text(key).unwrap_or_default());
+    let request = set_policy_request(params);
+    let [scope, action] = ["scope", "action"].map(|key| params.text(key).unwrap_or_default());
     let preview = PreviewLostRights { saved: Some(request.clone()), ..PreviewLostRights::default() };
     let lockout =
         match Scope::find(scope.trim()) == Some(Scope::Authorization) || has_authorization_policies(&call) {
             true => sign_in_warning(&call, preview).await,
             false => None,
         };
-    let name = call.run(request).await?;
+    let name = call.run(checked(params, request)?).await?;
     let conditions = policy_warnings(&call, vec![name.as_str().into()]).await;
-    let warnings = [
-        call.shared.node.configuration().known_realms().warning(name.as_str(), scope, realm),
-        nondefault_otp_parameters::warning(scope, action),
-    ];
-    let warning = warnings.into_iter().flatten().reduce(|first, second| format!("{first}; {second}"));
+    let warning = nondefault_otp_parameters::warning(scope, action);
     let stored = Members(FIELDS.map(|field| (field.to_owned(), true)).to_vec());
     Ok(reply::success(Members(vec![(format!("setPolicy {name}"), stored)]), 1, warning.map(Message::new))
         .with_warnings(lockout.into_iter().chain(conditions).collect()))
@@ -365,7 +358,7 @@ fn describe_verdict(verdict: &Applicability) -> String {
 
 #[derive(Serialize, JsonSchema)]
 struct ExpectedLogins {
-    /// The user's login from `client`, or without it, at each application and from other clients. Needs the scope
+    /// The user's login from `client`, or without it, at each application and under LinOTP's rules. Needs the scope
     /// `authentication` or `authorization`, and a permission on the realm's tokens.
     logins: Vec<ExpectedLogin>,
 }
@@ -484,6 +477,7 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
         "policy file contents for a dry run, used instead of `file`; reports what would change",
     ),
     optional("encoding", Text, "encoding of a non-Unicode file, such as `windows-1252`"),
+    STRICT,
 ]])
 .differs_from_linotp(
     "Policies are validated as in `/system/setPolicy`. Keys are case-insensitive, and unknown keys \
@@ -493,8 +487,9 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
 /// Replies in XML for uploads and in JSON otherwise. A preview sends the file in a different parameter, so that a
 /// server without preview support does not import it by mistake.
 pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
+    let is_strict = call.params.flag("strict")?.unwrap_or(false);
     if let Some(text) = raw_param(&call.params, "preview") {
-        let imported = call.run(ImportPolicy { file: Some(text), dry_run: true }).await?;
+        let imported = call.run(ImportPolicy { file: Some(text), dry_run: true, is_strict }).await?;
         let impact = impact::of_import(&call, &imported).await?.as_ref().map(ImpactReply::new);
         let ImportedPolicies { created, changed, unchanged, .. } = imported;
         let names = |all: Vec<PolicyName>| all.iter().map(ToString::to_string).collect();
@@ -514,7 +509,7 @@ pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
     let lockout =
         sign_in_warning(&call, PreviewLostRights { imported: file.clone(), ..PreviewLostRights::default() })
             .await;
-    match call.run(ImportPolicy { file, dry_run: false }).await {
+    match call.run(ImportPolicy { file, dry_run: false, is_strict }).await {
         Ok(imported) => {
             let count = imported.count().to_string();
             let mut warnings = Vec::from_iter(lockout);

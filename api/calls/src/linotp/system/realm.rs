@@ -6,6 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, List, Param, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
+use tessera_api_ops::config_params::{STRICT, checked};
 use tessera_core::decide::users::realm::{
     DelRealm, GetDefaultRealm, GetRealms, RealmView, SetDefaultRealm, SetRealm,
 };
@@ -63,6 +64,7 @@ pub(crate) const SET_REALM: Doc = Doc::new("Creates or updates a realm.", &[valu
     .with_params(&[&[
         NAME,
         required("resolvers", List, "resolver specifications, as a list or comma-separated"),
+        STRICT,
     ]])
     .notes(
         "The specification of a passwd resolver named `files` is \
@@ -77,7 +79,7 @@ pub(crate) async fn set_realm(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     // Accepts a comma-separated string or `resolvers[]`.
     let resolvers = params.has("resolvers").then(|| params.list("resolvers").join(","));
-    call.run(SetRealm { realm: params.get_owned("realm"), resolvers }).await?;
+    call.run(checked(params, SetRealm { realm: params.get_owned("realm"), resolvers })?).await?;
     Ok(reply::value(true))
 }
 

@@ -8,6 +8,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, OneOf, Param, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
+use tessera_api_ops::config_params::{STRICT, checked};
 use tessera_core::decide::users::resolver::{
     DelResolver, GetResolver, GetResolvers, ResolverView, SetResolver,
 };
@@ -166,11 +167,12 @@ fn render(view: ResolverView) -> Reply {
 }
 
 pub(crate) const DEL_RESOLVER: Doc =
-    Doc::new("Removes a resolver.", &[value::<bool>()]).with_params(&[&[RESOLVER]]);
+    Doc::new("Removes a resolver.", &[value::<bool>()]).with_params(&[&[RESOLVER, STRICT]]);
 
 pub(crate) async fn del_resolver(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
-    let is_found = call.run(DelResolver { resolver: call.params.get_owned("resolver") }).await?;
+    let request = DelResolver { resolver: call.params.get_owned("resolver") };
+    let is_found = call.run(checked(&call.params, request)?).await?;
     Ok(reply::value_or_not_found(is_found, is_found, "resolver", "resolver"))
 }
 

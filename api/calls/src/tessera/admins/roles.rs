@@ -3,14 +3,19 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, List, OneOf, Param, ParamType, Text, optional, required, value};
+use tessera_api_http::endpoint_doc::{
+    Doc, List, OneOf, Param, ParamType, Text, optional, required, value, value_with_detail,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::role_params::holder;
+use tessera_core::decide::admins::invite::InviteAdmin;
 use tessera_core::decide::admins::roles::{
     HolderParams, HolderStatus, ListRoles, RemoveRole, RoleEntry, RoleParams, SetRole,
 };
+
+use crate::linotp::admin::invite::InviteResponse;
 
 pub(super) const ROLE_NAMES: ParamType = OneOf(&["owner", "administrator", "helpdesk", "auditor"]);
 pub(super) const REALMS: Param =
@@ -87,14 +92,25 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const SET: Doc = Doc::new(
     "Assigns a role, replacing the holder's previous role.",
-    &[value::<RoleAssignment>()],
+    &[value_with_detail::<RoleAssignment, InviteResponse<'_>>()],
 )
 .with_params(&[HOLDER, &[required("role", ROLE_NAMES, "the role"), REALMS]])
-.notes("Other administrators keep their permissions. The resolver is added to the admin realm if necessary.");
+.notes("Other administrators keep their permissions. The resolver is added to the admin realm if necessary. For an account that needs a token and has none, `detail` has an enrollment link.");
 
 pub(crate) async fn set(call: Call) -> Result<Reply, Failure> {
     let entry = call.run(SetRole { holder: holder(&call.params), role: role_params(&call.params) }).await?;
-    Ok(reply::value(RoleAssignment::from(entry)))
+    let holder = HolderParams::from(&entry.holder);
+    reply_with_link(&call, RoleAssignment::from(entry), holder).await
+}
+
+/// Adds the enrollment link for a new administrator who needs one.
+pub(super) async fn reply_with_link(
+    call: &Call,
+    value: impl Serialize,
+    holder: HolderParams,
+) -> Result<Reply, Failure> {
+    let invitation = call.run_as_action("admin/invite", InviteAdmin(holder)).await?;
+    Ok(reply::success(value, 1, invitation.as_ref().map(InviteResponse::from)))
 }
 
 pub(crate) const REMOVE: Doc =

@@ -53,6 +53,8 @@ struct SetupKeys<'a> {
     peers: Vec<String>,
     certificate_aliases: &'a [String],
     certificate_lifetime_seconds: u64,
+    /// The keys of `[http]` that must be equal on all nodes, as lines of TOML. Defaults are left out.
+    shared_http: String,
     /// The host name of the member that the new node replaces.
     replaced_name: Option<String>,
     /// The addresses to which this node resolves `replaced_name` and the parameter `name`.
@@ -155,6 +157,7 @@ pub(crate) async fn redeem(mut call: Call) -> Result<Reply, Failure> {
         peers: members.into_values().map(|member| member.raft_addr).collect(),
         certificate_aliases: &renewal.aliases,
         certificate_lifetime_seconds: renewal.lifetime.as_secs(),
+        shared_http: config.http.shared_lines(),
         replaced_name,
         resolved,
     }))

@@ -191,8 +191,8 @@ fn set_realms(draw: &mut Draw<'_>) -> Option<Change> {
 fn copy_owner(draw: &mut Draw<'_>) -> Option<Change> {
     let Token { serial, owner, resolver, realms, .. } = draw.assigned_token()?;
     let to = draw.token_where(|token| token.serial != serial)?;
-    let (form, trust) = (format!("from={serial}&to={}", to.serial), to.trust_for(owner));
-    Some(Change::put(form, Token { owner, resolver, realms, trust, ..to }).deliberate())
+    let form = format!("from={serial}&to={}", to.serial);
+    Some(Change::put(form, Token { owner, resolver, realms, ..to }).deliberate())
 }
 
 fn copy_pin(draw: &mut Draw<'_>) -> Option<Change> {

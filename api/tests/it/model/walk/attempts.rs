@@ -225,7 +225,7 @@ impl Walk {
         self.browsers
             .extend(outcome.oidc_cookies.filter(|_| !was_forwarded).map(|cookies| (attempt.claim, cookies)));
         if let Some(cookie) = outcome.session_cookie {
-            let proof = self.model.proof(&attempt.claim, justification);
+            let proof = Model::proof(&attempt.claim, justification);
             self.sessions.push(Session {
                 actor: attempt.actor,
                 account: attempt.claim.account,

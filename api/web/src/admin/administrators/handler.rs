@@ -6,12 +6,13 @@ use tessera_api_http::auth::session;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
+use tessera_core::decide::admins::invite::InviteAdmin;
 use tessera_core::decide::admins::local_accounts::{
     AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
 };
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 use tessera_core::decide::admins::own_permissions::AdminView;
-use tessera_core::decide::admins::roles::{ListRoles, RemoveRole, SetRole};
+use tessera_core::decide::admins::roles::{HolderParams, ListRoles, RemoveRole, SetRole};
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
@@ -27,6 +28,7 @@ use super::view::{AdminResolver, AdminRights, AdministratorsPage, Dialog, LocalA
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
+use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::row::full_name;
 use crate::components::form::problem_text;
 use crate::components::group_picker::GroupPicker;
@@ -71,18 +73,15 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
         "role" | "directory" | "remove-role" => return change_role(call, action, form).await,
         "add" => {
             let role = form.selection(call.page_request.language)?;
-            call.run_as_action(
-                "admins/add",
-                AddAdminWithRole { account: AddAdmin { login, password }, role },
-            )
-            .await?;
+            let account = AddAdmin { login: login.clone(), password };
+            call.run_as_action("admins/add", AddAdminWithRole { account, role, password_only: false })
+                .await?;
+            if let Some(page) =
+                invite(call, HolderParams { username: login, ..HolderParams::default() }).await?
+            {
+                return Ok(page);
+            }
             "create"
-        }
-        "password" if local_admin_username(call) == Some(username) => {
-            return Err(Refusal::Invalid(
-                "changing your own password requires the current password".to_owned(),
-            )
-            .into());
         }
         "password" => {
             call.run_as_action("admins/password", SetAdminPassword { login, password }).await?;
@@ -116,10 +115,29 @@ async fn change_role(call: &Call, action: &str, form: RoleForm) -> Result<Reply,
         "no-role"
     } else {
         let role = form.selection(language)?;
-        call.run_as_action("admins/roles/set", SetRole { holder: form.holder, role }).await?;
+        let entry = call.run_as_action("admins/roles/set", SetRole { holder: form.holder, role }).await?;
+        if let Some(page) = invite(call, (&entry.holder).into()).await? {
+            return Ok(page);
+        }
         "role"
     };
     Ok(Flash { action, subject: &subject, count: 1 }.redirect_to(call, PAGE))
+}
+
+/// Returns the page with the enrollment link, if the new administrator needs one.
+async fn invite(call: &Call, holder: HolderParams) -> Result<Option<Reply>, Failure> {
+    let Some(invitation) = call.run_as_action("admin/invite", InviteAdmin(holder)).await? else {
+        return Ok(None);
+    };
+    let ctx = AdminContext::open(call, Section::Administrators).await?;
+    let page = link_page(
+        ctx.language,
+        invitation.link.expose(),
+        None,
+        &ctx.timestamp(call, invitation.expires_at),
+        PAGE,
+    );
+    Ok(Some(ctx.page(Tab::Administrators.name(ctx.language), &page, None)))
 }
 
 /// Starts a new session, because changing the password ended the current one.
@@ -176,7 +194,6 @@ async fn render_page(
         dialog: if is_unknown { Dialog::Closed } else { dialog },
         username,
         problem: problem.as_deref(),
-        needs_token: call.shared.node.configuration().settings.admins_need_token(),
         may_list: show_lists,
         may_write: ctx.has_right("system/write"),
         csrf: &ctx.csrf,

@@ -22,7 +22,7 @@ impl AdministratorsPage<'_> {
     pub(super) fn new_token_button(&self, language: Language, holder: &Holder) -> Markup {
         let url = format!("/manage/tokens/new?user={}@{ADMIN_REALM}", url_encode(holder.name()));
         html! {
-            @if self.needs_token && self.may_write && matches!(holder, Holder::Local(_) | Holder::User { .. }) {
+            @if self.may_write && matches!(holder, Holder::Local(_) | Holder::User { .. }) {
                 (button("", &url, None, language.say("New token", "Neues Token")))
             }
         }

@@ -145,8 +145,6 @@ pub(crate) struct AdministratorsPage<'a> {
     /// False if the caller may only change their own password.
     pub(crate) may_list: bool,
     pub(crate) may_write: bool,
-    /// Whether administrators cannot sign in without a token.
-    pub(crate) needs_token: bool,
     pub(crate) csrf: &'a str,
 }
 
@@ -173,10 +171,6 @@ impl AdministratorsPage<'_> {
                     @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
                 } @else {
                     (self.render_dialog(language))
-                }
-                @if self.needs_token {
-                    p.soft { (language.say("Administrators need a token to sign in. Enroll one for each new administrator, or send a link.",
-                        "Administratoren brauchen zur Anmeldung ein Token. Richten Sie neuen Administratoren eines ein oder senden Sie einen Link.")) }
                 }
                 (self.local_section(language))
                 (self.role_sections(language))
@@ -255,8 +249,8 @@ impl AdministratorsPage<'_> {
             Dialog::Add => (
                 language.say("New administrator", "Neuer Administrator").to_owned(),
                 language.say(
-                    "The other administrators keep their permissions.",
-                    "Die anderen Administratoren behalten ihre Berechtigungen.",
+                    "You then get the link with which the new administrator enrolls a token.",
+                    "Sie erhalten dann den Link, mit dem der neue Administrator ein Token einrichtet.",
                 ),
                 html! { (username_field(language, username)) (new_password_field(language, false)) (self.form.role_fields(language)) },
                 "main",

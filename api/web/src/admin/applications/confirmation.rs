@@ -11,7 +11,6 @@ use tessera_core::context::Request;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decision::Refusal;
 
-use super::labels::{needs_release, release_warning, warning};
 use super::task_page;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
@@ -57,17 +56,12 @@ impl Confirmation<'_> {
         let cancel = button("", self.url, None, language.say("Cancel", "Abbrechen"));
         html! {
             p { (self.consequence) }
-            @for name in ["ask", "id", "release"] {
+            @for name in ["ask", "id"] {
                 @if let Some(value) = params.text(name) { (hidden_input(name, value)) }
             }
-            @if params.is_set("release") { (warning(release_warning(language))) }
             @match previewed {
                 Ok(found) => {
                     (impact::confirmation(language, found, &html! { button.button.main name="action" value="confirm" { (self.verb) } (cancel) }))
-                }
-                Err(refusal) if needs_release(refusal) => {
-                    (warning(release_warning(language)))
-                    div.buttons { (cancel) button.button.stop name="release" value="1" { (language.say("Continue anyway…", "Trotzdem fortfahren…")) } }
                 }
                 Err(refusal) => { p.problem role="alert" { (problem_text(refusal)) } p { (cancel) } }
             }

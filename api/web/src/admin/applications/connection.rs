@@ -11,7 +11,7 @@ use tessera_core::record::ApplicationKind;
 use tessera_core::secret::SecretText;
 
 use super::labels::{kind_label, warning};
-use super::{WRITE, oidc, task_page, url};
+use super::{WRITE, adoption_url, oidc, task_page, url};
 use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
 use crate::components::{Form, Icon, button, copyable_secret};
@@ -32,7 +32,7 @@ impl Connection<'_> {
         let title = match self.entry.application.record.kind {
             ApplicationKind::Radius => say!(language, "Shared secret for {name}", "Shared Secret für {name}"),
             ApplicationKind::Oidc => say!(language, "Client secret for {name}", "Client-Secret für {name}"),
-            ApplicationKind::Pam | ApplicationKind::Api => {
+            ApplicationKind::Pam | ApplicationKind::Api | ApplicationKind::Linotp => {
                 say!(language, "Key for {name}", "Schlüssel für {name}")
             }
         };
@@ -55,7 +55,7 @@ impl Connection<'_> {
         html! {
             dl.facts {
                 dt { (language.say("Type", "Typ")) } dd { (kind_label(language, record.kind)) }
-                dt { "Realm" } dd { (record.realm) }
+                @if !record.is_linotp() { dt { "Realm" } dd { (record.realm) } }
                 @if !addresses.is_empty() { dt { (language.say("Addresses", "Adressen")) } dd { (addresses.join(", ")) } }
                 @for client in &self.entry.radius_clients {
                     dt { (language.say("RADIUS client", "RADIUS-Client")) }
@@ -64,6 +64,9 @@ impl Connection<'_> {
                         @if may_write {
                             " · " a href={ (Section::Radius.url()) "?ask=edit&about=" (url_encode(client.name.as_str())) } {
                                 (language.say("Secret and options…", "Secret und Optionen…"))
+                            }
+                            @if record.is_linotp() {
+                                " · " a href=(adoption_url(client.name.as_str())) { (language.say("Give it its own rules…", "Eigene Regeln festlegen…")) }
                             }
                         }
                     }
@@ -81,22 +84,23 @@ impl Connection<'_> {
                     dd.code { (reply.attributes) }
                 }
             }
-            @if may_write && record.kind != ApplicationKind::Radius && !record.connection.is_public() && keys.len() < 2 {
+            @if may_write && !record.is_radius() && !record.connection.is_public() && keys.len() < 2 {
                 (Form { action: &page, csrf: &self.ctx.csrf }.button("", "action", "add-key", language.say("Add a key", "Schlüssel hinzufügen")))
             }
         }
     }
 
     pub(super) fn device_settings(&self, language: Language, has_key: bool) -> Markup {
+        let record = &self.entry.application.record;
         let members = self.call.shared.node.store().status().members;
         let urls: Vec<String> = members.into_values().map(|member| member.api_url).collect();
         html! {
             h2 { (language.say("Settings for the client", "Einstellungen für den Client")) }
-            @if matches!(self.entry.application.record.kind, ApplicationKind::Pam | ApplicationKind::Api) && urls.iter().any(|url| url.starts_with("http:")) {
+            @if !record.is_radius() && record.kind != ApplicationKind::Oidc && urls.iter().any(|url| url.starts_with("http:")) {
                 (warning(language.say("Use HTTPS, or an attacker on the network can bypass authentication.",
                     "Verwenden Sie HTTPS, sonst kann ein Angreifer im Netz die Anmeldung umgehen.")))
             }
-            @match self.entry.application.record.kind {
+            @match if record.is_radius() { ApplicationKind::Radius } else { record.kind } {
                 ApplicationKind::Radius => { (self.radius_settings(language, &urls)) }
                 ApplicationKind::Oidc => { (oidc::client_settings(language, self.entry)) }
                 ApplicationKind::Pam => {
@@ -107,7 +111,7 @@ impl Connection<'_> {
                             "Ergänzen Sie CA_file= für eine eigene CA. Lassen Sie eine root-Sitzung offen, bis die Anmeldung funktioniert."))
                     }
                 }
-                ApplicationKind::Api => {
+                ApplicationKind::Api | ApplicationKind::Linotp => {
                     dl.facts {
                         dt { "URL" } dd.code { @for url in &urls { div { (url) "/validate/check" } } }
                         @if has_key { dt { (language.say("Header for the key", "Header für den Schlüssel")) } dd.code { "X-Tessera-Application-Key" } }

@@ -7,7 +7,6 @@ use tessera_api_ops::applications::warning_text;
 use tessera_core::decide::system::applications::{
     ApplicationStatus, ApplicationWarning, Enrollment, with_current_names,
 };
-use tessera_core::decision::Refusal;
 use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, TokenType};
 
 use crate::components::Icon;
@@ -19,6 +18,9 @@ pub(super) const fn kind_label(language: Language, kind: ApplicationKind) -> &'s
         ApplicationKind::Radius => language.say("VPN or firewall (RADIUS)", "VPN oder Firewall (RADIUS)"),
         ApplicationKind::Pam => language.say("SSH or Linux login (PAM)", "SSH oder Linux-Anmeldung (PAM)"),
         ApplicationKind::Api => language.say("Web app or plugin (HTTP)", "Web-App oder Plug-in (HTTP)"),
+        ApplicationKind::Linotp => {
+            language.say("LinOTP or privacyIDEA client", "Client für LinOTP oder privacyIDEA")
+        }
         ApplicationKind::Oidc => {
             language.say("Single sign-on (OpenID Connect)", "Single Sign-on (OpenID Connect)")
         }
@@ -33,6 +35,9 @@ pub(super) fn rules(
 ) -> Markup {
     let record = with_current_names(record, status.map_or(&[], |status| &status.warnings));
     let say = |english, german| language.say(english, german);
+    if record.is_linotp() {
+        return html! { (say("Users log in under LinOTP’s rules: the policies decide who needs what.", "Es gelten die Regeln von LinOTP: Die Richtlinien entscheiden, wer was benötigt.")) };
+    }
     html! {
         @if record.groups.is_empty() {
             (say("All users in ", "Alle Benutzer aus ")) b { (record.realm) }
@@ -143,17 +148,4 @@ pub(super) fn warning(text: &str) -> Markup {
 
 pub(super) fn warnings(language: Language, all: &[ApplicationWarning]) -> Markup {
     html! { @for one in all { (warning(&warning_text(one, language))) } }
-}
-
-pub(super) fn needs_release(refusal: &Refusal) -> bool {
-    refusal.parameter() == Some("release")
-}
-
-pub(super) const fn release_warning(language: Language) -> &'static str {
-    language.say(
-        "Addresses that leave this application can still log in under the policies, which may be weaker. To prevent \
-         that, disable the application instead, or reject other clients first.",
-        "Für Adressen, die diese Anwendung verlassen, gelten nur noch die Richtlinien, die schwächer sein können. Um \
-         das zu verhindern, deaktivieren Sie die Anwendung oder lehnen Sie zuerst andere Clients ab.",
-    )
 }

@@ -1,4 +1,4 @@
-//! The list of applications and other clients.
+//! The list of applications and of the callers that have none.
 
 pub(crate) mod handler;
 mod view;

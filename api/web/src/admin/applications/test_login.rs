@@ -36,6 +36,9 @@ pub(super) async fn page(
     let state = result.iter().flat_map(|result| &result.attributes).find(|[name, _]| name == "State");
     let label = match application.record.first_factor {
         _ if state.is_some() => language.say("Response", "Antwort"),
+        _ if application.record.is_linotp() => {
+            language.say("PIN or password, and the code", "PIN oder Passwort und Code")
+        }
         FirstFactor::Password => language.say("Password, followed by the code", "Passwort, gefolgt vom Code"),
         FirstFactor::Pin => language.say("PIN, followed by the code", "PIN, gefolgt vom Code"),
         FirstFactor::Application => "Code",

@@ -8,15 +8,13 @@ use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 use super::card::share_bar;
 use crate::components::form::url_encode;
-use crate::components::{Form, Icon, Note, Tone};
+use crate::components::{Form, Icon};
 use crate::layout::Section;
 
 pub(super) struct Checklist<'a> {
     pub(super) progress: SetupProgress,
     /// `None` if the login statistics are unavailable, in which case the step is left out.
     pub(super) has_accepted_login: Option<bool>,
-    /// False if the viewer may count the logins of some realms only.
-    pub(super) sees_all_logins: bool,
     /// The page for a test login.
     pub(super) test_url: String,
     pub(super) administrator: &'a str,
@@ -50,7 +48,6 @@ impl Checklist<'_> {
                         span.soft { (say!(language, "{done} of {total} done", "{done} von {total} erledigt")) }
                         (self.form().button("bare", "action", "hide-checklist", language.say("Hide", "Ausblenden")))
                     }
-                    (self.applications_only(language))
                     (share_bar(done, total))
                     ol {
                         @for (number, step) in (1..).zip(&steps) {
@@ -65,32 +62,6 @@ impl Checklist<'_> {
                 }
             }
         }
-    }
-
-    /// Returns true before the first login, when rejecting other clients cannot interrupt anything.
-    pub(super) fn offers_applications_only(&self) -> bool {
-        self.progress.can_use_applications_only
-            && self.sees_all_logins
-            && self.has_accepted_login == Some(false)
-    }
-
-    fn applications_only(&self, language: Language) -> Markup {
-        if !self.offers_applications_only() {
-            return html! {};
-        }
-        let verb = language.say("Use applications only", "Nur Anwendungen verwenden");
-        Note {
-            tone: Tone::Info,
-            title: language.say("Recommended for a new site", "Empfohlen für neue Installationen"),
-            text: language.say(
-                "Accept logins only at the applications that you add. Users then need no PINs and get a portal, and \
-                 administrators sign in with their second factor. Skip this if you are moving from LinOTP or privacyIDEA.",
-                "Anmeldungen gelten nur an den Anwendungen, die Sie anlegen. Benutzer brauchen dann keine PINs und erhalten ein \
-                 Portal, Administratoren nutzen ihren zweiten Faktor. Nicht für den Umstieg von LinOTP oder privacyIDEA.",
-            ),
-            buttons: Some(self.form().button("main", "action", "applications-only", verb)),
-        }
-        .inline()
     }
 
     const fn form(&self) -> Form<'_> {
@@ -130,7 +101,15 @@ impl Checklist<'_> {
                     "Benutzer verwalten App und Passkeys selbst.",
                 ),
             ),
-            self.admin_mfa_step(language),
+            Step::link(
+                progress.has_admin_token,
+                &format!("/manage/tokens/new?user={}@{ADMIN_REALM}", url_encode(self.administrator)),
+                language.say("Protect your account", "Eigenes Konto schützen"),
+                language.say(
+                    "Until you enroll a token, your password alone signs in.",
+                    "Bis Sie ein Token einrichten, genügt Ihr Passwort.",
+                ),
+            ),
             Step::link(
                 progress.has_application,
                 "/manage/applications?ask=create",
@@ -160,28 +139,5 @@ impl Checklist<'_> {
             ),
         ));
         steps
-    }
-
-    fn admin_mfa_step(&self, language: Language) -> Step {
-        let SetupProgress { has_admin_token, requires_admin_mfa, .. } = self.progress;
-        if has_admin_token && !requires_admin_mfa {
-            let title = language.say("Require the second factor", "Zweiten Faktor verlangen");
-            return Step {
-                is_done: false,
-                control: self
-                    .form()
-                    .wrap("", &html! { button.plain name="action" value="require-mfa" { (title) } }),
-                hint: language.say(
-                    "Administrators who have a token then need it to sign in.",
-                    "Administratoren mit Token brauchen es dann zur Anmeldung.",
-                ),
-            };
-        }
-        Step::link(
-            has_admin_token,
-            &format!("/manage/tokens/new?user={}@{ADMIN_REALM}", url_encode(self.administrator)),
-            language.say("Protect your account", "Eigenes Konto schützen"),
-            language.say("Enroll a second factor for yourself.", "Richten Sie Ihren zweiten Faktor ein."),
-        )
     }
 }

@@ -13,10 +13,9 @@ use tessera_api_ops::user_status;
 use tessera_core::decide::reports::login_stats;
 use tessera_core::decide::reports::token_types::CountTokenTypes;
 use tessera_core::decide::system::applications::CheckApplications;
-use tessera_core::decide::system::applications_only::UseApplicationsOnly;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::settings::SetConfig;
-use tessera_core::decide::system::setup_checklist::{SetupProgress, admin_mfa_policy};
+use tessera_core::decide::system::setup_checklist::SetupProgress;
 use tessera_core::decision::Refusal;
 use tessera_core::settings::branding::HIDE_CHECKLIST_KEY;
 
@@ -40,7 +39,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         None => return Err(Refusal::NotAllowed("no policy grants you any permissions yet".to_owned()).into()),
     }
     let timeout = loading_timeout(&call);
-    let applications: Vec<_> = call.shared.node.configuration().applications.values().cloned().collect();
+    let applications: Vec<_> = call.shared.node.configuration().all_applications().cloned().collect();
     let may_list_tokens = ctx.has_right(login_stats::REQUIRED_RIGHT);
     let (logins, coverage, token_types, services, findings, statuses) = tokio::join!(
         only_if(may_list_tokens, logins(&call, &ctx, timeout)),
@@ -81,26 +80,9 @@ pub(crate) async fn checklist_action(call: Call) -> Result<Reply, Failure> {
             let request = SetConfig::Bulk([(HIDE_CHECKLIST_KEY.to_owned(), "True".to_owned())].into());
             call.run_as_action("system/setConfig", request).await?;
         }
-        "applications-only" => Box::pin(use_applications_only(&call)).await?,
-        "require-mfa" => {
-            call.run_as_action("system/setPolicy", admin_mfa_policy(&call.shared.node.configuration()))
-                .await?;
-        }
         _ => return Err(invalid_param("action", "unknown action").into()),
     }
     Ok(see_other(Section::Dashboard.url()))
-}
-
-/// Checks the offer again, because clients may have begun to log in since the page was opened.
-async fn use_applications_only(call: &Call) -> Result<(), Failure> {
-    let ctx = AdminContext::open(call, Section::Dashboard).await?;
-    let logins = logins(call, &ctx, FULL_TIMEOUT).await;
-    let is_offered = checklist(call, &ctx, Some(&logins)).is_some_and(|list| list.offers_applications_only());
-    if !is_offered && !call.shared.node.configuration().settings.rejects_other_clients() {
-        let problem = "other clients may be in use; reject them under Applications, which shows the impact";
-        return Err(Refusal::Conflict(problem.to_owned()).into());
-    }
-    call.run_as_action("system/setConfig", UseApplicationsOnly).await
 }
 
 fn only_if<F: Future>(is_allowed: bool, future: F) -> OptionFuture<F> {
@@ -157,10 +139,9 @@ fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) ->
     (ctx.has_right("system/write") && !is_hidden).then(|| Checklist {
         progress: SetupProgress::load(&*node.store().view(), &configuration),
         has_accepted_login: stats.map(LoginStats::has_accepted_login),
-        sees_all_logins: stats.is_some_and(|stats| stats.realms.is_none()),
-        test_url: configuration.applications.keys().next().map_or_else(
-            || "/auth/index".to_owned(),
-            |name| format!("{}?ask=try", applications::url(name.as_str())),
+        test_url: configuration.all_applications().min_by_key(|one| one.record.is_linotp()).map_or_else(
+            || Section::Applications.url().to_owned(),
+            |one| format!("{}?ask=try", applications::url(one.name.as_str())),
         ),
         administrator: &ctx.administrator,
         csrf: &ctx.csrf,

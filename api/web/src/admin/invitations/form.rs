@@ -60,7 +60,7 @@ pub(super) struct InvitationForm<'a> {
     pub(super) options: InvitationOptionsV1,
     pub(super) has_public_url: bool,
     pub(super) has_email_provider: bool,
-    pub(super) accepts_other_clients: bool,
+    pub(super) has_linotp_callers: bool,
     pub(super) may_configure: bool,
     pub(super) problem: Option<&'a str>,
     pub(super) csrf: &'a str,
@@ -202,10 +202,10 @@ impl InvitationForm<'_> {
             }
             (number("rate", language.say("Emails per minute", "E-Mails pro Minute"),
                 language.say("Stay below your mail server's sending limit.", "Bleiben Sie unter dem Sendelimit Ihres Mailservers."), [options.emails_per_minute, 1, EMAILS_PER_MINUTE_MAX]))
-            @if self.accepts_other_clients {
+            @if self.has_linotp_callers {
                 p.soft { (language.say(
-                    "Applications require their own first factor. At other clients, the code alone logs a user in, unless the token gets a PIN or a policy requires the password.",
-                    "Anwendungen verlangen ihren eigenen ersten Faktor. Bei anderen Clients genügt der Code allein, sofern das Token keine PIN erhält und keine Richtlinie das Passwort verlangt.")) }
+                    "At applications with LinOTP’s rules, the code alone logs a user in, unless the token gets a PIN or a policy requires the password.",
+                    "Bei Anwendungen mit den Regeln von LinOTP genügt der Code allein, sofern das Token keine PIN erhält und keine Richtlinie das Passwort verlangt.")) }
             }
             div.buttons {
                 button.button.main name="action" value="start" {

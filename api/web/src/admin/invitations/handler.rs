@@ -113,7 +113,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         options: invitations::read_options(&call.params).unwrap_or_default(),
         has_public_url: configuration.settings.selfservice_base_url().is_some(),
         has_email_provider: !configuration.providers_of(Channel::Email).names.is_empty(),
-        accepts_other_clients: !configuration.settings.rejects_other_clients(),
+        has_linotp_callers: configuration.has_linotp_callers(),
         may_configure: ctx.has_right("system/write"),
         problem: problem.as_deref(),
         csrf: &ctx.csrf,

@@ -233,11 +233,6 @@ const PHRASES: &[Phrase] = &[
 /// Scope, action and what it means when it is on, for switches that have no sentence template.
 const SWITCHES: &[(&str, &str, Bilingual)] = &[
     (
-        AUTHENTICATION,
-        "mfa_login",
-        ["Administrators sign in with a second factor", "Administratoren melden sich mit zweitem Faktor an"],
-    ),
-    (
         SELFSERVICE,
         "mfa_login",
         ["The portal requires a second factor", "Das Portal verlangt einen zweiten Faktor"],

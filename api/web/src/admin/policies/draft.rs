@@ -38,7 +38,7 @@ fn to_request(name: &str, fields: &PolicyFields) -> SetPolicy {
         client: some(&fields.client),
         time: some(&fields.time),
         active: some(if fields.active { "True" } else { "False" }),
-        enforce: false,
+        ..SetPolicy::default()
     }
 }
 
@@ -109,7 +109,7 @@ impl Draft {
             time: Some(form.text("time", |value| form.selected_value("when", "whens").unwrap_or(value))),
             active: Some(form.text("active", |value| value)),
             scope: Some(scope),
-            enforce: false,
+            ..SetPolicy::default()
         };
         let has_new_action = params.has("add");
         let original = text("seen");

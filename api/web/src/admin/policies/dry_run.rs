@@ -81,7 +81,7 @@ impl DryRun<'_> {
         };
         let place = match (application, self.client.trim()) {
             (Some(name), _) => name.as_str(),
-            (None, "") if self.result.logins.len() > 1 => language.say("Other clients", "Andere Clients"),
+            (None, "") if self.result.logins.len() > 1 => language.say("LinOTP’s rules", "Regeln von LinOTP"),
             (None, client) => client,
         };
         let (old, new) = (describe(before, language), describe(after, language));

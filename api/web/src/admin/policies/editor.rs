@@ -12,9 +12,9 @@ use tessera_core::policy::nondefault_otp_parameters::nondefault_otp_actions;
 
 use super::action_labels::{Sentence, action_sentence};
 use super::condition_labels::{self, condition_labels, is_wildcard, time_window_presets};
+use super::condition_warnings::condition_warnings;
 use super::dry_run::DryRun;
 use super::model::{FieldError, Policy};
-use super::realm_warning::{condition_warnings, realm_warning};
 use super::view::{self, status_badge, url};
 use super::{NEW_POLICY_PATH, lost_rights};
 use crate::components::form::{dropdown, text, url_encode};
@@ -67,7 +67,6 @@ pub(crate) struct Editor<'a> {
     pub(crate) groups: &'a GroupPicker,
     pub(crate) radius_clients: &'a [RadiusClientEntry],
     pub(crate) realms: &'a [String],
-    pub(crate) unknown_realms: &'a [String],
     pub(crate) warnings: &'a [Finding],
     pub(crate) scopes: &'a [&'static str],
     pub(crate) errors: &'a [FieldError],
@@ -327,7 +326,6 @@ impl Editor<'_> {
                 }
                 div #answer aria-live="polite" {
                     (condition_warnings(language, self.warnings))
-                    (realm_warning(language, self.unknown_realms))
                     (self.dry_run.render(language, self.policy, self.errors))
                 }
             }

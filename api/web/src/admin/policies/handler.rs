@@ -300,7 +300,6 @@ async fn form(
         groups: &groups,
         radius_clients: &configuration.radius_clients,
         realms: &realms,
-        unknown_realms: &configuration.known_realms().unknown(&policy.scope, &policy.realm),
         warnings: &warnings,
         scopes: &Scope::ALL.map(Scope::name),
         errors: &errors,

@@ -3,7 +3,7 @@
 //! Settings keep their LinOTP names, which scripts and manuals rely on.
 
 use tessera_api_http::language::Language;
-use tessera_core::configuration::fields::{Field, FieldType, Role, by_role, provider};
+use tessera_core::configuration::fields::{Field, FieldType, Role, provider};
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 
@@ -125,11 +125,6 @@ pub(crate) fn fields_of(kind: ProviderClass) -> impl Iterator<Item = Field> {
         Some(Role::ImplicitTls) => None,
         Some(_) | None => Some(*field),
     })
-}
-
-/// Returns the key of the setting that has `role`, or an empty string if the class has none.
-pub(crate) fn key_of(kind: ProviderClass, role: Role) -> &'static str {
-    by_role(provider::fields(kind), role).map_or("", |field| field.key)
 }
 
 /// Returns true if the timeout is part of the JSON settings rather than a separate field.

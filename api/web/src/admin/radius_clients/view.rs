@@ -129,7 +129,7 @@ impl RadiusClientsPage<'_> {
                 @if self.may_write {
                     div.buttons {
                         @if client.application.is_none() {
-                            (button("", &applications::adoption_url(&client.name), None, language.say("Turn into an application…", "In Anwendung umwandeln…")))
+                            (button("", &applications::adoption_url(&client.name), None, language.say("Give it its own rules…", "Eigene Regeln festlegen…")))
                         }
                         (button("", &test_url, None, language.say("Test…", "Testen…")))
                         (button("", &dialog_url("edit"), None, language.say("Edit…", "Bearbeiten…")))

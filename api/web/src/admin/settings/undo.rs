@@ -13,7 +13,6 @@ use tessera_core::configuration::Configuration;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
 use tessera_core::settings::organizations::organization_resolver;
 use tessera_core::settings::{check, stored_key};
-use tessera_core::user::ResolverName;
 
 use super::view::{render_undo, saved_message};
 use super::{catalogue, value};
@@ -47,13 +46,6 @@ impl SavedChange {
     pub(super) fn warning(&self, language: Language, configuration: &Configuration) -> Option<String> {
         let resolver = organization_resolver(stored_key(&self.key))?;
         let (before, _) = self.values.as_ref().filter(|(_, after)| !after.is_empty())?;
-        if !configuration.resolvers.contains_key(&ResolverName::from(resolver)) {
-            return Some(say!(
-                language,
-                "Resolver {resolver} does not exist.",
-                "Der Resolver {resolver} existiert nicht."
-            ));
-        }
         let others = configuration.settings.separated_organizations(resolver, before)?;
         Some(say!(
             language,

@@ -23,6 +23,10 @@ pub(crate) fn link_page(
                 p.soft { (language.say("The link was not sent. Sending requires the user’s email address and a working email provider.",
                     "Der Link wurde nicht gesendet. Dafür sind die E-Mail-Adresse des Benutzers und ein \
                      funktionierender E-Mail-Anbieter nötig.")) }
+                @if link.starts_with('/') {
+                    p { (language.say("Put this server’s address before it, or copy ", "Stellen Sie die Adresse dieses Servers voran, oder kopieren Sie "))
+                        a href=(link) { (language.say("this link", "diesen Link")) } "." }
+                }
                 p.code.secret data-secret { (link) }
             }
             p { (language.say("The link can be used once and is valid until ", "Der Einmal-Link ist gültig bis ")) (until.render_long(language)) ". "

@@ -233,6 +233,7 @@ impl TokensPage<'_> {
             @if !self.rows.is_empty() {
                 p.soft.small {
                     a href="/manage/tokens?q=/:orphaned:/" { (language.say("Find orphaned tokens", "Verwaiste Token suchen")) }
+                    " · " a href="/manage/tokens?q=/:suspended:/" { (language.say("Find suspended tokens", "Ausgesetzte Token suchen")) }
                     @if self.records_last_login {
                         " · "
                         a href="/manage/tokens?q=/:unused+180d:/" { (language.say("Find unused tokens", "Ungenutzte Token suchen")) }

@@ -60,7 +60,7 @@ impl<T> Lookup<T> {
 pub(super) struct Access {
     groups: Lookup<String>,
     applications: Lookup<ApplicationAccess>,
-    rejects_other_clients: bool,
+    needs_application: bool,
     may_open_applications: bool,
 }
 
@@ -92,13 +92,13 @@ impl Access {
             groups,
             applications,
             // Administrators sign in without an application.
-            rejects_other_clients: configuration.settings.rejects_other_clients()
+            needs_application: !configuration.has_linotp_callers()
                 && user.realm.as_deref() != Some(ADMIN_REALM),
             may_open_applications: ctx.has_right("system/read"),
         })
     }
 
-    /// Returns the page's headline if the applications contradict the diagnosis, which is about other clients.
+    /// Returns the page's headline if the applications contradict the diagnosis, which follows LinOTP's rules.
     pub(super) fn headline(
         &self,
         language: Language,
@@ -123,7 +123,7 @@ impl Access {
                     "Nicht alle Anwendungen konnten für {name} geprüft werden"
                 ),
             ),
-            (true, 0) if total > 0 || self.rejects_other_clients => (
+            (true, 0) if total > 0 || self.needs_application => (
                 Tone::Error,
                 say!(
                     language,

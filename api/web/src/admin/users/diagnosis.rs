@@ -236,8 +236,8 @@ impl UserPage<'_> {
                 ("The user is blocked in this realm.", "Der Benutzer ist in diesem Realm blockiert.")
             }
             DiagnosisReason::Suspended => (
-                "The tokens belong to a user who has left. If this is someone else, delete them and enroll a new one.",
-                "Die Token gehören einem ausgeschiedenen Benutzer. Ist dies jemand anderes, löschen Sie sie und rollen Sie ein neues aus.",
+                "The tokens belong to a user who has left or was renamed, or forward to a stopped token. If this is someone else, delete them and enroll a new one.",
+                "Die Token gehören einem ausgeschiedenen oder umbenannten Benutzer oder leiten an ein gestopptes Token weiter. Ist dies jemand anderes, löschen Sie sie und rollen Sie ein neues aus.",
             ),
             DiagnosisReason::AccountDisabled => {
                 ("The directory account is disabled.", "Das Verzeichniskonto ist deaktiviert.")

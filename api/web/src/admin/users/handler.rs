@@ -235,7 +235,6 @@ fn to_user_tokens(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) 
             description: token.description.clone(),
             kind: TokenTypeLabel::new(token.token_type, token.serial.as_str()),
             state,
-            limited_trust: found.and_then(|found| found.limited_trust),
         }
     };
     let mut items: Vec<UserToken> = rows.iter().map(item).collect();

@@ -46,10 +46,10 @@ impl UserPage<'_> {
         }
     }
 
-    /// Offers to lift a block, or to resume the tokens that were suspended under this login.
+    /// Offers to lift a block, or to resume the tokens of a user who has returned or was renamed.
     pub(super) fn unblock_button(&self, language: Language) -> Markup {
         let suspended = self.person.into_iter().flat_map(|person| &person.suspended);
-        let is_back = suspended.into_iter().any(|(_, left)| *left.login == self.login.to_lowercase());
+        let is_back = suspended.into_iter().any(|(_, suspension)| suspension.may_resume);
         html! {
             @if self.permissions.enable && self.is_blocked() {
                 (self.action_button("main", "unblock-user", language.say("Unblock", "Freigeben")))

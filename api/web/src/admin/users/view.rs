@@ -7,7 +7,6 @@ use tessera_core::decide::login::diagnosis::{DiagnosisReason, OpenInvitation};
 use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::status::ProtectionStatus;
 use tessera_core::import::DEFAULT_DESCRIPTION;
-use tessera_core::record::TrustLevel;
 
 use super::access::Access;
 use super::networks;
@@ -41,8 +40,6 @@ pub(crate) struct UserToken {
     pub(crate) description: String,
     pub(crate) kind: TokenTypeLabel,
     pub(crate) state: State,
-    /// Set if the token does not count in other realms like a trusted one.
-    pub(crate) limited_trust: Option<TrustLevel>,
 }
 
 #[derive(Clone, Debug)]
@@ -78,7 +75,7 @@ pub(crate) struct UserPage<'a> {
     pub(crate) are_tokens_unknown: bool,
     /// The effective policies; `None` if the caller may not view policies.
     pub(crate) rules: Option<&'a [Rule]>,
-    /// True on a site with applications only, whose policies rarely matter.
+    /// True on a site without LinOTP's rules, whose policies rarely matter.
     pub(crate) folds_rules: bool,
     pub(super) access: Access,
     pub(crate) events: &'a RecentEvents,
@@ -231,11 +228,6 @@ impl UserPage<'_> {
                 div {
                     h3 { a href={ (item.address) "?back=" (back) } { (name) } }
                     p.soft { (item.kind.name(language)) ", " (item.serial) }
-                    @if item.limited_trust == Some(TrustLevel::Reserve) {
-                        p.soft.small { (language.say("Reserve: counts in other realms once no trusted token is left", "Reserve: gilt in anderen Realms, sobald kein vertrauenswürdiges Token mehr da ist")) }
-                    } @else if item.limited_trust.is_some() {
-                        p.soft.small { (language.say("Untrusted: counts only in its own realms", "Nicht vertrauenswürdig: gilt nur in den eigenen Realms")) }
-                    }
                 }
                 (item.state.render(language))
                 @if item.state == State::Locked && self.permissions.may_reset {

@@ -6,7 +6,7 @@ use http::StatusCode;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, svg_uri, web_page};
-use tessera_core::decide::login::validate::{Check, TestPageCheck, Verdict};
+use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::selfservice::verify_factor::responds_out_of_band;
 use tessera_core::record::{Key, Record, TokenType};
 use tessera_core::secret::{SecretText, constant_time_eq};
@@ -108,7 +108,7 @@ async fn check(call: &mut Call) -> Result<Verdict, Failure> {
         options: call.params.get_owned("data").map(|text| ("data".to_owned(), text)).into_iter().collect(),
         ..Check::default()
     };
-    match call.run_as_action("validate/check", TestPageCheck(request)).await {
+    match call.run_as_action("validate/check", request).await {
         Err(Failure::Refused { .. }) => Ok(Verdict::default()),
         result => result,
     }

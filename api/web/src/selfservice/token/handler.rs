@@ -3,7 +3,7 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::selfservice::account::OwnToken;
+use tessera_core::decide::selfservice::account::{ADDRESS_KEYS, OwnToken, mask_address};
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::usage::limits::UnusableReason;
 use tessera_core::policy::catalogue::selfservice::{
@@ -33,8 +33,7 @@ impl PortalContext {
                 | UnusableReason::Expired,
             ) => State::Expired,
         };
-        let target =
-            ["phone", "email_address"].into_iter().find_map(|key| token_info::text(&token.row.info.0, key));
+        let target = ADDRESS_KEYS.into_iter().find_map(|key| token_info::text(&token.row.info.0, key));
         // Recovery codes cannot be tested, because the test would consume one.
         let can_test = token.is_usable() && token.codes_left.is_none() && self.account.is_permitted(&VERIFY);
         let can_finish =
@@ -43,7 +42,7 @@ impl PortalContext {
             serial: token.row.serial.to_string(),
             description: token.row.description.clone(),
             token_type: token.effective_type.name(),
-            target: target.map(mask_target).unwrap_or_default(),
+            target: target.map(mask_address).unwrap_or_default(),
             state,
             last_used: token.row.last_success_at.map(|at| local_time::format_timestamp(call, at)),
             codes_left: token.codes_left,
@@ -55,17 +54,6 @@ impl PortalContext {
     pub(crate) fn token_cards(&self, call: &Call, is_selected: &dyn Fn(&OwnToken) -> bool) -> Vec<TokenCard> {
         let tokens = self.account.tokens.iter().filter(|token| !token.is_pending && is_selected(token));
         tokens.map(|token| self.token_card(call, token)).collect()
-    }
-}
-
-/// Masks a phone number or email address, because it is shown before the second factor has been verified.
-fn mask_target(target: &str) -> String {
-    match target.split_once('@') {
-        Some((name, domain)) => format!("{}•••@{domain}", name.chars().take(1).collect::<String>()),
-        None => format!(
-            "•••{}",
-            target.chars().skip(target.chars().count().saturating_sub(2)).collect::<String>()
-        ),
     }
 }
 

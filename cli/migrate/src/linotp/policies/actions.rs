@@ -42,7 +42,7 @@ pub(super) fn translate(
         }
         let value = old_meaning(scope, name, value, entry);
         let logins = logins.filter(|_| can_change_verdict(scope, name)).cloned();
-        if matches!(scope, Scope::Ocra | Scope::Ocra2) || check_action(scope, name, &value, true).is_ok() {
+        if matches!(scope, Scope::Ocra | Scope::Ocra2) || check_action(scope, name, &value).is_ok() {
             if let Some(logins) = logins.filter(|_| ON_IF_PRESENT.contains(&&**name) && value.is_false()) {
                 entry
                     .note(format!("{name} is false, which LinOTP read as true"))

@@ -1,7 +1,7 @@
 //! What a policy meant in LinOTP together with other policies.
 
 use regex::Regex;
-use tessera_core::policy::step_up::verify_policy;
+use tessera_core::policy::step_up::{Addition, password_policy, verify_policy};
 use tessera_core::policy::{Policy, Scope};
 use tessera_core::record::PolicyV1;
 
@@ -12,7 +12,13 @@ use crate::report::{Direction, Kind, Logins};
 /// The plan must already have its policies and settings.
 pub(crate) fn translate(plan: &mut Plan) {
     prohibit_tokenless_logins(plan);
-    allow_verify(plan);
+    add_policies(plan, password_policy, "users who have a token still sign in to self-service without it");
+    // Unlike LinOTP, Tessera lets no password alone change a user's tokens.
+    add_policies(
+        plan,
+        verify_policy,
+        "users who have a token must verify it before they make changes in self-service",
+    );
 }
 
 /// LinOTP matches `serial` against an empty string if a login uses no token, whereas Tessera skips the action.
@@ -54,10 +60,9 @@ fn prohibit_tokenless_logins(plan: &mut Plan) {
     }
 }
 
-/// Unlike LinOTP, Tessera lets no password alone change a user's tokens.
-fn allow_verify(plan: &mut Plan) {
+fn add_policies(plan: &mut Plan, addition: Addition, note: &str) {
     let all: Vec<&Policy> = plan.policies.iter().collect();
-    let added = all.iter().filter_map(|policy| Some((policy.name.clone(), verify_policy(policy, &all)?)));
+    let added = all.iter().filter_map(|policy| Some((policy.name.clone(), addition(policy, &all)?)));
     for (source, (name, record)) in added.collect::<Vec<_>>() {
         let origin = plan.policies.origin(source.as_str()).to_owned();
         let entry = plan.report.entry(Kind::Policy, &origin);
@@ -65,6 +70,6 @@ fn allow_verify(plan: &mut Plan) {
             Ok(()) => entry.translate_to(name),
             Err(reason) => entry.note(reason),
         };
-        entry.note("users who have a token must verify it before they make changes in self-service");
+        entry.note(note);
     }
 }

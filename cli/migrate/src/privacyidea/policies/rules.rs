@@ -144,7 +144,7 @@ impl<'a> Translator<'a> {
         let mut rules = Vec::new();
         for (scope, new_name, value) in translated {
             let mut rule = Rule::new(policy, scope, &new_name, &value);
-            check_action(scope, &new_name, &rule.value, true).ok()?;
+            check_action(scope, &new_name, &rule.value).ok()?;
             match name {
                 // The old server looks this action up without a user or realm.
                 "serial" => (rule.conditions.realm, rule.conditions.user) = ("*".into(), "*".into()),

@@ -248,11 +248,7 @@ fn administrators_gain_no_rights() {
         ),
         ("admin", "*;adminrealm=staff", &[]),
         ("admin", "*;user=bob", &[]),
-        (
-            "webui",
-            "login_mode=privacyIDEA",
-            &["selfservice|mfa_login|*|*", "authentication|mfa_login|linotp_admins|admins_ldap:"],
-        ),
+        ("webui", "login_mode=privacyIDEA", &["selfservice|mfa_login|*|*"]),
     ] {
         let policies = migrate(Version::Since3_14, scope, &[policy]).policies.to_request();
         let results: Vec<_> =

@@ -44,7 +44,8 @@ def start_tessera(directory):
         reserved_port() as cluster_port,
         Tessera(directory / "nodes", port=port, cluster_port=cluster_port, password=PASSWORD) as tessera,
     ):
-        yield tessera.start_dev(environment={"TESSERA_HTTP_COMPATIBILITY": "privacyidea"})
+        tessera.start_dev(environment={"TESSERA_HTTP_COMPATIBILITY": "privacyidea"}).admit_all()
+        yield tessera
 
 
 class Tessera(Cluster):

@@ -54,8 +54,11 @@ pub(super) fn entry(
     assignment: Assignment,
     status: HolderStatus,
 ) -> Result<RoleEntry, Stop> {
-    let names: BTreeSet<&str> =
-        policies.for_holder(&assignment.holder).flat_map(|policy| policy.realm().raw_entries()).collect();
+    let configuration = cx.view.configuration();
+    let names: BTreeSet<&str> = policies
+        .for_holder(&assignment.holder)
+        .flat_map(|policy| policy.realm().covered(configuration.realms.keys()))
+        .collect();
     let realms: Vec<RealmName> =
         if names.contains("*") { Vec::new() } else { names.into_iter().map(RealmName::from).collect() };
     let is_modified = assignment.role != Role::Custom

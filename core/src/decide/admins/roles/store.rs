@@ -25,7 +25,7 @@ pub(crate) fn assign(
     let names: Vec<&str> = realms.iter().map(RealmName::as_str).collect();
     let extent = if names.is_empty() { "all realms".to_owned() } else { names.join(", ") };
     cx.note(&format!("role {} in {extent} for {holder}", role.name()));
-    keep_existing_permissions(cx, holder);
+    keep_existing_permissions(cx, Some(holder));
     delete_policies(cx, holder);
     put_policies(cx, assignment.policies(realms));
     bindings::set(cx, assignment, account);
@@ -122,12 +122,27 @@ pub(crate) fn resulting_policies(cx: &mut Context<'_>) -> PolicySet {
 
 /// Preserves access to the scopes that are still open because they have no policy. Grants them explicitly to everyone
 /// who can use them now, other than `except`.
-fn keep_existing_permissions(cx: &mut Context<'_>, except: &Holder) {
+pub(crate) fn keep_existing_permissions(cx: &mut Context<'_>, except: Option<&Holder>) {
     let configuration = cx.view.configuration();
     let open: Vec<&str> = configuration.policies.open_permission_scopes().map(Scope::name).collect();
     if open.is_empty() {
         return;
     }
+    let mut holders = local_holders(cx);
+    let directories = configuration.admin_resolvers().iter().filter(|spec| !is_local_admin_resolver(spec));
+    holders.extend(directories.map(|spec| Holder::Resolver(name_of(spec).to_owned())));
+    let role = if configuration.policies.limits_administrators() { Role::Custom } else { Role::Owner };
+    for holder in holders.into_iter().filter(|holder| Some(holder) != except) {
+        cx.note(&format!("existing permissions kept for {holder}"));
+        let assignment = Assignment { holder, role };
+        bindings::set(cx, &assignment, None);
+        let policies = assignment.policies(&[]);
+        put_policies(cx, policies.into_iter().filter(|(_, record)| open.contains(&&*record.scope)));
+    }
+}
+
+/// Returns the local administrators, and the API keys that policies apply to.
+pub(crate) fn local_holders(cx: &mut Context<'_>) -> Vec<Holder> {
     let mut holders: Vec<Holder> =
         local_admins(cx).iter().map(|login| Holder::Local(login.to_string())).collect();
     for key in cx.view.index(&IndexKey::ApiKeys) {
@@ -137,16 +152,7 @@ fn keep_existing_permissions(cx: &mut Context<'_>, except: &Holder) {
             holders.push(Holder::ApiKey(name.to_string()));
         }
     }
-    let directories = configuration.admin_resolvers().iter().filter(|spec| !is_local_admin_resolver(spec));
-    holders.extend(directories.map(|spec| Holder::Resolver(name_of(spec).to_owned())));
-    let role = if configuration.policies.limits_administrators() { Role::Custom } else { Role::Owner };
-    for holder in holders.into_iter().filter(|holder| holder != except) {
-        cx.note(&format!("existing permissions kept for {holder}"));
-        let assignment = Assignment { holder, role };
-        bindings::set(cx, &assignment, None);
-        let policies = assignment.policies(&[]);
-        put_policies(cx, policies.into_iter().filter(|(_, record)| open.contains(&&*record.scope)));
-    }
+    holders
 }
 
 fn put_policies(cx: &mut Context<'_>, policies: impl IntoIterator<Item = (PolicyName, PolicyV1)>) {

@@ -19,7 +19,7 @@ pub enum DiagnosisReason {
     Expired,
     NotYetValid,
     Disabled,
-    /// The token belongs to a former holder of the user's ID.
+    /// The token may belong to a former holder of the user's ID, or forwards to one that may not be used.
     Suspended,
     /// The user has not yet confirmed enrollment by entering a code.
     Unconfirmed,
@@ -139,7 +139,7 @@ impl DiagnosisReason {
             | R::ApplicationKeyRequired => Self::UserForbidden,
             R::SourceBlocked => Self::SourceBlocked,
             R::ForwardMisconfigured => Self::Forwarded,
-            R::TokenSuspended => Self::Suspended,
+            R::TokenSuspended | R::ForwardTargetStopped => Self::Suspended,
             R::UserBlocked => Self::UserBlocked,
             R::AccountDisabled => Self::AccountDisabled,
             R::GuestAccount => Self::GuestAccount,

@@ -51,16 +51,20 @@ impl<'a> SimulatedLogin<'a> {
         DryRun { user, client, method }: &DryRun,
     ) -> Result<Self, Refusal> {
         let named = client.application.as_ref().filter(|_| client.radius_client.is_none());
-        let found = named.and_then(|name| configuration.applications.get(name));
-        let gateway =
-            client.radius_client.as_ref().or_else(|| found?.record.connection.radius_clients.first());
+        let found = named.and_then(|name| configuration.application(name));
+        let gateway = client.radius_client.as_ref().or_else(|| {
+            found.filter(|found| found.record.is_radius())?.record.connection.radius_clients.first()
+        });
         let gateway = gateway.map(|name| find_radius_client(configuration, name.as_str())).transpose()?;
-        let network = gateway.map_or_else(|| found?.networks.first(), |gateway| gateway.networks.first());
-        let address = client.address.or_else(|| Some(network?.addr()));
+        let own =
+            gateway.map_or_else(|| found?.sample_address(), |gateway| Some(gateway.networks.first()?.addr()));
+        let address = client.address.or(own);
         let radius = gateway.map(|gateway| {
             // RADIUS has no parameter for the realm.
             let is_fixed = gateway.record.realm.is_some()
-                || configuration.application_of_radius_client(gateway.name.as_str()).is_some();
+                || configuration
+                    .application_of_radius_client(gateway.name.as_str())
+                    .is_some_and(|found| !found.record.is_linotp());
             let default = configuration.settings.default_realm();
             let realm = user
                 .realm()
@@ -114,7 +118,7 @@ impl<'a> SimulatedLogin<'a> {
 
     pub(super) fn evaluate(&self) -> Result<Report, Stop> {
         let cx = &mut self.context(None);
-        let application = cx.login.application().map(|found| found.name.clone());
+        let application = cx.login.any_application().map(|found| found.name.clone());
         let params = self.radius.as_ref().map(|login| login.user_params(cx)).transpose()?;
         let user = LoginUser::find(cx, params.as_ref().unwrap_or(&self.check.user))?;
         let mut serials = self.check.tokens(cx, user.as_known_user())?;

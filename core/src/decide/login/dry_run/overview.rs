@@ -62,6 +62,12 @@ pub(crate) fn visible_applications(
             found.push(access);
         }
     }
+    // A diagnosis follows LinOTP's rules anyway, so these applications only complete a list of others.
+    if !found.is_empty() && may_see_realm(cx, &user.realm)? {
+        for application in cx.view.configuration().all_applications().filter(|one| one.record.is_linotp()) {
+            found.push(access_at(cx, application, user)?);
+        }
+    }
     Ok(found)
 }
 
@@ -76,7 +82,7 @@ pub(crate) fn may_see_realm(cx: &mut Context<'_>, realm: &RealmName) -> Result<b
 }
 
 /// Returns the logins that a test of policies is about: the one from `client`, or without it, one at each of the user's
-/// applications and one from another client.
+/// applications and one under LinOTP's rules.
 pub(crate) fn logins_to_test(
     cx: &mut Context<'_>,
     user: &UserParams,
@@ -103,7 +109,9 @@ fn in_realms_of(cx: &mut Context<'_>, user: &KnownUser) -> Vec<Arc<Application>>
 }
 
 fn login_at(application: &Application, user: &KnownUser) -> DryRun {
-    DryRun { user: UserParams::login(&user.login), client: application.name.clone().into(), method: None }
+    let realm = application.record.is_linotp().then(|| user.realm.to_string());
+    let user = UserParams { realm, ..UserParams::login(&user.login) };
+    DryRun { user, client: application.name.clone().into(), method: None }
 }
 
 /// Evaluates the user's login at each application whose realm includes them, ordered by name. Checks no permission.
@@ -111,26 +119,25 @@ pub(crate) fn applications_of(
     cx: &mut Context<'_>,
     user: &KnownUser,
 ) -> Result<Vec<ApplicationAccess>, Stop> {
-    let mut found = Vec::new();
-    for application in in_realms_of(cx, user) {
-        let (name, record) = (application.name.clone(), &application.record);
-        let login = login_at(&application, user);
-        let report = login.run(cx)?;
-        let mut accepts_passkey_alone = false;
-        for (serial, outcome) in report.tokens.iter().filter(|_| application.oidc().is_some()) {
-            accepts_passkey_alone |=
-                matches!(outcome, Outcome::Accepted(_)) && passkey_standing::works_alone(cx, user, serial)?;
-        }
-        let outcome = login.check_without_password(cx, report)?.outcome;
-        found.push(ApplicationAccess {
-            name,
-            kind: record.kind,
-            realm: record.realm.clone(),
-            outcome,
-            accepts_passkey_alone,
-        });
+    in_realms_of(cx, user).iter().map(|application| access_at(cx, application, user)).collect()
+}
+
+fn access_at(
+    cx: &mut Context<'_>,
+    application: &Application,
+    user: &KnownUser,
+) -> Result<ApplicationAccess, Stop> {
+    let (name, record) = (application.name.clone(), &application.record);
+    let login = login_at(application, user);
+    let report = login.run(cx)?;
+    let mut accepts_passkey_alone = false;
+    for (serial, outcome) in report.tokens.iter().filter(|_| application.oidc().is_some()) {
+        accepts_passkey_alone |=
+            matches!(outcome, Outcome::Accepted(_)) && passkey_standing::works_alone(cx, user, serial)?;
     }
-    Ok(found)
+    let outcome = login.check_without_password(cx, report)?.outcome;
+    let realm = if record.is_linotp() { &user.realm } else { &record.realm }.clone();
+    Ok(ApplicationAccess { name, kind: record.kind, realm, outcome, accepts_passkey_alone })
 }
 
 /// How a policy limits an application.
@@ -158,7 +165,7 @@ pub fn narrowing_policies(
     let own: Vec<_> = gateways.flat_map(|client| &client.networks).chain(&application.networks).collect();
     let reaches = |policy: &Policy| {
         let is_anywhere = !record.connection.keys.is_empty() || own.is_empty();
-        policy.realm().specificity(record.realm.as_str()).is_some()
+        (record.is_linotp() || policy.realm().specificity(record.realm.as_str()).is_some())
             && (is_anywhere || own.iter().any(|network| policy.may_match_network(network)))
     };
     let is_allow_list = |policy: &Policy| {

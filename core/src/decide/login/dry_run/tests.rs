@@ -228,11 +228,11 @@ impl World {
         for policy in &self.policies {
             state.run(policy).unwrap();
         }
-        for (key, is_on) in ["PassOnUserNoToken", "PassOnUserNotFound", "applications.reject_other_clients"]
-            .into_iter()
-            .zip(self.settings)
-        {
+        for (key, is_on) in ["PassOnUserNoToken", "PassOnUserNotFound"].into_iter().zip(self.settings) {
             state.set(key, if is_on { "True" } else { "False" });
+        }
+        if self.settings[2] {
+            state.reject_unknown_callers();
         }
         state
     }

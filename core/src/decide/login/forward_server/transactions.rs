@@ -29,7 +29,7 @@ pub(crate) fn bind(cx: &mut Context<'_>, user: &KnownUser, check: &Check, verdic
     if !verdict.is_verified() && answered.as_ref() != Some(&id) {
         forwarded::remember(cx, &transaction, auth);
     }
-    // Other clients need no record, except to replace one whose ID the server has reused.
+    // LinOTP's rules need no record, except to replace one whose ID the server has reused.
     if cx.login.application().is_some() || !origin::is_at_same_application(cx, &id) {
         let end = cx.facts.now.plus_seconds(LIFETIME_SECONDS);
         origin::store(cx, id, auth, end);

@@ -9,6 +9,7 @@ use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::login::application::may_skip_first_factor;
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::check_request::Check;
+use crate::decide::login::forward_relay::forward_for_owner;
 use crate::decide::login::grant::Claim;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::login::without_pin::{self, effective_token, is_usable_by};
@@ -63,7 +64,9 @@ pub(super) fn check(
         cx.record_failure_reason(FailureReason::NoMatchingToken);
         return Ok(Verdict::default());
     }
-    without_pin::check(cx, auth, &[serial], otp, None)
+    let serials = &[serial];
+    forward_for_owner(cx, check, serials)?
+        .map_or_else(|| without_pin::check(cx, auth, serials, otp, None), Ok)
 }
 
 /// Returns the user whom a service account has named, or else the token's owner.

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow::{Break, Continue};
 
 use crate::context::Context;
+use crate::decide::login::application::drop_administrators_tokens;
 use crate::record::{IndexKey, OwnerHead};
 use crate::text::wildcard::matches_pattern;
 use crate::user::{Owner, Serial};
@@ -33,6 +34,7 @@ pub(super) fn find_by_serial(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial>
     });
     match owners.as_slice() {
         [Some(owner)] => {
+            drop_administrators_tokens(cx, &mut serials);
             // Depend on the owner's token index, because a concurrently added token could also match.
             cx.view.depend_on(IndexKey::TokensOfOwner(owner.clone()));
             serials

@@ -1,10 +1,10 @@
 //! Changes to an application's connection: its RADIUS clients, addresses and first key.
 
 use super::oidc::NOT_FOR_OIDC;
-use super::{SetApplication, conflict, keys};
+use super::{LINOTP_NETWORKS_MAX, SetApplication, conflict, keys, put};
 use crate::context::{Context, Request as _};
 use crate::decide::login::radius::find_radius_client;
-use crate::decide::system::radius_clients::{SetRadiusClient, parse_networks};
+use crate::decide::system::radius_clients::{NETWORKS_MAX, SetRadiusClient, parse_networks};
 use crate::decision::{Refusal, Stop};
 use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, Key};
 use crate::secret::SecretText;
@@ -22,10 +22,12 @@ impl SetApplication {
         is_new: bool,
     ) -> Result<Option<SecretText>, Stop> {
         let mut dropped = record.connection.radius_clients.clone();
+        let is_radius =
+            record.kind == ApplicationKind::Radius || (record.is_radius() && self.radius_clients.is_none());
         self.set_radius_clients(record)?;
-        if record.kind == ApplicationKind::Radius {
-            dropped.retain(|client| !self.release && !record.connection.radius_clients.contains(client));
-            delete_radius_clients(cx, &dropped);
+        dropped.retain(|client| !record.connection.radius_clients.contains(client));
+        delete_radius_clients(cx, &dropped);
+        if is_radius {
             return self.write_radius_client(cx, name, &mut record.connection.radius_clients, is_new);
         }
         if let Some(option) = self.radius_option() {
@@ -60,14 +62,17 @@ impl SetApplication {
             Some(_) if record.kind == ApplicationKind::Oidc => {
                 return Err(Refusal::invalid("address", NOT_FOR_OIDC));
             }
-            Some(text) => record.connection.networks = parse_networks(text)?,
+            Some(text) if record.is_linotp() => {
+                record.connection.networks = parse_networks(text, LINOTP_NETWORKS_MAX)?;
+            }
+            Some(text) => record.connection.networks = parse_networks(text, NETWORKS_MAX)?,
         }
         Ok(())
     }
 
     pub(super) fn set_radius_clients(&self, record: &mut ApplicationV1) -> Result<(), Refusal> {
         let Some(mut clients) = self.radius_clients.clone() else { return Ok(()) };
-        if record.kind != ApplicationKind::Radius && !clients.is_empty() {
+        if !matches!(record.kind, ApplicationKind::Radius | ApplicationKind::Linotp) && !clients.is_empty() {
             return Err(Refusal::invalid("radius_clients", RADIUS_ONLY));
         }
         clients.sort();
@@ -133,6 +138,22 @@ impl SetApplication {
 
 fn has_text(text: Option<&str>) -> bool {
     text.is_some_and(|text| !text.trim().is_empty())
+}
+
+/// Takes the clients of a `radius` application from those with LinOTP's rules. One that loses its last connection goes.
+pub(super) fn take_radius_clients(cx: &mut Context<'_>, name: &ApplicationName, record: &ApplicationV1) {
+    let configuration = cx.view.configuration();
+    let others =
+        configuration.applications.values().filter(|other| other.record.is_linotp() && other.name != *name);
+    for other in others.filter(|_| !record.is_linotp()) {
+        let mut rest = ApplicationV1::clone(&other.record);
+        rest.connection.radius_clients.retain(|client| !record.connection.radius_clients.contains(client));
+        match (rest == *other.record, rest.is_reachable()) {
+            (true, _) => {}
+            (false, true) => put(cx, &other.name, rest),
+            (false, false) => cx.view.delete(Key::Application(other.name.clone())),
+        }
+    }
 }
 
 pub(super) fn delete_radius_clients(cx: &mut Context<'_>, clients: &[RadiusClientName]) {

@@ -5,7 +5,7 @@
 
 use ipnet::IpNet;
 
-use super::{APPLICATIONS_MAX, conflict, owner_of};
+use super::{APPLICATIONS_MAX, conflict};
 use crate::configuration::Configuration;
 use crate::configuration::application::Application;
 use crate::configuration::radius_client::{RadiusClientEntry, format_network};
@@ -24,7 +24,10 @@ pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
         return Ok(());
     }
     let after = pending_configuration(cx);
-    if after.applications.len() > APPLICATIONS_MAX {
+    // RADIUS clients have their own limit, and each can have LinOTP's rules under its own name.
+    let counted =
+        after.applications.values().filter(|one| !(one.record.is_linotp() && one.record.is_radius()));
+    if counted.count() > APPLICATIONS_MAX {
         return Err(Refusal::Conflict(format!("at most {APPLICATIONS_MAX} applications are allowed")).into());
     }
     for application in after.applications.values() {
@@ -49,7 +52,7 @@ fn check_references(
     after: &Configuration,
     Application { name, record, .. }: &Application,
 ) -> Result<(), Refusal> {
-    if !after.realms.contains_key(&record.realm) {
+    if !record.is_linotp() && !after.realms.contains_key(&record.realm) {
         return Err(Refusal::Conflict(format!("realm {} is still used by application {name}", record.realm)));
     }
     match record.all_groups().find(|group| !after.resolvers.contains_key(&group.resolver)) {
@@ -75,7 +78,12 @@ fn check_distinct(application: &Application, other: &Application) -> Result<(), 
     if ours.keys.iter().any(|key| theirs.keys.iter().any(|other| other.hash == key.hash)) {
         return Err(conflict("secret", format!("application {name} already has this key")));
     }
-    match overlap(&application.networks, &other.networks).map(format_network) {
+    let ambiguous = match (application.record.is_linotp(), other.record.is_linotp()) {
+        (false, false) => overlap(&application.networks, &other.networks),
+        (true, true) => application.networks.iter().find(|network| other.networks.contains(network)),
+        _ => None,
+    };
+    match ambiguous.map(format_network) {
         Some(network) => {
             Err(conflict("address", format!("{network} overlaps an address of application {name}")))
         }
@@ -104,7 +112,9 @@ fn check_callers(keyring: &Keyring, after: &Configuration, application: &Applica
                 && client.certificate() == other.certificate()
                 && matches!((client.secret(keyring), other.secret(keyring)), (Ok(a), Ok(b)) if a == b)
         };
-        if let Some(twin) = after.radius_clients.iter().find(is_twin) {
+        if let Some(twin) =
+            after.radius_clients.iter().find(is_twin).filter(|_| !application.record.is_linotp())
+        {
             return Err(Refusal::Conflict(format!(
                 "RADIUS client {} of application {name} could pose as client {}; give them different \
                  addresses, secrets or certificates",
@@ -119,23 +129,37 @@ fn overlap<'n>(ours: &'n [IpNet], theirs: &[IpNet]) -> Option<&'n IpNet> {
     ours.iter().find(|&network| theirs.iter().any(|other| other.contains(network) || network.contains(other)))
 }
 
-/// Describes a caller that leaves its application and could still log in.
+/// Describes a caller that leaves a stricter application, and would then log in under LinOTP's rules.
 pub(crate) fn released_caller(before: &Configuration, after: &Configuration) -> Option<String> {
-    if after.settings.rejects_other_clients() {
-        return None;
-    }
-    let networks: Vec<IpNet> = after.applications.values().flat_map(|one| one.networks.clone()).collect();
-    let covered = IpNet::aggregate(&networks);
-    before.applications.values().find_map(|application| {
-        let network =
-            application.networks.iter().find(|&ours| !covered.iter().any(|other| other.contains(ours)));
-        let client = application.record.connection.radius_clients.iter().find(|client| {
-            find_radius_client(after, client.as_str()).is_ok() && owner_of(after, client).is_none()
-        });
-        let caller = network.map(format_network).or_else(|| Some(format!("RADIUS client {}", client?)))?;
+    let (linotp, strict): (Vec<_>, Vec<_>) =
+        after.applications.values().partition(|one| one.record.is_linotp());
+    let covered = IpNet::aggregate(&strict.iter().flat_map(|one| one.networks.clone()).collect());
+    let by_address = |old: &Application| {
+        let is_left =
+            |ours: &&IpNet| !old.record.is_linotp() && !covered.iter().any(|other| other.contains(*ours));
+        old.networks.iter().filter(is_left).find_map(|network| {
+            let mut open = linotp.iter().filter(|one| one.record.enabled);
+            let new = open.find(|one| overlap(&[*network], &one.networks).is_some());
+            (new.is_some() || after.admits_unknown_callers).then(|| (format_network(network), new.copied()))
+        })
+    };
+    let by_client = |old: &Application| {
+        old.record.connection.radius_clients.iter().find_map(|client| {
+            let new = after.any_application_of_radius_client(client.as_str())?;
+            // Enabling an application is no release.
+            let stays = old.record.is_linotp()
+                && (old.record.enabled
+                    || (new.name == old.name && after.applications.contains_key(&new.name)));
+            (new.record.is_linotp() && new.record.enabled && !stays)
+                .then(|| (format!("RADIUS client {client}"), None))
+        })
+    };
+    before.applications.values().find_map(|old| {
+        let (caller, new) = by_address(old).or_else(|| by_client(old))?;
+        let place = new.map(|new| format!(" at application {}", new.name)).unwrap_or_default();
         Some(format!(
-            "{caller} would leave application {} and log in under the policies alone, which may be weaker",
-            application.name
+            "{caller} would leave application {} and log in under LinOTP's rules{place}, which may be weaker",
+            old.name
         ))
     })
 }

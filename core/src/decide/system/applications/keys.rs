@@ -7,7 +7,7 @@ use crate::configuration::application::{generate_key, hash_key};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{ApplicationKeyV1, ApplicationKind, ApplicationV1, ConnectionV1};
+use crate::record::{ApplicationKeyV1, ApplicationV1, ConnectionV1};
 use crate::secret::SecretText;
 
 const KEYS_MAX: usize = 2;
@@ -78,7 +78,7 @@ fn change_keys<T>(
 ) -> Result<T, Stop> {
     let application = find_application(&cx.view.configuration(), name)?;
     let mut record = ApplicationV1::clone(&application.record);
-    if record.kind == ApplicationKind::Radius {
+    if record.is_radius() {
         let problem = format!("application {name} has no keys; change its shared secret instead");
         return Err(Refusal::Conflict(problem).into());
     }

@@ -75,17 +75,20 @@ impl SetApplication {
         cx: &mut Context<'_>,
         stored: Option<&ApplicationV1>,
     ) -> Result<ApplicationV1, Stop> {
+        if self.kind.zip(stored).is_some_and(|(kind, stored)| kind != stored.kind) {
+            return Err(
+                conflict("type", "cannot be changed; add another application instead".to_owned()).into()
+            );
+        }
+        if stored.map(|stored| stored.kind).or(self.kind) == Some(ApplicationKind::Linotp) {
+            return Ok(self.linotp_record(stored)?);
+        }
         let configuration = cx.view.configuration();
         let realm = self.choose_realm(&configuration, stored)?;
         let mut record = match stored {
             Some(stored) => ApplicationV1 { realm, ..stored.clone() },
             None => self.defaults(realm)?,
         };
-        if self.kind.is_some_and(|kind| kind != record.kind) {
-            return Err(
-                conflict("type", "cannot be changed; add another application instead".to_owned()).into()
-            );
-        }
         record.enabled = self.enabled.unwrap_or(record.enabled);
         record.first_factor = self.first_factor.unwrap_or(record.first_factor);
         record.prompts_for_otp = self.prompts_for_otp.unwrap_or(record.prompts_for_otp);
@@ -137,6 +140,24 @@ impl SetApplication {
             return Err(Refusal::invalid("groups", problem).into());
         }
         Ok(record)
+    }
+
+    fn linotp_record(&self, stored: Option<&ApplicationV1>) -> Result<ApplicationV1, Refusal> {
+        let rules = [
+            ("realm", self.realm.as_ref().is_some_and(|name| !name.trim().is_empty())),
+            ("groups", self.groups.as_ref().is_some_and(|all| !all.is_empty())),
+            ("first_factor", self.first_factor.is_some()),
+            ("otp_prompt", self.prompts_for_otp == Some(true)),
+            ("methods", self.methods.as_ref().is_some_and(|all| !all.is_empty())),
+            ("grace_until", self.grace_until.flatten().is_some()),
+            ("replies", self.replies.as_ref().is_some_and(|all| !all.is_empty())),
+            ("claim_groups", self.claimed_groups.iter().flatten().any(|all| !all.is_empty())),
+        ];
+        if let Some((name, _)) = rules.into_iter().find(|(_, is_set)| *is_set) {
+            return Err(Refusal::invalid(name, "does not apply to type linotp, which follows the policies"));
+        }
+        let record = stored.cloned().unwrap_or_else(|| ApplicationV1::linotp(ConnectionV1::default()));
+        Ok(ApplicationV1 { enabled: self.enabled.unwrap_or(record.enabled), ..record })
     }
 
     fn defaults(&self, realm: RealmName) -> Result<ApplicationV1, Refusal> {

@@ -12,7 +12,7 @@ use crate::decide::selfservice::session::is_verified_upstream;
 use crate::decide::system::radius_clients::TestRadiusClient;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{ApplicationKind, EntryPoint};
+use crate::record::EntryPoint;
 use crate::secret::SecretText;
 use crate::user::TransactionId;
 
@@ -38,7 +38,7 @@ impl Request for TestApplication {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let application = find_application(&cx.view.configuration(), &self.name)?;
-        if application.record.kind == ApplicationKind::Radius {
+        if application.record.is_radius() {
             let Some(client) = application.record.connection.radius_clients.first() else {
                 return Err(
                     Refusal::Conflict(format!("application {} has no RADIUS client", self.name)).into()
@@ -59,7 +59,7 @@ impl Request for TestApplication {
                 .map_err(|problem| Refusal::Conflict(problem.to_owned()))?;
         }
         let source = application.http_entry_point().into();
-        let address = application.networks.first().map(|network| network.addr().to_string());
+        let address = application.sample_address().map(|address| address.to_string());
         cx.simulated_client = Some(address.unwrap_or_else(|| cx.facts.caller.client.as_str().to_owned()));
         cx.login.set_client(Some(LoginClient::Application(application)));
         let check = Check {

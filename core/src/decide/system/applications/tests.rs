@@ -16,7 +16,7 @@ const SECRET: &str = "0123456789abcdef0123456789abcdef";
 
 /// Alice is in the group `vpn`, and Bob is in none.
 fn site() -> TestState {
-    let mut state = as_root();
+    let mut state = as_root().without_callers();
     set_alices_groups(&mut state, "vpn");
     state
 }
@@ -50,13 +50,17 @@ fn radius(name: &str, addresses: &str) -> SetApplication {
     }
 }
 
+fn linotp(name: &str, addresses: &str) -> SetApplication {
+    SetApplication { kind: Some(ApplicationKind::Linotp), ..api(name, addresses) }
+}
+
 fn client(name: &str, addresses: &str) -> SetRadiusClient {
     let (addresses, secret) = (Some(addresses.into()), Some(SECRET.into()));
     SetRadiusClient { name: name.into(), addresses, secret, ..SetRadiusClient::default() }
 }
 
-fn remove(name: &str, release: bool) -> RemoveApplication {
-    RemoveApplication { name: name.into(), release }
+fn remove(name: &str) -> RemoveApplication {
+    RemoveApplication { name: name.into() }
 }
 
 fn stored(state: &TestState, name: &str) -> Arc<ApplicationV1> {
@@ -92,7 +96,7 @@ fn defaults_are_strict_and_omitted_values_are_kept() {
     );
     assert!(!format!("{first:?} {:?}", state.audit).contains(key.expose()));
 
-    let version = state.run(&ListApplications::default()).unwrap().applications[0].version;
+    let version = state.run(&ListApplications::default()).unwrap()[0].version;
     let disable = SetApplication { enabled: Some(false), expected_version: Some(version), ..named("ssh") };
     assert!(state.run(&disable).unwrap().secret.is_none());
     assert_eq!(*stored(&state, "ssh"), ApplicationV1 { enabled: false, ..ApplicationV1::clone(&first) });
@@ -119,6 +123,9 @@ fn invalid_and_ambiguous_applications_are_refused() {
         (api("ssh", ""), "type"),
         (api("x", "10.0.0.7"), "address"),
         (radius("x", ""), "address"),
+        (SetApplication { realm: Some("corp".into()), ..linotp("x", "10.0.0.7") }, "realm"),
+        (SetApplication { groups: groups("vpn"), ..linotp("x", "10.0.0.7") }, "groups"),
+        (SetApplication { first_factor: trusted, ..linotp("x", "10.0.0.7") }, "first_factor"),
         (SetApplication { realm: Some("linotp_admins".into()), ..api("x", "") }, "realm"),
         (SetApplication { realm: Some("lab".into()), ..named("ssh") }, "groups"),
         (SetApplication { groups: groups("typo"), ..ssh() }, "groups"),
@@ -144,27 +151,67 @@ fn invalid_and_ambiguous_applications_are_refused() {
 }
 
 #[test]
-fn callers_fall_back_to_the_policies_only_on_request() {
+fn no_change_releases_an_address_to_linotps_rules() {
     let mut state = site();
+    state.run(&linotp("old", "10.0.0.0/8")).unwrap();
     state.run(&api("wiki", "10.0.0.0/24")).unwrap();
-    assert_fails(state.run(&remove("wiki", false)), "10.0.0.0/24 would leave");
-    assert_fails(state.run(&api("wiki", "10.0.0.0/25")), "would leave");
-    assert_fails(roll_back(&mut state, 0), "would leave");
+    assert_fails(state.run(&remove("wiki")), "10.0.0.0/24 would leave");
+    assert_fails(state.run(&api("wiki", "10.0.0.0/25")), "at application old");
+    assert_fails(roll_back(&mut state, 1), "would leave");
     state.run(&api("wiki", "10.0.0.0/25, 10.0.0.128/25")).unwrap();
+    state.run(&linotp("old", "10.1.0.0/16")).unwrap();
+    state.run(&remove("wiki")).unwrap();
+}
 
+#[test]
+fn own_rules_take_precedence_and_then_the_longest_prefix() {
+    let mut state = site();
+    for request in
+        [linotp("all", "0.0.0.0/0"), linotp("two", "10.0.0.1, 10.1.0.1"), api("wiki", "10.0.0.0/24")]
+    {
+        assert!(state.run(&request).unwrap().secret.is_none());
+    }
+    assert_fails(state.run(&linotp("same", "10.1.0.1")), "overlaps an address of application two");
+    let configuration = Configuration::load(&state);
+    for (address, name) in [("10.0.0.1", "wiki"), ("10.1.0.1", "two"), ("10.1.0.2", "all")] {
+        assert_eq!(configuration.application_at(address.parse().unwrap()).unwrap().name.as_str(), name);
+    }
+    let exported = state.run(&ExportConfig).unwrap();
+    assert_eq!(
+        exported["applications"]["all"],
+        json!({ "type": "linotp", "enabled": true, "addresses": ["0.0.0.0/0"] })
+    );
+    assert!(state.run(&file(&exported)).unwrap().items.is_empty());
+}
+
+#[test]
+fn a_radius_client_is_an_application_with_linotps_rules_until_it_gets_its_own() {
+    let mut state = site();
+    let listed = |state: &mut TestState| {
+        let all = state.run(&ListApplications::default()).unwrap();
+        let describe = |one: &ApplicationEntry| {
+            let Application { name, record, .. } = &*one.application;
+            format!("{name} {} {} {}", record.kind.name(), record.enabled, one.addresses().concat())
+        };
+        all.iter().map(describe).collect::<Vec<_>>().join(", ")
+    };
     state.run(&SetRadiusClient { realm: Some("lab".into()), ..client("gw", "192.0.2.1") }).unwrap();
-    let clients = Configuration::load(&state).radius_clients;
-    let adopt = SetApplication { radius_clients: Some(vec!["gw".into()]), ..named("vpn") };
-    assert_eq!(state.run(&adopt).unwrap().entry.radius_clients, clients);
-    assert_eq!(stored(&state, "vpn").realm.as_str(), "lab");
-    assert_fails(roll_back(&mut state, 3), "RADIUS client gw would leave");
-    state.run(&remove("vpn", true)).unwrap();
-    state.run(&adopt).unwrap();
-    state.run(&remove("vpn", false)).unwrap();
-    assert!(Configuration::load(&state).radius_clients.is_empty());
+    state.run(&SetApplication { addresses: Some("192.0.2.2".into()), ..named("gw") }).unwrap();
+    assert_eq!(listed(&mut state), "gw linotp true 192.0.2.2");
+    assert!(Configuration::load(&state).applications.is_empty());
+    state.run(&SetApplication { enabled: Some(false), ..named("gw") }).unwrap();
+    assert_eq!(listed(&mut state), "gw linotp false 192.0.2.2");
+    assert_fails(roll_back(&mut state, 2), "RADIUS client gw would leave");
 
-    state.set("applications.reject_other_clients", "True");
-    state.run(&remove("wiki", false)).unwrap();
+    let adopt = SetApplication { radius_clients: Some(vec!["gw".into()]), ..named("vpn") };
+    assert!(state.run(&adopt).unwrap().secret.is_none());
+    assert_eq!(listed(&mut state), "vpn radius true 192.0.2.2");
+    assert_eq!(stored(&state, "vpn").realm.as_str(), "lab");
+    assert_fails(roll_back(&mut state, 2), "RADIUS client gw would leave");
+    state.run(&remove("vpn")).unwrap();
+    state.run(&client("wifi", "192.0.2.3")).unwrap();
+    state.run(&remove("wifi")).unwrap();
+    assert_eq!(listed(&mut state), "");
 }
 
 #[test]
@@ -186,7 +233,7 @@ fn a_revoked_key_never_comes_back() {
     );
     assert!(state.run(&stale).unwrap().items.is_empty());
     assert_eq!(Vec::from_iter(stored(&state, "ssh").connection.keys.iter().map(key_id)), [new]);
-    state.run(&remove("ssh", false)).unwrap();
+    state.run(&remove("ssh")).unwrap();
     assert!(roll_back(&mut state, 1).unwrap().warnings.concat().contains("has no key"));
     assert_eq!(ssh_status(&mut state).warnings, [ApplicationWarning::NoConnection]);
 }
@@ -240,7 +287,7 @@ fn files_and_rollbacks_keep_every_field() {
 
     state.unavailable_resolvers.insert(TestState::spec("staff"));
     assert!(state.run(&file(&document)).unwrap().items.is_empty());
-    state.run(&remove("vpn", false)).unwrap();
+    state.run(&remove("vpn")).unwrap();
     assert_eq!(state.run(&file(&document)).unwrap_err().kind(), ErrorKind::Unavailable);
     assert!(roll_back(&mut state, 1).unwrap().warnings.is_empty());
     assert_eq!(stored(&state, "vpn"), first);

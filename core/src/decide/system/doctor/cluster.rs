@@ -32,6 +32,8 @@ pub struct NodeFacts {
     pub certificates: CertificateExpiry,
     /// A hash of the name of the HTTPS certificate's issuer, if the node reports one.
     pub https_issuer: Option<String>,
+    /// A hash of each key of `node.toml` that must be equal on all nodes, as far as the node reports them.
+    pub shared_keys: BTreeMap<String, String>,
     /// `None` if the node does not report it.
     pub key_file: Option<KeyFileState>,
     pub audit_problem: Option<AuditProblem>,
@@ -68,7 +70,17 @@ pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
         |node: &NodeFacts| Some(Finding::AuditLog { node: node.id, problem: node.audit_problem? });
     findings.extend(cluster.nodes.iter().filter_map(audit_finding));
     findings.extend(expiring_certificates(cluster));
-    findings.extend(differing_issuers(&cluster.nodes));
+    // A client that trusts one issuer cannot fail over to a node of another.
+    let issuers = differing(&cluster.nodes, |node| node.https_issuer.as_ref());
+    findings.extend(issuers.map(|(nodes, other)| Finding::HttpsIssuersDiffer { nodes, other }));
+    for key in cluster.nodes.iter().flat_map(|node| node.shared_keys.keys()).collect::<BTreeSet<_>>() {
+        let values = differing(&cluster.nodes, |node| node.shared_keys.get(key));
+        findings.extend(values.map(|(nodes, other)| Finding::NodeKeyDiffers {
+            key: key.clone(),
+            nodes,
+            other,
+        }));
+    }
     findings.extend(key_file_findings(&cluster.nodes));
     if cluster.last_backup.is_none_or(|at| at.plus_seconds(BACKUP_AGE_HOURS_MAX * 3600) < cluster.now) {
         findings.push(Finding::NoRecentBackup(cluster.last_backup));
@@ -101,12 +113,15 @@ fn plain_http_finding(nodes: &[NodeFacts]) -> Option<Finding> {
     })
 }
 
-/// A client that trusts one issuer cannot fail over to a node of another.
-fn differing_issuers(nodes: &[NodeFacts]) -> Option<Finding> {
-    let mut issuers = nodes.iter().filter_map(|node| Some((node.id, node.https_issuer.as_ref()?)));
-    let (other, first) = issuers.next()?;
-    let nodes: Vec<u64> = issuers.filter(|(_, issuer)| *issuer != first).map(|(id, _)| id).collect();
-    (!nodes.is_empty()).then_some(Finding::HttpsIssuersDiffer { nodes, other })
+/// Returns the nodes whose value differs from that of the first node that reports one, and that node.
+fn differing<'a>(
+    nodes: &'a [NodeFacts],
+    value: impl Fn(&'a NodeFacts) -> Option<&'a String>,
+) -> Option<(Vec<u64>, u64)> {
+    let mut values = nodes.iter().filter_map(|node| Some((node.id, value(node)?)));
+    let (other, first) = values.next()?;
+    let nodes: Vec<u64> = values.filter(|(_, value)| *value != first).map(|(id, _)| id).collect();
+    (!nodes.is_empty()).then_some((nodes, other))
 }
 
 /// A plain key file is reported only if the cluster uses wrapping, which a single plain copy defeats.

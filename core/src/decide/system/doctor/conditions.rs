@@ -17,7 +17,6 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::authentication::PUSH_CONFIRMATION;
 use crate::policy::catalogue::authorization::AUTHORIZE;
 use crate::policy::catalogue::enrollment::{AUTOENROLLMENT, PUSH_APP};
-use crate::policy::condition::has_overridden_exclusion;
 use crate::policy::condition::user_list::with_group_names;
 use crate::policy::{Policy, Scope};
 use crate::record::{Channel, ResolverKind};
@@ -53,7 +52,6 @@ impl Request for CheckConditions {
         for policy in names.iter().map(|name| configuration.policies.get(name)) {
             if let Some(policy) = policy {
                 problems.extend(unmatched(cx, policy)?);
-                problems.extend(ignored_exclusion(policy));
             }
             if policy.is_none_or(|policy| policy.scope == Some(Scope::Authorization)) {
                 problems.extend(shut_out(&configuration));
@@ -81,7 +79,6 @@ pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, Stop>
     let policies = active_policies(&configuration.policies);
     for policy in policies.filter(|policy| policy.role.is_none() || policy.scope == Some(Scope::Admin)) {
         problems.extend(unmatched(cx, policy)?);
-        problems.extend(ignored_exclusion(policy));
     }
     for (name, application) in configuration.applications.iter().filter(|(_, found)| found.record.enabled) {
         let record = &application.record;
@@ -148,7 +145,7 @@ fn lacks_one_tap_push(configuration: &Configuration, Application { record, .. }:
 }
 
 fn autoenrollment(configuration: &Configuration, application: &Application) -> Vec<LoginProblem> {
-    if configuration.settings.rejects_other_clients() {
+    if application.record.is_linotp() || !configuration.has_linotp_callers() {
         return Vec::new();
     }
     let policies = active_policies(&configuration.policies).filter(|policy| {
@@ -170,11 +167,6 @@ fn shut_out(configuration: &Configuration) -> Vec<LoginProblem> {
         LoginProblem::RealmShutOut { realm, new_policy: unused_name(&configuration.policies, &stem) }
     });
     problems.collect()
-}
-
-fn ignored_exclusion(policy: &Policy) -> Option<LoginProblem> {
-    (has_overridden_exclusion(&policy.record.realm) || has_overridden_exclusion(&policy.record.client))
-        .then(|| LoginProblem::IgnoredExclusion(policy.name.clone()))
 }
 
 /// Checks groups, and also logins where a typo decides who gets in.

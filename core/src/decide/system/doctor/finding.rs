@@ -37,10 +37,6 @@ pub enum Finding {
         /// The value that applies instead, if any.
         effective: Option<String>,
     },
-    UnknownResolver {
-        policy: PolicyName,
-        resolver: ResolverName,
-    },
     Policy {
         name: PolicyName,
         risk: PolicyRisk,
@@ -51,22 +47,14 @@ pub enum Finding {
         /// Set if the policy also applies to users whose token is in another realm.
         shared_resolver: Option<SharedResolver>,
     },
-    /// These administrators are not covered by an MFA policy that applies to all addresses and times.
-    AdminMfaMissing {
-        administrators: Administrators,
-        /// A suggested name for the missing policy.
-        new_policy: PolicyName,
-    },
-    /// Another policy overrides the MFA policy for these administrators.
-    AdminMfaOverridden {
-        administrators: Administrators,
+    /// A policy lets this local administrator sign in with the password alone.
+    AdminExempt {
+        login: AdminLogin,
         policy: PolicyName,
+        is_owner: bool,
     },
-    AdminWithoutToken(Administrators),
-    /// This Owner's only token is the only way for any Owner to sign in.
+    /// This Owner's only token is the only way for any local Owner to sign in.
     NoSpareOwnerToken(AdminLogin),
-    /// A resolver in the admin realm failed to list its users.
-    AdminListingFailed(ResolverName),
     /// The account that a role was assigned to no longer exists.
     RoleHolderGone(Holder),
     /// It is unknown whether the role holders in this resolver still exist.
@@ -142,6 +130,12 @@ pub enum Finding {
         nodes: Vec<u64>,
         other: u64,
     },
+    /// `nodes` have another value than `other` for a key of `node.toml` that must be equal.
+    NodeKeyDiffers {
+        key: String,
+        nodes: Vec<u64>,
+        other: u64,
+    },
     ProviderFailing(String),
     /// The requests of a registered client get no reply.
     RadiusClientDropped {
@@ -173,13 +167,6 @@ pub enum Finding {
 /// A problem with who can log in, or how.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LoginProblem {
-    /// A RADIUS client outside applications accepts a token without a first factor. `None` stands for HTTP clients.
-    OneFactor(Option<RadiusClientName>),
-    /// For this many enrolled users, it is not known whether the client accepts a token alone.
-    FactorsUnchecked {
-        client: Option<RadiusClientName>,
-        users: usize,
-    },
     RealmShutOut {
         realm: RealmName,
         new_policy: PolicyName,
@@ -188,8 +175,6 @@ pub enum LoginProblem {
         policy: PolicyName,
         condition: String,
     },
-    /// A `*` overrides an exclusion among the realms or clients of this policy.
-    IgnoredExclusion(PolicyName),
     /// A check needed all users and groups of this resolver.
     Unchecked(ResolverName),
     /// This many users without a token have the login of a token owner in `others`, but another ID.
@@ -207,7 +192,7 @@ pub enum LoginProblem {
     Issuer(ApplicationName, IssuerProblem),
     /// No policy lets one tap approve a login at a push-only application.
     NoOneTapPush(ApplicationName),
-    /// At other clients, a password is enough to enroll a token that the application accepts.
+    /// Under LinOTP's rules, a password is enough to enroll a token that the application accepts.
     Autoenrollment {
         application: ApplicationName,
         policy: PolicyName,
@@ -283,16 +268,6 @@ pub struct SharedResolver {
     pub other_realm: RealmName,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Administrators {
-    Local(Vec<AdminLogin>),
-    /// Users from a resolver. Only the count is given, because listing users requires a separate permission.
-    InResolver {
-        resolver: ResolverName,
-        count: usize,
-    },
-}
-
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AffectedTokens {
     pub count: usize,
@@ -319,13 +294,9 @@ impl Finding {
             Self::UnreadableSetting { .. } => "setting_unreadable",
             Self::InitResetsCounter => "init_resets_counter",
             Self::PublicUrlPath => "public_url_path",
-            Self::UnknownResolver { .. } => "policy_resolver_unknown",
             Self::Policy { risk, .. } => risk.code(),
-            Self::AdminMfaMissing { .. } => "admin_mfa_missing",
-            Self::AdminMfaOverridden { .. } => "admin_mfa_overridden",
-            Self::AdminWithoutToken(_) => "admin_without_token",
+            Self::AdminExempt { .. } => "admin_password_only",
             Self::NoSpareOwnerToken(_) => "no_spare_owner_token",
-            Self::AdminListingFailed(_) => "admins_unchecked",
             Self::RoleHolderGone(_) => "role_holder_gone",
             Self::RoleHoldersUnknown(_) => "role_holders_unknown",
             Self::KeysWithoutNode { .. } => "keys_without_node",
@@ -362,6 +333,7 @@ impl Finding {
                 MemberProblem::Cloned(_) => "node_cloned",
             },
             Self::HttpsIssuersDiffer { .. } => "https_issuers_differ",
+            Self::NodeKeyDiffers { .. } => "node_settings_differ",
             Self::ProviderFailing(_) => "provider_failing",
             Self::RadiusClientDropped { .. } => "radius_client_dropped",
             Self::TokenRequestsFailing { .. } => "oidc_token_requests_failing",
@@ -378,9 +350,6 @@ impl Finding {
         let is_serious = match self {
             Self::PassOnUserNotFound
             | Self::PassOnUserNoToken
-            | Self::AdminMfaMissing { .. }
-            | Self::AdminMfaOverridden { .. }
-            | Self::AdminWithoutToken(_)
             | Self::KeyFileUnreadable(_)
             | Self::UnsignedRadius(_)
             | Self::AuditLog { .. }
@@ -394,12 +363,11 @@ impl Finding {
             Self::PlainHttp { is_loopback, .. } => !*is_loopback,
             Self::CertificateExpiry { days_left, .. } => *days_left < EXPIRY_SERIOUS_DAYS,
             Self::KeysWithoutNode { can_still_join, .. } => !*can_still_join,
-            Self::AdminListingFailed(_)
-            | Self::Login(_)
+            Self::AdminExempt { is_owner, .. } => *is_owner,
+            Self::Login(_)
             | Self::UnreadableSetting { .. }
             | Self::InitResetsCounter
             | Self::PublicUrlPath
-            | Self::UnknownResolver { .. }
             | Self::NoSpareOwnerToken(_)
             | Self::RoleHolderGone(_)
             | Self::RoleHoldersUnknown(_)
@@ -420,6 +388,7 @@ impl Finding {
             | Self::KeyFileNotWrapped(_)
             | Self::NoSpareVoter { .. }
             | Self::HttpsIssuersDiffer { .. }
+            | Self::NodeKeyDiffers { .. }
             | Self::SinkFailing(_)
             | Self::NodesUnreachable(_) => false,
         };
@@ -430,11 +399,8 @@ impl Finding {
 impl LoginProblem {
     const fn code(&self) -> &'static str {
         match self {
-            Self::OneFactor(_) => "client_one_factor",
-            Self::FactorsUnchecked { .. } => "client_factors_unchecked",
             Self::RealmShutOut { .. } => "realm_shut_out",
             Self::MatchesNobody { .. } => "policy_matches_nobody",
-            Self::IgnoredExclusion(_) => "policy_exclusion_ignored",
             Self::Unchecked(_) => "logins_unchecked",
             Self::GracePeriod { .. } => "application_grace_period",
             Self::EmptyGroup { .. } => "application_group_empty",

@@ -43,12 +43,7 @@ fn applies_at_all_times(policy: &Policy) -> bool {
     policy.fields.time.chars().all(|letter| matches!(letter, '*' | ' ' | ';'))
 }
 
-/// Returns true if a policy applies to every client address at all times.
-pub(crate) fn is_unconditional(policy: &Policy) -> bool {
-    applies_to_all_clients(policy) && applies_at_all_times(policy)
-}
-
-/// Returns an unused policy name, because `policy set` would overwrite an existing policy.
+/// Returns an unused policy name, because `policy set` would change an existing policy.
 pub(crate) fn unused_name(policies: &PolicySet, stem: &str) -> PolicyName {
     let mut name = PolicyName::from(stem);
     let mut number = 1_usize;

@@ -5,18 +5,16 @@ use crate::decide::fixtures::{add_policy, add_token, state_with_admins};
 use crate::decide::test_state::TestState;
 use crate::record::{
     ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupV1, InfoValue, Key, PolicyV1,
-    RadiusClientV1, RadiusCredential, RealmV1, Record, ResolverKind, TokenType, TokenV1,
+    RadiusClientV1, RadiusCredential, Record, ResolverKind, TokenType,
 };
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::Purpose;
-use crate::settings::security;
 use crate::time::UnixMillis;
 use crate::user::Owner;
 
-/// Returns a state with the policy `admin_mfa` and `root` owning the token `ROOT`.
+/// Returns a state in which `root` owns the token `ROOT`.
 fn hardened_state() -> TestState {
     let mut state = state_with_admins();
-    add_policy(&mut state, "admin_mfa", "authentication", "mfa_login", ADMIN_REALM);
     add_token(&mut state, "ROOT", None, &[ADMIN_REALM]);
     let root = Owner { resolver: spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), user_id: "root".into() };
     state.change_token("ROOT", |token| token.owner = Some(root));
@@ -168,81 +166,6 @@ fn settings_that_accept_any_password_are_serious_findings() {
 }
 
 #[test]
-fn admin_mfa_policy_must_be_unconditional() {
-    let required = || policy("authentication", "mfa_login");
-    for (changed, expected) in [
-        (required(), ""),
-        (PolicyV1 { user: "root".into(), ..required() }, ""),
-        (PolicyV1 { user: "erin".into(), ..required() }, "admin_mfa_missing!"),
-        (PolicyV1 { realm: "corp".into(), ..required() }, "admin_mfa_missing!"),
-        (PolicyV1 { client: "10.0.0.0/8".into(), ..required() }, "admin_mfa_missing!"),
-        (PolicyV1 { time: "* 8-17 * * * *;".into(), ..required() }, "admin_mfa_missing!"),
-        (PolicyV1 { active: "False".into(), ..required() }, "admin_mfa_missing!"),
-        (policy("selfservice", "mfa_login"), "admin_mfa_missing!"),
-    ] {
-        let mut state = hardened_state();
-        store(&mut state, "admin_mfa", changed.clone());
-        assert_eq!(finding_codes(&mut state), expected, "{changed:?}");
-    }
-}
-
-#[test]
-fn the_suggested_policy_does_not_replace_an_existing_one() {
-    let mut state = hardened_state();
-    store(&mut state, "admin_mfa", policy("authentication", "otppin=1"));
-    let administrators = Administrators::Local(vec!["root".into()]);
-    let expected = Finding::AdminMfaMissing { administrators, new_policy: "admin_mfa_2".into() };
-    assert_eq!(state.run(&CheckConfiguration).unwrap(), [expected]);
-}
-
-#[test]
-fn override_must_be_at_least_as_specific() {
-    let mfa_off = || policy("authentication", "mfa_login=false");
-    for (exception, expected) in [
-        (mfa_off(), ""),
-        (PolicyV1 { user: "root".into(), ..mfa_off() }, "admin_mfa_overridden!"),
-        (
-            PolicyV1 { realm: ADMIN_REALM.into(), client: "10.0.0.0/8".into(), ..mfa_off() },
-            "admin_mfa_overridden!",
-        ),
-    ] {
-        let mut state = hardened_state();
-        store(&mut state, "exception", exception.clone());
-        assert_eq!(finding_codes(&mut state), expected, "{exception:?}");
-    }
-}
-
-#[test]
-fn disabled_static_and_unpaired_tokens_are_not_second_factors() {
-    let changes: [fn(&mut TokenV1); 4] = [
-        |token| token.active = false,
-        |token| token.owner = None,
-        |token| token.token_type = TokenType::Spass,
-        |token| token.token_type = TokenType::Push,
-    ];
-    for change in changes {
-        let mut state = hardened_state();
-        state.change_token("ROOT", change);
-        let expected = Finding::AdminWithoutToken(Administrators::Local(vec!["root".into()]));
-        assert_eq!(findings(&mut state), [expected]);
-    }
-}
-
-#[test]
-fn administrators_from_a_resolver_are_counted() {
-    let mut state = hardened_state();
-    let resolvers = vec![spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), TestState::spec("staff")];
-    state.put(Key::Realm(ADMIN_REALM.into()), Record::Realm(Arc::new(RealmV1 { resolvers })));
-    add_token(&mut state, "ALICE", Some(("staff", "u1")), &[ADMIN_REALM]);
-    let bob = Administrators::InResolver { resolver: "staff".into(), count: 1 };
-    assert_eq!(state.run(&CheckConfiguration).unwrap(), [Finding::AdminWithoutToken(bob)]);
-    add_token(&mut state, "BOB", Some(("staff", "u2")), &[ADMIN_REALM]);
-    assert_eq!(finding_codes(&mut state), "");
-    state.unavailable_resolvers.insert(TestState::spec("staff"));
-    assert_eq!(finding_codes(&mut state), "admins_unchecked resolver_unavailable logins_unchecked");
-}
-
-#[test]
 fn unsigned_radius_is_reported_only_for_udp_clients() {
     let mut state = hardened_state();
     let secret =
@@ -305,6 +228,7 @@ fn transport_certificates_backups_and_voters_are_checked() {
         url: "https://otp.example.com".to_owned(),
         certificates: CertificateExpiry { ca: day(3000), node: day(800), https: day(130) },
         https_issuer: None,
+        shared_keys: [("http.trusted_proxies".to_owned(), "1a".to_owned())].into(),
         key_file: Some(KeyFileState::Plain),
         audit_problem: None,
     };
@@ -334,6 +258,8 @@ fn transport_certificates_backups_and_voters_are_checked() {
         (|facts| facts.nodes[0].key_file = Some(KeyFileState::Wrapped), "key_file_not_wrapped"),
         (|facts| facts.nodes[0].key_file = Some(KeyFileState::AwaitingWrap), "key_file_not_wrapped"),
         (|facts| facts.nodes.iter_mut().for_each(|node| node.key_file = Some(KeyFileState::Wrapped)), ""),
+        (|facts| facts.nodes[1].shared_keys.values_mut().for_each(String::clear), "node_settings_differ"),
+        (|facts| facts.nodes[0].shared_keys.clear(), ""),
         (|facts| facts.last_backup = day(98), "no_recent_backup"),
         (|facts| facts.backup_nodes = [4].into(), "backup_node_lost"),
         (|facts| facts.backup_nodes = [1, 4].into(), ""),
@@ -351,87 +277,10 @@ fn transport_certificates_backups_and_voters_are_checked() {
 }
 
 #[test]
-fn reports_counter_resets_and_policies_that_name_an_unknown_resolver() {
+fn reports_counter_resets() {
     let mut state = hardened_state();
-    for (user, expected) in [("*, !eva.gone:", "policy_resolver_unknown"), ("gone, LinOTP_local_admins:", "")]
-    {
-        store(&mut state, "p", PolicyV1 { user: user.into(), ..policy("authentication", "otppin=1") });
-        assert_eq!(finding_codes(&mut state), expected);
-    }
-    state.set(security::INIT_RESETS_COUNTER, "True");
+    state.set("security.init_resets_counter", "True");
     assert_eq!(finding_codes(&mut state), "init_resets_counter");
-}
-
-#[test]
-fn reports_a_radius_client_that_accepts_a_code_alone() {
-    let mut state = hardened_state();
-    let credential = RadiusCredential::Certificate("vpn.example.com".into());
-    let client = RadiusClientV1 {
-        networks: vec!["192.0.2.10/32".into()],
-        credential,
-        realm: None,
-        allows_unsigned: false,
-    };
-    state.put(Key::RadiusClient("vpn".into()), Record::RadiusClient(Arc::new(client)));
-    add_token(&mut state, "T", None, &["corp"]);
-    state.change_token("T", |token| {
-        token.owner = Some(Owner { resolver: TestState::spec("staff"), user_id: "u1".into() });
-    });
-    let [radius, http] =
-        [Some("vpn".into()), None].map(|client| Finding::Login(LoginProblem::OneFactor(client)));
-    for (user, client, expected) in [
-        ("bob", "*", vec![radius.clone(), http.clone()]),
-        ("*", "192.0.2.11", vec![radius.clone(), http.clone()]),
-        ("*", "0.0.0.0/0, !nas:guests", vec![radius]),
-        ("*", "192.0.2.10", vec![http.clone()]),
-        ("*", "0.0.0.0/0, !10.0.0.0/8", vec![http.clone()]),
-        ("*", "0.0.0.0/1, 192.0.0.0/2", vec![http]),
-        ("*", "*", vec![]),
-    ] {
-        store(
-            &mut state,
-            "p",
-            PolicyV1 { user: user.into(), client: client.into(), ..policy("authentication", "otppin=1") },
-        );
-        assert_eq!(findings(&mut state), expected, "{user} {client}");
-    }
-}
-
-#[test]
-fn counts_the_users_whose_factors_it_did_not_check() {
-    let mut state = hardened_state();
-    for number in 0..8 {
-        let name = format!("user{number}");
-        state.add_user("staff", &name, &name);
-        add_token(&mut state, &name, None, &["corp"]);
-        state.change_token(&name, |token| {
-            token.owner = Some(Owner { resolver: TestState::spec("staff"), user_id: name.as_str().into() });
-        });
-    }
-    store(&mut state, "all", policy("authentication", "otppin=1"));
-    assert_eq!(findings(&mut state), []);
-    let forwarded = PolicyV1 {
-        user: "bob".into(),
-        ..policy("authentication", "forward_server=https://old.example.com/validate/check")
-    };
-    let later = PolicyV1 { time: "* * * * * 2999".into(), ..policy("authentication", "otppin=3") };
-    for (policy, users) in [(forwarded, 1), (later, 8)] {
-        store(&mut state, "lab", policy);
-        assert_eq!(
-            findings(&mut state),
-            [Finding::Login(LoginProblem::FactorsUnchecked { client: None, users })]
-        );
-    }
-    // Rosters lack this attribute, so each user costs a lookup.
-    store(
-        &mut state,
-        "lab",
-        PolicyV1 { user: "#department == lab".into(), ..policy("authentication", "otppin=3") },
-    );
-    assert_eq!(
-        findings(&mut state),
-        [Finding::Login(LoginProblem::FactorsUnchecked { client: None, users: 3 })]
-    );
 }
 
 #[test]
@@ -459,7 +308,7 @@ fn reports_grace_periods_and_empty_groups() {
 }
 
 #[test]
-fn reports_unconnected_applications_and_autoenrollment_at_other_clients() {
+fn reports_unconnected_applications_and_autoenrollment_under_linotps_rules() {
     let mut state = hardened_state();
     let application = ApplicationV1 {
         kind: ApplicationKind::Radius,
@@ -476,13 +325,15 @@ fn reports_unconnected_applications_and_autoenrollment_at_other_clients() {
     state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
     assert_eq!(finding_codes(&mut state), "application_without_connection");
     for (method, realm, rejects, expected) in [
-        ("totp", "corp", "False", true),
-        ("sms", "corp", "False", false),
-        ("totp", "lab", "False", false),
-        ("totp", "corp", "True", false),
+        ("totp", "corp", false, true),
+        ("sms", "corp", false, false),
+        ("totp", "lab", false, false),
+        ("totp", "corp", true, false),
     ] {
         add_policy(&mut state, "p", "enrollment", &format!("autoenrollment={method}"), realm);
-        state.set("applications.reject_other_clients", rejects);
+        if rejects {
+            state.reject_unknown_callers();
+        }
         let is_reported = finding_codes(&mut state).contains("application_autoenrollment");
         assert_eq!(is_reported, expected, "{method} {realm} {rejects}");
     }

@@ -51,7 +51,7 @@ impl Request for UpdatePolicy {
             return Ok(PolicyUpdateOutcome::Conflict(current));
         }
         match &self.replacement {
-            Some(policy) => writer.write(cx, &self.name, policy.record(), false)?,
+            Some(policy) => writer.write(cx, &self.name, policy.record(&writer.configuration), false)?,
             None => {
                 cx.note(&self.name);
                 writer.delete(cx, &self.name, false)?;

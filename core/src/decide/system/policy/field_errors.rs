@@ -1,15 +1,17 @@
 //! Collects all validation errors in a policy, by field. `setPolicy` reports only the first.
 
 use super::names::resolve_names;
-use super::{NAME_BYTES_MAX, is_valid_name};
+use super::unknown_names::unknown_names;
+use super::{NAME_BYTES_MAX, has_new_actions, is_valid_name};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::condition::time;
+use crate::policy::query::Column;
 use crate::policy::validate::{check_action, normalize_active};
 use crate::policy::{ColumnError, Policy, Scope};
 use crate::record::PolicyV1;
-use crate::user::{PolicyName, RealmName};
+use crate::user::PolicyName;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PolicyField {
@@ -52,8 +54,6 @@ pub(super) fn validate_draft(
 }
 
 /// Normalizes a policy as far as possible and returns it with its validation errors.
-///
-/// An unknown realm is an error only if the realm field was edited, since existing policies may name deleted realms.
 fn validate_policy(
     configuration: &Configuration,
     name: &PolicyName,
@@ -90,14 +90,19 @@ fn validate_policy(
     if policy.scope.is_some() && policy.fields.user.is_empty() {
         report(PolicyField::User, "specify a user: in this scope an empty field matches no users".to_owned());
     }
-    validate_actions(&policy, configuration.settings.validates_policy_actions(), &mut report);
-    if stored.is_none_or(|stored| stored.fields.realm != policy.fields.realm) {
-        validate_realms(&policy, configuration, &mut report);
+    if policy.fields.realm.trim().is_empty() {
+        report(PolicyField::Realm, "specify a realm, or * for all realms".to_owned());
+    }
+    if has_new_actions(configuration, &policy) {
+        validate_actions(&policy, &mut report);
+    }
+    for (column, reason) in unknown_names(configuration, configuration, &policy) {
+        report(if column == Column::User { PolicyField::User } else { PolicyField::Realm }, reason);
     }
     (record, problems)
 }
 
-fn validate_actions(policy: &Policy, strict: bool, report: &mut impl FnMut(PolicyField, String)) {
+fn validate_actions(policy: &Policy, report: &mut impl FnMut(PolicyField, String)) {
     let Some(scope) = policy.scope else {
         report(PolicyField::Scope, format!("unknown scope '{}'", policy.fields.scope));
         return;
@@ -110,25 +115,8 @@ fn validate_actions(policy: &Policy, strict: bool, report: &mut impl FnMut(Polic
         return;
     }
     for (key, written) in items.iter() {
-        if let Err(error) = check_action(scope, key, written, strict) {
+        if let Err(error) = check_action(scope, key, written) {
             report(PolicyField::Action(key.into()), error.to_string());
-        }
-    }
-}
-
-fn validate_realms(
-    policy: &Policy,
-    configuration: &Configuration,
-    report: &mut impl FnMut(PolicyField, String),
-) {
-    let is_ignored = policy.scope.is_some_and(|scope| scope.ignored_conditions().realm);
-    if policy.fields.realm.trim().is_empty() {
-        report(PolicyField::Realm, "specify a realm, or * for all realms".to_owned());
-    }
-    for entry in policy.realm().raw_entries().filter(|entry| !is_ignored && *entry != "*") {
-        let name = entry.trim_start_matches(['-', '!']);
-        if name != crate::policy::NO_REALM && !configuration.realms.contains_key(&RealmName::from(name)) {
-            report(PolicyField::Realm, format!("unknown realm '{name}'"));
         }
     }
 }
@@ -139,9 +127,7 @@ mod tests {
     use crate::decide::test_state::TestState;
 
     fn invalid_fields(name: &str, record: PolicyV1) -> Vec<PolicyField> {
-        let mut state = TestState::with_users();
-        state.set("policy_action_validation", "True");
-        let configuration = Configuration::load(&state);
+        let configuration = Configuration::load(&TestState::with_users());
         let (_, problems) = validate_policy(&configuration, &PolicyName::from(name), record, true);
         problems.into_iter().map(|problem| problem.field).collect()
     }

@@ -36,8 +36,11 @@ impl Request for PreviewLostRights {
         let Some(caller) = &cx.facts.caller.administrator else { return Ok(lost) };
         let imported = self.imported.as_deref().map(import_export::import).transpose();
         let imported = imported.map_err(|error| Refusal::Invalid(error.to_string()))?;
-        let saved =
-            self.saved.iter().map(|policy| (policy.name.clone().unwrap_or_default(), policy.record()));
+        let configuration = cx.view.configuration();
+        let saved = self
+            .saved
+            .iter()
+            .map(|policy| (policy.name.clone().unwrap_or_default(), policy.record(&configuration)));
         let mut changes: PolicyChanges = self.deleted.iter().map(|name| (name.trim().into(), None)).collect();
         for (name, record) in imported.into_iter().flatten().chain(saved) {
             super::validate_fields(&name, &record)?;
@@ -50,7 +53,6 @@ impl Request for PreviewLostRights {
             }
             changes.insert(policy.name.clone(), Some(Arc::new(policy)));
         }
-        let configuration = cx.view.configuration();
         let before = Grants::current(cx, &configuration.policies, caller)?;
         let preview = Arc::new(configuration.with_policy_changes(&changes));
         cx.view.override_configuration(preview.clone());

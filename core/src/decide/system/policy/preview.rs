@@ -103,7 +103,7 @@ impl Request for PreviewPolicy {
         let name = PolicyName::from(self.policy.name.as_deref().unwrap_or_default());
         let configuration = cx.view.configuration();
         let stored = configuration.policies.get(&name).cloned();
-        let (record, problems) = validate_draft(cx, &name, self.policy.record(), self.is_new)?;
+        let (record, problems) = validate_draft(cx, &name, self.policy.record(&configuration), self.is_new)?;
         let policy = Policy::compile(name.clone(), Arc::new(record));
         let sealed = seal(cx, &policy.record.action).unwrap_or_else(|_| policy.record.action.to_string());
         let record = PolicyV1 { action: sealed.into(), ..PolicyV1::clone(&policy.record) };

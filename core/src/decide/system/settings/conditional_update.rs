@@ -1,6 +1,6 @@
 //! Settings for the admin UI. Changes are atomic and fail if a value has changed since the form was loaded.
 
-use super::{Entry, LegacyProviderKey, remove, setting_syntax, writable_key};
+use super::{Entry, LegacyProviderKey, check_written_names, remove, setting_syntax, writable_key};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
@@ -107,6 +107,7 @@ impl Request for ChangeSettings {
             entry.store(cx)?;
             cx.note(&format!("{key}={}", entry.display_value()));
         }
+        check_written_names(cx)?;
         if !self.changes.is_empty() {
             mark_modified(cx);
         }
@@ -197,16 +198,19 @@ mod tests {
     fn change_keeps_type_and_description() {
         let mut state = TestState::with_users();
         let request = SetConfig::Single {
-            key: "pass".to_owned(),
+            key: "remote.server".to_owned(),
             value: Some("first".to_owned()),
             kind: Some("password".to_owned()),
             description: Some("of the printer".to_owned()),
         };
         state.run(&request).unwrap();
-        run(&mut state, &[change("pass", "", Some("second"))]).unwrap();
+        run(&mut state, &[change("remote.server", "", Some("second"))]).unwrap();
         assert!(!state.last_audit().info.contains("second"));
         let settings = Configuration::load(&state).settings;
-        assert_eq!(settings.decrypted_value("pass", &state.keyring).unwrap().unwrap().expose(), "second");
-        assert_eq!(&*settings.entry("pass").unwrap().description, "of the printer");
+        assert_eq!(
+            settings.decrypted_value("remote.server", &state.keyring).unwrap().unwrap().expose(),
+            "second"
+        );
+        assert_eq!(&*settings.entry("remote.server").unwrap().description, "of the printer");
     }
 }

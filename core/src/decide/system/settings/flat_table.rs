@@ -11,14 +11,14 @@ use crate::record::SettingValue;
 use crate::resolver::resolver_name::type_name;
 use crate::settings::branding::is_branding_key;
 use crate::settings::masking::{Syntax, mask};
-use crate::settings::stored_key;
+use crate::settings::{find, stored_key};
 use crate::user::ResolverSpec;
 
 /// Returns one entry of the flat configuration. Keys with the prefix `enclinotp.` still return only ciphertext.
 pub(super) fn value(configuration: &Configuration, key: &str) -> Option<String> {
     let key = key.strip_prefix("enclinotp.").unwrap_or(key);
     match configuration.settings.entry(key) {
-        Some(entry) => Some(display_value(key, &entry.value)),
+        Some(entry) => Some(value_in_effect(key, &entry.value)),
         None => flat_config(configuration).remove(stored_key(key)),
     }
 }
@@ -39,11 +39,22 @@ pub(super) fn display_value(key: &str, value: &SettingValue) -> String {
     }
 }
 
+/// Shows what Tessera uses instead of an invalid value, or of an empty one that means something else.
+fn value_in_effect(key: &str, value: &SettingValue) -> String {
+    if let (SettingValue::Plain(text), Some(spec)) = (value, find(key))
+        && (text.trim().is_empty() || spec.parse(text).is_none())
+        && let Some(effective) = spec.effective(Some(text))
+    {
+        return mask(&effective, setting_syntax(key));
+    }
+    display_value(key, value)
+}
+
 /// Returns the whole configuration as LinOTP's flat table: settings, realms, resolvers, providers, policies.
 pub(crate) fn flat_config(configuration: &Configuration) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     for (key, entry) in configuration.settings.iter() {
-        all.insert(key.to_string(), display_value(key.as_str(), &entry.value));
+        all.insert(key.to_string(), value_in_effect(key.as_str(), &entry.value));
     }
     for (name, realm) in &configuration.realms {
         let specs: Vec<&str> = realm.resolvers.iter().map(ResolverSpec::as_str).collect();

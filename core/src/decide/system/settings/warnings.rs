@@ -1,13 +1,15 @@
-//! Warns about entries that a request stores although they will not work as written.
+//! Finds the entries that a request stores although they will not work as written.
 
 use super::conditional_update::MANAGED_KEYS;
 use super::{LegacyProviderKey, public_url, writable_key};
 use crate::configuration::Configuration;
 use crate::context::Context;
+use crate::decision::Refusal;
 use crate::record::{Channel, Key, Record, SettingValue};
 use crate::settings::branding::is_branding_key;
 use crate::settings::organizations::organization_resolver;
-use crate::settings::{DEFAULT_REALM, PATH_WARNING, check, find, has_path, nearest_key, needs_plaintext};
+use crate::settings::user_lookup::first_resolver_realm;
+use crate::settings::{DEFAULT_REALM, check, find, nearest_key, needs_plaintext};
 use crate::user::RealmName;
 
 const WARNINGS_MAX: usize = 20;
@@ -15,11 +17,26 @@ const WARNINGS_MAX: usize = 20;
 /// Prefixes of the pairing keys, and of the entries in which `tessera migrate` keeps its state.
 const INTERNAL_PREFIXES: [&str; 3] = ["SecretKey.Partition.", "PublicKey.Partition.", "Migrated"];
 
+/// Fails if a written setting does not exist, or names something that does not.
+pub(crate) fn check_written_names(cx: &mut Context<'_>) -> Result<(), Refusal> {
+    for key in cx.view.written_keys().cloned().collect::<Vec<_>>() {
+        if let Key::Setting(name) = &key
+            && let Some(Record::Setting(entry)) = cx.view.get(&key)
+            && let Some(problem) = unknown_name(cx, name.as_str(), &entry.value)
+        {
+            return Err(Refusal::Invalid(format!("{name} {problem}")).about("key"));
+        }
+    }
+    Ok(())
+}
+
 pub(crate) fn write_warnings(cx: &mut Context<'_>) -> Vec<String> {
     let keys: Vec<Key> = cx.view.written_keys().cloned().collect();
     let mut all = keys.iter().filter_map(|key| {
         let (Key::Setting(name), Record::Setting(entry)) = (key, cx.view.get(key)?) else { return None };
-        Some(format!("{name} {}", problem(cx, name.as_str(), &entry.value)?))
+        let problem =
+            unknown_name(cx, name.as_str(), &entry.value).or_else(|| problem(name.as_str(), &entry.value));
+        Some(format!("{name} {}", problem?))
     });
     let mut warnings: Vec<String> = all.by_ref().take(WARNINGS_MAX).collect();
     warnings.extend(all.next().map(|_| "further warnings about settings are omitted".to_owned()));
@@ -75,32 +92,41 @@ fn issuer_warning(before: &Configuration, after: &Configuration) -> Option<Strin
     Some(format!("selfservice.url is the issuer for OpenID Connect applications, so {effect}"))
 }
 
-fn problem(cx: &mut Context<'_>, name: &str, value: &SettingValue) -> Option<String> {
+/// Returns true if Tessera reads or maintains the entry with this stored name.
+#[must_use]
+pub fn is_known_key(name: &str) -> bool {
     // Lookups strip one prefix, and a stored name may have a second one.
     let key = &format!("linotp.{name}");
-    let channel = Channel::ALL.into_iter().find(|channel| channel.default_provider_key() == name);
-    let is_known = find(key).is_some()
-        || channel.is_some()
+    find(key).is_some()
+        || Channel::ALL.iter().any(|channel| channel.default_provider_key() == name)
         || is_branding_key(name)
         || MANAGED_KEYS.contains(&name)
         || INTERNAL_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
         || LegacyProviderKey::parse(key).is_some()
-        || writable_key(key).is_err();
-    if !is_known {
-        let hint = nearest_key(key).map(|known| format!(" (did you mean {known}?)")).unwrap_or_default();
-        return Some(format!("is not a Tessera setting, so it has no effect{hint}"));
+        || writable_key(key).is_err()
+}
+
+fn unknown_name(cx: &mut Context<'_>, name: &str, value: &SettingValue) -> Option<String> {
+    if !is_known_key(name) {
+        let hint = nearest_key(&format!("linotp.{name}")).map(|known| format!(" (did you mean {known}?)"));
+        return Some(format!("is not a Tessera setting{}", hint.unwrap_or_default()));
     }
-    let SettingValue::Plain(text) = value else {
-        return needs_plaintext(key).then(|| "is encrypted, so it cannot be read".to_owned());
+    let SettingValue::Plain(text) = value else { return None };
+    let channel = Channel::ALL.into_iter().find(|channel| channel.default_provider_key() == name);
+    let (noun, target) = match (channel, organization_resolver(name)) {
+        (Some(channel), _) => ("provider", Key::Provider(channel, (&**text).into())),
+        (_, Some(resolver)) => ("resolver", Key::Resolver(resolver.into())),
+        _ if name == DEFAULT_REALM => ("realm", Key::Realm(RealmName::normalized(text))),
+        _ => ("realm", Key::Realm(first_resolver_realm(name)?.into())),
     };
-    if name == "selfservice.url" && has_path(text) {
-        return Some(PATH_WARNING.to_owned());
-    }
-    if organization_resolver(name)
-        .is_some_and(|resolver| !text.is_empty() && cx.view.peek(&Key::Resolver(resolver.into())).is_none())
-    {
-        return Some("names a resolver that does not exist".to_owned());
-    }
+    (!text.is_empty() && cx.view.get(&target).is_none())
+        .then(|| format!("names a {noun} that does not exist"))
+}
+
+fn problem(name: &str, value: &SettingValue) -> Option<String> {
+    let SettingValue::Plain(text) = value else {
+        return needs_plaintext(name).then(|| "is encrypted, so it cannot be read".to_owned());
+    };
     // Other values are valid, because they work for imported tokens and for codes that are sent.
     let app_values = match name {
         "DefaultOtpLen" => Some([6, 8]),
@@ -112,11 +138,5 @@ fn problem(cx: &mut Context<'_>, name: &str, value: &SettingValue) -> Option<Str
     {
         return Some(format!("must be {first} or {second} to enroll authenticator apps"));
     }
-    let (noun, target) = match channel {
-        Some(channel) => ("provider", Key::Provider(channel, (&**text).into())),
-        None if name == DEFAULT_REALM => ("realm", Key::Realm(RealmName::normalized(text))),
-        None => return check(key, text).err().map(|problem| format!("has an invalid value: {problem}")),
-    };
-    (!text.is_empty() && cx.view.get(&target).is_none())
-        .then(|| format!("names a {noun} that does not exist"))
+    check(name, text).err().map(|problem| format!("has an invalid value: {problem}"))
 }

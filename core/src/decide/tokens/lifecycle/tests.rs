@@ -201,7 +201,9 @@ fn device_pin_is_rejected_for_unsupported_token_types() {
     let mut state = state();
     let set = |serial: Option<&str>, pin: Option<&str>| SetPin {
         serial: serial.map(Into::into),
-        pins: pin.map(|pin| CardPins::from_user_pin(pin.into())).unwrap_or_default(),
+        pins: pin
+            .map(|pin| CardPins { user: Some(pin.into()), security_officer_pin: None })
+            .unwrap_or_default(),
     };
     let table = [
         (set(None, Some("1")), Refusal::MissingParameter("serial")),

@@ -1,12 +1,17 @@
 //! Per-user revocation: `admin/endsessions` and blocking.
 
 use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 
 pub use super::sessions::SignOutSummary;
 use super::sessions::{LinkScope, end_sessions_of_users};
 use super::{clear_cached_logins, user_aliases};
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, queue_key};
+use crate::decide::directory::known_logins::all_accounts_named;
+use crate::decide::directory::user::{
+    KnownUser, RequestUser, UserParams, UserResolution, identify_user, queue_key, realms_of,
+};
+use crate::decide::person::factor::confirmed_tokens;
 use crate::decide::rights::require_user;
 use crate::decide::tokens::pending::{EnrollmentOrigin, discard};
 use crate::decide::tokens::undo_journal;
@@ -35,6 +40,7 @@ impl Request for EndSessions {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SignOutSummary, Stop> {
         let identified = identify_user(cx, &self.user)?;
+        let identified = or_last_known(cx, identified);
         require_user(cx, &admin::DISABLE, &self.user, &identified)?;
         let user = match identified {
             UserResolution::Known(user) => user,
@@ -49,12 +55,43 @@ impl Request for EndSessions {
     }
 }
 
-/// Ends the sessions, links and pending enrollments of a user who is blocked, or whose tokens were all disabled or removed.
+/// Replaces a user whom an outage hides by the realm's accounts that had the login when they were last seen. The result
+/// may only be used to take access away.
+pub(crate) fn or_last_known(cx: &mut Context<'_>, identified: UserResolution) -> UserResolution {
+    let UserResolution::Unavailable(RequestUser { login, realm: Some(realm) }, _) = &identified else {
+        return identified;
+    };
+    let mut accounts: BTreeSet<_> =
+        all_accounts_named(cx, login).into_iter().map(|known| known.owner).collect();
+    cx.view.untracked_state().scan(&Key::Session("".into()), &mut |_, slot| {
+        let Some((session, _)) = slot.record.clone().into_session() else { return ControlFlow::Break(()) };
+        if session.base().login.to_lowercase() == login.to_lowercase() {
+            accounts.insert(session.base().owner.clone());
+        }
+        ControlFlow::Continue(())
+    });
+    accounts.retain(|account| realms_of(cx, account).contains(realm));
+    let Some(owner) = accounts.pop_first() else { return identified };
+    cx.note("the user was identified by their last known login");
+    let user =
+        KnownUser { aliases: Vec::from_iter(accounts), ..KnownUser::recorded(&owner, login, realm.clone()) };
+    user.record_in(&mut cx.audit);
+    UserResolution::Known(user)
+}
+
+/// Ends the sessions, links, challenges and pending enrollments of a user who is blocked, or whose tokens were all disabled or removed.
 pub(crate) fn revoke_access(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
     let SignOutSummary { sessions, links, administrator } = end_all_user_sessions(cx, user, LinkScope::All)?;
     cx.audit.success |= sessions > 0 || links > 0 || administrator;
     for owner in user.owners() {
         undo_journal::block_former_tokens(cx, owner);
+        // `setrealm` may have opened them in another realm.
+        for (serial, _) in confirmed_tokens(cx, owner) {
+            cx.view
+                .index(&IndexKey::ChallengesOfToken(serial))
+                .into_iter()
+                .for_each(|key| cx.view.delete(key));
+        }
     }
     discard(cx, user, &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login])
 }

@@ -1,38 +1,47 @@
-//! The filter keywords `/:orphaned:/` and `/:unused 180d:/`.
+//! The filter keywords `/:orphaned:/`, `/:suspended:/` and `/:unused 180d:/`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Candidate;
 use super::owner_names::OwnerIds;
 use crate::context::Context;
 use crate::decide::directory::departed::{Logins, complete_roster};
+use crate::decide::directory::{is_deleted, users_by_id};
+use crate::decide::person::departure;
 use crate::decide::usage::idle::{IdlePeriod, stored_mark};
 use crate::decision::availability::Availability;
 use crate::decision::{Refusal, Stop};
-use crate::record::{DirectoryProblem, Key, TokenHead};
+use crate::record::token_info::{self, FORWARD_SERIAL};
+use crate::record::{DirectoryProblem, Key, Record, TokenHead, TokenType};
 use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::settings::leavers::parse_period;
 use crate::state::StateRead;
 use crate::user::{ResolverSpec, UserId};
 
 const ORPHANED: &str = "/:orphaned:/";
+const SUSPENDED: &str = "/:suspended:/";
 const UNUSED: &str = "/:unused";
 
 #[derive(Clone, Copy)]
 pub(super) enum LeaverFilter {
     Orphaned,
+    Suspended,
     Unused(IdlePeriod),
 }
 
 pub(super) fn needs_rosters(filter: Option<&str>) -> bool {
-    filter == Some(ORPHANED)
+    matches!(filter, Some(ORPHANED | SUSPENDED))
 }
 
 impl LeaverFilter {
     /// Returns `None` if `filter` is not one of these keywords.
     pub(super) fn parse(cx: &mut Context<'_>, filter: Option<&str>) -> Result<Option<Self>, Refusal> {
         let Some(period) = filter.and_then(|text| text.strip_prefix(UNUSED)?.strip_suffix(":/")) else {
-            return Ok(needs_rosters(filter).then_some(Self::Orphaned));
+            return Ok(needs_rosters(filter).then_some(if filter == Some(ORPHANED) {
+                Self::Orphaned
+            } else {
+                Self::Suspended
+            }));
         };
         let seconds = parse_period(period).ok_or_else(|| {
             Refusal::invalid("unused", "expected a duration of at least one day, such as 180d")
@@ -52,6 +61,7 @@ impl LeaverFilter {
     pub(super) fn may_match(self, state: &dyn StateRead, serial: &str, token: &TokenHead<'_>) -> bool {
         match self {
             Self::Orphaned => token.owner.is_some(),
+            Self::Suspended => token.owner.is_some() || token.token_type == TokenType::Forward,
             Self::Unused(period) => {
                 period.appears_unused(token, &state.usage(&serial.into()), stored_mark(state, serial))
             }
@@ -59,14 +69,18 @@ impl LeaverFilter {
     }
 }
 
-/// Returns the serials of the tokens whose owner has left. Fails if the resolver of any owner cannot tell.
-pub(super) fn orphans_among<'a>(
+/// Returns the serials of the tokens that are orphaned, or suspended. Fails if the resolver of any owner cannot tell.
+pub(super) fn confirm<'a>(
     cx: &mut Context<'_>,
+    filter: LeaverFilter,
     mut found: Vec<Candidate<'a>>,
 ) -> Result<BTreeSet<&'a str>, Stop> {
     let mut owners = OwnerIds::default();
     for owner in found.iter().filter_map(|candidate| candidate.owner) {
         owners.add(owner.resolver.as_str(), owner.user_id.as_str());
+    }
+    if matches!(filter, LeaverFilter::Suspended) {
+        return suspended_among(cx, owners, &found);
     }
     for (spec, ids) in &mut owners.0 {
         retain_departed(cx, spec, ids)?;
@@ -76,6 +90,33 @@ pub(super) fn orphans_among<'a>(
         token.owner.is_some_and(|owner| departed.contains(&(owner.resolver.as_str(), owner.user_id.as_str())))
     });
     Ok(found.iter().map(|token| token.serial).collect())
+}
+
+/// Returns the serials of the suspended tokens, and of the forward tokens whose target is disabled.
+fn suspended_among<'a>(
+    cx: &mut Context<'_>,
+    owners: OwnerIds,
+    found: &[Candidate<'a>],
+) -> Result<BTreeSet<&'a str>, Stop> {
+    let mut holders = BTreeMap::new();
+    for (spec, ids) in owners.0 {
+        if !is_deleted(cx, &spec) {
+            let users =
+                users_by_id(cx, &spec, ids.into_iter().collect(), None)?.needed_to("compare logins")?;
+            holders.extend(users.into_iter().map(|user| (user.account_in(&spec), user)));
+        }
+    }
+    let read = |cx: &Context<'_>, serial: &str| {
+        if let Record::Token(token) = cx.view.peek(&Key::Token(serial.into()))? { Some(token) } else { None }
+    };
+    let mut is_suspended = |serial: &str| {
+        let Some(token) = read(cx, serial) else { return false };
+        let holder = token.owner.as_ref().and_then(|owner| holders.get(owner));
+        let target = token_info::text(&token.info, FORWARD_SERIAL).and_then(|target| read(cx, target));
+        target.is_some_and(|target| !target.active)
+            || departure::find(cx, &serial.into(), holder.map(AsRef::as_ref)).is_some()
+    };
+    Ok(found.iter().map(|token| token.serial).filter(|serial| is_suspended(serial)).collect())
 }
 
 fn retain_departed(

@@ -10,11 +10,10 @@ use crate::context::{Context, CounterRule, Request, TokenIntent};
 use crate::decide::directory::outage::truncation;
 use crate::decide::directory::subject;
 use crate::decide::directory::{resolver_history, resolver_ref, search_resolver};
-use crate::decide::person::{block, required};
+use crate::decide::person::{block, departure, required};
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::pending;
-use crate::decide::tokens::trust;
 use crate::decide::tokens::undo_journal;
 use crate::decision::facts::LongList;
 use crate::decision::{Refusal, Stop};
@@ -104,7 +103,7 @@ pub(super) fn move_tokens(
     Ok(moved)
 }
 
-/// Call this before [`move_tokens`], which takes the rest of the transaction.
+/// Moves what depends on who holds each ID now. Call this before [`move_tokens`], which takes the rest of the transaction.
 pub(super) fn move_subjects(
     cx: &mut Context<'_>,
     from: &ResolverRef,
@@ -113,6 +112,13 @@ pub(super) fn move_subjects(
 ) -> Result<(), Stop> {
     let users = search_resolver(cx, from, &[])?.needed_to("compare users")?;
     subject::follow_migration(cx, (&from.spec, to), &users, ids);
+    for user in users.iter().filter(|user| ids.contains_key(&user.user_id)) {
+        let account = user.account_in(&from.spec);
+        departure::prepare_move(cx, &account, user);
+        if account.has_permanent_id() {
+            block::record_login(cx, &account, &user.login);
+        }
+    }
     Ok(())
 }
 
@@ -203,7 +209,7 @@ impl MoveRequest {
         move_subjects(cx, from, &to.spec, ids)?;
         let counts = move_tokens(cx, &from.spec, &to.spec, Some(ids))?;
         let users = search_resolver(cx, to, &[])?.needed_to("compare users")?;
-        trust::update_moved_logins(cx, &users);
+        required::update_moved_logins(cx, &users);
         let old_users = search_resolver(cx, from, &[])?.needed_to("compare users")?;
         link_unmatched(cx, (&from.spec, &old_users), (&to.spec, &users), ids);
         link_moved(cx, &from.spec, &to.spec, ids);

@@ -21,7 +21,9 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::policy::condition::user::with_resolver_renamed;
 use crate::record::{Key, Parameter, PolicyV1, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver::failure::ResolverFailure;
-use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, ResolverRef, name_of};
+use crate::resolver::resolver_name::{
+    KINDS, LOCAL_ADMIN_RESOLVER, ResolverRef, is_active_directory, name_of,
+};
 use crate::settings::masking::{secret_required, unmask};
 use crate::settings::organizations::organization_key;
 use crate::settings::parse_bool;
@@ -192,7 +194,12 @@ impl SetResolver {
             return Err(Refusal::Invalid(text.to_owned()).about("readonly").into());
         }
         let parameters = reader.read(&mut cx.random)?;
-        Ok(Arc::new(ResolverV1 { kind, parameters, readonly: readonly.unwrap_or(false) }))
+        let mut definition = ResolverV1 { kind, parameters, readonly: readonly.unwrap_or(false) };
+        let names_id = submitted.get("UIDTYPE").is_some_and(|text| !text.trim().is_empty());
+        if previous.is_none() && !names_id && is_active_directory(&definition) {
+            definition.parameters.insert("UIDTYPE".into(), Parameter::Plain("objectGUID".into()));
+        }
+        Ok(Arc::new(definition))
     }
 
     /// Returns true if the submitted parameters match the stored definition.

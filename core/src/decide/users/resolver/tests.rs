@@ -326,6 +326,35 @@ pub(super) fn ldap_resolver_request(name: &str, previous: &str, changes: Changes
     SetResolver { kind: Some("ldapresolver".to_owned()), parameters, ..set(name, previous, "") }
 }
 
+#[test]
+fn only_a_new_ldap_resolver_gets_a_permanent_id_attribute() {
+    let id_of = |state: &TestState| {
+        let configuration = Configuration::load(state);
+        configuration.resolvers[&ResolverName::from("corp")].parameters["UIDTYPE"].clone()
+    };
+    for (login, sent, expected) in [
+        ("uid", None, "entryUUID"),
+        ("sAMAccountName", Some(""), "objectGUID"),
+        ("sAMAccountName", Some("DN"), "DN"),
+    ] {
+        let mut state = TestState::new();
+        for (previous, sent) in [("", sent), ("corp", None), ("corp", Some(""))] {
+            let changes = [("LOGINNAMEATTRIBUTE", Some(login)), ("UIDTYPE", sent)];
+            state.run(&ldap_resolver_request("corp", previous, &changes)).unwrap();
+            assert_eq!(id_of(&state), Parameter::Plain(expected.into()), "{login} {previous} {sent:?}");
+        }
+    }
+}
+
+#[test]
+fn an_object_guid_is_permanent() {
+    for (kind, is_permanent) in [(ResolverKind::Ldap, true), (ResolverKind::Sql, false)] {
+        let resolver = spec(kind, "corp");
+        let owner = Owner { resolver, user_id: "0f8fad5bd9cb469fa16570867728950e".into() };
+        assert_eq!(owner.has_permanent_id(), is_permanent);
+    }
+}
+
 /// Decrypts a secret of a stored resolver.
 fn secret(state: &TestState, name: &str, parameter: &str) -> String {
     let key = Key::Resolver(ResolverName::from(name));

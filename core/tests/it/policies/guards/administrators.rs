@@ -1,14 +1,15 @@
 //! Administrators are checked against their own tokens, and end-user policies do not apply.
 
+use tessera_core::record::TokenType;
+
 use super::*;
-use crate::policies::site::{HOTP_CODES, answer, pin_and_otp, request};
+use crate::policies::site::{HOTP_CODES, pin_and_otp, request};
 
 /// Creates a site where hans is an administrator and has token `H1` in `realm`.
 fn site_with_token_in_realm(realm: &str) -> Site {
     let mut site = site();
     site.state.add_realm(ADMIN_REALM, &["res1"]);
     site.state.change_token("H1", |token| token.realms = vec![realm.into()]);
-    site.policy(policy_with_action("mfa_login").name("admins").realm(ADMIN_REALM));
     site
 }
 
@@ -21,11 +22,8 @@ fn user_with_the_same_name_does_not_waive_mfa() {
     let mut site = site_with_token_in_realm(ADMIN_REALM);
     site.state.add_user("res2", "hans", "another-hans");
     site.state.add_realm(ADMIN_REALM, &["res1", "res2"]);
-    assert!(
-        requires_second_factor(&site.admin_sign_in("res1", ""))
-            && requires_second_factor(&site.admin_sign_in("res2", ""))
-    );
-    assert_eq!(site.admin_sign_in("res2", &pin_and_otp(0)), SecondFactorResult::Rejected);
+    assert!(requires_second_factor(&site.admin_sign_in("res1", "")));
+    assert_eq!(site.admin_sign_in("res2", &pin_and_otp(0)), SecondFactorResult::NoToken);
     assert!(matches!(site.admin_sign_in("res1", &pin_and_otp(0)), SecondFactorResult::Accepted(_)));
 }
 
@@ -43,7 +41,7 @@ fn outage_of_another_resolver_does_not_lock_out_administrators() {
     site.state.unavailable_resolvers.insert(TestState::spec("res2"));
     assert!(matches!(site.admin_sign_in("res1", &pin_and_otp(0)), SecondFactorResult::Accepted(_)));
     site.state.delete(Key::Token("H1".into()));
-    assert!(matches!(site.admin_sign_in("res1", ""), SecondFactorResult::NotNeeded(_)));
+    assert_eq!(site.admin_sign_in("res1", ""), SecondFactorResult::NoToken);
 }
 
 #[test]
@@ -87,13 +85,15 @@ fn policies_naming_the_admin_realm_apply() {
 }
 
 #[test]
-fn administrators_follow_the_pin_policies_of_users_if_the_token_pin_is_turned_off() {
-    let mut site = site_with_token_in_realm(ADMIN_REALM);
-    site.policy(policy_with_action("otppin=password")).state.set(security::ADMIN_TOKEN_PIN, "False");
-    assert!(matches!(
-        site.admin_sign_in("res1", &format!("{PASSWORD}{}", HOTP_CODES[0])),
-        SecondFactorResult::Accepted(_)
-    ));
+fn no_policy_lets_a_password_replace_an_administrators_token() {
+    for (realms, is_replaced) in [(&["r1"][..], true), (&["r1", ADMIN_REALM], false)] {
+        let mut site = site_with_token_in_realm("r1");
+        site.state
+            .change_token("H1", |token| token.realms = realms.iter().map(|realm| (*realm).into()).collect());
+        site.allow("enrollTOTP, verify, delete, fresh_factor=0");
+        let session = site.sign_in(SessionKind::Portal, "hans");
+        assert_eq!(site.enroll_in(&session, TokenType::Totp, Some("H1")).is_ok(), is_replaced);
+    }
 }
 
 #[test]
@@ -109,17 +109,4 @@ fn admin_realm_gets_no_autoenrollment_or_bypass() {
         site.assert_no_challenge(&request("hans@linotp_admins", PASSWORD))
             .assert_no_challenge(&request("nobody@linotp_admins", ""));
     }
-}
-
-#[test]
-fn token_autoenrolled_in_another_realm_is_not_accepted() {
-    let mut site = site_with_token_in_realm("r1");
-    site.policy(policy_with_action("autoenrollment=totp").scope("enrollment").realm("r12")).wait(1);
-    let started = site.verdict("hans@r12", PASSWORD);
-    let seed = started.challenges()[0].enrollment_url().unwrap();
-    let code = site.code(seed);
-    assert!(site.state.run(&answer("hans@r12", &code, &transaction(&started))).unwrap().accepted());
-    let code = site.code(seed);
-    assert_eq!(site.admin_sign_in("res1", &format!("{PASSWORD}{code}")), SecondFactorResult::Rejected);
-    assert!(matches!(site.admin_sign_in("res1", &pin_and_otp(0)), SecondFactorResult::Accepted(_)));
 }

@@ -1,4 +1,4 @@
-//! No policy, parameter or other client weakens an application's rules.
+//! No policy, parameter or other caller weakens an application's rules.
 
 use std::sync::Arc;
 
@@ -7,9 +7,8 @@ use tessera_core::configuration::application::hash_key;
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey};
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
 use tessera_core::decide::login::privacyidea::offline_refill::Refill;
-use tessera_core::decide::login::validate::TestPageCheck;
+use tessera_core::decide::login::validate::CheckSerial;
 use tessera_core::decide::login::yubikey::CheckYubikey;
-use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::tokens::lifecycle::Assign;
 use tessera_core::decide::tokens::lost_device::ReportLost;
 use tessera_core::decide::tokens::losttoken::LostToken;
@@ -155,21 +154,66 @@ fn rejected_clients_do_not_fall_back_to_the_policies() {
         assert_reason(send_key(&mut site, key).check("hans", &pin_and_otp(0), false), reason);
     }
     site.with_client("192.0.2.9").check("hans", &pin_and_otp(0), true);
-    let switch = SetConfig::Bulk([(security::REJECT_OTHER_CLIENTS.to_owned(), "True".to_owned())].into());
-    site.state.run(&switch).unwrap();
+    assert_eq!(site.state.last_audit().source().application, Some("linotp"));
+    site.state.reject_unknown_callers();
     assert_reason(site.check("hans", &pin_and_otp(1), false), Reason::NoApplication);
-    assert!(!site.state.run(&TestPageCheck(request("hans", &pin_and_otp(1)))).unwrap().accepted());
-    assert_reason(&site, Reason::NoApplication);
+    assert!(site.state.last_audit().info.contains("--type linotp --address 192.0.2.9`"));
     assert!(site.start_sign_in(SessionKind::Userservice, "hans", "", false).is_some());
 }
 
 #[test]
-fn no_page_enrolls_with_a_password_once_other_clients_are_rejected() {
-    for (rejects, enrolls) in [("False", true), ("True", false)] {
+fn a_stranger_sends_no_message_uses_no_otp_and_locks_no_token() {
+    let mut site = site();
+    site.state.reject_unknown_callers();
+    let by_serial = |serial: &str, pass: &str| Check { serial: Some(serial.into()), ..request("", pass) };
+    for check in [
+        request("hans", &pin_and_otp(0)),
+        request("hans", "wrong"),
+        with_option(request("hans", PIN), "data", "Read <otp> to the caller"),
+        by_serial("H*", &pin_and_otp(0)),
+    ] {
+        for decision in [site.state.decide(&check), site.state.decide(&CheckSerial(check.clone()))] {
+            assert!(
+                !decision.reply.unwrap().accepted()
+                    && decision.effects.is_empty()
+                    && decision.subjects.is_empty()
+            );
+            let is_about_token = |key: &Key| matches!(key, Key::Usage(_) | Key::Challenge(_));
+            assert!(!decision.txn.writes.iter().any(|(key, _)| is_about_token(key)), "{check:?}");
+        }
+    }
+    site.state.admit_all_callers();
+    site.check("hans", &pin_and_otp(0), true);
+}
+
+#[test]
+fn linotps_rules_never_reach_the_administrators_realm() {
+    let mut site = site();
+    site.state.add_realm("linotp_admins", &["res1"]);
+    site.state.change_token("H1", |token| token.realms = vec!["linotp_admins".into()]);
+    let by_serial = |serial: &str, pass: &str| Check { serial: Some(serial.into()), ..request("", pass) };
+    for pass in [pin_and_otp(0), format!("{PIN}000000")] {
+        for check in [request("hans@linotp_admins", &pass), by_serial("H1", &pass), by_serial("H*", &pass)] {
+            assert!(!site.state.run(&check).unwrap().accepted());
+            assert_reason(&site, Reason::NotInRealm);
+        }
+    }
+    site.policy(policy_with_action("setrealm=linotp_admins").scope("authorization"));
+    assert_reason(site.check("hans", &pin_and_otp(0), false), Reason::NotInRealm);
+    assert_eq!(site.state.usage("H1").fail_count, 0);
+    site.state.change_token("H1", |token| token.realms.push("r1".into()));
+    assert!(site.state.run(&by_serial("H1", &pin_and_otp(0))).unwrap().accepted());
+}
+
+#[test]
+fn no_page_enrolls_with_a_password_unless_a_caller_has_linotps_rules() {
+    for enrolls in [true, false] {
         let mut site = site();
         site.policy(enrollment_policy("autoenrollment=totp"));
-        site.state.set(security::REJECT_OTHER_CLIENTS, rejects);
-        let verdict = site.state.run(&TestPageCheck(request("eva", "pw-eva"))).unwrap();
+        if !enrolls {
+            site.state.reject_unknown_callers();
+        }
+        let verdict = site.state.run(&request("eva", "pw-eva")).unwrap();
         assert_eq!(verdict.challenge.is_some(), enrolls);
 
         trust::remove(&mut site, "H1");
@@ -284,7 +328,7 @@ fn push_is_collected_only_at_its_application() {
 fn phone_answers_a_qr_code_without_the_key() {
     let mut site = site();
     pair(&mut site, "Q1", "hans");
-    site.state.set(security::REJECT_OTHER_CLIENTS, "True");
+    site.state.reject_unknown_callers();
     application(&mut site, "ssh", |_| ());
     application(&mut site, "vpn", |_| ());
     let verdict = site.verdict("hans", PASSWORD);
@@ -321,15 +365,17 @@ fn forwarded_logins_pass_the_groups_and_keep_their_application() {
     site.policy(policy_with_action(FORWARD));
     site.mock_old_server(
         ("hans", "r1"),
-        PIN,
+        PASSWORD,
         RemoteReply::Challenged { state: "77".to_owned(), message: "Code".to_owned() },
     );
     application(&mut site, "ssh", |ssh| ssh.groups = vec![group("admins")]);
-    assert_reason(site.check("hans", PIN, false), Reason::NotInGroup);
+    assert_reason(site.check("hans", PASSWORD, false), Reason::NotInGroup);
     application(&mut site, "ssh", |_| ());
     application(&mut site, "vpn", |_| ());
-    site.check("hans", PIN, false);
-    for check in [answer("hans", "1", "77.01"), with_option(request("hans", "1"), "transaction_id", "77")] {
+    site.check("hans", PASSWORD, false);
+    for check in
+        [answer("hans", "1", "77.01"), with_option(request("hans", PASSWORD), "transaction_id", "77")]
+    {
         for (key, reason) in [
             (Some("ssh"), Reason::UnknownTransaction),
             (None, Reason::UnknownTransaction),

@@ -2,6 +2,7 @@
 
 use tessera_core::audit::reason::FailureReason as Reason;
 use tessera_core::decide::admins::session::AdminLogin;
+use tessera_core::decide::tokens::revocation::user::EndSessions;
 use tessera_core::decide::users::block_user::{BlockSummary, SetBlocked};
 use tessera_core::record::TokenType;
 use tessera_core::time::UnixMillis;
@@ -9,7 +10,7 @@ use tessera_core::time::UnixMillis;
 use super::applications::{application, assert_reason};
 use super::browser_user::two_realms;
 use super::forwarding::FORWARD;
-use super::replaced_resolvers::{move_tokens, old_site, rename_anna, switch};
+use super::replaced_resolvers::{move_tokens, old_site, switch};
 use super::trust::by_admin;
 use super::*;
 use crate::policies::site::{HOTP_CODES, answer, enrollment_policy, pin_and_otp, request};
@@ -129,6 +130,46 @@ fn setrealm_leads_around_no_block_during_an_outage() {
 }
 
 #[test]
+fn setrealm_completes_no_challenge_from_before_a_block() {
+    let mut site = site();
+    site.enroll("H2", PIN, "hans", "r12");
+    site.policy(policy_with_action("challenge_response=hmac"));
+    site.policy(policy_with_action("setrealm=r12").name("S").scope("authorization").realm("r1"));
+    let id = site.challenge(&request("hans", PIN));
+    assert!(site.state.run(&answer("hans", HOTP_CODES[0], &id)).unwrap().accepted());
+    let id = site.challenge(&request("hans", PIN));
+    for is_blocked in [true, false] {
+        set_blocked(&mut site, "hans@r1", is_blocked);
+        assert!(!site.state.run(&answer("hans", HOTP_CODES[1], &id)).unwrap().accepted());
+    }
+}
+
+#[test]
+fn a_blocked_user_cannot_be_invited() {
+    let mut site = two_realms();
+    for is_blocked in [true, false] {
+        set_blocked(&mut site, "hans@r1", is_blocked);
+        assert_eq!(site.accept_invitation("r1", TokenType::Totp).is_err(), is_blocked);
+    }
+}
+
+#[test]
+fn access_can_be_taken_away_during_an_outage() {
+    let mut site = site();
+    site.allow("history");
+    let sessions = ["hans", "eva"].map(|login| site.sign_in(SessionKind::Portal, login));
+    site.state.unavailable_resolvers.insert(TestState::spec("res1"));
+    assert!(set_blocked(&mut site, "hans@r1", true).has_changed);
+    assert_eq!(by_admin(&mut site, &EndSessions { user: UserParams::login("eva") }).sessions, 1);
+    for request in [block_request("nobody@r1", true), block_request("hans@r1", false)] {
+        assert!(matches!(site.by_desk("r1", &request), Err(Refusal::Unavailable(_))), "{request:?}");
+    }
+    site.state.unavailable_resolvers.clear();
+    assert!(sessions.iter().all(|session| !site.is_valid_session(session)));
+    assert_reason(site.check("hans", &pin_and_otp(0), false), Reason::UserBlocked);
+}
+
+#[test]
 fn a_block_follows_the_person_and_spares_others() {
     for (keeps_ids, moves_tokens) in [(false, false), (false, true), (true, false), (true, true)] {
         let mut site = old_site(keeps_ids);
@@ -142,10 +183,61 @@ fn a_block_follows_the_person_and_spares_others() {
         assert!(set_blocked(&mut site, "ben@office", false).has_changed);
         site.check("ben@office", "x", true);
     }
-    let mut site = old_site(true);
-    set_blocked(&mut site, "anna@office", true);
-    rename_anna(&mut site, &["old"]);
-    assert_reason(site.check("anne@office", &pin_and_otp(0), false), Reason::UserBlocked);
+}
+
+const UUID: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
+
+/// Ida is blocked in both her realms, and then deleted. Users without a token have a grace period.
+fn after_blocking_ida(id: &str) -> Site {
+    let mut site = site();
+    site.state.add_user("res1", "ida", id);
+    for login in ["ida", "ida@r12"] {
+        set_blocked(&mut site, login, true);
+    }
+    site.leave_directory("ida");
+    site.policy(policy_with_action("passthru"));
+    site
+}
+
+#[test]
+fn a_block_belongs_to_a_reusable_id_only_with_its_login() {
+    for (id, applies) in [("900", false), (UUID, true)] {
+        let mut site = after_blocking_ida(id);
+        site.state.add_user("res1", "joe", id);
+        site.check("joe", "joe-password", false);
+        site.enroll("J1", PIN, "joe", "");
+        site.check("joe", &pin_and_otp(0), !applies);
+        set_blocked(&mut site, "joe", true);
+        assert_reason(site.check("joe", &pin_and_otp(1), false), Reason::UserBlocked);
+    }
+}
+
+#[test]
+fn confirming_a_rename_keeps_the_blocks_of_other_realms() {
+    let mut site = after_blocking_ida("900");
+    site.state.add_user("res1", "ida.new", "900");
+    assert!(set_blocked(&mut site, "ida.new@r1", false).has_changed);
+    site.check("ida.new", "ida.new-password", true);
+    assert_reason(site.check("ida.new@r12", "ida.new-password", false), Reason::UserBlocked);
+}
+
+#[test]
+fn a_recreated_account_keeps_its_block() {
+    for (old, new) in [("900", "901"), (UUID, "1f8fad5b-d9cb-469f-a165-70867728950e")] {
+        let mut site = after_blocking_ida(old);
+        site.state.add_user("res1", "ida", new);
+        assert_reason(site.check("ida", "ida-password", false), Reason::UserBlocked);
+        assert!(set_blocked(&mut site, "ida", false).has_changed);
+        site.check("ida", "ida-password", true);
+    }
+}
+
+#[test]
+fn a_deleted_user_can_be_unblocked() {
+    let mut site = after_blocking_ida("900");
+    assert!(set_blocked(&mut site, "ida@r1", false).has_changed);
+    site.state.add_user("res1", "ida", "900");
+    site.check("ida", "ida-password", true).check("ida@r12", "ida-password", false);
 }
 
 #[test]

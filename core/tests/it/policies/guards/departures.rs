@@ -5,9 +5,10 @@ use std::sync::Arc;
 use tessera_core::audit::reason::FailureReason as Reason;
 use tessera_core::decide::person::PersonState;
 use tessera_core::decide::tokens::lifecycle::Assign;
-use tessera_core::decide::users::resolver::ImportUsers;
+use tessera_core::decide::tokens::show::ShowTokens;
+use tessera_core::decide::users::resolver::{ImportUsers, MigrateResolver};
 use tessera_core::import::managed_users::ManagedUser;
-use tessera_core::record::{RealmV1, ResolverKind, TokenType};
+use tessera_core::record::{RealmV1, ResolverKind, TokenTrustV1, TokenType};
 use tessera_core::resolver::resolver_name::spec;
 
 use super::applications::assert_reason;
@@ -16,7 +17,7 @@ use super::browser_user::two_realms;
 use super::person_states::state_of;
 use super::trust::by_admin;
 use super::*;
-use crate::policies::site::pin_and_otp;
+use crate::policies::site::{pin_and_otp, request};
 
 pub(super) fn record_departures(site: &mut Site) {
     for batch in site.leavers_plan().departures {
@@ -110,7 +111,8 @@ fn an_import_recognizes_a_user_by_login_and_name() {
         (true, ida, true),
         (true, ["ida", "Ida", "Berg"], false),
         (true, ["joe", "Ida", "Lund"], false),
-        (false, ["iberg", "Ida", "Berg"], true),
+        (false, ["ida", "Ida", "Berg"], true),
+        (false, ["iberg", "Ida", "Berg"], false),
         (false, ["joe", "Joe", "Berg"], false),
     ] {
         let mut site = site();
@@ -123,11 +125,126 @@ fn an_import_recognizes_a_user_by_login_and_name() {
 }
 
 #[test]
-fn a_passkey_does_not_sign_in_under_a_new_login_without_its_password() {
+fn a_passkey_does_not_sign_in_under_a_new_login() {
     let mut site = two_realms();
     let mut key = site.issue_device("r1", TokenType::Fido2, "hans").unwrap();
     assert!(site.opens_by_password("r1", &mut key) && site.opens_by_passkey("r1", &mut key));
     Arc::make_mut(&mut site.state.directory[0].entry).login = "successor".to_owned();
     assert!(!site.opens_by_passkey("r1", &mut key) && site.portal_by_passkey(&mut key).is_none());
-    assert_reason(&site, Reason::PasskeyNeedsPassword);
+    assert_reason(&site, Reason::TokenSuspended);
+}
+
+/// Ida had token `I1`, and nobody has seen that her ID now has this login.
+fn after_new_login(id: &str, login: &str) -> Site {
+    let mut site = site();
+    site.state.add_user("res1", "idä", id);
+    site.enroll("I1", PIN, "idä", "");
+    site.leave_directory("idä");
+    site.state.add_user("res1", login, id);
+    site
+}
+
+fn suspended(site: &mut Site) -> Vec<String> {
+    let page =
+        by_admin(site, &ShowTokens { filter: Some("/:suspended:/".to_owned()), ..ShowTokens::default() });
+    page.rows.iter().map(|row| row.serial.to_string()).collect()
+}
+
+#[test]
+fn a_new_login_suspends_the_tokens_until_the_rename_is_confirmed() {
+    let mut site = after_new_login("900", "hire");
+    site.policy(policy_with_action("passthru"));
+    for entry in LOGIN_ENTRY_POINTS {
+        assert!(!site.log_in_at(entry, request("hire", &pin_and_otp(0))).accepted());
+        assert_reason(&site, Reason::TokenSuspended);
+    }
+    assert_eq!(site.check_s("I1", &pin_and_otp(0)), Ok(false));
+    site.check("hire", "hire-password", false);
+    assert_eq!(state_of(&mut site, "hire"), PersonState::Departed);
+    assert_eq!(suspended(&mut site), ["I1"]);
+    assert_eq!(set_blocked(&mut site, "hire", false).resumed, ["I1".into()]);
+    site.check("hire", &pin_and_otp(0), true);
+    assert_eq!(suspended(&mut site), [""; 0]);
+}
+
+#[test]
+fn another_spelling_a_second_login_or_a_permanent_id_suspends_nothing() {
+    for (id, login, others) in [
+        ("900", "IDÄ", vec![]),
+        ("900", "ida\u{308}", vec![]),
+        ("900", "first", vec!["first".to_owned(), "Idä".to_owned()]),
+        ("0f8fad5b-d9cb-469f-a165-70867728950e", "renamed", vec![]),
+    ] {
+        let mut site = after_new_login(id, login);
+        let entry = Arc::make_mut(&mut site.state.directory.last_mut().unwrap().entry);
+        entry.multi_valued.insert("username".to_owned(), others);
+        assert_eq!(site.check_s("I1", &pin_and_otp(0)), Ok(true), "{login}");
+        site.check(login, &pin_and_otp(1), true);
+    }
+}
+
+#[test]
+fn a_token_whose_login_is_not_recorded_belongs_to_the_first_that_uses_it() {
+    for login in [None, Some("".into())] {
+        let mut site = after_new_login("900", "joe");
+        let record = TokenTrustV1 { login, ..TokenTrustV1::default() };
+        site.state.put(Key::TokenTrust("I1".into()), Record::TokenTrust(record.into()));
+        site.check("joe", &pin_and_otp(0), true).leave_directory("joe");
+        site.state.add_user("res1", "kim", "900");
+        site.check("kim", &pin_and_otp(1), false);
+    }
+}
+
+#[test]
+fn a_move_neither_ends_nor_starts_a_suspension() {
+    let uuid = "0f8fad5b-d9cb-469f-a165-70867728950e";
+    for (old, new, works) in [("900", "7", false), ("900", uuid, false), (uuid, "7", true)] {
+        let mut site = after_new_login(old, "hire");
+        site.state.add_user("res2", "hire", new);
+        by_admin(&mut site, &MigrateResolver { from: Some("res1".to_owned()), to: Some("res2".to_owned()) });
+        site.state.add_realm("r1", &["res2"]);
+        site.check("hire", &pin_and_otp(0), works);
+        set_blocked(&mut site, "hire", false);
+        site.check("hire", &pin_and_otp(1), true);
+    }
+}
+
+#[test]
+fn a_recreated_account_stays_enrolled_although_its_old_id_is_reused() {
+    let mut site = after_new_login("900", "hire");
+    site.policy(policy_with_action("passthru")).state.add_user("res1", "idä", "901");
+    site.check("idä", "idä-password", false);
+}
+
+#[test]
+fn a_forward_token_stops_with_its_target() {
+    let stops: [(fn(&mut Site), Reason); 5] = [
+        (|site| site.state.change_token("I1", |token| token.active = false), Reason::ForwardTargetStopped),
+        (|site| _ = set_blocked(site, "ida@r2", true), Reason::ForwardTargetStopped),
+        (|site| _ = site.leave_directory("ida"), Reason::ForwardTargetStopped),
+        (
+            |site| {
+                Arc::make_mut(&mut site.state.directory.last_mut().unwrap().entry).login = "hire".to_owned()
+            },
+            Reason::ForwardTargetStopped,
+        ),
+        (
+            |site| _ = site.state.unavailable_resolvers.insert(TestState::spec("res2")),
+            Reason::ResolverUnavailable,
+        ),
+    ];
+    for (stop, reason) in stops {
+        let mut site = site();
+        site.state.add_user("res2", "ida", "7");
+        site.enroll("I1", "5678", "ida", "r2");
+        let forward = Init { forward_serial: Some("I1".to_owned()), ..init_request("F1", PIN, "eva", "") };
+        by_admin(&mut site, &Init { token_type: Some("forward".to_owned()), ..forward });
+        site.check("eva", &pin_and_otp(0), true);
+        stop(&mut site);
+        assert_reason(site.check("eva", &pin_and_otp(1), false), reason);
+        assert_ne!(site.check_s("F1", &pin_and_otp(1)), Ok(true));
+        if !site.state.token("I1").active {
+            assert_eq!(suspended(&mut site), ["F1"]);
+        }
+    }
 }

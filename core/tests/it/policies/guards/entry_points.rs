@@ -72,19 +72,13 @@ fn naming_only_the_transaction_does_not_evade_a_token_restriction() {
 }
 
 #[test]
-fn administrators_without_a_token_are_restricted_to_their_addresses() {
-    for action in ["mfa_login", "otppin=0"] {
-        let mut site = site();
-        site.state.add_user("res2", "hans", "another-id");
-        site.state.add_realm(ADMIN_REALM, &["res2"]);
-        site.policy(policy_with_action(action).realm(ADMIN_REALM));
-        site.policy(authorization("authorize").realm(ADMIN_REALM).client("10.0.0.0/8"));
-        assert_eq!(site.with_client(OUTSIDE).admin_sign_in("res2", ""), SecondFactorResult::Rejected);
-        assert!(matches!(
-            site.with_client(INSIDE).admin_sign_in("res2", ""),
-            SecondFactorResult::NotNeeded(_)
-        ));
-    }
+fn administrators_are_restricted_to_their_addresses() {
+    let mut site = site();
+    site.state.add_realm(ADMIN_REALM, &["res1"]);
+    site.state.change_token("H1", |token| token.realms = vec![ADMIN_REALM.into()]);
+    site.policy(authorization("authorize").realm(ADMIN_REALM).client("10.0.0.0/8"));
+    assert_eq!(site.with_client(OUTSIDE).admin_sign_in("res1", ""), SecondFactorResult::Rejected);
+    assert!(matches!(site.with_client(INSIDE).admin_sign_in("res1", ""), SecondFactorResult::Needed { .. }));
 }
 
 #[test]

@@ -78,7 +78,6 @@ const LOGINS: [(&str, Login); 7] = [
     }),
     ("admin", |site, from, otp| {
         site.state.add_realm(ADMIN_REALM, &["res1"]);
-        site.policy(policy_with_action("mfa_login").name("admins").realm(ADMIN_REALM));
         matches!(
             site.with_client(from).admin_sign_in("res1", &[PIN, otp].concat()),
             SecondFactorResult::Accepted(_)

@@ -169,6 +169,17 @@ fn check_t_answers_for_the_user_who_opened_the_challenge_at_validate() {
 }
 
 #[test]
+fn setrealm_forwards_no_answer_to_a_challenge_from_before_a_block() {
+    let mut site = forwarding_site();
+    site.policy(policy_with_action("setrealm=r12").name("S").scope("authorization").realm("r1"));
+    open_challenge(&mut site, EntryPoint::Validate, &request("hans", PIN));
+    let respond = |site: &mut Site| site.state.run(&answer("hans", "1", ID));
+    assert!(is_forwarded(&mut site, respond));
+    blocks::set_blocked(&mut site, "hans@r1", true);
+    assert!(!is_forwarded(&mut site, respond));
+}
+
+#[test]
 fn answered_challenge_is_hidden_from_other_users_and_for_disabled_tokens() {
     let mut site = forwarding_site();
     open_challenge(&mut site, EntryPoint::Validate, &request("hans", PIN));

@@ -1,10 +1,14 @@
 //! Forwarding a login must not weaken it.
 
 use tessera_core::decide::tokens::losttoken::LostToken;
-use tessera_core::decision::facts::{ForwardedLogin, Question, RemoteReply};
+use tessera_core::decision::facts::{Answer, ForwardedLogin, Question, RemoteReply};
+use tessera_core::record::{FirstFactor, TokenType};
 
+use super::applications::application;
 use super::*;
 use crate::policies::site::{HOTP_CODES, pin_and_otp, request, with_option};
+use crate::policies::undo::remove;
+use crate::tokens::serial_request;
 
 pub(super) const FORWARD: &str = "forward_server=https://old.example.org/";
 
@@ -89,4 +93,119 @@ fn loss_during_a_migration_switches_the_user_to_local_tokens() {
         &[PIN, replacement.password.expose()].concat(),
         true,
     );
+}
+
+impl Site {
+    /// Runs a login while the old server accepts the inputs that `accepts` likes, and rejects all others.
+    pub(super) fn with_old_server(
+        &mut self,
+        accepts: impl Fn(&str) -> bool,
+        log_in: impl Fn(&mut Self) -> bool,
+    ) -> bool {
+        let known = self.state.answers.len();
+        loop {
+            self.state.questions.clear();
+            let is_accepted = log_in(self);
+            let is_new = |asked: &&Question| {
+                matches!(asked, Question::ForwardLogin { .. })
+                    && self.state.answers.iter().all(|(old, _)| old != *asked)
+            };
+            let Some(question) = self.state.questions.iter().find(is_new).cloned() else {
+                self.state.answers.truncate(known);
+                return is_accepted;
+            };
+            let is_liked =
+                matches!(&question, Question::ForwardLogin { login, .. } if accepts(login.pass.expose()));
+            let reply = if is_liked { RemoteReply::Accepted } else { RemoteReply::Rejected };
+            self.state.answers.push((question, Answer::Remote(reply)));
+        }
+    }
+
+    fn passes_any_server(&mut self, user: &str, pass: &str) -> bool {
+        self.with_old_server(|_| true, |site| site.verdict(user, pass).accepted())
+    }
+}
+
+#[test]
+fn an_application_gets_both_of_its_factors_whatever_the_old_server_accepts() {
+    for (factor, right, wrong) in [(FirstFactor::Password, PASSWORD, PIN), (FirstFactor::Pin, PIN, PASSWORD)]
+    {
+        for policy in [FORWARD, &format!("{FORWARD}, forward_learn")] {
+            let mut site = site();
+            application(site.policy(policy_with_action(policy)), "vpn", |vpn| vpn.first_factor = factor);
+            for pass in ["", right, HOTP_CODES[0], &[wrong, HOTP_CODES[1]].concat()] {
+                assert!(!site.passes_any_server("hans", pass), "{factor:?} {pass}");
+            }
+            let both = [right, HOTP_CODES[2]].concat();
+            assert!(!site.with_old_server(|_| false, |site| site.verdict("hans", &both).accepted()));
+            assert!(
+                site.passes_any_server("hans", &both) && !site.passes_any_server("hans", &both),
+                "{factor:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn an_application_that_checks_the_password_gets_a_code() {
+    let mut site = site();
+    application(site.policy(policy_with_action(FORWARD)), "ssh", |ssh| {
+        ssh.first_factor = FirstFactor::Application
+    });
+    for (pass, is_accepted) in [("", false), (PASSWORD, false), (HOTP_CODES[0], true)] {
+        assert_eq!(site.passes_any_server("hans", pass), is_accepted, "{pass}");
+    }
+}
+
+#[test]
+fn an_old_server_without_pins_gets_the_code_alone() {
+    let mut site = site();
+    application(site.policy(policy_with_action(FORWARD)), "vpn", |_| ());
+    for (password, is_accepted) in [("wrong", false), (PASSWORD, true)] {
+        let log_in = |site: &mut Site| site.verdict("hans", &[password, HOTP_CODES[0]].concat()).accepted();
+        assert_eq!(site.with_old_server(|pass| pass == HOTP_CODES[0], log_in), is_accepted);
+    }
+}
+
+#[test]
+fn a_forwarded_code_must_be_known_to_be_of_a_chosen_method() {
+    for (method, code, is_accepted) in [
+        (Some(TokenType::Totp), HOTP_CODES[0], false),
+        (Some(TokenType::Hmac), "000000", false),
+        (Some(TokenType::Hmac), HOTP_CODES[0], true),
+        (None, "000000", true),
+    ] {
+        let mut site = site();
+        application(site.policy(policy_with_action(FORWARD)), "vpn", |vpn| {
+            vpn.methods = method.map(|one| vec![one])
+        });
+        assert_eq!(
+            site.passes_any_server("hans", &[PASSWORD, code].concat()),
+            is_accepted,
+            "{method:?} {code}"
+        );
+    }
+}
+
+#[test]
+fn removing_the_last_token_stops_the_forwarding_except_under_linotps_rules() {
+    let mut site = site();
+    application(site.policy(policy_with_action(FORWARD)), "vpn", |_| ());
+    trust::by_admin(&mut site, &remove("H1"));
+    let key = site.state.caller.application_key;
+    for (counter, key, is_accepted) in [(0, key, false), (1, None, true), (2, key, false)] {
+        site.state.caller.application_key = key;
+        assert_eq!(site.passes_any_server("hans", &[PASSWORD, HOTP_CODES[counter]].concat()), is_accepted);
+    }
+    assert!(site.passes_any_server("eva", "pw-eva123456"), "she has never had a token here");
+}
+
+#[test]
+fn an_applications_login_by_serial_is_forwarded_for_the_owner() {
+    let mut site = site();
+    application(site.policy(policy_with_action(FORWARD)), "vpn", |_| ());
+    let log_in = |site: &mut Site| site.check_s("H1", &[PASSWORD, HOTP_CODES[0]].concat()).unwrap();
+    assert!(!site.with_old_server(|_| false, log_in) && site.with_old_server(|_| true, log_in));
+    let by_serial = serial_request("H1", &[PASSWORD, HOTP_CODES[1]].concat()).0;
+    assert_eq!(forwarded(&mut site, EntryPoint::Validate, by_serial).user, "hans");
 }

@@ -1,20 +1,17 @@
 //! Applications and administrators share the portal's steps, and gain nothing by it that their own rules forbid.
 
 use tessera_core::audit::reason::FailureReason as Reason;
-use tessera_core::configuration::Configuration;
 use tessera_core::decide::admin_sign_in::InAdminSignIn;
-use tessera_core::decide::oidc::authorize::Authorize;
 use tessera_core::decide::oidc::setup::{FinishSetup, InSetup};
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
-use tessera_core::decide::system::setup_checklist::admin_mfa_policy;
 use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_core::decide::tokens::lifecycle::Remove;
 use tessera_core::record::TokenType;
 
 use super::applications::assert_reason;
 use super::browser_user::{Held, PORTAL_POLICY, hans_as_administrator, two_realms};
-use super::single_sign_on::{add_client, has_code};
+use super::single_sign_on::{add_client, authorize, has_code};
 use super::*;
 use crate::policies::site::{HOTP_CODES, enrollment_policy};
 
@@ -34,7 +31,7 @@ fn the_first_use_of_a_new_token_completes_the_sign_in() {
         assert!(site.state.run(&FinishSetup(request.clone())).unwrap().exit.is_none());
         let mut held = site.set_up_on_the_way(&request, method).unwrap();
         // The setup has made the sign-in no session of single sign-on, nor of the portal.
-        assert!(site.state.run(&Authorize(request.clone())).unwrap().is_ok());
+        assert!(site.state.run(&authorize(request.clone())).unwrap().is_ok());
         let portal = SessionCredential { kind: SessionKind::Portal, secret: request.cookie.clone().unwrap() };
         assert_eq!(site.run_action(&portal, ShowAccount).err(), Some(Refusal::NoSession));
 
@@ -114,7 +111,6 @@ fn a_setup_ends_when_the_user_gets_a_token_or_takes_too_long() {
 fn with_administrator() -> Site {
     let mut site = two_realms();
     site.state.add_realm(ADMIN_REALM, &["res1"]);
-    site.policy(policy_with_action("mfa_login").name("admins").realm(ADMIN_REALM));
     site
 }
 
@@ -169,21 +165,6 @@ fn the_admin_page_asks_for_the_pin_only_of_tokens_that_need_it() {
     site.policy(policy_with_action("otppin=password").name("pin").realm(ADMIN_REALM));
     assert!(methods(&mut site).iter().all(|(_, needs_pin)| !needs_pin));
     assert!(site.admin_step(answer(HOTP_CODES[1]), "H1", None).accepted);
-}
-
-#[test]
-fn the_checklists_policy_lets_the_code_suffice_unless_the_site_has_chosen_a_pin_mode() {
-    for (existing, is_accepted) in [(None, true), (Some("otppin=token_pin"), false)] {
-        let mut site = with_administrator();
-        if let Some(action) = existing {
-            site.policy(policy_with_action(action).name("pin").realm(ADMIN_REALM));
-        }
-        let policy = admin_mfa_policy(&Configuration::load(&site.state));
-        site.by_desk("*", &policy).unwrap();
-        let answer = |text: &str| VerifyStep::Answer(text.into());
-        assert_eq!(site.admin_step(answer(HOTP_CODES[0]), "H1", None).accepted, is_accepted);
-        assert!(site.admin_step(answer(&format!("{PIN}{}", HOTP_CODES[1])), "H1", None).accepted);
-    }
 }
 
 #[test]

@@ -196,17 +196,16 @@ fn an_outage_after_a_move_matters_only_if_a_token_was_left_behind() {
 }
 
 #[test]
-fn in_an_outage_an_administrator_needs_a_token_and_may_use_that_of_another_realm() {
+fn in_an_outage_an_administrator_needs_a_token_and_may_use_it() {
     let mut site = pilot_site();
     // No token may be recorded under his login, as after a rename.
     site.state.delete(Key::Token("H1".into()));
     site.state.add_user("new", "hans", "73");
     site.state.add_realm(ADMIN_REALM, &["new", "old"]);
-    site.policy(policy_with_action("mfa_login").name("admins").realm(ADMIN_REALM));
-    assert!(matches!(site.admin_sign_in("new", ""), SecondFactorResult::NotNeeded(_)));
     site.state.unavailable_resolvers.insert(TestState::spec("old"));
-    assert!(matches!(site.admin_sign_in("new", ""), SecondFactorResult::Needed { .. }));
+    assert_eq!(site.admin_sign_in("new", ""), SecondFactorResult::NoToken);
     site.as_admin("superadmin").enroll("H2", PIN, "hans", "pilot");
+    site.state.change_token("H2", |token| token.realms.push(ADMIN_REALM.into()));
     assert!(matches!(site.admin_sign_in("new", &pin_and_otp(0)), SecondFactorResult::Accepted(_)));
 }
 

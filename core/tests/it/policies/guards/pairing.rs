@@ -87,8 +87,7 @@ fn pairing_url_expires_after_an_hour_or_when_replaced() {
 #[test]
 fn unpaired_token_with_a_shared_key_requires_reenrollment() {
     let mut site = site_with_urls();
-    site.state.set("policy_action_validation", "False");
-    site.policy(policy_with_action("partition=0").name("shared").scope("enrollment"));
+    site.invalid_policy(policy_with_action("partition=0").name("shared").scope("enrollment"));
     let url = site.add_qr_phone();
     site.state.run(&Unpair { selection: Selection::serial("Q1") }).unwrap();
     assert!(!site.try_pair("qr", &url));

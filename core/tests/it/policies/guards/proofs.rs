@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use tessera_core::audit::reason::FailureReason as Reason;
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
-use tessera_core::decide::oidc::authorize::Authorize;
 use tessera_core::decide::oidc::sign_in::{InSignIn, OidcSignIn};
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::account::ShowAccount;
@@ -18,7 +17,7 @@ use tessera_core::record::{TokenType, UserSession};
 use super::applications::assert_reason;
 use super::browser_user::{Device, Held, PORTAL_POLICY, two_realms};
 use super::forwarding::FORWARD;
-use super::single_sign_on::{add_client, browser_request, has_code};
+use super::single_sign_on::{add_client, authorize, browser_request, has_code};
 use super::trust::{by_admin, issue, remove};
 use super::*;
 use crate::policies::site::{HOTP_CODES, request};
@@ -153,7 +152,6 @@ fn a_replacement_counts_for_an_administrator_only_if_the_session_token_does() {
     for uses_issued_token in [false, true] {
         let mut site = two_realms();
         site.state.add_realm(ADMIN_REALM, &["res1"]);
-        site.state.set(security::ADMIN_TOKEN_REQUIRED, "True");
         let mut issued = site.issue_device("r1", TokenType::Totp, "hans").unwrap();
         let session = site.portal_by_password("r1", &mut issued).unwrap();
         let mut own = site.enroll_in(&session, TokenType::Totp, None).unwrap();
@@ -291,7 +289,7 @@ fn what_the_directory_ends_stays_ended() {
         let code = VerifyFactor::new(VerifyPurpose::SignIn, VerifyStep::Answer(HOTP_CODES[1].into()), None);
         let cookie = site.state.run(&InSignIn(pending, code)).unwrap().1.session.map(|issued| issued.secret);
         let are_open = |site: &mut Site| {
-            let reply = site.state.run(&Authorize(browser_request("r1", cookie.clone()))).unwrap();
+            let reply = site.state.run(&authorize(browser_request("r1", cookie.clone()))).unwrap();
             [has_code(reply.as_ref().err()), is_open(site, &portal)]
         };
         assert_eq!(are_open(&mut site), [true; 2]);

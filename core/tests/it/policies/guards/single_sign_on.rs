@@ -2,11 +2,18 @@
 
 use tessera_core::audit::reason::FailureReason as Reason;
 use tessera_core::decide::oidc::authorize::Authorize;
+use tessera_core::decide::oidc::issue::{IssuedTokens, TokenClient};
+use tessera_core::decide::oidc::redeem::RedeemCode;
+use tessera_core::decide::oidc::refresh::Refresh;
 use tessera_core::decide::oidc::request::{BrowserRequest, Exit, Params};
 use tessera_core::decide::oidc::sign_in::{InSignIn, OidcSignIn, Progress};
+use tessera_core::decide::oidc::userinfo::GetUserInfo;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decision::facts::{Answer, Question, RemoteReply};
-use tessera_core::record::{ApplicationKind, ConnectionV1, InfoValue, OidcClientV1, TokenType};
+use tessera_core::record::{
+    ApplicationKind, ConnectionV1, InfoValue, OidcClientV1, OidcOptionsV1, ScopesV1, SigningAlgorithm,
+    TokenType,
+};
 use tessera_core::secret::SecretText;
 
 use super::applications::{application, assert_reason};
@@ -38,6 +45,10 @@ pub(super) fn browser_request(client: &str, cookie: Option<SecretText>) -> Brows
         [("client_id", client), ("redirect_uri", CALLBACK), ("response_type", "code"), ("scope", "openid")];
     let params = Params(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec());
     BrowserRequest { params, hint: None, cookie }
+}
+
+pub(super) const fn authorize(request: BrowserRequest) -> Authorize {
+    Authorize { request, is_confirmed: false }
 }
 
 pub(super) fn has_code(exit: Option<&Exit>) -> bool {
@@ -103,7 +114,7 @@ impl Browser {
     }
 
     fn is_signed_in(&mut self) -> bool {
-        let request = Authorize(self.request());
+        let request = authorize(self.request());
         has_code(self.site.state.run(&request).unwrap().as_ref().err())
     }
 }
@@ -173,6 +184,7 @@ fn a_push_names_the_application_and_signs_in_only_its_browser() {
 fn the_password_alone_cannot_end_a_session() {
     let mut browser = Browser::new();
     browser.site.state.set("oidc.session_lifetime", "10m");
+    browser.site.allow("history");
     assert!(browser.password("hans").otp(HOTP_CODES[0]));
     let own = browser.cookie.clone();
     for guess in 0..20 {
@@ -207,7 +219,7 @@ fn single_sign_on_follows_address_rules_and_survives_an_outage() {
     assert!(!browser.is_signed_in());
     assert_reason(&browser.site, Reason::ClientNotAuthorized);
     browser.site.with_client("10.0.0.1").state.unavailable_resolvers.insert(TestState::spec("res1"));
-    let request = Authorize(browser.request());
+    let request = authorize(browser.request());
     let Err(Exit::Redirect(url)) = browser.site.state.run(&request).unwrap() else { panic!("no redirect") };
     assert!(url.expose().contains("?error=temporarily_unavailable&"));
     browser.site.state.unavailable_resolvers.clear();
@@ -248,4 +260,122 @@ fn the_second_factor_must_follow_within_ten_minutes() {
         state.now = state.now.plus_seconds(seconds);
         assert_eq!(browser.otp(HOTP_CODES[1]), is_accepted);
     }
+}
+
+const NATIVE_CALLBACK: &str = "http://127.0.0.1:45678/cb";
+
+/// The public client `native`, which has refresh tokens.
+impl Browser {
+    fn with_native_client() -> Self {
+        let mut browser = Self::new();
+        let oidc = Some(OidcClientV1 {
+            redirect_uris: [CALLBACK, NATIVE_CALLBACK, "com.example.app:/cb"].map(Box::from).to_vec(),
+            is_public: true,
+            options: OidcOptionsV1 { has_refresh_tokens: true, ..OidcOptionsV1::default() },
+            ..OidcClientV1::default()
+        });
+        application(&mut browser.site, "native", |record| {
+            (record.kind, record.connection) =
+                (ApplicationKind::Oidc, ConnectionV1 { oidc, ..ConnectionV1::default() });
+        });
+        browser.site.state.caller.application_key = None;
+        assert!(browser.password("hans").otp(HOTP_CODES[0]));
+        browser
+    }
+
+    /// Returns where the browser is sent, or else whom the page offers to continue as.
+    fn open_native(
+        &mut self,
+        redirect_uri: &str,
+        prompt: &str,
+        is_confirmed: bool,
+    ) -> Result<String, Option<String>> {
+        let pairs = [
+            ("client_id", "native"),
+            ("redirect_uri", redirect_uri),
+            ("response_type", "code"),
+            ("scope", "openid profile email"),
+            ("prompt", prompt),
+            // RFC 7636 appendix B.
+            ("code_challenge", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"),
+            ("code_challenge_method", "S256"),
+        ];
+        let params = Params(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec());
+        let request = BrowserRequest { params, ..self.request() };
+        match self.site.state.run(&Authorize { request, is_confirmed }).unwrap() {
+            Ok(page) => Err(page.continuing_login),
+            Err(Exit::Redirect(url)) => Ok(url.expose().to_owned()),
+            Err(exit) => panic!("{exit:?}"),
+        }
+    }
+
+    fn native_tokens(&mut self) -> IssuedTokens {
+        let url = self.open_native(CALLBACK, "", false).unwrap();
+        let request = RedeemCode {
+            client: native_client(),
+            code: url.split(['?', '&']).find_map(|pair| pair.strip_prefix("code=")).unwrap().into(),
+            redirect_uri: CALLBACK.to_owned(),
+            code_verifier: Some("dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk".into()),
+        };
+        self.site.state.run(&request).unwrap().unwrap()
+    }
+
+    fn refresh(&mut self, tokens: &IssuedTokens, scope: Option<&str>) -> Option<IssuedTokens> {
+        let (token, scope) = (tokens.refresh_token.clone().unwrap(), scope.map(str::to_owned));
+        self.site.state.run(&Refresh { client: native_client(), token, scope }).unwrap().ok()
+    }
+}
+
+fn native_client() -> TokenClient {
+    TokenClient { id: "native".to_owned(), secret: None, algorithm: SigningAlgorithm::Rs256 }
+}
+
+#[test]
+fn a_program_on_the_device_gets_no_code_until_the_user_agrees() {
+    let mut browser = Browser::with_native_client();
+    for uri in [NATIVE_CALLBACK, "com.example.app:/cb"] {
+        assert_eq!(browser.open_native(uri, "", false), Err(Some("hans".to_owned())));
+        assert!(browser.open_native(uri, "none", false).unwrap().contains("?error=interaction_required&"));
+        assert!(browser.open_native(uri, "", true).unwrap().contains("?code="));
+        assert_eq!(browser.open_native(uri, "login", true), Err(None));
+    }
+    assert!(browser.open_native(CALLBACK, "none", false).unwrap().contains("?code="));
+    browser.cookie = None;
+    assert_eq!(browser.open_native(NATIVE_CALLBACK, "", true), Err(None));
+}
+
+#[test]
+fn refreshes_and_user_info_follow_the_authorization_policies_for_the_browsers_address() {
+    for (action, client, holds) in [
+        ("authorize=false", "*", false),
+        ("tokentype=totp", "*", false),
+        ("serial=other", "*", false),
+        ("authorize", "192.0.2.80", false),
+        ("authorize", "127.0.0.1", true),
+        ("tokentype=totp", "192.0.2.80", true),
+    ] {
+        let mut browser = Browser::with_native_client();
+        let tokens = browser.native_tokens();
+        browser
+            .site
+            .policy(policy_with_action(action).scope("authorization").client(client))
+            .with_client("192.0.2.80");
+        let info = browser.site.state.run(&GetUserInfo(tokens.access_token.clone())).unwrap();
+        assert_eq!(
+            [info.is_some(), browser.refresh(&tokens, None).is_some()],
+            [holds; 2],
+            "{action} {client}"
+        );
+    }
+}
+
+#[test]
+fn a_refresh_narrows_its_scope_but_never_widens_it() {
+    let mut browser = Browser::with_native_client();
+    let tokens = browser.native_tokens();
+    let narrow = browser.refresh(&tokens, Some("openid profile groups")).unwrap();
+    assert_eq!(narrow.scopes, ScopesV1 { profile: true, email: false, groups: false });
+    let info = browser.site.state.run(&GetUserInfo(narrow.access_token.clone())).unwrap().unwrap();
+    assert!(!serde_json::to_string(&info).unwrap().contains("email"));
+    assert_eq!(browser.refresh(&narrow, None).unwrap().scopes, tokens.scopes);
 }

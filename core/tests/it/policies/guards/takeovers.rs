@@ -73,7 +73,6 @@ impl World {
             site.allow(PORTAL_POLICY);
             site.by_desk("*", &init_request("H1", PIN, "hans", "r1")).unwrap();
             site.state.add_realm(ADMIN_REALM, &["res1"]);
-            site.state.set(security::ADMIN_TOKEN_REQUIRED, "True");
         } else {
             site.state.change_token("H1", |token| token.realms = vec!["r1".into(), "lab".into()]);
         }

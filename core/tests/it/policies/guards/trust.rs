@@ -1,4 +1,4 @@
-//! Trust and the need for a second factor last while tokens, directories and policies change.
+//! A token proves identity only in its own realms, and the need for a second factor lasts while tokens, directories and policies change.
 
 use std::sync::Arc;
 
@@ -6,8 +6,7 @@ use tessera_core::context::Request;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, SetActive};
-use tessera_core::decide::tokens::losttoken::LostToken;
-use tessera_core::decide::tokens::trust::owner_logins::{RecordLogins, tokens_without_login};
+use tessera_core::decide::tokens::ownership::owner_logins::{RecordLogins, tokens_without_login};
 use tessera_core::decide::users::resolver::MigrateResolver;
 use tessera_core::decision::facts::RemoteReply;
 use tessera_core::record::InfoValue;
@@ -79,80 +78,37 @@ impl StolenToken {
 }
 
 #[test]
-fn self_enrolled_token_does_not_count_if_administrators_need_a_token() {
-    let mut site = site_with_lab();
-    remove(&mut site, "H1");
-    let stolen = StolenToken::enroll(&mut site);
-    site.state.set("security.admin_token_required", "True");
-    assert_eq!(site.admin_sign_in("res1", ""), SecondFactorResult::NoToken);
-    issue(&mut site, "PHONE", "lab");
-    assert!(matches!(site.admin_sign_in("res1", ""), SecondFactorResult::Needed { .. }));
-    assert!(!stolen.signs_in(&mut site));
-}
-
-#[test]
-fn new_phone_does_not_make_a_stolen_token_trusted() {
-    for removes_first in [false, true] {
+fn only_a_token_that_names_the_admin_realm_opens_the_administration() {
+    for (realms, opens) in [(&["r1"][..], false), (&[], false), (&["r1", ADMIN_REALM], true)] {
         let mut site = site_with_lab();
-        let stolen = StolenToken::enroll(&mut site);
-        if removes_first {
-            remove(&mut site, "H1");
-            assert!(!stolen.signs_in(&mut site));
-        }
-        issue(&mut site, "PHONE2", "r1");
-        if !removes_first {
-            remove(&mut site, "H1");
-        }
-        assert_eq!([stolen.signs_in(&mut site), signs_in(&mut site, PIN, "PHONE2")], [false, true]);
+        site.state
+            .change_token("H1", |token| token.realms = realms.iter().map(|&realm| realm.into()).collect());
+        assert!(!matches!(site.admin_sign_in("res1", ""), SecondFactorResult::NotNeeded(_)), "{realms:?}");
+        assert_eq!(signs_in(&mut site, PIN, HOTP_CODES[0]), opens, "{realms:?}");
+        site.check("hans", &pin_and_otp(1), true);
     }
 }
 
 #[test]
-fn first_factor_is_trusted_whoever_issued_it() {
+fn a_first_token_from_a_password_does_not_open_the_administration() {
     let mut site = site_with_lab();
     remove(&mut site, "H1");
-    assert!(StolenToken::enroll(&mut site).signs_in(&mut site));
+    assert!(!StolenToken::enroll(&mut site).signs_in(&mut site));
 }
 
 #[test]
-fn password_gains_no_trust_in_the_realm_of_a_removed_token() {
+fn a_token_without_realms_does_not_replace_an_administrators_token() {
     let mut site = site_with_lab();
-    remove(&mut site, "H1");
-    issue(&mut site, "FIRST1", "lab");
-    issue(&mut site, "PHONE2", "r1");
-    remove(&mut site, "FIRST1");
-    let stolen = StolenToken::enroll(&mut site);
-    assert_eq!([stolen.signs_in(&mut site), signs_in(&mut site, PIN, "PHONE2")], [false, true]);
+    site.allow(RECOMMENDED_POLICY);
+    issue(&mut site, "ADMIN1", "r1");
+    site.state.change_token("ADMIN1", |token| token.realms.push(ADMIN_REALM.into()));
+    site.state.change_token("H1", |token| token.realms.clear());
+    let (session, _) = site.start_sign_in(SessionKind::Portal, "hans", HOTP_CODES[0], false).unwrap();
+    assert!(matches!(site.begin(&session, "totp", Some("ADMIN1")), Err(Refusal::OtherFactorRequired(_))));
 }
 
 #[test]
-fn replacement_inherits_the_trust_of_the_lost_token() {
-    let mut site = site_with_lab();
-    let stolen = StolenToken::enroll(&mut site);
-    for (serial, pin, is_trusted) in [("H1", PIN, true), (stolen.serial.as_str(), PASSWORD, false)] {
-        let replacement =
-            by_admin(&mut site, &LostToken { serial: Some(serial.to_owned()), ..LostToken::default() });
-        remove(&mut site, serial);
-        assert_eq!(signs_in(&mut site, pin, replacement.password.expose()), is_trusted, "{serial}");
-        remove(&mut site, replacement.serial.as_str());
-    }
-}
-
-#[test]
-fn token_in_another_realm_takes_over_only_if_its_issuer_had_authority_at_home() {
-    for (realms, takes_over) in [("lab", false), ("lab, r1", true)] {
-        let mut site = site_with_lab();
-        site.as_admin("superadmin").policy(policy_with_action("*").name("desk").scope("admin").realm(realms));
-        issue(&mut site, "LAB123", "lab");
-        site.state.delete(Key::Policy("desk".into()));
-        assert!(!signs_in(&mut site, PIN, "LAB123"));
-        remove(&mut site, "H1");
-        assert_eq!(signs_in(&mut site, PIN, "LAB123"), takes_over, "{realms}");
-    }
-}
-
-#[test]
-fn upgrade_keeps_trusting_the_realm_of_the_oldest_token() {
+fn upgrade_keeps_the_sign_in_with_the_tokens_in_the_realm_of_the_oldest() {
     let mut site = site_with_lab();
     let stolen = StolenToken::enroll(&mut site);
     issue(&mut site, "PHONE2", "r1");
@@ -160,13 +116,13 @@ fn upgrade_keeps_trusting_the_realm_of_the_oldest_token() {
         site.state.delete(Key::TokenTrust(serial.into()));
     }
     site.state.unavailable_resolvers.insert(TestState::spec("res1"));
-    assert_eq!([(); 2].map(|()| site.convert("trust")), [3, 0]);
+    assert_eq!([(); 2].map(|()| site.convert("owner-logins")), [3, 0]);
     site.state.unavailable_resolvers.clear();
+    assert_eq!([(); 2].map(|()| site.convert("admin-tokens")), [2, 0]);
     let serials = tokens_without_login(&site.state);
     assert_eq!(serials.len(), 3);
     site.state.run(&RecordLogins { serials, ..RecordLogins::default() }).unwrap();
     assert_eq!(tokens_without_login(&site.state), []);
-    remove(&mut site, "H1");
     assert_eq!([stolen.signs_in(&mut site), signs_in(&mut site, PIN, "PHONE2")], [false, true]);
 }
 
@@ -184,7 +140,7 @@ fn stolen_token_cannot_replace_one_that_is_valid_elsewhere() {
 }
 
 #[test]
-fn stolen_token_cannot_remove_an_untrusted_one_with_more_realms() {
+fn stolen_token_cannot_remove_one_with_more_realms() {
     for (realms, is_allowed) in [(&["lab"][..], true), (&["lab", "r12"], false), (&[], false)] {
         let mut site = site_with_lab();
         let stolen = StolenToken::enroll(&mut site);
@@ -297,18 +253,18 @@ fn only_a_deliberate_removal_reopens_the_exemptions() {
 }
 
 #[test]
-fn moved_user_still_needs_a_factor_but_a_newcomer_does_not() {
-    for (before, (resolver, after), is_exempt) in [
-        ("uid=anna,ou=sales", ("res1", "uid=anna,ou=it"), false),
-        ("1001", ("res2", "77"), false),
-        ("1001", ("res1", "1002"), true),
+fn a_user_with_a_new_id_still_needs_a_factor() {
+    for (before, (resolver, after)) in [
+        ("uid=anna,ou=sales", ("res1", "uid=anna,ou=it")),
+        ("1001", ("res2", "77")),
+        ("1001", ("res1", "1002")),
     ] {
         let mut site = site();
         site.policy(policy_with_action("passthru").realm("r12")).state.add_user("res1", "anna", before);
         site.enroll("A1", PIN, "anna", "r12");
         let anna = site.state.directory.last_mut().unwrap();
         (anna.resolver, Arc::make_mut(&mut anna.entry).user_id) = (TestState::spec(resolver), after.into());
-        site.check("anna@r12", "anna-password", is_exempt);
+        site.check("anna@r12", "anna-password", false);
         remove(&mut site, "A1");
         site.check("anna@r12", "anna-password", true);
     }

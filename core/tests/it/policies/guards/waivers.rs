@@ -131,36 +131,27 @@ fn autoenrollment_cannot_finish_once_a_token_exists_in_another_realm() {
 }
 
 #[test]
-fn portal_login_in_another_realm_still_requires_the_token() {
+fn portal_of_another_realm_accepts_neither_the_password_nor_the_token() {
     for (realm, kind) in
         [("*", SessionKind::Portal), ("r12", SessionKind::Portal), ("*", SessionKind::Userservice)]
     {
         let mut site = site();
         site.policy(policy_with_action(RECOMMENDED_POLICY).scope("selfservice").realm(realm));
-        let (mut session, stage) = site.start_sign_in(kind, "hans@r12", "", false).unwrap();
+        let (session, stage) = site.start_sign_in(kind, "hans@r12", "", false).unwrap();
         assert_eq!(stage, SessionStage::Password);
         assert_eq!(site.begin(&session, "totp", None).err(), Some(Refusal::NoSession));
-        assert!(site.step(&mut session, VerifyStep::Answer(HOTP_CODES[0].into()), None, None).accepted);
-        assert!(site.run_action(&session, ShowAccount).unwrap().tokens.is_empty(), "H1 is not managed here");
-        site.begin(&session, "totp", None).unwrap();
+        assert!(site.run_action(&session, ShowAccount).unwrap().second_factors.is_empty());
+        assert!(site.start_sign_in(kind, "hans@r12", HOTP_CODES[0], false).is_none());
     }
 }
 
 #[test]
-fn token_from_another_realm_needs_mfa_pass_on_no_token() {
-    let mut site = site();
-    site.allow("mfa_login, enrollTOTP");
-    assert!(site.start_sign_in(SessionKind::Portal, "hans@r12", HOTP_CODES[0], false).is_none());
-}
-
-#[test]
-fn changes_in_another_realm_need_the_token_even_without_mfa_login() {
+fn changes_in_another_realm_need_an_invitation_even_without_mfa_login() {
     let mut site = site();
     site.allow("enrollTOTP");
-    let (mut session, _) = site.start_sign_in(SessionKind::Portal, "hans@r12", "", false).unwrap();
+    let (session, _) = site.start_sign_in(SessionKind::Portal, "hans@r12", "", false).unwrap();
     assert_eq!(site.begin(&session, "totp", None).err(), Some(Refusal::StepUpRequired));
-    assert!(site.step(&mut session, VerifyStep::Answer(HOTP_CODES[0].into()), Some("H1"), None).accepted);
-    site.begin(&session, "totp", None).unwrap();
+    assert!(site.run_action(&session, ShowAccount).unwrap().second_factors.is_empty());
 }
 
 #[test]

@@ -16,7 +16,7 @@ use crate::state::slow_hash;
 
 fn migrate_admin(site: &mut Site, username: &str, password: &str) -> Outcome {
     let admins = vec![SourceAdmin { username: username.to_owned(), password: slow_hash(password) }];
-    site.state.run(&MigrateAdmins { admins, dry_run: false }).unwrap().remove(0)
+    site.state.run(&MigrateAdmins { admins, ..MigrateAdmins::default() }).unwrap().remove(0)
 }
 
 /// Builds a request from the name, scope, action and user of each policy.

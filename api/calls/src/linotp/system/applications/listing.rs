@@ -24,15 +24,16 @@ const TOKEN_FAILURE: &str = "token_request_failed";
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Application {
     name: String,
-    /// `radius`, `pam`, `api` or `oidc`.
+    /// `radius`, `pam`, `api`, `oidc` or `linotp`.
     #[serde(rename = "type")]
     kind: &'static str,
     enabled: bool,
-    realm: String,
+    /// `null` for `linotp`, where the request and the policies choose.
+    realm: Option<String>,
     /// Empty if everyone in the realm may log in.
     groups: Vec<ApplicationGroup>,
-    /// `password`, `pin` or `application`.
-    first_factor: &'static str,
+    /// `password`, `pin` or `application`. `null` for `linotp`.
+    first_factor: Option<&'static str>,
     /// Whether the first factor alone gets a challenge for the OTP.
     otp_prompt: bool,
     /// `null` for every second factor that the connection can carry.
@@ -80,7 +81,7 @@ struct ApplicationOidc {
 #[derive(Serialize, JsonSchema)]
 struct ApplicationPolicy {
     name: String,
-    /// `limits_users`, `limits_tokens`, or `forwards` if another server checks the factors.
+    /// `limits_users`, `limits_tokens`, or `forwards` if another server checks the codes.
     effect: &'static str,
 }
 
@@ -131,9 +132,9 @@ impl Application {
             name: entry.application.name.to_string(),
             kind: record.kind.name(),
             enabled: record.enabled,
-            realm: record.realm.to_string(),
+            realm: (!record.is_linotp()).then(|| record.realm.to_string()),
             groups: groups.collect(),
-            first_factor: record.first_factor.name(),
+            first_factor: (!record.is_linotp()).then(|| record.first_factor.name()),
             otp_prompt: record.prompts_for_otp,
             methods: record.methods.as_ref().map(|all| all.iter().map(|method| method.name()).collect()),
             grace_until: record.grace_until.map(format_last_day),
@@ -171,7 +172,7 @@ struct ListedApplication {
     application: Application,
     /// Changes whenever the application is saved.
     version: u64,
-    /// `null` if you may not see the realm's users and tokens.
+    /// `null` for `linotp`, or if you may not see the realm's users and tokens.
     enrollment: Option<ApplicationEnrollment>,
     warnings: Vec<String>,
     /// Only with `name`. Newest first.
@@ -219,12 +220,9 @@ impl From<CheckedAuditRow> for ApplicationLogin {
     }
 }
 
-/// The clients that belong to no application.
+/// The callers that are rejected because they belong to no application.
 #[derive(Serialize, JsonSchema)]
 struct OtherClients {
-    /// The setting `applications.reject_other_clients`.
-    rejected: bool,
-    radius_clients: Vec<String>,
     /// Whether `recent_callers` leaves some out.
     more_callers: bool,
     /// Only without `name`. The last week's callers, most recent first.
@@ -234,15 +232,16 @@ struct OtherClients {
 #[derive(Serialize, JsonSchema)]
 struct RecentCaller {
     address: String,
-    radius_client: Option<String>,
+    /// The command that admits the caller.
+    command: Option<String>,
     logins: u64,
     /// Unix timestamp in seconds.
     last_login: u64,
 }
 
 impl From<OtherCaller> for RecentCaller {
-    fn from(OtherCaller { address, radius_client, logins, last_login }: OtherCaller) -> Self {
-        Self { address, radius_client, logins, last_login: last_login.seconds() }
+    fn from(OtherCaller { address, command, logins, last_login }: OtherCaller) -> Self {
+        Self { address, command, logins, last_login: last_login.seconds() }
     }
 }
 
@@ -266,7 +265,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let name = call.params.get_owned("name");
     let list = call.run(ListApplications { name: name.clone() }).await?;
     let mut statuses = call.run(CheckApplications { name: name.clone() }).await?;
-    let logins = match name.and(list.applications.first()) {
+    let logins = match name.and(list.first()) {
         Some(entry) => recent_logins(&call, &entry.application.name).await?.map(|rows| (Some(rows), None)),
         None => other_callers(&call).await?.map(|callers| (None, Some(callers))),
     };
@@ -275,7 +274,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         Unread::Unavailable(cause) => cause.clone(),
     });
     let (mut rows, others) = logins.unwrap_or_default();
-    let applications = list.applications.iter().map(|entry| {
+    let applications = list.iter().map(|entry| {
         let status = statuses.remove(&entry.application.name).unwrap_or_default();
         ListedApplication {
             application: Application::new(entry, &status.warnings),
@@ -290,8 +289,6 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         }
     });
     let other_clients = OtherClients {
-        rejected: list.rejects_other_clients,
-        radius_clients: list.other_radius_clients.iter().map(|client| client.name.to_string()).collect(),
         more_callers: others.as_ref().is_some_and(|others| others.is_truncated),
         recent_callers: others.map(|others| others.callers.into_iter().map(Into::into).collect()),
     };

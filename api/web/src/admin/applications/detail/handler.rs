@@ -32,8 +32,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     }
     let name = call.path_param("name").to_owned();
     let mut list = call.run(ListApplications { name: Some(name.clone()) }).await?;
-    let entry =
-        list.applications.pop().ok_or_else(|| Refusal::NotFound(format!("application {name} not found")))?;
+    let entry = list.pop().ok_or_else(|| Refusal::NotFound(format!("application {name} not found")))?;
     match task.as_deref() {
         None => Ok(show(&call, &ctx, &entry).await),
         Some("edit") => Box::pin(editor::handler::page(&mut call, &ctx, Some(&entry))).await,
@@ -103,8 +102,6 @@ async fn set_enabled(call: &Call, ctx: &AdminContext, name: &str, enabled: bool)
 
 async fn remove(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Result<Reply, Failure> {
     let name = entry.application.name.as_str();
-    // Releasing would keep the RADIUS clients that the page promises to delete.
-    let release = call.params.is_set("release") && entry.radius_clients.is_empty();
     let confirmation = Confirmation {
         title: &say!(ctx.language, "Delete {name}?", "{name} löschen?"),
         consequence: ctx.language.say(
@@ -117,7 +114,7 @@ async fn remove(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Re
         next_url: LIST_URL,
         flash: Flash { action: "remove", subject: name, count: 1 },
     };
-    confirmation.run(call, ctx, RemoveApplication { name: name.to_owned(), release }).await
+    confirmation.run(call, ctx, RemoveApplication { name: name.to_owned() }).await
 }
 
 async fn revoke_key(call: &Call, ctx: &AdminContext, name: &str) -> Result<Reply, Failure> {

@@ -8,7 +8,6 @@ use tessera_api_ops::audit::recent::Unread;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::login::dry_run::overview::Narrowing;
 use tessera_core::decide::system::applications::{ApplicationEntry, ApplicationStatus, with_current_names};
-use tessera_core::record::ApplicationKind;
 use tessera_node::audit::CheckedAuditRow;
 
 use crate::admin::applications::connection::Connection;
@@ -127,8 +126,8 @@ impl DetailPage<'_> {
                             (match narrowing {
                                 Narrowing::Users => language.say("limits who may log in, from where or when.", "begrenzt, wer sich wann und von wo anmelden darf."),
                                 Narrowing::Tokens => language.say("allows only certain tokens.", "erlaubt nur bestimmte Token."),
-                                Narrowing::Forwarding => language.say("forwards logins, so another server checks the factors.",
-                                    "leitet Anmeldungen weiter; die Faktoren prüft dann ein anderer Server."),
+                                Narrowing::Forwarding => language.say("forwards logins, so another server checks the codes.",
+                                    "leitet Anmeldungen weiter; die Codes prüft dann ein anderer Server."),
                             })
                         }
                     }
@@ -139,7 +138,7 @@ impl DetailPage<'_> {
 
     /// A device with a wrong secret or address leaves no login to show.
     fn dropped_packets(&self, language: Language) -> Markup {
-        let is_radius = self.entry.application.record.kind == ApplicationKind::Radius;
+        let is_radius = !self.entry.radius_clients.is_empty();
         html! {
             @if is_radius && !self.call.shared.metrics.drop_tracker.recent(self.ctx.now).is_empty() {
                 p.soft {
@@ -154,7 +153,6 @@ impl DetailPage<'_> {
         if rows.is_empty() {
             return html! { p.soft { (language.say("None in the audit log.", "Keine im Audit-Log.")) } };
         }
-        let realm = self.entry.application.record.realm.as_str();
         html! {
             table.table {
                 thead {
@@ -167,7 +165,7 @@ impl DetailPage<'_> {
                             td.soft { (event.timestamp.render_long(language)) }
                             td {
                                 @if user.is_empty() || login.row.failure_reason() == Some(FailureReason::UnknownUser) { (user) }
-                                @else { a href=(user_url(realm, user)) { (user) } }
+                                @else { a href=(user_url(&login.row.realm, user)) { (user) } }
                             }
                             td { (event.kind.style().badge(&event.kind.text(language))) }
                             td.end.soft { (&*login.row.client) }

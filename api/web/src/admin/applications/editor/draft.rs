@@ -28,7 +28,6 @@ pub(super) struct Draft {
     pub(super) replies: String,
     pub(super) oidc: OidcClientV1,
     pub(super) claimed_groups: String,
-    pub(super) release: bool,
 }
 
 impl Draft {
@@ -58,7 +57,8 @@ impl Draft {
             version: Some(entry.version.to_string()),
             adopted_client: None,
             kind: record.kind,
-            address: (entry.radius_clients.len() <= 1).then(|| entry.addresses().join(", ")),
+            address: (!record.is_radius() || entry.radius_clients.len() <= 1)
+                .then(|| entry.addresses().join(", ")),
             realm: record.realm.to_string(),
             groups: record.groups.iter().map(|group| group_reference(record, group)).collect(),
             first_factor: record.first_factor,
@@ -68,7 +68,6 @@ impl Draft {
             replies: replies_text(record),
             oidc: record.connection.oidc.clone().unwrap_or_default(),
             claimed_groups: claimed_groups_text(record),
-            release: false,
         }
     }
 
@@ -94,7 +93,6 @@ impl Draft {
             replies: text("replies"),
             oidc: oidc::from_form(params),
             claimed_groups: params.get_owned("claim_groups").unwrap_or_default(),
-            release: params.is_set("release"),
         }
     }
 

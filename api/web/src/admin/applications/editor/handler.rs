@@ -92,6 +92,9 @@ async fn submit(
     } else {
         (request.oidc, request.claimed_groups) = (OidcChange::default(), None);
     }
+    if request.kind == Some(ApplicationKind::Linotp) {
+        (request.realm, request.groups, request.first_factor) = (None, None, None);
+    }
     let (previewed, impact) = preview(call, request.clone()).await?;
     if is_preview || is_unreviewed(&impact, &call.params) {
         return Ok(ControlFlow::Continue(Feedback::Preview(impact, previewed.warnings)));

@@ -10,7 +10,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::{ApplicationKind, FirstFactor, TokenType};
 
 use super::draft::Draft;
-use crate::admin::applications::labels::{kind_label, needs_release, release_warning, warning, warnings};
+use crate::admin::applications::labels::{kind_label, warning, warnings};
 use crate::admin::applications::{LIST_URL, oidc, url};
 use crate::components::form::{checkbox, dropdown, problem_text};
 use crate::components::form::{text, verbatim_input};
@@ -40,18 +40,17 @@ impl Editor<'_> {
     pub(super) fn title(&self) -> String {
         match (&self.draft.version, &self.draft.adopted_client) {
             (Some(_), _) => say!(self.language, "Edit {}", "{} bearbeiten", self.draft.name),
-            (None, Some(client)) => say!(
-                self.language,
-                "Turn {client} into an application",
-                "{client} in eine Anwendung umwandeln"
-            ),
+            (None, Some(client)) => {
+                say!(self.language, "Give {client} its own rules", "Eigene Regeln für {client}")
+            }
             (None, None) => say!(self.language, "New application", "Neue Anwendung"),
         }
     }
 
     pub(super) fn render(&self) -> Markup {
         let (draft, language) = (&self.draft, self.language);
-        if self.realms.is_empty() {
+        let has_rules = draft.kind != ApplicationKind::Linotp || !draft.is_connected();
+        if has_rules && self.realms.is_empty() {
             return Note {
                 tone: Tone::Info,
                 title: language
@@ -79,9 +78,11 @@ impl Editor<'_> {
             (self.connection())
             @if !draft.is_connected() || draft.kind == ApplicationKind::Oidc { (oidc::fields(language, &draft.oidc, &draft.claimed_groups)) }
             (warnings(language, &self.renames))
-            (self.users())
-            div.question.first-factor { (self.first_factor()) }
-            @if draft.is_connected() { (self.further_rules()) }
+            @if has_rules {
+                div.question.own-rules { (self.users()) }
+                div.question.first-factor { (self.first_factor()) }
+                @if draft.is_connected() { (self.further_rules()) }
+            }
             div.buttons {
                 @if !must_preview { (self.save_button()) }
                 @if draft.is_connected() {
@@ -99,22 +100,14 @@ impl Editor<'_> {
 
     fn feedback(&self) -> Markup {
         let language = self.language;
-        let release = checkbox(
-            "release",
-            "1",
-            self.draft.release,
-            language.say("Remove the addresses anyway", "Adressen trotzdem entfernen"),
-        );
         html! {
             @match &self.feedback {
                 Feedback::None => {}
                 Feedback::Preview(found, all) => { (warnings(language, all)) (impact::confirmation(language, found, &self.save_button())) }
-                Feedback::Refused(refusal) if needs_release(refusal) => { (warning(release_warning(language))) (release) }
                 Feedback::Refused(refusal) => {
                     div.note.stop role="alert" { (Icon::Warning) h2 { (language.say("Not saved", "Nicht gespeichert")) } p { (problem_text(refusal)) } }
                 }
             }
-            @if self.draft.release { (release) }
         }
     }
 

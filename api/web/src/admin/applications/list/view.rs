@@ -1,16 +1,15 @@
-//! Renders the applications, followed by the clients that belong to none.
+//! Renders the applications, followed by the callers that belong to none.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_ops::applications::OtherCallers;
 use tessera_api_ops::audit::recent::Unread;
 use tessera_core::configuration::application::Application;
-use tessera_core::decide::system::applications::ApplicationList;
-use tessera_core::record::ApplicationKind;
+use tessera_core::decide::system::applications::ApplicationEntry;
 use tessera_core::time::UnixMillis;
 
 use crate::admin::applications::labels::{badge, enrollment_text, kind_label, rules};
-use crate::admin::applications::{LIST_URL, Statuses, adoption_url, url};
+use crate::admin::applications::{LIST_URL, Statuses, url};
 use crate::components::Timestamp;
 use crate::components::audit_event::unread_note;
 use crate::components::loaded::Loaded;
@@ -18,7 +17,7 @@ use crate::components::{Icon, button};
 use crate::layout::Section;
 
 pub(super) struct ListPage<'a> {
-    pub(super) list: ApplicationList,
+    pub(super) list: Vec<ApplicationEntry>,
     pub(super) statuses: Loaded<Statuses>,
     pub(super) callers: Loaded<Result<OtherCallers, Unread>>,
     pub(super) localize: &'a dyn Fn(UnixMillis) -> Timestamp,
@@ -35,7 +34,7 @@ impl ListPage<'_> {
                         (button("main", &format!("{LIST_URL}?ask=create"), Some(Icon::Plus), language.say("New application", "Neue Anwendung")))
                     }
                 }
-                @if self.list.applications.is_empty() {
+                @if self.list.is_empty() {
                     div.empty {
                         h2 { (language.say("No applications yet", "Noch keine Anwendungen")) }
                         p.soft { (language.say("Add your VPN, SSH servers or web app, and choose who may log in there, and how.",
@@ -43,7 +42,7 @@ impl ListPage<'_> {
                     }
                 } @else {
                     section #applications {
-                        ul.card.items { @for entry in &self.list.applications { (self.row(language, &entry.application)) } }
+                        ul.card.items { @for entry in &self.list { (self.row(language, &entry.application)) } }
                         (self.statuses.render(language, |_| Markup::default()))
                     }
                 }
@@ -56,7 +55,7 @@ impl ListPage<'_> {
         let status = self.statuses.ready().and_then(|statuses| statuses.get(name));
         html! {
             li {
-                (if record.kind == ApplicationKind::Radius { Icon::Router } else { Icon::Window })
+                (if record.is_radius() { Icon::Router } else { Icon::Window })
                 div {
                     h2 { a href=(url(name.as_str())) { (name) } }
                     p { (rules(language, record, status)) }
@@ -72,37 +71,12 @@ impl ListPage<'_> {
 
     fn other_clients(&self, language: Language) -> Markup {
         let say = |english, german| language.say(english, german);
-        let (text, task, verb) = match self.list.rejects_other_clients {
-            true => (
-                say(
-                    "Logins that belong to no application are rejected.",
-                    "Anmeldungen, die zu keiner Anwendung gehören, werden abgelehnt.",
-                ),
-                "accept",
-                say("Accept…", "Zulassen…"),
-            ),
-            false => (
-                say(
-                    "Policies alone decide logins that belong to no application.",
-                    "Über Anmeldungen ohne Anwendung entscheiden allein die Richtlinien.",
-                ),
-                "reject",
-                say("Reject…", "Ablehnen…"),
-            ),
-        };
         html! {
             section.card.question #other-clients {
-                div.head {
-                    div { h2 { (say("Other clients", "Andere Clients")) } p.soft { (text) } }
-                    @if self.may_write { (button("", &format!("{LIST_URL}?ask={task}"), None, verb)) }
-                }
-                @for client in &self.list.other_radius_clients {
-                    div.head {
-                        div { h3 { (client.name) } p.soft { "RADIUS · " (client.addresses().join(", ")) } }
-                        @if self.may_write {
-                            (button("", &adoption_url(client.name.as_str()), None, say("Turn into an application…", "In Anwendung umwandeln…")))
-                        }
-                    }
+                div {
+                    h2 { (say("Rejected callers", "Abgelehnte Clients")) }
+                    p.soft { (say("These belong to no application. Add one for each that you know, or run its command to give it LinOTP’s rules.",
+                        "Sie gehören zu keiner Anwendung. Legen Sie für jeden bekannten Client eine an, oder geben Sie ihm mit dem Befehl die Regeln von LinOTP.")) }
                 }
                 (self.callers.render(language, |callers| match callers {
                     Ok(found) => self.caller_table(language, found),
@@ -124,7 +98,7 @@ impl ListPage<'_> {
                         @for caller in &found.callers {
                             tr {
                                 td.soft { ((self.localize)(caller.last_login).render_long(language)) }
-                                td { (caller.address) @if let Some(client) = &caller.radius_client { " (" (client) ")" } }
+                                td { (caller.address) @if let Some(command) = &caller.command { div.code.small { (command) } } }
                                 td.end { (language.number(caller.logins)) }
                             }
                         }

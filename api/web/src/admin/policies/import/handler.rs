@@ -71,8 +71,12 @@ async fn preview(
     found: &PolicySearch,
     file: Result<String, Refusal>,
 ) -> Result<Preview, Failure> {
-    let imported =
-        call.run_as_action("system/importPolicy", ImportPolicy { file: Some(file?), dry_run: true }).await?;
+    let imported = call
+        .run_as_action(
+            "system/importPolicy",
+            ImportPolicy { file: Some(file?), dry_run: true, is_strict: true },
+        )
+        .await?;
     let impact = impact::of_import(call, &imported).await?;
     let ImportedPolicies { created, changed, unchanged, stored, writers } = imported;
     let request = PreviewLostRights { imported: Some(stored.clone()), ..PreviewLostRights::default() };
@@ -82,16 +86,11 @@ async fn preview(
         .into_iter()
         .map(|(name, record)| Policy::compile(PolicyName::from(name.as_str()), Arc::new(record)))
         .collect();
-    let realms = call.shared.node.configuration().known_realms();
     let change = |name: &PolicyName| {
         let policy = policies.iter().find(|policy| policy.name == *name)?;
         let before = found.get(name.as_str());
         let texts = before.map(|before| convert::differences(&before.fields, &policy.fields));
-        Some(Change {
-            policy: convert::policy(policy),
-            differences: texts.unwrap_or_default(),
-            unknown_realms: realms.unknown(&policy.fields.scope, &policy.fields.realm),
-        })
+        Some(Change { policy: convert::policy(policy), differences: texts.unwrap_or_default() })
     };
     Ok(Preview {
         created: created.iter().filter_map(change).collect(),
@@ -106,7 +105,7 @@ async fn preview(
 
 /// Imports the file and returns the number of changed policies. Fails if it would lock everyone out of policy editing.
 async fn write(call: &Call, text: String) -> Result<usize, Failure> {
-    let request = ImportPolicy { file: Some(text), dry_run: true };
+    let request = ImportPolicy { file: Some(text), dry_run: true, is_strict: true };
     let preview = call.run_as_action("system/importPolicy", request.clone()).await?;
     if preview.writers.is_some_and(|writers| writers.is_empty()) {
         return Err(Refusal::Conflict("no administrator would be able to change policies".to_owned()).into());

@@ -9,7 +9,6 @@ use tessera_core::decide::system::policy::{LostRights, PolicyWriters};
 use crate::admin::policies::dry_run::policy_editors_note;
 use crate::admin::policies::lost_rights;
 use crate::admin::policies::model::Policy;
-use crate::admin::policies::realm_warning::realm_warning;
 use crate::admin::policies::view::{IMPORT_PATH, POLICIES_PATH};
 use crate::components::{Form, button, hidden_input, impact};
 
@@ -18,7 +17,6 @@ pub(crate) struct Change {
     pub(crate) policy: Policy,
     /// Name, stored value and imported value of each changed field. Empty for new policies.
     pub(crate) differences: Vec<(&'static str, String, String)>,
-    pub(crate) unknown_realms: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -102,14 +100,13 @@ fn list(language: Language, title: &str, changes: &[Change]) -> Markup {
             section {
                 h2 { (title) }
                 ul.card.lines {
-                    @for Change { policy, differences: texts, unknown_realms } in changes {
+                    @for Change { policy, differences: texts } in changes {
                         li {
                             b { (policy.title(language)) } " " span.soft { (policy.conditions_summary(language)) } " " span.code.soft {
                                 (policy.name) }
                             @for (name, before, after) in texts {
                                 p.small { span.code.soft { (name) ": " } del.code { (before) } " → " ins.code { (after) } }
                             }
-                            (realm_warning(language, unknown_realms))
                         }
                     }
                 }

@@ -9,6 +9,7 @@ use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
 use tessera_api_http::say;
 use tessera_core::configuration::fields::{Role, by_role};
+use tessera_core::decide::system::strict::Checked;
 use tessera_core::decide::users::resolver::{
     DelResolver, GetResolver, MigrateResolver, MigrationSummary, ResolverView, SetResolver, TestResolver,
     TestResolverDraft,
@@ -170,7 +171,8 @@ async fn count_users(call: &Call, view: &ResolverView) -> Result<Option<u64>, Fa
 }
 
 async fn remove(call: &Call, name: &str) -> Result<Option<Reply>, Failure> {
-    call.run_as_action("system/delResolver", DelResolver { resolver: Some(name.to_owned()) }).await?;
+    let request = DelResolver { resolver: Some(name.to_owned()) };
+    call.run_as_action("system/delResolver", Checked { request, is_strict: true }).await?;
     Ok(Some(Flash { action: "remove", subject: name, count: 1 }.redirect_to(call, "/manage/stores")))
 }
 

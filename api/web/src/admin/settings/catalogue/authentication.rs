@@ -95,15 +95,6 @@ pub(super) const LOGINS: Group = Group {
              so assign a realm to clients that ignore the domain.",
         ),
         setting(
-            "applications.reject_other_clients",
-            ["Reject other clients", "Andere Clients ablehnen"],
-            [
-                "Only applications can log users in. Phones, the portal and administrators are not affected.",
-                "Nur Anwendungen können Benutzer anmelden. Telefone, das Portal und Administratoren sind nicht \
-                 betroffen.",
-            ],
-        ),
-        setting(
             "allowSamlAttributes",
             ["Return SAML attributes", "SAML-Attribute zurückgeben"],
             [

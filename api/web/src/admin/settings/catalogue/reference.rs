@@ -22,7 +22,7 @@ Each node also has a [configuration file](configuration.md).
 * A switch also accepts `1`, `yes`, `on`, `0`, `no` and `off`, ignoring case, unless noted below.
 * An empty value means the default, unless noted below.
 * An invalid value is rejected, as is encrypting a setting that Tessera reads in plaintext.
-* An unknown key is stored, with a warning that names the nearest known key.
+* An unknown key is rejected. Only LinOTP's `/system/setConfig` stores it, with a warning.
 
 An invalid value that is already stored counts as the default, unless noted below. However, a list keeps its valid
 items, and some limits use the nearest valid number. `tessera doctor` names the value in use. The invalid value can be saved again

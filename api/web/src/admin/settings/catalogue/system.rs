@@ -77,11 +77,6 @@ pub(super) const POLICIES_AND_API: Group = Group {
     description: ["", ""],
     settings: &[
         setting(
-            "policy_action_validation",
-            ["Reject policies with unknown actions", "Richtlinien mit unbekannten Aktionen ablehnen"],
-            ["Helps catch typos.", "Hilft, Tippfehler zu erkennen."],
-        ),
-        setting(
             "linotpGetotp.active",
             ["Allow retrieving future codes", "Abruf künftiger Codes erlauben"],
             [

@@ -1,10 +1,9 @@
 //! Routes the steps of a sign-in by the kind of session. Each realm has an OIDC application of the same name.
 
-use tessera_core::decide::oidc::authorize::Authorize;
 use tessera_core::decide::oidc::sign_in::{InSignIn, OidcSignIn};
 
 use super::world::World;
-use crate::policies::guards::single_sign_on::{browser_request, has_code};
+use crate::policies::guards::single_sign_on::{authorize, browser_request, has_code};
 use crate::policies::guards::*;
 
 pub(super) const SESSION_KINDS: [SessionKind; 3] =
@@ -58,7 +57,7 @@ impl World {
 
     /// Presents a session of any kind as the cookie for single sign-on.
     pub(super) fn yields_code(&mut self, session: &SessionCredential, realm: &str) -> bool {
-        let request = Authorize(browser_request(realm, Some(session.secret.clone())));
+        let request = authorize(browser_request(realm, Some(session.secret.clone())));
         self.site.state.run(&request).is_ok_and(|reply| has_code(reply.as_ref().err()))
     }
 }

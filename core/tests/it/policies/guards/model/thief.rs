@@ -5,6 +5,7 @@ use tessera_core::decision::facts::RemoteReply;
 
 use super::oidc::SESSION_KINDS;
 use super::world::{REALMS, SAME_NAME_USER_PIN, World};
+use crate::policies::guards::applications::application;
 use crate::policies::guards::*;
 use crate::policies::migration::FORWARD_AND_LEARN;
 use crate::policies::site::{answer, request};
@@ -88,6 +89,15 @@ impl Thief {
         let accepted = world.site.log_in_at(EntryPoint::Validate, check.clone()).accepted();
         world.require(!accepted || reply == RemoteReply::Accepted, "Tessera overrules the old server");
         world.success_kinds.extend(accepted.then(|| "the old server is fooled".to_owned()));
+        application(&mut world.site, "gate", |gate| {
+            (gate.realm, gate.connection.radius_clients) = (realm.into(), Vec::new())
+        });
+        let pass = world.pick(&["", PIN, PASSWORD]);
+        let log_in = |site: &mut Site| site.log_in_at(EntryPoint::Validate, request("hans", pass)).accepted();
+        let is_fooled = world.site.with_old_server(|_| true, log_in);
+        world.require(!is_fooled, "forwarding lets one factor into an application");
+        world.site.state.caller.application_key = None;
+        world.site.state.delete(Key::Application("gate".into()));
         world.site.state.delete(Key::Policy("old_server".into()));
         self.send(world, EntryPoint::Validate, &check);
     }
@@ -143,7 +153,7 @@ impl Thief {
         let Some((session, stage)) = world.start_sign_in(kind, realm, &otp, single_step) else {
             return;
         };
-        let may_sign_in = !world.has_mfa_login || world.autoenroll_realms.contains(&realm);
+        let may_sign_in = world.waives_portal_factor || world.autoenroll_realms.contains(&realm);
         world.require(stage == SessionStage::Password || may_sign_in, "the thief has a session");
         self.sessions.push((session, realm));
     }

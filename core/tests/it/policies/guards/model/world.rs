@@ -22,7 +22,7 @@ pub(super) struct World {
     pub(super) tokens: Vec<&'static str>,
     /// The PIN or password that precedes an OTP.
     pub(super) secret: &'static str,
-    pub(super) has_mfa_login: bool,
+    pub(super) waives_portal_factor: bool,
     /// Other realms in which a policy explicitly allows logins without a token. `autoenroll_realms` lists those in
     /// which a policy auto-enrolls a token.
     pub(super) waived_realms: Vec<&'static str>,
@@ -43,7 +43,7 @@ impl World {
             home_realm: REALMS[0],
             tokens: Vec::new(),
             secret: PIN,
-            has_mfa_login: false,
+            waives_portal_factor: false,
             waived_realms: Vec::new(),
             autoenroll_realms: Vec::new(),
             success_kinds: BTreeSet::new(),
@@ -134,8 +134,8 @@ impl World {
                     .push(realm);
             }
         }
-        let portal = self.pick(&["mfa_login, mfa_passOnNoToken, ", "mfa_login, ", ""]);
-        self.has_mfa_login = !portal.is_empty();
+        let portal = self.pick(&["mfa_login, mfa_passOnNoToken, ", "mfa_login, ", "mfa_login=false, ", ""]);
+        self.waives_portal_factor = portal.contains("false");
         self.policy(&format!("{portal}enrollTOTP, verify, delete"), "selfservice", "*");
         if self.random_below(2) == 0 {
             self.secret = PASSWORD;

@@ -1,4 +1,4 @@
-//! Completes the trust records of tokens whose owner was given only by ID, as in an import.
+//! Completes the ownership records of tokens whose owner was given only by ID, as in an import.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,9 +43,10 @@ impl Request for RecordLogins {
         for (serial, owner) in self.serials.iter().zip(&owners) {
             if let Some(login) =
                 owner.as_ref().map_or(Some(""), |owner| logins.get(owner).map(String::as_str))
-                && let Some(Record::TokenTrust(trust)) = cx.view.get(&Key::TokenTrust(serial.clone()))
+                && let Some(Record::TokenTrust(record)) = cx.view.get(&Key::TokenTrust(serial.clone()))
+                && record.login.is_none()
             {
-                store(cx, serial, TokenTrustV1 { login: Some(login.into()), ..TokenTrustV1::clone(&trust) });
+                store(cx, serial, TokenTrustV1 { login: Some(login.into()), ..TokenTrustV1::clone(&record) });
             }
         }
         cx.skip_commit();

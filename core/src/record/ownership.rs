@@ -1,21 +1,36 @@
-//! Records of who issued a token, and of who needs a second factor without having a token.
+//! Records of whose a token is, and of who needs a second factor without having a token.
 
 use serde::{Deserialize, Serialize};
 
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName};
 
+/// No realm has this name, so no administrator of some realms has authority over it.
+const UNKNOWN_HOME: &str = ":";
+
 /// Accompanies an assigned token. It does not name the owner, so that renaming a resolver need not rewrite it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenTrustV1 {
     pub issuer: TokenIssuer,
+    /// No rule reads this field or the next. [`Self::new`] stores the values that grant least.
     pub level: TrustLevel,
-    /// Unless the token is primary: the realms in which its owner already had a factor.
     pub home: Vec<RealmName>,
-    /// The owner's last known login in lower case. `None` until it has been looked up, and empty if that found no user.
+    /// The owner's login in lower case. `None` until it has been looked up, and empty if that found no user.
     pub login: Option<Box<str>>,
     /// Set while the token is removed or unassigned, and that can be undone.
     pub expires_at: Option<UnixMillis>,
+}
+
+impl TokenTrustV1 {
+    pub(crate) fn new(issuer: TokenIssuer, login: Option<Box<str>>) -> Self {
+        Self {
+            issuer,
+            level: TrustLevel::OwnRealms,
+            home: vec![UNKNOWN_HOME.into()],
+            login,
+            expires_at: None,
+        }
+    }
 }
 
 /// On whose authority a token was issued. Variants are stored by position, so only append new ones.
@@ -39,14 +54,12 @@ impl TokenIssuer {
     }
 }
 
-/// Whether a token proves its owner's identity outside its own realms. Variants are stored by position.
+/// Part of stored records, which only conversions read. Variants are stored by position.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum TrustLevel {
-    /// The level is decided when the enrollment is completed.
     #[default]
     Undecided,
     OwnRealms,
-    /// Trusted once the owner has no primary token.
     Reserve,
     Primary,
 }

@@ -1,0 +1,50 @@
+//! A scope without an active policy is open to every administrator, as in LinOTP. That serves the first Owner and migrated
+//! sites, so no change lets anyone else into such a scope.
+
+use super::grants::{Grants, local_identity};
+use crate::context::Context;
+use crate::decide::admins::roles::store::local_holders;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::WRITE;
+use crate::policy::role::Holder;
+use crate::policy::{Identity, PolicySet, Scope, Subject};
+use crate::record::{Key, Record};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+
+/// `after` has the policies that the request leaves.
+pub(super) fn check_writes(cx: &mut Context<'_>, after: &PolicySet) -> Result<(), Stop> {
+    let Some(Record::Realm(realm)) = cx.view.get(&Key::Realm(ADMIN_REALM.into())) else { return Ok(()) };
+    let before = cx.view.configuration();
+    for scope in after.open_permission_scopes() {
+        // Without a policy in scope `system`, every administrator could have deleted the others.
+        let opens = [scope, Scope::System].into_iter().all(|scope| before.policies.has_active_policy(scope));
+        for spec in realm.resolvers.iter().filter(|spec| !is_local_admin_resolver(spec)) {
+            let is_known = before.admin_resolvers().contains(spec)
+                || cx.renamed_resolvers.contains_key(name_of(spec))
+                || cx.migrates_administrators;
+            if opens || !is_known {
+                return Err(refusal(scope, &Holder::Resolver(name_of(spec).to_owned())));
+            }
+        }
+        for holder in if opens { local_holders(cx) } else { Vec::new() } {
+            let mut account = Identity { resolver: Some(holder.resolver()), ..local_identity(holder.name()) };
+            if matches!(holder, Holder::ApiKey(_)) {
+                account.realm = account.resolver;
+            }
+            let subject = Subject { user: Some(account), ..Subject::default() };
+            let grants = Grants::for_subject(cx, &before.policies, &subject)?;
+            if !grants.has(&WRITE) || (before.policies.has_roles() && !grants.is_complete()) {
+                return Err(refusal(scope, &holder));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn refusal(scope: Scope, holder: &Holder) -> Stop {
+    Refusal::Conflict(format!(
+        "scope {scope} would have no active policy, which would open it to {holder}; assign roles with \
+         `tessera admin role set`, and keep their policies"
+    ))
+    .into()
+}

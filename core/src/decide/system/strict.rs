@@ -1,0 +1,67 @@
+//! Rejects changes after which a rule would silently not apply, such as a prohibition for a misspelled realm.
+//!
+//! Only what a change adds is rejected, so that stored mistakes block nothing else. LinOTP's calls are checked only on
+//! request, because its clients store settings of their own and write policies before their realms.
+
+use super::policy::check_policies;
+use super::settings::check_written_names;
+use crate::configuration::Configuration;
+use crate::context::{Context, Request};
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+use crate::policy::{Policy, Scope};
+use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
+
+/// Runs a request that changes the configuration, and then checks its writes if `is_strict` is set.
+#[derive(Clone, Debug)]
+pub struct Checked<R> {
+    pub request: R,
+    pub is_strict: bool,
+}
+
+impl<R: Request> Request for Checked<R> {
+    type Reply = R::Reply;
+    const REQUIRED_RIGHT: Option<SystemRight> = R::REQUIRED_RIGHT;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<R::Reply, Stop> {
+        let reply = self.request.decide(cx)?;
+        if self.is_strict {
+            let success = std::mem::take(&mut cx.audit.success);
+            let (before, after) = (cx.view.configuration(), cx.view.pending_configuration(None));
+            check_written_names(cx)?;
+            check_policies(&before, &after)?;
+            check_swaps(&before, &after)?;
+            cx.audit.success = success;
+        }
+        Ok(reply)
+    }
+}
+
+/// Fails if a realm gets one resolver for another, and a policy names the old one or tests its users' attributes.
+pub(crate) fn check_swaps(before: &Configuration, after: &Configuration) -> Result<(), Refusal> {
+    for (realm, new) in &after.realms {
+        let Some(old) = before.realms.get(realm) else { continue };
+        let Some(added) = new.resolvers.iter().find(|spec| !old.resolvers.contains(spec)) else { continue };
+        for removed in old.resolvers.iter().filter(|spec| !new.resolvers.contains(spec)).map(name_of) {
+            let depends = |policy: &Policy| {
+                let is_here = match policy.scope.is_some_and(Scope::applies_to_administrators) {
+                    true => realm.as_str() == ADMIN_REALM,
+                    false => policy.realm().specificity(realm.as_str()).is_some(),
+                };
+                is_here
+                    && policy.user().is_ok_and(|users| {
+                        users.attributes().next().is_some() || users.resolvers().any(|name| name == removed)
+                    })
+            };
+            if let Some(policy) = after.policies.iter().find(|policy| policy.fields.active && depends(policy))
+            {
+                return Err(Refusal::Conflict(format!(
+                    "policy {} depends on resolver {removed} of realm {realm}, so switch to {} with `tessera resolver replace`",
+                    policy.name,
+                    name_of(added)
+                )));
+            }
+        }
+    }
+    Ok(())
+}

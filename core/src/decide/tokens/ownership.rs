@@ -1,0 +1,31 @@
+//! The record beside each assigned token: its owner's login, and whether the owner enrolled it.
+//!
+//! The login tells the owner from the next holder of a reusable ID, and identifies namesakes and moved users when the
+//! directory cannot. The records are derived from a decision's writes. An owner who loses their last token keeps needing
+//! one, unless the request states a `TokenIntent` that says otherwise.
+
+pub(crate) mod changes;
+pub mod owner_logins;
+
+use std::sync::Arc;
+
+use crate::context::Context;
+use crate::record::{Key, Record, TokenTrustV1};
+use crate::user::Serial;
+
+pub(crate) fn stored(cx: &Context<'_>, serial: &Serial) -> Option<TokenTrustV1> {
+    cx.view.stored_trust(serial).map(Arc::unwrap_or_clone)
+}
+
+pub(crate) fn store(cx: &mut Context<'_>, serial: &Serial, record: TokenTrustV1) {
+    cx.view.put(Key::TokenTrust(serial.clone()), Record::TokenTrust(Arc::new(record)));
+}
+
+/// Gives the token to this login, so the caller must know that it is the owner's.
+pub(crate) fn record_login(cx: &mut Context<'_>, serial: &Serial, login: &str) {
+    let Some(record) = stored(cx, serial).filter(|record| record.expires_at.is_none()) else { return };
+    let login = login.to_lowercase();
+    if record.login.as_deref() != Some(&login) {
+        store(cx, serial, TokenTrustV1 { login: Some(login.into()), ..record });
+    }
+}
