@@ -231,7 +231,7 @@ test("create and remove an administrator and an API key", async () => {
 
 test("add, edit, test and remove a RADIUS client", async () => {
   const seed = await fixtures.enroll("hmac", "VPN1", "alice");
-  await openAndPress("/manage/radius", "New RADIUS client");
+  await openAndPress("/manage/applications", "New RADIUS client");
   await admin.fill(/^Name$/, "vpn");
   await admin.fill("Addresses", "<b>vpn</b>");
   await admin.press("Save");
@@ -240,23 +240,24 @@ test("add, edit, test and remove a RADIUS client", async () => {
   await page.getByLabel("Realm").selectOption(REALM);
   await admin.press("Save");
   assert.match(await page.locator(".secret").innerText(), /^\w{28}$/);
-  await openAndPress("/manage/radius", "Edit");
+  await openAndPress("/manage/applications/vpn", "Secret and options");
   await admin.fill("Addresses", "192.0.2.11");
   await admin.fill("NAS-Identifier", "fw-vpn");
   await page.getByLabel("Record sessions").check();
   await admin.press("Save");
-  await admin.expectText("vpn changed");
+  await admin.expectText("vpn saved");
   await admin.expectText("NAS-Identifier fw-vpn");
   await admin.expectText("Sessions recorded");
-  await openAndPress("/manage/radius", "Test");
-  await admin.fill("User-Name", "alice");
-  for (const reply of ["Access-Accept", "Access-Reject"]) {
-    await admin.fill("PIN and code", PIN + codeAt(seed, 0));
+  await openAndPress("/manage/applications/vpn", "Test a login");
+  await admin.fill("Username", "alice");
+  for (const reply of ["Accepted", "Rejected"]) {
+    await admin.fill("PIN or password", PIN + codeAt(seed, 0));
     await admin.press("Log in");
     await admin.expectText(reply);
   }
-  await openAndPress("/manage/radius", "Remove", "Remove$");
-  await admin.expectText("No RADIUS clients yet");
+  await openAndPress("/manage/applications/vpn", "Remove…", "Remove$");
+  await admin.expectText("vpn deleted");
+  assert.deepEqual((await cluster.call("/system/getRadiusClients")).clients, []);
 });
 
 test("add, test, pause and remove an event sink", async (context) => {

@@ -94,7 +94,7 @@ test("the audit log names each policy and does not describe failures as done", a
 });
 
 test("a form survives signing out in another tab", async () => {
-  await open("/manage/radius?ask=create");
+  await open("/manage/applications?ask=client");
   await admin.fill("Name", "vpn");
   await admin.fill("Addresses", "192.0.2.1");
   const tab = await context.newPage();

@@ -67,7 +67,7 @@ const PAGES = {
   "role-change": "/manage/administrators?ask=role&username=helen",
   "role-group": "/manage/administrators?ask=directory",
   keys: "/manage/keys",
-  radius: "/manage/radius?ask=create",
+  radius: "/manage/applications?ask=client",
   protection: "/manage/protection",
   sinks: "/manage/sinks?ask=create",
   subscription: "/manage/subscription",

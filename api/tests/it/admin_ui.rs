@@ -87,7 +87,7 @@ async fn a_link_changes_nothing() {
         "/manage/self-service?action=save&enabled=1&url=https://evil.example",
         "/manage/keys?action=create&ask=create&name=planted&scope=admin",
         "/manage/applications?ask=create&action=save&name=planted&type=pam",
-        "/manage/radius?action=save&name=planted&address=192.0.2.1",
+        "/manage/applications?ask=client&action=save&name=planted&address=192.0.2.1",
         "/manage/tokens/A1?action=remove",
     ] {
         let request =

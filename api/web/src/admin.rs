@@ -23,7 +23,6 @@ pub(crate) mod leavers;
 pub(crate) mod policies;
 pub(crate) mod protection;
 pub(crate) mod providers;
-pub(crate) mod radius_clients;
 pub(crate) mod realms;
 pub(crate) mod reports;
 pub(crate) mod resolvers;

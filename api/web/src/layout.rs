@@ -21,7 +21,6 @@ pub(crate) enum Section {
     Audit,
     Reports,
     Resolvers,
-    Radius,
     Protection,
     SelfService,
     Messages,
@@ -44,7 +43,7 @@ impl Section {
         Self::Settings,
         Self::Cluster,
     ];
-    pub(crate) const ADVANCED: [Self; 2] = [Self::Policies, Self::Radius];
+    pub(crate) const ADVANCED: [Self; 1] = [Self::Policies];
 
     const fn icon(self) -> Icon {
         match self {
@@ -56,7 +55,6 @@ impl Section {
             Self::Audit => Icon::Lines,
             Self::Reports => Icon::Chart,
             Self::Resolvers => Icon::Database,
-            Self::Radius => Icon::Router,
             Self::Protection => Icon::Lock,
             Self::SelfService => Icon::Phone,
             Self::Messages => Icon::Message,
@@ -79,7 +77,6 @@ impl Section {
             Self::Settings
             | Self::Applications
             | Self::Reports
-            | Self::Radius
             | Self::Protection
             | Self::Sinks
             | Self::Administrators => "in-settings",
@@ -99,7 +96,6 @@ impl Section {
             Self::Audit => "a",
             Self::Reports => "o",
             Self::Resolvers => "s",
-            Self::Radius => "r",
             Self::Protection => "b",
             Self::SelfService => "v",
             Self::Messages => "m",
@@ -120,7 +116,6 @@ impl Section {
             Self::Audit => "/manage/audit",
             Self::Reports => "/manage/reports",
             Self::Resolvers => "/manage/stores",
-            Self::Radius => "/manage/radius",
             Self::Protection => "/manage/protection",
             Self::SelfService => "/manage/self-service",
             Self::Messages => "/manage/messages",
@@ -141,7 +136,6 @@ impl Section {
             Self::Audit => language.say("Audit log", "Audit-Log"),
             Self::Reports => language.say("Reports", "Berichte"),
             Self::Resolvers => language.say("Resolvers", "Resolver"),
-            Self::Radius => "RADIUS",
             Self::Protection => language.say("Protection", "Schutz"),
             Self::SelfService => language.say("Self-service", "Self-Service"),
             Self::Messages => language.say("Messages", "Nachrichten"),

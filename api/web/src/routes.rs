@@ -139,7 +139,6 @@ fn add_configuration_routes(table: RouteTable) -> RouteTable {
             admin::subscription::handler::subscription,
         )
         .add_page("/manage/protection", Any, ADMIN_CHECKED_IN_HANDLER, admin::protection::handler::page)
-        .add_page("/manage/radius", Any, ADMIN_CHECKED_IN_HANDLER, admin::radius_clients::handler::page)
         .add_page("/manage/sinks", Any, ADMIN_CHECKED_IN_HANDLER, admin::sinks::handler::page)
         .add_upload_page("/manage/branding", Any, ADMIN_CHECKED_IN_HANDLER, admin::branding::handler::page)
         .add_page(

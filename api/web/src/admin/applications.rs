@@ -7,6 +7,7 @@ mod editor;
 pub(crate) mod labels;
 pub(crate) mod list;
 mod oidc;
+mod radius_client;
 mod test_login;
 
 use std::collections::BTreeMap;
@@ -32,11 +33,6 @@ pub(crate) fn url(name: &str) -> String {
 
 pub(crate) fn logins_url(name: &str) -> String {
     format!("{}?application={}", Section::Audit.url(), url_encode(name))
-}
-
-/// Returns the URL of the form that gives a RADIUS client rules of its own, in place of LinOTP's.
-pub(crate) fn adoption_url(radius_client: &str) -> String {
-    format!("{LIST_URL}?ask=create&radius_clients={}", url_encode(radius_client))
 }
 
 /// Renders a page that has a single task.

@@ -110,7 +110,6 @@ impl AdminContext {
             Section::Applications
             | Section::Policies
             | Section::Resolvers
-            | Section::Radius
             | Section::Protection
             | Section::SelfService
             | Section::Messages

@@ -11,11 +11,11 @@ use tessera_core::record::ApplicationKind;
 use tessera_core::secret::SecretText;
 
 use super::labels::{kind_label, warning};
-use super::{WRITE, adoption_url, oidc, task_page, url};
+use super::{LIST_URL, WRITE, oidc, task_page, url};
 use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
+use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, button, copyable_secret};
-use crate::layout::Section;
 
 const KEY_FILE: &str = "/etc/security/tessera.key";
 
@@ -26,26 +26,15 @@ pub(super) struct Connection<'a> {
 }
 
 impl Connection<'_> {
-    /// Renders a newly generated secret or key. This is the only time that it is shown.
     pub(super) fn secret_page(&self, secret: &SecretText) -> Reply {
-        let (language, name) = (self.ctx.language, self.entry.application.name.as_str());
-        let title = match self.entry.application.record.kind {
-            ApplicationKind::Radius => say!(language, "Shared secret for {name}", "Shared Secret für {name}"),
-            ApplicationKind::Oidc => say!(language, "Client secret for {name}", "Client-Secret für {name}"),
-            ApplicationKind::Pam | ApplicationKind::Api | ApplicationKind::Linotp => {
-                say!(language, "Key for {name}", "Schlüssel für {name}")
-            }
-        };
-        let content = html! {
-            div.note.good {
-                (Icon::Key)
-                h2 { (language.say("Copy it now. It will not be shown again.", "Jetzt kopieren. Der Wert wird nicht erneut angezeigt.")) }
-                (copyable_secret(language, secret.expose()))
-            }
-            div.question { (self.device_settings(language, true)) }
-            p { (button("main", &url(name), None, language.say("Done", "Fertig"))) }
-        };
-        task_page(self.ctx, &title, &content)
+        let (kind, name) = (self.kind(), self.entry.application.name.as_str());
+        secret_page(self.ctx, kind, name, secret, &self.device_settings(self.ctx.language, true), &url(name))
+    }
+
+    /// An application with LinOTP's rules can be connected by RADIUS, too.
+    fn kind(&self) -> ApplicationKind {
+        let record = &self.entry.application.record;
+        if record.is_radius() { ApplicationKind::Radius } else { record.kind }
     }
 
     pub(super) fn render(&self, language: Language) -> Markup {
@@ -61,12 +50,18 @@ impl Connection<'_> {
                     dt { (language.say("RADIUS client", "RADIUS-Client")) }
                     dd {
                         (client.name)
+                        @if client.addresses() != addresses { " · " (client.addresses().join(", ")) }
+                        @if let Some(identifier) = &client.options.nas_identifier { " · NAS-Identifier " (identifier) }
+                        @if let Some(host) = client.certificate() { " · TLS, " (host) }
+                        @if let Some(realm) = client.record.realm.as_ref().filter(|_| record.is_linotp()) { " · Realm " (realm) }
+                        @if client.options.records_accounting { " · " (language.say("Sessions recorded", "Sitzungen protokolliert")) }
+                        @if client.record.allows_unsigned { " " (StatusStyle::Warn.badge(&language.say("Unsigned", "Unsigniert"))) }
                         @if may_write {
-                            " · " a href={ (Section::Radius.url()) "?ask=edit&about=" (url_encode(client.name.as_str())) } {
-                                (language.say("Secret and options…", "Secret und Optionen…"))
-                            }
+                            @let id = url_encode(client.name.as_str());
+                            " · " a href={ (page) "?ask=client&id=" (id) } { (language.say("Secret and options…", "Secret und Optionen…")) }
+                            " · " a href={ (page) "?ask=remove-client&id=" (id) } { (language.say("Remove…", "Entfernen…")) }
                             @if record.is_linotp() {
-                                " · " a href=(adoption_url(client.name.as_str())) { (language.say("Give it its own rules…", "Eigene Regeln festlegen…")) }
+                                " · " a href={ (LIST_URL) "?ask=create&radius_clients=" (id) } { (language.say("Give it its own rules…", "Eigene Regeln festlegen…")) }
                             }
                         }
                     }
@@ -91,17 +86,16 @@ impl Connection<'_> {
     }
 
     pub(super) fn device_settings(&self, language: Language, has_key: bool) -> Markup {
-        let record = &self.entry.application.record;
-        let members = self.call.shared.node.store().status().members;
-        let urls: Vec<String> = members.into_values().map(|member| member.api_url).collect();
+        let (kind, urls) = (self.kind(), node_urls(self.call));
+        let is_tls = self.entry.radius_clients.first().and_then(RadiusClientEntry::certificate).is_some();
         html! {
             h2 { (language.say("Settings for the client", "Einstellungen für den Client")) }
-            @if !record.is_radius() && record.kind != ApplicationKind::Oidc && urls.iter().any(|url| url.starts_with("http:")) {
+            @if !matches!(kind, ApplicationKind::Radius | ApplicationKind::Oidc) && urls.iter().any(|url| url.starts_with("http:")) {
                 (warning(language.say("Use HTTPS, or an attacker on the network can bypass authentication.",
                     "Verwenden Sie HTTPS, sonst kann ein Angreifer im Netz die Anmeldung umgehen.")))
             }
-            @match if record.is_radius() { ApplicationKind::Radius } else { record.kind } {
-                ApplicationKind::Radius => { (self.radius_settings(language, &urls)) }
+            @match kind {
+                ApplicationKind::Radius => { (radius_settings(self.call, language, is_tls)) }
                 ApplicationKind::Oidc => { (oidc::client_settings(language, self.entry)) }
                 ApplicationKind::Pam => {
                     pre.code { "auth required pam_tessera.so url=" (urls.join(",")) " timeout=15" @if has_key { " key_file=" (KEY_FILE) } }
@@ -121,32 +115,64 @@ impl Connection<'_> {
             }
         }
     }
+}
 
-    /// Ports are not replicated, so only this node's are known.
-    fn radius_settings(&self, language: Language, urls: &[String]) -> Markup {
-        let (node, radius) = (self.call.shared.node.name(), &self.call.shared.node.config().radius);
-        let (listener, transport, option) =
-            match self.entry.radius_clients.first().and_then(RadiusClientEntry::certificate) {
-                Some(_) => (radius.tls.as_ref().map(|(address, _)| *address), "TLS", "radius.tls_listen"),
-                None => (radius.listen, "UDP", "radius.listen"),
-            };
-        let mut hosts: Vec<&str> = urls.iter().map(|url| host_of(url)).collect();
-        hosts.dedup();
-        html! {
-            @if listener.is_none() {
-                (warning(&say!(language, "RADIUS is not enabled on {node}. Set {option} in each node’s configuration.",
-                    "RADIUS ist auf {node} nicht aktiviert. Setzen Sie {option} in der Konfiguration jedes Knotens.")))
+/// Renders a newly generated secret or key. This is the only time that it is shown.
+pub(super) fn secret_page(
+    ctx: &AdminContext,
+    kind: ApplicationKind,
+    name: &str,
+    secret: &SecretText,
+    settings: &Markup,
+    next_url: &str,
+) -> Reply {
+    let language = ctx.language;
+    let title = match kind {
+        ApplicationKind::Radius => say!(language, "Shared secret for {name}", "Shared Secret für {name}"),
+        ApplicationKind::Oidc => say!(language, "Client secret for {name}", "Client-Secret für {name}"),
+        ApplicationKind::Pam | ApplicationKind::Api | ApplicationKind::Linotp => {
+            say!(language, "Key for {name}", "Schlüssel für {name}")
+        }
+    };
+    let content = html! {
+        div.note.good {
+            (Icon::Key)
+            h2 { (language.say("Copy it now. It will not be shown again.", "Jetzt kopieren. Der Wert wird nicht erneut angezeigt.")) }
+            (copyable_secret(language, secret.expose()))
+        }
+        div.question { (settings) }
+        p { (button("main", next_url, None, language.say("Done", "Fertig"))) }
+    };
+    task_page(ctx, &title, &content)
+}
+
+/// Ports are not replicated, so only this node's are known.
+pub(super) fn radius_settings(call: &Call, language: Language, is_tls: bool) -> Markup {
+    let (node, radius, urls) = (call.shared.node.name(), &call.shared.node.config().radius, node_urls(call));
+    let (listener, transport, option) = match is_tls {
+        true => (radius.tls.as_ref().map(|(address, _)| *address), "TLS", "radius.tls_listen"),
+        false => (radius.listen, "UDP", "radius.listen"),
+    };
+    let mut hosts: Vec<&str> = urls.iter().map(|url| host_of(url)).collect();
+    hosts.dedup();
+    html! {
+        @if listener.is_none() {
+            (warning(&say!(language, "RADIUS is not enabled on {node}. Set {option} in each node’s configuration.",
+                "RADIUS ist auf {node} nicht aktiviert. Setzen Sie {option} in der Konfiguration jedes Knotens.")))
+        }
+        dl.facts {
+            dt { (language.say("Servers", "Server")) } dd { (hosts.join(", ")) }
+            @if let Some(listener) = listener {
+                dt { "Port" } dd { (listener.port()) " (" (transport) ")" @if urls.len() > 1 { span.soft { (say!(language, " on {node}", " auf {node}")) } } }
             }
-            dl.facts {
-                dt { (language.say("Servers", "Server")) } dd { (hosts.join(", ")) }
-                @if let Some(listener) = listener {
-                    dt { "Port" } dd { (listener.port()) " (" (transport) ")" @if urls.len() > 1 { span.soft { (say!(language, " on {node}", " auf {node}")) } } }
-                }
-                dt { (language.say("Authentication", "Verfahren")) } dd { "PAP" }
-                dt { "Timeout" } dd { (language.say("At least 15 seconds", "Mindestens 15 Sekunden")) }
-            }
+            dt { (language.say("Authentication", "Verfahren")) } dd { "PAP" }
+            dt { "Timeout" } dd { (language.say("At least 15 seconds", "Mindestens 15 Sekunden")) }
         }
     }
+}
+
+fn node_urls(call: &Call) -> Vec<String> {
+    call.shared.node.store().status().members.into_values().map(|member| member.api_url).collect()
 }
 
 fn host_of(url: &str) -> &str {

@@ -8,7 +8,7 @@ use tessera_api_http::reply::Reply;
 use tessera_api_http::say;
 use tessera_api_ops::applications::run_test;
 use tessera_api_ops::audit::labels::reason_label;
-use tessera_api_ops::radius_clients::RadiusTestResult;
+use tessera_api_ops::radius_clients::{self, RadiusTestResult};
 use tessera_core::audit::detail::Detail;
 use tessera_core::configuration::application::Application;
 use tessera_core::record::FirstFactor;
@@ -26,17 +26,23 @@ pub(super) async fn page(
     application: &Application,
 ) -> Result<Reply, Failure> {
     let (language, name) = (ctx.language, application.name.as_str());
+    let record = &application.record;
+    // Under LinOTP's rules, the policies may choose by the NAS-Identifier, which only the test of a client can set.
+    let client =
+        record.connection.radius_clients.first().filter(|_| record.is_linotp() && record.is_radius());
     let (mut result, mut problem) = (None, None);
     if call.params.has("action") {
-        match run_test(call).await {
+        let tested =
+            if client.is_some() { radius_clients::run_test(call).await } else { run_test(call).await };
+        match tested {
             Ok(reply) => result = Some(reply),
             Err(failure) => problem = Some(problem_text(&extract_refusal(failure)?)),
         }
     }
     let state = result.iter().flat_map(|result| &result.attributes).find(|[name, _]| name == "State");
-    let label = match application.record.first_factor {
+    let label = match record.first_factor {
         _ if state.is_some() => language.say("Response", "Antwort"),
-        _ if application.record.is_linotp() => {
+        _ if record.is_linotp() => {
             language.say("PIN or password, and the code", "PIN oder Passwort und Code")
         }
         FirstFactor::Password => language.say("Password, followed by the code", "Passwort, gefolgt vom Code"),
@@ -50,10 +56,14 @@ pub(super) async fn page(
     let content = html! {
         @if let Some(result) = &result { (result_note(language, result)) }
         @if let Some(problem) = problem { p.problem role="alert" { (problem) } }
-        (hidden_input("name", name))
+        (hidden_input("name", client.map_or(name, |client| client.as_str())))
         @if let Some([_, state]) = state { (hidden_input("state", state)) }
         (field("user", language.say("Username", "Benutzername"), "", None, &verbatim_input("user", call.params.text("user").unwrap_or_default())))
         (field("pass", label, help, None, &password_input("pass")))
+        @if client.is_some() {
+            (field("nas_identifier", "NAS-Identifier", language.say("Defaults to the client’s NAS-Identifier.", "Leer lassen, um den des Clients zu verwenden."),
+                None, &verbatim_input("nas_identifier", call.params.text("nas_identifier").unwrap_or_default())))
+        }
         div.buttons {
             button.button.main name="action" value="try" { (language.say("Log in", "Anmelden")) }
             (button("", &url(name), None, language.say("Back", "Zurück")))

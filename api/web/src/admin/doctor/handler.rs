@@ -43,9 +43,10 @@ fn url(ctx: &AdminContext, description: &Description) -> Option<String> {
         AffectedObject::Policy => Some(format!("{}/{name}", Section::Policies.url())),
         AffectedObject::Administrator => Some(Tab::Administrators.url().to_owned()),
         AffectedObject::Resolver => Some(format!("{}/{name}", Section::Resolvers.url())),
-        AffectedObject::Application => Some(Section::Applications.url().to_owned()),
+        AffectedObject::Application | AffectedObject::RadiusClient => {
+            Some(Section::Applications.url().to_owned())
+        }
         AffectedObject::Realm => Some(Section::Policies.url().to_owned()),
-        AffectedObject::RadiusClient => Some(Section::Radius.url().to_owned()),
         AffectedObject::Provider => Some(Section::Messages.url().to_owned()),
         AffectedObject::Token => {
             (!description.names.is_empty()).then(|| format!("{}/{name}", Section::Tokens.url()))

@@ -6,16 +6,18 @@ use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_api_http::say;
 use tessera_api_ops::applications::recent_logins;
+use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tessera_core::decide::system::applications::{
     AddApplicationKey, ApplicationEntry, CheckApplications, ListApplications, RemoveApplication,
     RevokeApplicationKey, SetApplication,
 };
+use tessera_core::decide::system::radius_clients::RemoveRadiusClient;
 use tessera_core::decision::Refusal;
 
 use super::view::DetailPage;
 use crate::admin::applications::confirmation::Confirmation;
 use crate::admin::applications::connection::Connection;
-use crate::admin::applications::{LIST_URL, WRITE, editor, test_login, url};
+use crate::admin::applications::{LIST_URL, WRITE, editor, radius_client, test_login, url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::user_list::handler::LISTING_TIMEOUT;
@@ -39,6 +41,11 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         Some("try") => Box::pin(test_login::page(&mut call, &ctx, &entry.application)).await,
         Some(task @ ("enable" | "disable")) => set_enabled(&call, &ctx, &name, task == "enable").await,
         Some("remove") => remove(&call, &ctx, &entry).await,
+        Some("client") => {
+            let stored = (&*entry.application, selected_client(&call, &entry)?);
+            Box::pin(radius_client::page(&mut call, &ctx, Some(stored))).await
+        }
+        Some("remove-client") => remove_client(&call, &ctx, &entry).await,
         Some("revoke") => revoke_key(&call, &ctx, &name).await,
         Some("add-key") if call.params.has("action") => {
             let added =
@@ -115,6 +122,29 @@ async fn remove(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Re
         flash: Flash { action: "remove", subject: name, count: 1 },
     };
     confirmation.run(call, ctx, RemoveApplication { name: name.to_owned() }).await
+}
+
+fn selected_client<'e>(call: &Call, entry: &'e ApplicationEntry) -> Result<&'e RadiusClientEntry, Refusal> {
+    let id = call.params.required("id")?;
+    let found = entry.radius_clients.iter().find(|client| client.name.as_str() == id);
+    found.ok_or_else(|| Refusal::NotFound(format!("RADIUS client {id} not found")))
+}
+
+async fn remove_client(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Result<Reply, Failure> {
+    let name = selected_client(call, entry)?.name.as_str();
+    let confirmation = Confirmation {
+        title: &say!(ctx.language, "Remove {name}?", "{name} entfernen?"),
+        consequence: ctx.language.say(
+            "Requests from this client will be ignored, so users can no longer log in through it.",
+            "Anfragen dieses Clients werden dann ignoriert. Anmeldungen über ihn sind nicht mehr möglich.",
+        ),
+        verb: ctx.language.say("Remove", "Entfernen"),
+        audit_action: "system/delRadiusClient",
+        url: &url(entry.application.name.as_str()),
+        next_url: LIST_URL,
+        flash: Flash { action: "remove", subject: name, count: 1 },
+    };
+    confirmation.run(call, ctx, RemoveRadiusClient(name.to_owned())).await
 }
 
 async fn revoke_key(call: &Call, ctx: &AdminContext, name: &str) -> Result<Reply, Failure> {

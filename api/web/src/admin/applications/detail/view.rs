@@ -143,7 +143,7 @@ impl DetailPage<'_> {
             @if is_radius && !self.call.shared.metrics.drop_tracker.recent(self.ctx.now).is_empty() {
                 p.soft {
                     (language.say("Is a login missing? ", "Fehlt eine Anmeldung? "))
-                    a href=(Section::Radius.url()) { (language.say("This node has dropped RADIUS packets.", "Dieser Knoten hat RADIUS-Pakete verworfen.")) }
+                    a href={ (LIST_URL) "#radius" } { (language.say("This node has dropped RADIUS packets.", "Dieser Knoten hat RADIUS-Pakete verworfen.")) }
                 }
             }
         }

@@ -8,7 +8,7 @@ use tessera_api_ops::applications::other_callers;
 use tessera_core::decide::system::applications::{CheckApplications, ListApplications};
 
 use super::view::ListPage;
-use crate::admin::applications::{WRITE, editor};
+use crate::admin::applications::{WRITE, editor, radius_client};
 use crate::admin::context::AdminContext;
 use crate::admin::user_list::handler::LISTING_TIMEOUT;
 use crate::components::loaded::{load, loading_timeout};
@@ -22,7 +22,8 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         call.extend_timeout(LISTING_TIMEOUT);
         return match task.as_str() {
             "create" => Box::pin(editor::handler::page(&mut call, &ctx, None)).await,
-            _ => Err(invalid_param("ask", "expected create").into()),
+            "client" => Box::pin(radius_client::page(&mut call, &ctx, None)).await,
+            _ => Err(invalid_param("ask", "expected create or client").into()),
         };
     }
     let list = call.run(ListApplications::default()).await?;
@@ -35,6 +36,9 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         list,
         statuses,
         callers,
+        node: call.shared.node.name(),
+        listeners: call.shared.node.config().radius.describe_listeners(),
+        dropped: call.shared.metrics.drop_tracker.recent(ctx.now),
         localize: &|at| ctx.timestamp(&call, at),
         may_write: ctx.has_right(WRITE),
     };

@@ -1,7 +1,11 @@
 //! Renders the applications, followed by the callers that belong to none.
 
+use std::net::IpAddr;
+
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
+use tessera_api_http::metrics::drop_reason::DropReason;
+use tessera_api_http::say;
 use tessera_api_ops::applications::OtherCallers;
 use tessera_api_ops::audit::recent::Unread;
 use tessera_core::configuration::application::Application;
@@ -20,6 +24,10 @@ pub(super) struct ListPage<'a> {
     pub(super) list: Vec<ApplicationEntry>,
     pub(super) statuses: Loaded<Statuses>,
     pub(super) callers: Loaded<Result<OtherCallers, Unread>>,
+    pub(super) node: &'a str,
+    /// The addresses on which this node listens for RADIUS.
+    pub(super) listeners: Vec<String>,
+    pub(super) dropped: Vec<(DropReason, IpAddr, UnixMillis)>,
     pub(super) localize: &'a dyn Fn(UnixMillis) -> Timestamp,
     pub(super) may_write: bool,
 }
@@ -47,6 +55,7 @@ impl ListPage<'_> {
                     }
                 }
                 (self.other_clients(language))
+                (self.radius(language))
             }
         }
     }
@@ -82,6 +91,27 @@ impl ListPage<'_> {
                     Ok(found) => self.caller_table(language, found),
                     Err(unread) => unread_note(language, unread),
                 }))
+            }
+        }
+    }
+
+    fn radius(&self, language: Language) -> Markup {
+        let node = self.node;
+        html! {
+            section.question #radius {
+                @for (reason, from, at) in &self.dropped {
+                    p.problem {
+                        (say!(language, "{node} dropped a RADIUS packet from {from}", "{node} hat ein RADIUS-Paket von {from} verworfen"))
+                        " (" ((self.localize)(*at).render_long(language)) "): " (reason.message(language)) "."
+                    }
+                }
+                p.soft.small {
+                    @if self.listeners.is_empty() { (say!(language, "RADIUS is not enabled on {node}.", "RADIUS ist auf {node} nicht aktiviert.")) }
+                    @else { (say!(language, "{node} listens for RADIUS on {0}.", "{node} empfängt RADIUS auf {0}.", self.listeners.join(", "))) }
+                    @if self.may_write {
+                        " " a href={ (LIST_URL) "?ask=client" } { (language.say("New RADIUS client with LinOTP’s rules…", "Neuer RADIUS-Client mit den Regeln von LinOTP…")) }
+                    }
+                }
             }
         }
     }

@@ -1,4 +1,0 @@
-//! `/manage/radius`: RADIUS clients.
-
-pub(crate) mod handler;
-mod view;
