@@ -149,27 +149,16 @@ async fn removal_question(client: &Client, name: &str) -> String {
 
 impl ClientOptions {
     async fn store(self, client: &Client, format: Format, is_new: bool) -> anyhow::Result<()> {
-        let Self {
-            name,
-            address,
-            realm,
-            secret_file,
-            certificate,
-            allow_unsigned,
-            nas_identifier,
-            record_accounting,
-        } = self;
-        let secret = secret_file.as_deref().map(read_shared_secret).transpose()?;
-        let addresses = (!address.is_empty()).then(|| address.join(","));
+        let name = self.name;
         let change = RadiusClientChange {
             is_new: Some(is_new),
-            addresses,
-            secret,
-            certificate,
-            realm,
-            allow_unsigned,
-            nas_identifier,
-            record_accounting,
+            addresses: (!self.address.is_empty()).then(|| self.address.join(",")),
+            secret: self.secret_file.as_deref().map(read_shared_secret).transpose()?,
+            certificate: self.certificate,
+            realm: self.realm,
+            allow_unsigned: self.allow_unsigned,
+            nas_identifier: self.nas_identifier,
+            record_accounting: self.record_accounting,
         };
         let generated = what_changed::in_config(
             client,

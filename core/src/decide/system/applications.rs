@@ -20,14 +20,14 @@ pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications, with_
 pub use test_login::TestApplication;
 
 use self::connection::take_radius_clients;
-use super::radius_clients::{NAME_MAX, is_valid_name};
+use super::radius_clients::{NAME_MAX, conflict, is_valid_name};
 use crate::configuration::Configuration;
 use crate::configuration::application::Application;
 use crate::configuration::radius_client::{RadiusClientEntry, format_network};
 use crate::context::{Context, Request};
 use crate::decide::login::dry_run::overview::{Narrowing, narrowing_policies};
 use crate::decide::rights::escalation;
-use crate::decision::{ErrorKind, Refusal, Stop};
+use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, Key, Record, TokenType};
 use crate::secret::SecretText;
@@ -241,10 +241,6 @@ fn version(cx: &mut Context<'_>, name: &ApplicationName) -> u64 {
 
 fn put(cx: &mut Context<'_>, name: &ApplicationName, record: ApplicationV1) {
     cx.view.put(Key::Application(name.clone()), Record::application(record));
-}
-
-fn conflict(parameter: &str, problem: String) -> Refusal {
-    Refusal::unusable(ErrorKind::Conflict, parameter, problem)
 }
 
 /// Runs the guards before any warning is computed, and returns the resulting configuration.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use ipnet::IpNet;
 
 use crate::algo::radius::nas_identifier::{NasKey, is_valid_nas_identifier};
+use crate::configuration::Configuration;
 use crate::configuration::radius_client::RadiusClientEntry;
 use crate::context::{Context, Request};
 use crate::decide::login::radius::{RadiusLogin, find_radius_client};
@@ -14,7 +15,7 @@ use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record};
 use crate::secret::{Purpose, SecretText, random};
-use crate::user::{RadiusClientName, TransactionId};
+use crate::user::{RadiusClientName, RealmName, TransactionId};
 
 /// Maximum number of RADIUS clients. This bounds the cost of matching each packet against every client's networks.
 const CLIENTS_MAX: usize = 1000;
@@ -52,6 +53,17 @@ pub(super) fn is_valid_name(text: &str, max_len: usize) -> bool {
     (1..=max_len).contains(&text.len()) && text.bytes().all(is_plain)
 }
 
+pub(super) fn conflict(parameter: &str, problem: String) -> Refusal {
+    Refusal::unusable(ErrorKind::Conflict, parameter, problem)
+}
+
+pub(super) fn known_realm(configuration: &Configuration, realm: RealmName) -> Result<RealmName, Refusal> {
+    if !configuration.realms.contains_key(&realm) {
+        return Err(Refusal::unusable(ErrorKind::NotFound, "realm", format!("unknown realm '{realm}'")));
+    }
+    Ok(realm)
+}
+
 impl Request for SetRadiusClient {
     /// The generated secret, if any. It cannot be retrieved later.
     type Reply = Option<SecretText>;
@@ -59,29 +71,22 @@ impl Request for SetRadiusClient {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let name = RadiusClientName::from(self.name.trim());
-        let existing = self.existing_client(cx, &name)?;
-        let networks = match (&self.addresses, &existing) {
+        let configuration = cx.view.configuration();
+        let stored = self.existing_client(&configuration, &name)?;
+        let existing = stored.map(|client| &*client.record);
+        let networks = match (&self.addresses, existing) {
             (None, Some(existing)) => existing.networks.clone(),
             (text, _) => parse_networks(text.as_deref().unwrap_or_default(), NETWORKS_MAX)?,
         };
-        let configuration = cx.view.configuration();
         let realm = match self.realm.as_deref().map(|name| configuration.canonical_realm(name)) {
-            None => existing.as_ref().and_then(|existing| existing.realm.clone()),
+            None => existing.and_then(|existing| existing.realm.clone()),
             Some(realm) if realm.as_str().is_empty() => None,
-            Some(realm) if configuration.realms.contains_key(&realm) => Some(realm),
-            Some(realm) => {
-                return Err(Refusal::unusable(
-                    ErrorKind::NotFound,
-                    "realm",
-                    format!("unknown realm '{realm}'"),
-                )
-                .into());
-            }
+            Some(realm) => Some(known_realm(&configuration, realm)?),
         };
-        let (credential, generated) = self.credential(cx, &name, existing.as_deref())?;
+        let (credential, generated) = self.credential(cx, &name, existing)?;
         let allows_unsigned =
             self.allows_unsigned.unwrap_or(existing.is_some_and(|existing| existing.allows_unsigned));
-        let options = self.options(cx, &name)?;
+        let options = self.options(stored.map(|client| client.options.clone()).unwrap_or_default())?;
         let new = RadiusClientEntry::new(
             name,
             Arc::new(RadiusClientV1 { networks, credential, realm, allows_unsigned }),
@@ -116,23 +121,18 @@ impl Request for SetRadiusClient {
 
 impl SetRadiusClient {
     /// Checks that a client with this name may be created or updated, and returns the existing client, if any.
-    fn existing_client(
+    fn existing_client<'c>(
         &self,
-        cx: &mut Context<'_>,
+        configuration: &'c Configuration,
         name: &RadiusClientName,
-    ) -> Result<Option<Arc<RadiusClientV1>>, Refusal> {
+    ) -> Result<Option<&'c RadiusClientEntry>, Refusal> {
         if !is_valid_name(name.as_str(), NAME_MAX) {
             let problem = format!("must be 1 to {NAME_MAX} letters, digits, '-', '_' or '.'");
             return Err(Refusal::invalid("name", problem));
         }
-        let configuration = cx.view.configuration();
-        match (find_radius_client(&configuration, name.as_str()), self.is_new) {
-            (Ok(_), Some(true)) => Err(Refusal::unusable(
-                ErrorKind::Conflict,
-                "name",
-                format!("RADIUS client {name} already exists"),
-            )),
-            (Ok(existing), _) => Ok(Some(existing.record.clone())),
+        match (find_radius_client(configuration, name.as_str()), self.is_new) {
+            (Ok(_), Some(true)) => Err(conflict("name", format!("RADIUS client {name} already exists"))),
+            (Ok(existing), _) => Ok(Some(existing)),
             (Err(unknown), Some(false)) => Err(unknown),
             (Err(_), _) if configuration.radius_clients.len() < CLIENTS_MAX => Ok(None),
             (Err(_), _) => Err(Refusal::Conflict(format!(
@@ -142,11 +142,7 @@ impl SetRadiusClient {
     }
 
     /// Returns the stored options with the requested changes.
-    fn options(&self, cx: &mut Context<'_>, name: &RadiusClientName) -> Result<RadiusOptionsV1, Refusal> {
-        let configuration = cx.view.configuration();
-        let stored = find_radius_client(&configuration, name.as_str())
-            .map(|client| client.options.clone())
-            .unwrap_or_default();
+    fn options(&self, stored: RadiusOptionsV1) -> Result<RadiusOptionsV1, Refusal> {
         let nas_identifier = match self.nas_identifier.as_deref().map(str::trim) {
             None => stored.nas_identifier,
             Some("") => None,

@@ -1,14 +1,15 @@
 //! Validates who may log in at an application, and how.
 
-use super::oidc::OIDC_ONLY;
 use serde::Deserialize;
 
 use super::connection::RADIUS_ONLY;
+use super::oidc::OIDC_ONLY;
 use super::{SetApplication, conflict};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::groups;
-use crate::decision::{ErrorKind, Refusal, Stop};
+use crate::decide::system::radius_clients::known_realm;
+use crate::decision::{Refusal, Stop};
 use crate::policy::radius_reply::RadiusReply;
 use crate::record::{
     ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1, TokenType,
@@ -194,10 +195,7 @@ impl SetApplication {
         if realm.as_str() == ADMIN_REALM {
             return Err(Refusal::invalid("realm", "the admin realm cannot have applications"));
         }
-        if !configuration.realms.contains_key(&realm) {
-            return Err(Refusal::unusable(ErrorKind::NotFound, "realm", format!("unknown realm '{realm}'")));
-        }
-        Ok(realm)
+        known_realm(configuration, realm)
     }
 }
 

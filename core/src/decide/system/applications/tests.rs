@@ -11,6 +11,7 @@ use crate::decide::system::radius_clients::{RemoveRadiusClient, SetRadiusClient}
 use crate::decide::test_state::TestState;
 use crate::decide::users::realm::DelRealm;
 use crate::decide::users::resolver::{MigrateResolver, SetResolver};
+use crate::decision::ErrorKind;
 
 const SECRET: &str = "0123456789abcdef0123456789abcdef";
 
