@@ -3,7 +3,7 @@
 mod logins;
 mod warnings;
 
-pub use logins::{OtherCaller, OtherCallers, other_callers, recent_logins};
+pub use logins::{OtherCallers, RecentCaller, other_callers, recent_logins};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};

@@ -2,6 +2,8 @@
 
 use std::net::IpAddr;
 
+use schemars::JsonSchema;
+use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::audit::login_outcome::LoginResult;
@@ -35,21 +37,20 @@ pub async fn recent_logins(
     Ok(newest_rows(&call.shared.node, filter, LOGINS_MAX).await)
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OtherCaller {
-    /// The address of the connection.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct RecentCaller {
     pub address: String,
-    /// The command that admits it.
+    /// The command that admits the caller.
     pub command: Option<String>,
-    /// The number of login requests.
     pub logins: u64,
-    pub last_login: UnixMillis,
+    /// Unix timestamp in seconds.
+    pub last_login: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OtherCallers {
     /// Most recent first.
-    pub callers: Vec<OtherCaller>,
+    pub callers: Vec<RecentCaller>,
     /// Whether there were further callers.
     pub is_truncated: bool,
 }
@@ -68,7 +69,7 @@ async fn find_callers(node: &Node, visible: Filter) -> Result<OtherCallers, Sear
     let since = UnixMillis(node.store().now().0.saturating_sub(WEEK_MS));
     let rejected = LoginResult::Rejected(Some(FailureReason::NoApplication));
     let mut filters = vec![visible, LoginResult::filter(|result| result == rejected)];
-    let mut callers: Vec<OtherCaller> = Vec::new();
+    let mut callers: Vec<RecentCaller> = Vec::new();
     loop {
         let query = Query {
             filter: Filter::All(filters.clone()),
@@ -101,11 +102,11 @@ async fn find_callers(node: &Node, visible: Filter) -> Result<OtherCallers, Sear
             None => Filter::matching(Column::Client, vec![Pattern::verbatim(&row.client)]),
         }));
         let address = noted.or_else(|| row.client.parse().ok());
-        callers.push(OtherCaller {
+        callers.push(RecentCaller {
             address: address.map_or_else(|| row.client.to_string(), |address| address.to_string()),
             command: address.map(admitting_command),
             logins: rest.total,
-            last_login: row.at,
+            last_login: row.at.seconds(),
         });
     }
 }

@@ -7,7 +7,7 @@ use tessera_api_http::endpoint_doc::{Doc, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
-use tessera_api_ops::applications::{OtherCaller, other_callers, recent_logins, warning_text};
+use tessera_api_ops::applications::{RecentCaller, other_callers, recent_logins, warning_text};
 use tessera_api_ops::audit::recent::Unread;
 use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::login_outcome::LoginResult;
@@ -230,22 +230,6 @@ struct OtherClients {
 }
 
 #[derive(Serialize, JsonSchema)]
-struct RecentCaller {
-    address: String,
-    /// The command that admits the caller.
-    command: Option<String>,
-    logins: u64,
-    /// Unix timestamp in seconds.
-    last_login: u64,
-}
-
-impl From<OtherCaller> for RecentCaller {
-    fn from(OtherCaller { address, command, logins, last_login }: OtherCaller) -> Self {
-        Self { address, command, logins, last_login: last_login.seconds() }
-    }
-}
-
-#[derive(Serialize, JsonSchema)]
 struct Applications {
     applications: Vec<ListedApplication>,
     other_clients: OtherClients,
@@ -290,7 +274,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     });
     let other_clients = OtherClients {
         more_callers: others.as_ref().is_some_and(|others| others.is_truncated),
-        recent_callers: others.map(|others| others.callers.into_iter().map(Into::into).collect()),
+        recent_callers: others.map(|others| others.callers),
     };
     Ok(reply::value(Applications { applications: applications.collect(), other_clients, logins_unavailable }))
 }

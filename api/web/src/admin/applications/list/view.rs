@@ -127,7 +127,7 @@ impl ListPage<'_> {
                     tbody {
                         @for caller in &found.callers {
                             tr {
-                                td.soft { ((self.localize)(caller.last_login).render_long(language)) }
+                                td.soft { ((self.localize)(UnixMillis::from_seconds(caller.last_login)).render_long(language)) }
                                 td { (caller.address) @if let Some(command) = &caller.command { div.code.small { (command) } } }
                                 td.end { (language.number(caller.logins)) }
                             }
