@@ -7,10 +7,10 @@
 //! # Adding a record
 //!
 //! 1. Define the struct in `record/`, with a version in its name.
-//! 2. Append its variants to [`Key`] and [`Record`], and give the key the next number in [`key_order`]. Add it to
-//!    [`Record::indexes`] and [`Record::expires_at`] if it is indexed or expires.
-//! 3. Handle it in `decide/cluster/restore.rs`, `decide/size_limits.rs` and `node/src/backup/inspect.rs`. List its
-//!    encrypted fields in `decide/sealed_fields.rs`, so that a key rotation reaches them.
+//! 2. Append a row to the table in `record/key.rs`, and a variant to [`Record`]. Add it to [`Record::indexes`] and
+//!    [`Record::expires_at`] if it is indexed or expires.
+//! 3. Limit its free text in `decide/size_limits.rs`. List its encrypted fields in `decide/sealed_fields.rs`, and a PIN
+//!    hash in [`Record::pin_hash`], so that a key rotation reaches them.
 //! 4. Declare it as new in `record/level.rs`. [`crate::upgrade`] has an example, with a conversion of existing data.
 //! 5. Add its golden bytes with `raft/tests/golden/encode.py`. If the test of existing bytes ever fails, the log format
 //!    has changed: add a new variant instead.
@@ -28,6 +28,7 @@ mod config_history;
 mod configuration;
 mod group;
 mod invitation_job;
+mod key;
 pub mod key_order;
 mod leavers;
 mod level;
@@ -56,10 +57,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::time::UnixMillis;
-use crate::user::{
-    AdminLogin, ApplicationName, Owner, PolicyName, ProviderName, RadiusClientName, RealmName, ResolverName,
-    Serial, SettingKey, SinkName, TransactionId,
-};
+use crate::user::{Owner, RealmName, ResolverName, Serial, TransactionId};
 
 pub use admin_grants::{
     BoundAccount, IssuerV1, NamedRoleV1, RedemptionV1, RoleBindingV1, RoleBindingsV1, SetupTokensV1,
@@ -81,6 +79,8 @@ pub use invitation_job::{
     InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
     RecipientsV1,
 };
+pub use key::Key;
+pub(crate) use key::OnRestore;
 pub use leavers::{DirectoryProblem, LeaverMarkV1, LeaverReason, LeaversRunV1, LeaversV1, PlanId};
 pub use level::{FORMAT_LEVEL, PREVIOUS_LEVEL};
 pub use login_guard::{
@@ -113,120 +113,6 @@ pub use token::{
 };
 pub use token_view::{InfoHead, NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
 pub use undo::{OperationV1, UndoAction, UndoEntryV1, UndoStatus};
-
-/// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Key {
-    /// A token's definition, which only management operations change.
-    Token(Serial),
-    /// A token's counters and timestamps, which change with every login.
-    Usage(Serial),
-    /// An open or recently closed challenge.
-    Challenge(TransactionId),
-    Realm(RealmName),
-    Resolver(ResolverName),
-    Setting(SettingKey),
-    /// A local administrator.
-    Admin(AdminLogin),
-    /// A revoked session token, keyed by its `jti`.
-    Revocation(Arc<str>),
-    /// A cluster-wide secret, keyed by name.
-    ClusterSecret(Arc<str>),
-    /// The stored reply to an idempotent request, keyed by a hash of the caller and the idempotency key.
-    Reply(Arc<str>),
-    /// The anchor that marks where the retained audit log starts.
-    AuditAnchor,
-    /// The format level all members support.
-    FormatLevel,
-    /// The cluster's node registry (a singleton record).
-    Nodes,
-    Policy(PolicyName),
-    Provider(Channel, ProviderName),
-    /// An outbox message, keyed by its challenge's ID or, if it has no challenge, its own ID.
-    Message(TransactionId),
-    /// Markers for deleted reports.
-    ReportFloors,
-    /// An API key, keyed by name.
-    ApiKey(AdminLogin),
-    /// The completed conversions.
-    Upgrades,
-    /// A user's session or link, keyed by a hash of its secret.
-    Session(Arc<str>),
-    RadiusClient(RadiusClientName),
-    /// A cached login, identified by a keyed hash of the client and the credential.
-    CachedLogin(Arc<str>),
-    /// The login that opened a transaction, keyed by the root transaction ID.
-    ChallengeOrigin(TransactionId),
-    /// Message rate-limit state, keyed by [`Owner::key_text`] or an unassigned token's serial, or by a provider and a
-    /// minute.
-    Quota(Arc<str>),
-    /// When all of an administrator's sessions were last revoked.
-    SignedOut(Arc<str>),
-    /// Hints about a user's directory password, keyed by [`Owner::key_text`].
-    PasswordHint(Arc<str>),
-    /// When a backup was last verified.
-    LastBackup,
-    /// What a migration last wrote to a token.
-    MigratedToken(Serial),
-    MigratedAdmin(AdminLogin),
-    MigratedPolicy(PolicyName),
-    /// A user's `forward_learn` statistics, keyed by [`Owner::key_text`].
-    LearnedLogins(Arc<str>),
-    /// An invitation job, keyed by its ID.
-    InvitationJob(Arc<str>),
-    /// A chunk of an invitation job's recipients, keyed by `<job>/<index>`.
-    InvitationRecipients(Arc<str>),
-    /// The extent of the configuration history.
-    ConfigHistory,
-    /// A configuration change, keyed by the version that it created.
-    ConfigChange(Arc<str>),
-    /// A user's familiar networks, keyed by [`Owner::key_text`].
-    FamiliarNetworks(Arc<str>),
-    UnfamiliarFailures(Serial),
-    /// Counts the attempts on a token while it was locked for unfamiliar networks.
-    LockedAttempts(Serial),
-    /// Sources with recent failures, keyed by bucket number.
-    SourceFailures(Arc<str>),
-    /// A blocked source, keyed by its address or IPv6 prefix.
-    SourceBlock(Arc<str>),
-    /// An event sink.
-    Sink(SinkName),
-    SinkCursor(SinkName),
-    /// A queued notice, keyed by its priority and the time at which it is due.
-    Notice(Arc<str>),
-    /// The state of the leavers job.
-    Leavers,
-    LeaverMark(Serial),
-    /// A token change that can be undone, keyed by serial and sequence number.
-    Undo(Arc<str>),
-    RoleBindings,
-    SetupTokens,
-    /// Keyed by a keyed hash of an OTP key and its former serial or owner.
-    UsedOtps(Arc<str>),
-    TokenTrust(Serial),
-    /// Keyed by [`Owner::key_text`].
-    RequiredFactor(Arc<str>),
-    AdminRecovery(AdminLogin),
-    AuditGaps,
-    Application(ApplicationName),
-    /// The detected framing of a sink that is set to `auto`.
-    SinkFraming(SinkName),
-    /// Keyed by a resolver, or by its namespace in base64url followed by a user ID.
-    OidcSubject(Arc<str>),
-    SigningKeys,
-    ResolverHistory,
-    /// Keyed by [`AccountMoveV1::accounts`].
-    MovedAccounts(Arc<str>),
-    ResolverLinks,
-    /// Keyed by [`Owner::key_text`].
-    Blocks(Arc<str>),
-    Departure(Serial),
-    /// Counts the changes to blocks and departures. It is part of the configuration, on which every login depends anyway, so
-    /// logins read those records without a precondition.
-    Suspensions,
-    /// Keyed by a login name, as it was spelled in the lookup.
-    Absence(Arc<str>),
-}
 
 /// A record. Cloning is cheap because the contents are shared.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -379,7 +265,6 @@ impl Record {
 
     /// Returns the indexes the record belongs to while it is stored under `key`.
     #[must_use]
-    #[expect(clippy::too_many_lines, reason = "lists every record type")]
     pub fn indexes(&self, key: &Key) -> Vec<IndexKey> {
         match (self, key) {
             (Self::Token(token), _) => {
@@ -407,9 +292,8 @@ impl Record {
                 | Self::RadiusClient(_)
                 | Self::RadiusClientV2(_),
                 _,
-            ) => {
-                vec![IndexKey::Configuration]
-            }
+            )
+            | (Self::Counter(_), Key::Suspensions) => vec![IndexKey::Configuration],
             (Self::Undo(entry), _) => entry
                 .token
                 .owner
@@ -427,7 +311,6 @@ impl Record {
                 login => vec![IndexKey::FactorsOfLogin(login.into())],
             },
             (Self::Blocks(blocks), _) => vec![IndexKey::FactorsOfLogin((*blocks.login).into())],
-            (Self::Counter(_), Key::Suspensions) => vec![IndexKey::Configuration],
             (Self::Admin(_), _) => vec![IndexKey::Admins],
             (Self::Message(_), _) => vec![IndexKey::Outbox],
             (Self::Notice(_), _) => vec![IndexKey::Notices],
@@ -438,58 +321,13 @@ impl Record {
             (Self::ProvenSession(proven), _) => {
                 vec![IndexKey::SessionsOfOwner(proven.session.base().owner.clone())]
             }
-            (
-                Self::Usage(_)
-                | Self::Challenge(_)
-                | Self::Revocation(_)
-                | Self::ClusterSecret(_)
-                | Self::Reply(_)
-                | Self::Nodes(_)
-                | Self::SetupTokens(_)
-                | Self::AuditAnchor(_)
-                | Self::AuditGaps(_)
-                | Self::Leavers(_)
-                | Self::LeaverMark(_)
-                | Self::ReportFloors(_)
-                | Self::SinkCursor(_)
-                | Self::SinkFraming(_)
-                | Self::OidcSubject(_)
-                | Self::ResolverHistory(_)
-                | Self::MovedAccounts(_)
-                | Self::ResolverLinks(_)
-                | Self::Departure(_)
-                | Self::Absence(_)
-                | Self::SigningKeys(_)
-                | Self::ConfigHistory(_)
-                | Self::ConfigChange(_)
-                | Self::FormatLevel(_)
-                | Self::CachedLogin(_)
-                | Self::ChallengeOrigin(_)
-                | Self::ChallengeOriginV2(_)
-                | Self::Quota(_)
-                | Self::UsedOtps(_)
-                | Self::AdminRecovery(_)
-                | Self::FamiliarNetworks(_)
-                | Self::UnfamiliarFailures(_)
-                | Self::SourceFailures(_)
-                | Self::Counter(_)
-                | Self::Increment
-                | Self::PasswordHint(_)
-                | Self::SignedOut(_)
-                | Self::LastBackup(_)
-                | Self::InvitationJob(_)
-                | Self::InvitationRecipients(_)
-                | Self::MigratedToken(_)
-                | Self::MigratedItem(_)
-                | Self::LearnedLogins(_)
-                | Self::Upgrades(_),
-                _,
-            ) => Vec::new(),
+            _ => Vec::new(),
         }
     }
 
     /// Returns when the record may be removed, or `None` if it never expires.
     #[must_use]
+    #[expect(clippy::wildcard_enum_match_arm, reason = "most records never expire")]
     pub fn expires_at(&self) -> Option<UnixMillis> {
         match self {
             Self::Challenge(challenge) => Some(challenge.expires_at),
@@ -518,48 +356,7 @@ impl Record {
             Self::InvitationRecipients(chunk) => chunk.expires_at,
             Self::TokenTrust(trust) => trust.expires_at,
             Self::Absence(absence) => Some(absence.expires_at),
-            Self::Token(_)
-            | Self::RequiredFactor(_)
-            | Self::Usage(_)
-            | Self::Counter(_)
-            | Self::Increment
-            | Self::Realm(_)
-            | Self::Resolver(_)
-            | Self::Setting(_)
-            | Self::Admin(_)
-            | Self::ClusterSecret(_)
-            | Self::Nodes(_)
-            | Self::SetupTokens(_)
-            | Self::RoleBindings(_)
-            | Self::AuditAnchor(_)
-            | Self::AuditGaps(_)
-            | Self::FormatLevel(_)
-            | Self::Policy(_)
-            | Self::Notice(_)
-            | Self::Provider(_)
-            | Self::Leavers(_)
-            | Self::LeaverMark(_)
-            | Self::ReportFloors(_)
-            | Self::Sink(_)
-            | Self::Application(_)
-            | Self::ApplicationV2(_)
-            | Self::SinkCursor(_)
-            | Self::SinkFraming(_)
-            | Self::OidcSubject(_)
-            | Self::ResolverHistory(_)
-            | Self::MovedAccounts(_)
-            | Self::ResolverLinks(_)
-            | Self::Blocks(_)
-            | Self::Departure(_)
-            | Self::SigningKeys(_)
-            | Self::ConfigHistory(_)
-            | Self::ConfigChange(_)
-            | Self::RadiusClient(_)
-            | Self::RadiusClientV2(_)
-            | Self::LastBackup(_)
-            | Self::MigratedToken(_)
-            | Self::MigratedItem(_)
-            | Self::Upgrades(_) => None,
+            _ => None,
         }
     }
 }

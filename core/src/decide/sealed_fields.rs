@@ -50,6 +50,7 @@ impl Record {
             (Self::InvitationJob(job), _) => reseal_invitation_job(job, visit)?,
             (Self::SigningKeys(keys), _) => reseal_signing_keys(keys, visit)?,
             // These records have no secrets. This arm also covers key/record type mismatches, which cannot occur.
+            // It is the one list that a new record cannot miss: also take the other steps in `crate::record`.
             (
                 Self::Token(_)
                 | Self::Usage(_)
@@ -128,77 +129,13 @@ impl Record {
     }
 
     #[must_use]
+    #[expect(clippy::wildcard_enum_match_arm, reason = "only tokens have a PIN")]
     pub fn pin_hash(&self) -> Option<&PinHash> {
         match self {
             Self::Token(token) => hashed(&token.pin),
             Self::Undo(entry) => hashed(&entry.token.pin),
-            Self::Usage(_)
-            | Self::Challenge(_)
-            | Self::Realm(_)
-            | Self::Resolver(_)
-            | Self::Setting(_)
-            | Self::Admin(_)
-            | Self::Revocation(_)
-            | Self::ClusterSecret(_)
-            | Self::AuditAnchor(_)
-            | Self::AuditGaps(_)
-            | Self::FormatLevel(_)
-            | Self::Nodes(_)
-            | Self::Policy(_)
-            | Self::Provider(_)
-            | Self::Message(_)
-            | Self::ReportFloors(_)
-            | Self::Sink(_)
-            | Self::Application(_)
-            | Self::ApplicationV2(_)
-            | Self::SinkCursor(_)
-            | Self::SinkFraming(_)
-            | Self::OidcSession(_)
-            | Self::ProvenSession(_)
-            | Self::OidcSubject(_)
-            | Self::ResolverHistory(_)
-            | Self::MovedAccounts(_)
-            | Self::ResolverLinks(_)
-            | Self::Blocks(_)
-            | Self::Departure(_)
-            | Self::Absence(_)
-            | Self::ConfigHistory(_)
-            | Self::ConfigChange(_)
-            | Self::ApiKey(_)
-            | Self::Session(_)
-            | Self::RadiusClient(_)
-            | Self::RadiusClientV2(_)
-            | Self::CachedLogin(_)
-            | Self::ChallengeOrigin(_)
-            | Self::ChallengeOriginV2(_)
-            | Self::Quota(_)
-            | Self::UsedOtps(_)
-            | Self::AdminRecovery(_)
-            | Self::Notice(_)
-            | Self::Leavers(_)
-            | Self::LeaverMark(_)
-            | Self::TokenTrust(_)
-            | Self::RequiredFactor(_)
-            | Self::LastBackup(_)
-            | Self::SetupTokens(_)
-            | Self::RoleBindings(_)
-            | Self::InvitationJob(_)
-            | Self::InvitationRecipients(_)
-            | Self::MigratedToken(_)
-            | Self::MigratedItem(_)
-            | Self::LearnedLogins(_)
-            | Self::FamiliarNetworks(_)
-            | Self::UnfamiliarFailures(_)
-            | Self::SourceFailures(_)
-            | Self::Counter(_)
-            | Self::Increment
-            | Self::SourceBlock(_)
-            | Self::PasswordHint(_)
-            | Self::SignedOut(_)
-            | Self::SigningKeys(_)
-            | Self::Upgrades(_) => None,
             // Stored replies also contain a `PinHash`, but can be ignored because they expire after a minute.
-            Self::Reply(_) => None,
+            _ => None,
         }
     }
 }

@@ -70,7 +70,7 @@ fn check(new: &dyn Fn(FieldVisitor<'_>), stored: &dyn Fn(FieldVisitor<'_>)) -> R
     result
 }
 
-#[expect(clippy::too_many_lines, reason = "lists every record type")]
+#[expect(clippy::wildcard_enum_match_arm, reason = "most records have no free text")]
 fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
     if let Key::Realm(name) = key {
         visit("realm", name.as_str().len(), NAME_MAX);
@@ -120,61 +120,8 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         Record::ChallengeOriginV2(origin) => {
             visit("calling_station_id", origin.base.station.as_deref().map_or(0, str::len), LINE_MAX);
         }
-        // These records need no check: they hold only numbers, hashes and strings whose length is limited elsewhere.
-        Record::Admin(_)
-        | Record::Revocation(_)
-        | Record::ClusterSecret(_)
-        | Record::Reply(_)
-        | Record::Undo(_)
-        | Record::UsedOtps(_)
-        | Record::AdminRecovery(_)
-        | Record::AuditAnchor(_)
-        | Record::AuditGaps(_)
-        | Record::FormatLevel(_)
-        | Record::Nodes(_)
-        | Record::ReportFloors(_)
-        | Record::Sink(_)
-        | Record::Application(_)
-        | Record::ApplicationV2(_)
-        | Record::SinkCursor(_)
-        | Record::SinkFraming(_)
-        | Record::OidcSession(_)
-        | Record::ProvenSession(_)
-        | Record::OidcSubject(_)
-        | Record::ResolverHistory(_)
-        | Record::MovedAccounts(_)
-        | Record::ResolverLinks(_)
-        | Record::Blocks(_)
-        | Record::Departure(_)
-        | Record::Absence(_)
-        | Record::SigningKeys(_)
-        | Record::ConfigHistory(_)
-        | Record::ConfigChange(_)
-        | Record::Upgrades(_)
-        | Record::Session(_)
-        | Record::CachedLogin(_)
-        | Record::Quota(_)
-        | Record::Notice(_)
-        | Record::Leavers(_)
-        | Record::LeaverMark(_)
-        | Record::TokenTrust(_)
-        | Record::RequiredFactor(_)
-        | Record::LastBackup(_)
-        | Record::SetupTokens(_)
-        | Record::RoleBindings(_)
-        | Record::InvitationJob(_)
-        | Record::InvitationRecipients(_)
-        | Record::MigratedToken(_)
-        | Record::MigratedItem(_)
-        | Record::LearnedLogins(_)
-        | Record::FamiliarNetworks(_)
-        | Record::UnfamiliarFailures(_)
-        | Record::SourceFailures(_)
-        | Record::Counter(_)
-        | Record::Increment
-        | Record::SourceBlock(_)
-        | Record::PasswordHint(_)
-        | Record::SignedOut(_) => {}
+        // The others hold only numbers, hashes and strings whose length is limited elsewhere.
+        _ => {}
     }
 }
 

@@ -88,7 +88,7 @@ pub fn inspect(
     let mut counts = BTreeMap::new();
     let mut unreadable: BTreeMap<KeyId, u64> = BTreeMap::new();
     while let Some((key, slot)) = backup.archive.next_record().map_err(archive_error(path))? {
-        *counts.entry(record_label(&key)).or_default() += 1;
+        *counts.entry(key.label()).or_default() += 1;
         if let Some(ring) = &ring {
             count_unreadable(&key, &slot.record, ring, &mut unreadable);
         }
@@ -141,70 +141,4 @@ fn count_unreadable(key: &Key, record: &Record, ring: &Keyring, unreadable: &mut
         }
         Ok::<_, std::convert::Infallible>(None)
     });
-}
-
-/// Returns the plural label for a record's type.
-const fn record_label(key: &Key) -> &'static str {
-    match key {
-        Key::Token(_) => "tokens",
-        Key::Usage(_) => "token usages",
-        Key::FamiliarNetworks(_)
-        | Key::UnfamiliarFailures(_)
-        | Key::LockedAttempts(_)
-        | Key::SourceFailures(_)
-        | Key::SourceBlock(_) => "login protection records",
-        Key::Undo(_) => "undoable token changes",
-        Key::AdminRecovery(_) => "Owners without a token",
-        Key::UsedOtps(_) => "counters of removed tokens",
-        Key::Challenge(_) => "challenges",
-        Key::Realm(_) => "realms",
-        Key::Resolver(_) => "resolvers",
-        Key::Setting(_) => "settings",
-        Key::ConfigHistory | Key::ConfigChange(_) => "configuration history records",
-        Key::Admin(_) => "administrators",
-        Key::RoleBindings => "lists of role holders",
-        Key::SetupTokens => "lists of setup tokens",
-        Key::Revocation(_) => "revoked sessions",
-        Key::ClusterSecret(_) => "cluster secrets",
-        Key::Reply(_) => "kept replies",
-        Key::AuditGaps => "audit log gaps",
-        Key::AuditAnchor => "audit trail anchors",
-        Key::FormatLevel => "format levels",
-        Key::Nodes => "lists of nodes",
-        Key::Policy(_) => "policies",
-        Key::Provider(..) => "message providers",
-        Key::Application(_) => "applications",
-        Key::Sink(_) => "event sinks",
-        Key::SinkCursor(_) => "event sink cursors",
-        Key::SinkFraming(_) => "event sink framings",
-        Key::OidcSubject(_) => "OpenID Connect subjects",
-        Key::SigningKeys => "lists of ID token signing keys",
-        Key::ResolverHistory => "lists of replaced resolvers",
-        Key::MovedAccounts(_) => "lists of moved accounts",
-        Key::ResolverLinks => "links between resolvers",
-        Key::Blocks(_) => "blocked users",
-        Key::Departure(_) => "suspended tokens",
-        Key::Suspensions => "counters of blocks",
-        Key::Absence(_) => "names known for outages",
-        Key::Message(_) => "messages",
-        Key::ReportFloors => "lists of deleted reports",
-        Key::ApiKey(_) => "API keys",
-        Key::Upgrades => "lists of upgrades",
-        Key::Session(_) => "sessions of users",
-        Key::RadiusClient(_) => "RADIUS clients",
-        Key::CachedLogin(_) => "cached logins",
-        Key::ChallengeOrigin(_) => "origins of challenges",
-        Key::Quota(_) => "message counters",
-        Key::PasswordHint(_) => "password hints",
-        Key::Notice(_) => "queued notices",
-        Key::TokenTrust(_) | Key::RequiredFactor(_) => "trust records",
-        Key::Leavers | Key::LeaverMark(_) => "records of the leavers job",
-        Key::LastBackup => "backup timestamps",
-        Key::InvitationJob(_) => "invitation jobs",
-        Key::InvitationRecipients(_) => "recipient lists",
-        Key::MigratedToken(_) | Key::MigratedAdmin(_) | Key::MigratedPolicy(_) | Key::LearnedLogins(_) => {
-            "migration records"
-        }
-        Key::SignedOut(_) => "sign-outs of administrators",
-    }
 }

@@ -4,7 +4,7 @@ import re
 
 from harness.paths import REPOSITORY
 
-SOURCE = REPOSITORY / "node/src/backup/inspect.rs"
+SOURCE = REPOSITORY / "core/src/record/key.rs"
 # raft/tests/it/golden_format/ fixes the bytes of these, and test_released_level_6.py uses them.
 NOT_COVERED = {
     "audit log gaps": "a gap requires every node to lose audit rows, and the data set has to show that none are lost",
@@ -21,11 +21,9 @@ SHARED_LABELS = {
 
 
 def check_kinds(counts: dict[str, int]) -> None:
-    function = SOURCE.read_text().partition("fn record_label")[2].partition("\n}")[0]
     labels: dict[str, set[str]] = {}
-    for pattern, label in re.findall(r'(?s)(.*?)=>[\s{]*"(.*?)"', function):
-        assert "Key::" in pattern, f"{SOURCE} must name each kind of `{label}`"
-        labels.setdefault(label, set()).update(re.findall(r"Key::(\w+)", pattern))
+    for kind, label in re.findall(r'(?m)^    (\w+).* => \w+, "(.*)";$', SOURCE.read_text()):
+        labels.setdefault(label, set()).add(kind)
     assert labels.keys() >= counts.keys() | NOT_COVERED.keys(), f"the program's labels are not those of {SOURCE}"
     changed = [label for label, kinds in labels.items() if len(kinds) > 1 and kinds != SHARED_LABELS.get(label)]
     missing = [label for label, kinds in labels.items() if counts.get(label, 0) < len(kinds) and label not in NOT_COVERED]

@@ -14,7 +14,7 @@ use crate::decide::admins::session::SIGNING_KEY_NAME;
 use crate::decide::admins::token_requirement::FIRST_OWNER;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decision::{Refusal, Stop};
-use crate::record::{ApiKeyV1, Key, Record};
+use crate::record::{ApiKeyV1, Key, OnRestore, Record};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Restore {
@@ -48,7 +48,7 @@ impl Request for Restore {
         let mut dropped = Vec::new();
         let mut api_keys = Vec::new();
         state.scan(&Key::Token("".into()), &mut |key, slot| {
-            if !survives_restore(key) && slot.record != FIRST_OWNER {
+            if key.on_restore() != OnRestore::Keep && slot.record != FIRST_OWNER {
                 dropped.push(key.clone());
             }
             if let (Key::ApiKey(_), Record::ApiKey(record)) = (key, &slot.record) {
@@ -57,15 +57,7 @@ impl Request for Restore {
             ControlFlow::Continue(())
         });
         for key in dropped {
-            restored.dropped += u64::from(!matches!(
-                key,
-                Key::Nodes
-                    | Key::SetupTokens
-                    | Key::AuditAnchor
-                    | Key::AuditGaps
-                    | Key::ReportFloors
-                    | Key::SinkCursor(_)
-            ));
+            restored.dropped += u64::from(key.on_restore() == OnRestore::Drop);
             cx.view.delete(key);
         }
         for (key, record) in api_keys {
@@ -81,76 +73,6 @@ impl Request for Restore {
         let skipped = unseen_otps::skip(cx, self.otps_to_skip);
         (restored.counters_advanced, restored.unusable_tokens) = (skipped.advanced, skipped.unusable);
         Ok(restored)
-    }
-}
-
-const fn survives_restore(key: &Key) -> bool {
-    match key {
-        Key::Token(_)
-        | Key::Usage(_)
-        | Key::FamiliarNetworks(_)
-        | Key::UnfamiliarFailures(_)
-        | Key::LockedAttempts(_)
-        | Key::Undo(_)
-        | Key::UsedOtps(_)
-        | Key::Realm(_)
-        | Key::Resolver(_)
-        | Key::Setting(_)
-        | Key::ConfigHistory
-        | Key::ConfigChange(_)
-        | Key::Admin(_)
-        | Key::ClusterSecret(_)
-        | Key::FormatLevel
-        | Key::Policy(_)
-        | Key::RoleBindings
-        | Key::Provider(..)
-        | Key::Sink(_)
-        | Key::SinkFraming(_)
-        | Key::OidcSubject(_)
-        | Key::SigningKeys
-        | Key::Application(_)
-        | Key::ApiKey(_)
-        | Key::RadiusClient(_)
-        | Key::MigratedToken(_)
-        | Key::MigratedAdmin(_)
-        | Key::LeaverMark(_)
-        | Key::TokenTrust(_)
-        | Key::RequiredFactor(_)
-        | Key::ResolverHistory
-        | Key::MovedAccounts(_)
-        | Key::ResolverLinks
-        | Key::Blocks(_)
-        | Key::Departure(_)
-        | Key::Suspensions
-        | Key::Absence(_)
-        | Key::MigratedPolicy(_)
-        | Key::LearnedLogins(_)
-        | Key::Upgrades => true,
-        // The new cluster has its own nodes and audit log.
-        Key::Challenge(_)
-        | Key::Session(_)
-        | Key::CachedLogin(_)
-        | Key::ChallengeOrigin(_)
-        | Key::Quota(_)
-        | Key::Notice(_)
-        | Key::Leavers
-        | Key::SourceFailures(_)
-        | Key::SourceBlock(_)
-        | Key::LastBackup
-        | Key::InvitationJob(_)
-        | Key::InvitationRecipients(_)
-        | Key::PasswordHint(_)
-        | Key::SignedOut(_)
-        | Key::Revocation(_)
-        | Key::AdminRecovery(_)
-        | Key::Reply(_)
-        | Key::Nodes
-        | Key::SetupTokens
-        | Key::AuditAnchor
-        | Key::AuditGaps
-        | Key::SinkCursor(_)
-        | Key::Message(_)
-        | Key::ReportFloors => false,
     }
 }
 
