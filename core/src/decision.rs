@@ -316,6 +316,7 @@ impl Refusal {
 
     /// Returns the name of the request parameter at fault, if there is exactly one.
     #[must_use]
+    #[expect(clippy::wildcard_enum_match_arm, reason = "most refusals concern no single parameter")]
     pub fn parameter(&self) -> Option<&str> {
         match self {
             Self::MissingParameter(name) => Some(name),
@@ -329,34 +330,7 @@ impl Refusal {
             | Self::TokenInOtherRealm => Some("serial"),
             Self::InvalidSeed(_) => Some("otpkey"),
             Self::InvalidPolicyName(_) | Self::ResolverExists(_) => Some("name"),
-            Self::Usage(_)
-            | Self::SeedAndGenkey
-            | Self::NoSelection
-            | Self::Unsupported { .. }
-            | Self::AuditSearchFailed(_)
-            | Self::InvalidPin(_)
-            | Self::UnknownResolver(_)
-            | Self::SeveralTokens
-            | Self::NoRelyingParty
-            | Self::IdempotencyKeyReused(_)
-            | Self::NotAllowed(_)
-            | Self::TooManyTokens(_)
-            | Self::TooManyTokensOfType(_)
-            | Self::RealmFull(_)
-            | Self::QuotaExceeded(_)
-            | Self::NoSession
-            | Self::StepUpRequired
-            | Self::OtherFactorRequired(_)
-            | Self::ResolverFailed(_)
-            | Self::Denied(_)
-            | Self::Invalid(_)
-            | Self::Conflict(_)
-            | Self::NotFound(_)
-            | Self::Unavailable(_)
-            | Self::UpgradePending(_)
-            | Self::Internal(_)
-            | Self::Unauthenticated(_)
-            | Self::RateLimited(_) => None,
+            _ => None,
         }
     }
 }

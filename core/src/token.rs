@@ -72,6 +72,7 @@ use crate::user::Serial;
 use crate::user::user_input::strip_whitespace;
 
 /// Type-specific token behavior. The default methods suit most types.
+#[expect(unused_variables, reason = "the defaults name the parameters for the types that override them")]
 pub trait TokenRules: Sync {
     fn profile(&self) -> &'static Profile;
 
@@ -80,13 +81,11 @@ pub trait TokenRules: Sync {
 
     /// Returns true if the request is the second step of an enrollment. The token then keeps its owner, realms and PIN.
     fn completes_enrollment(&self, request: &Init) -> bool {
-        let _ = request;
         false
     }
 
     /// Finds the existing token that an enrollment request without a serial refers to, if the type supports that.
     fn find_serial(&self, cx: &mut Context<'_>, request: &Init) -> Result<Option<Serial>, Stop> {
-        let _ = (cx, request);
         Ok(None)
     }
 
@@ -107,7 +106,6 @@ pub trait TokenRules: Sync {
 
     /// Returns true if the PIN is checked locally rather than by the remote server.
     fn checks_pin(&self, token: &TokenV1) -> bool {
-        let _ = token;
         true
     }
 
@@ -121,7 +119,6 @@ pub trait TokenRules: Sync {
 
     /// Returns true if the OTP is the most recently accepted one. Token types that cannot determine this return false.
     fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
-        let _ = attempt;
         Ok(false)
     }
 
@@ -147,7 +144,6 @@ pub trait TokenRules: Sync {
         usage: &mut UsageV1,
         window: RestoreWindow<'_>,
     ) -> Result<(), TokenError> {
-        let _ = token;
         usage.next_counter = usage.next_counter.saturating_add(window.counters);
         usage.auto_resync = None;
         Ok(())
@@ -155,52 +151,44 @@ pub trait TokenRules: Sync {
 
     /// Searches for two consecutive OTPs and returns the proof for the second. Read-only; ignores `attempt.otp`.
     fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
-        let _ = (attempt, pair);
         Ok(None)
     }
 
     /// Searches the last `seconds` for the OTP and returns its time step and the step length. Returns `None` for types
     /// that are not time-based.
     fn find_past_step(&self, attempt: &Attempt<'_>, seconds: u64) -> Result<Option<(u64, u64)>, TokenError> {
-        let _ = (attempt, seconds);
         Ok(None)
     }
 
     /// Computes the next `count` OTPs, starting with the current one. Read-only; ignores `attempt.otp`. Fails for types
     /// without a [`Profile::otp_listing_limit`].
     fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
-        let _ = (attempt, count);
         Err(TokenError::Unusable("this token type cannot list future OTPs"))
     }
 
     /// Computes the last accepted OTP and all OTPs within `window` of the current one, whether used or not. Returns an
     /// empty list if the token type cannot compute OTPs. Ignores `attempt.otp`.
     fn nearby_otps(&self, attempt: &Attempt<'_>, window: u64) -> Result<Vec<SecretText>, TokenError> {
-        let _ = (attempt, window);
         Ok(Vec::new())
     }
 
     /// Returns the external query that must be answered before the OTP can be verified.
     fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenError> {
-        let _ = attempt;
         Ok(None)
     }
 
     /// Returns true if a request with a serial and either `data` or `challenge` needs no PIN to trigger a challenge.
     fn is_challenged_without_pin(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<bool, Stop> {
-        let _ = (cx, token);
         Ok(false)
     }
 
     /// Pairs the token with a phone and returns the updated token. Fails if it is already paired or cannot be paired.
     fn pair(&self, cx: &mut Context<'_>, token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1, Stop> {
-        let _ = (cx, token, paired);
         Err(Refusal::Unsupported { operation: "pair", token_type: self.profile().name }.into())
     }
 
     /// Returns the token with its pairing removed, or `None` if the type does not support pairing.
     fn unpair(&self, token: &TokenV1) -> Option<TokenV1> {
-        let _ = token;
         None
     }
 
@@ -211,19 +199,16 @@ pub trait TokenRules: Sync {
         challenge: &ChallengeV1,
         submitted: &str,
     ) -> Result<PhoneStatus, TokenError> {
-        let _ = (keyring, challenge, submitted);
         Ok(PhoneStatus::Pending)
     }
 
     /// Returns a warning to show the owner after a successful login.
     fn warning(&self, usage: &UsageV1) -> Option<String> {
-        let _ = usage;
         None
     }
 
     /// Returns true if the device has registered its key. Until then, the token cannot be used even if it is enabled.
     fn has_paired_device(&self, info: &TokenInfo) -> bool {
-        let _ = info;
         true
     }
 
@@ -234,19 +219,16 @@ pub trait TokenRules: Sync {
 
     /// Returns the number of unused codes, for types with a code list.
     fn codes_left(&self, usage: &UsageV1) -> Option<usize> {
-        let _ = usage;
         None
     }
 
     /// Returns the data that a client needs to verify this token offline, if the type supports that.
     fn offline_data(&self, token: &TokenV1, usage: &UsageV1) -> Option<serde_json::Value> {
-        let _ = (token, usage);
         None
     }
 
     /// Returns the minimum interval between challenges, for types that send a message with each one.
     fn cooldown(&self, settings: &Settings) -> Option<Cooldown> {
-        let _ = settings;
         None
     }
 
@@ -257,19 +239,16 @@ pub trait TokenRules: Sync {
         auth: AuthContext<'_>,
         options: &BTreeMap<String, String>,
     ) -> Result<(), Stop> {
-        let _ = (cx, used, auth, options);
         Ok(())
     }
 
     /// Returns true if a challenge may still be answered after this many wrong answers.
     fn may_answer(&self, settings: &Settings, wrong_answers: u32) -> bool {
-        let _ = (settings, wrong_answers);
         true
     }
 
     /// Returns the data of a client-supplied challenge, which is answered in the same request and never stored.
     fn client_challenge(&self, token: &TokenV1, options: &BTreeMap<String, String>) -> Option<String> {
-        let _ = (token, options);
         None
     }
 
@@ -287,14 +266,12 @@ pub trait TokenRules: Sync {
 
     /// Returns the updated token record if a successful login changes it.
     fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
-        let _ = token;
         None
     }
 
     /// Returns the updated token definition if a wrong answer changes the token. `wrong_answers` is the highest number
     /// of wrong answers given to any one challenge.
     fn on_wrong_answer(&self, token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
-        let _ = (token, settings, wrong_answers);
         None
     }
 
@@ -305,7 +282,6 @@ pub trait TokenRules: Sync {
         usage: &mut UsageV1,
         seconds: u64,
     ) -> Result<(), Refusal> {
-        let _ = usage;
         let seconds = InfoValue::Integer(i64::try_from(seconds).unwrap_or(i64::MAX));
         token.info.insert("timeStep".into(), seconds);
         Ok(())
@@ -320,7 +296,6 @@ pub trait TokenRules: Sync {
         names: UriNames<'_>,
         next_counter: u64,
     ) -> Result<Option<SecretText>, Refusal> {
-        let _ = (token, seed, names, next_counter);
         Ok(None)
     }
 }

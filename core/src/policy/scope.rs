@@ -85,75 +85,23 @@ impl Scope {
     /// Returns true if an empty `user` or `client` field defaults to `*`.
     #[must_use]
     pub const fn empty_means_wildcard(self) -> bool {
-        match self {
-            Self::Selfservice
-            | Self::Admin
-            | Self::Enrollment
-            | Self::Authorization
-            | Self::Authentication => true,
-            Self::Audit
-            | Self::Cluster
-            | Self::GetToken
-            | Self::Monitoring
-            | Self::Notification
-            | Self::Ocra
-            | Self::Ocra2
-            | Self::Reporting
-            | Self::ReportingAccess
-            | Self::System
-            | Self::Tools => false,
-        }
+        matches!(
+            self,
+            Self::Selfservice | Self::Admin | Self::Enrollment | Self::Authorization | Self::Authentication
+        )
     }
 
-    /// Returns true if the scope's user column refers to administrators.
+    /// Returns true if the scope's user column refers to administrators. Only then does `*` grant all actions.
     #[must_use]
     pub const fn applies_to_administrators(self) -> bool {
-        self.allows_wildcard_action()
+        matches!(self, Self::Admin) || self.ignored_conditions().realm
     }
 
     #[must_use]
     pub const fn ignored_conditions(self) -> IgnoredConditions {
-        match self {
-            Self::Admin => IgnoredConditions { realm: false, client: true },
-            Self::Audit
-            | Self::Cluster
-            | Self::Monitoring
-            | Self::ReportingAccess
-            | Self::System
-            | Self::Tools => IgnoredConditions { realm: true, client: false },
-            Self::Authentication
-            | Self::Authorization
-            | Self::Enrollment
-            | Self::GetToken
-            | Self::Notification
-            | Self::Ocra
-            | Self::Ocra2
-            | Self::Reporting
-            | Self::Selfservice => IgnoredConditions { realm: false, client: false },
-        }
-    }
-
-    /// Returns true if `*` can be used to grant all actions.
-    #[must_use]
-    pub const fn allows_wildcard_action(self) -> bool {
-        match self {
-            Self::Admin
-            | Self::Audit
-            | Self::Cluster
-            | Self::Monitoring
-            | Self::ReportingAccess
-            | Self::System
-            | Self::Tools => true,
-            Self::Authentication
-            | Self::Authorization
-            | Self::Enrollment
-            | Self::GetToken
-            | Self::Notification
-            | Self::Ocra
-            | Self::Ocra2
-            | Self::Reporting
-            | Self::Selfservice => false,
-        }
+        use Scope::{Admin, Audit, Cluster, Monitoring, ReportingAccess, System, Tools};
+        let realm = matches!(self, Audit | Cluster | Monitoring | ReportingAccess | System | Tools);
+        IgnoredConditions { realm, client: matches!(self, Admin) }
     }
 }
 

@@ -112,7 +112,7 @@ fn is_misspelled_scope(scope: &str, items: &ActionMap) -> bool {
 }
 
 fn is_accepted_unlisted_action(scope: Scope, key: &str) -> bool {
-    (key == "*" && scope.allows_wildcard_action()) || (scope == Scope::Admin && key == admin::INIT_ETNG)
+    (key == "*" && scope.applies_to_administrators()) || (scope == Scope::Admin && key == admin::INIT_ETNG)
 }
 
 fn check_value(definition: &Definition, raw: &RawValue) -> Result<(), InvalidAction> {

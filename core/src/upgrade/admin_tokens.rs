@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::batch::Batch;
-use super::progress::completed;
+use super::progress::is_complete;
 use crate::audit::AuditRowV1;
 use crate::context::Context;
 use crate::decide::directory::known_logins::required_factor;
@@ -35,8 +35,7 @@ const DEFERRED: &str = ":deferred";
 
 /// A later run would find the tokens of those who have become administrators since.
 pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
-    let is_done = completed(state).is_some_and(|list| list.done.contains(NAME));
-    if is_done { Vec::new() } else { find_where(state, |_| true) }
+    if is_complete(state, NAME) { Vec::new() } else { find_where(state, |_| true) }
 }
 
 #[must_use]

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use super::batch::Batch;
+use super::switches::has_text;
 use crate::context::Context;
 use crate::decide::admins::roles::store::{keep_existing_permissions, resulting_policies};
 use crate::decide::admins::token_requirement::{NoDirectory, exempt, exemption, has_token};
@@ -20,7 +21,7 @@ use crate::policy::catalogue::authentication::{MFA_LOGIN, OTPPIN};
 use crate::policy::condition::Specificity;
 use crate::policy::value::OtpPinMode;
 use crate::policy::{Policy, PolicySet, Subject};
-use crate::record::{IndexKey, Key, PolicyV1, Record, SettingValue};
+use crate::record::{IndexKey, Key, PolicyV1, Record};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::settings::parse_switch;
 use crate::state::{StateRead, is_level_current};
@@ -30,7 +31,6 @@ pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
     if is_level_current(state) { Vec::new() } else { vec![Key::Realm(ADMIN_REALM.into())] }
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "the signature of all conversions")]
 pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
     if batch.keys.is_empty() {
         return Ok(());
@@ -71,8 +71,7 @@ pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
 }
 
 fn is_on(cx: &mut Context<'_>, name: &str) -> bool {
-    let Some(Record::Setting(setting)) = cx.view.get(&Key::Setting(name.into())) else { return false };
-    matches!(&setting.value, SettingValue::Plain(text) if parse_switch(text) == Some(true))
+    has_text(cx.view.get(&Key::Setting(name.into())), |text| parse_switch(text) == Some(true))
 }
 
 fn reach(policy: &Policy) -> Option<Specificity> {

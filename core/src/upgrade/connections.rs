@@ -12,7 +12,7 @@ use crate::decide::sealed_fields::provider_encryption_context;
 use crate::decision::Stop;
 use crate::message::provider_class::ProviderClass;
 use crate::policy::forward_server::allow_unsigned;
-use crate::record::{IndexKey, Key, Parameter, Record, ResolverKind, SettingValue, TokenType, token_info};
+use crate::record::{IndexKey, Key, Parameter, Record, ResolverKind, TokenType, token_info};
 use crate::resolver::resolver_name::plain_text;
 use crate::secret::{Purpose, SecretText};
 use crate::state::StateRead;
@@ -28,11 +28,8 @@ pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
     let configuration = Configuration::load(state);
     let mut keys: Vec<Key> = configuration.resolvers.keys().cloned().map(Key::Resolver).collect();
     keys.extend(configuration.providers.keys().map(|(channel, name)| Key::Provider(*channel, name.clone())));
-    let required_signatures = matches!(
-        state.record(&Key::Setting(SETTING.into())).map(|slot| slot.record),
-        Some(Record::Setting(setting)) if matches!(&setting.value, SettingValue::Plain(text) if !is_auto(text))
-    );
-    if !required_signatures {
+    let stored = state.record(&Key::Setting(SETTING.into())).map(|slot| slot.record);
+    if !switches::has_text(stored, |text| !is_auto(text)) {
         keys.extend(configuration.policies.iter().map(|policy| Key::Policy(policy.name.clone())));
         keys.extend(state.index(&IndexKey::TokensOfType(TokenType::Radius)).1);
     }

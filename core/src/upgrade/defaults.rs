@@ -42,7 +42,6 @@ pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
     pending.collect()
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "the signature of all conversions")]
 pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
     for (name, value) in SETTINGS {
         let key = Key::Setting(name.into());

@@ -15,7 +15,6 @@ pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
     types.flat_map(|token_type| state.index(&IndexKey::TokensOfType(token_type)).1).collect()
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "the signature of all conversions")]
 pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
     let until = i64::try_from(cx.facts.now.plus_seconds(WEEK_SECONDS).seconds()).unwrap_or(i64::MAX);
     for key in &batch.keys {

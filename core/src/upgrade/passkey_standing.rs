@@ -20,7 +20,6 @@ pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
         .collect()
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "the signature of all conversions")]
 pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
     for key in &batch.keys {
         match (key, cx.view.get(key)) {

@@ -11,7 +11,6 @@ pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
     Vec::from_iter(state.record(&Key::ResolverHistory).map(|_| Key::ResolverLinks))
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "the signature of all conversions")]
 pub(super) fn convert(cx: &mut Context<'_>, _: &Batch) -> Result<(), Stop> {
     cx.view.read(&Key::ResolverHistory);
     if let (None, Some(history)) = (cx.view.get(&Key::ResolverLinks), read(cx)) {

@@ -37,7 +37,8 @@ pub(super) fn was_off(state: &dyn StateRead, name: &str) -> bool {
         && (stored.is_none() || has_text(stored, |text| text.is_empty() || is_off(text)))
 }
 
-fn has_text(stored: Option<Record>, test: impl Fn(&str) -> bool) -> bool {
+/// Returns true if `stored` is a setting in plaintext whose trimmed value passes `test`.
+pub(super) fn has_text(stored: Option<Record>, test: impl Fn(&str) -> bool) -> bool {
     matches!(stored, Some(Record::Setting(setting)) if matches!(&setting.value, SettingValue::Plain(text) if test(text.trim())))
 }
 
@@ -45,7 +46,6 @@ pub(super) fn find(_: &dyn StateRead) -> Vec<Key> {
     RETIRED.into_iter().chain([LOCK_ENDS]).map(|name| Key::Setting(name.into())).collect()
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "the signature of all conversions")]
 pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
     for key in &batch.keys {
         if let (Key::Setting(name), stored @ Some(_)) = (key, cx.view.get(key))

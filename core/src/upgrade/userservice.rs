@@ -33,7 +33,6 @@ pub(super) fn keep_passwords(cx: &mut Context<'_>, batch: &Batch) -> Result<(), 
     add(cx, batch, password_policy)
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "the signature of all conversions")]
 fn add(cx: &mut Context<'_>, batch: &Batch, addition: Addition) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let all: Vec<_> = configuration.policies.iter().map(Arc::as_ref).collect();

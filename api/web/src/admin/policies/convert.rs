@@ -77,7 +77,7 @@ pub(crate) fn available_actions(scope: Option<Scope>, text: &str) -> Vec<Action>
     let example =
         |definition: &Definition| if definition.kind == ValueType::Bool { "true" } else { "" }.to_owned();
     let offer = |name: &str, value| action(Some(scope), &ActionMap::default(), name, value);
-    let all = (scope.allows_wildcard_action() && is_unused("*")).then(|| offer("*", "true".to_owned()));
+    let all = (scope.applies_to_administrators() && is_unused("*")).then(|| offer("*", "true".to_owned()));
     let others = definitions(scope).filter(|definition| is_unused(definition.name));
     all.into_iter()
         .chain(others.map(|def| offer(def.name, example(def))))
