@@ -1,20 +1,13 @@
 //! The event types. Their codes are frozen, because SIEM rules and stored filters depend on them.
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Severity {
-    Info,
-    Notice,
-    Warning,
-}
+use crate::text::named_enum::named_enum;
 
-impl Severity {
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Info => "info",
-            Self::Notice => "notice",
-            Self::Warning => "warning",
-        }
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Severity {
+        Info = "info",
+        Notice = "notice",
+        Warning = "warning",
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::message::RecipientProblem;
 use crate::record::{FirstFactor, TokenType};
+use crate::text::named_enum::named_enum;
 use crate::user::Serial;
 
 #[derive(Debug, Default)]
@@ -28,34 +29,19 @@ impl Assumption {
     }
 }
 
-/// A rule that lets in someone who has no token.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum TokenlessRule {
-    AssignmentByCode,
-    Assignment,
-    Enrollment,
-    NoTokenSetting,
-    Passthru,
-    NoTokenPolicy,
-    Forwarding,
-    UnknownUser,
-    GracePeriod,
-}
-
-impl TokenlessRule {
-    /// Returns the name of the setting, policy action or application field.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::AssignmentByCode => "autoassignment_without_password",
-            Self::Assignment => "autoassignment",
-            Self::Enrollment => "autoenrollment",
-            Self::NoTokenSetting => "PassOnUserNoToken",
-            Self::Passthru => "passthru",
-            Self::NoTokenPolicy => "passOnNoToken",
-            Self::Forwarding => "forward_server",
-            Self::UnknownUser => "PassOnUserNotFound",
-            Self::GracePeriod => "grace_until",
-        }
+named_enum! {
+    /// A rule that lets in someone who has no token.
+    /// Each is named like its setting, policy action or application field.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum TokenlessRule {
+        AssignmentByCode = "autoassignment_without_password",
+        Assignment = "autoassignment",
+        Enrollment = "autoenrollment",
+        NoTokenSetting = "PassOnUserNoToken",
+        Passthru = "passthru",
+        NoTokenPolicy = "passOnNoToken",
+        Forwarding = "forward_server",
+        UnknownUser = "PassOnUserNotFound",
+        GracePeriod = "grace_until",
     }
 }

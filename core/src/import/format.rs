@@ -8,72 +8,39 @@ use super::{
     pam_oath, privacyidea_csv, pskc, safenet, yubikey_csv,
 };
 use crate::secret::random::Random;
+use crate::text::named_enum::named_enum;
 
-/// The format of a token file: the `type` of `admin/loadtokens`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Format {
-    /// `SafeNet` and Aladdin XML.
-    SafeNet,
-    OathCsv,
-    /// Both CSV dialects of Yubico's tools.
-    YubikeyCsv,
-    Feitian,
-    /// PSKC, RFC 6030.
-    Pskc,
-    /// A list of daily password tokens.
-    Dpw,
-    /// `eToken` and `SafeWord` DAT.
-    EToken,
-    PrivacyIdeaCsv,
-    /// Token files that vendors supply for Duo.
-    DuoCsv,
-    /// A list of `otpauth://` URIs.
-    Otpauth,
-    /// The `users.oath` file of `pam_oath`.
-    PamOath,
-    /// A `~/.google_authenticator` file.
-    GoogleAuthenticator,
-    /// A Keycloak realm export.
-    Keycloak,
+named_enum! {
+    /// The format of a token file: the `type` of `admin/loadtokens`.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Format {
+        /// `SafeNet` and Aladdin XML.
+        SafeNet = "aladdin-xml",
+        OathCsv = "oathcsv",
+        /// Both CSV dialects of Yubico's tools.
+        YubikeyCsv = "yubikeycsv",
+        Feitian = "feitian",
+        /// PSKC, RFC 6030.
+        Pskc = "pskc",
+        /// A list of daily password tokens.
+        Dpw = "dpw",
+        /// `eToken` and `SafeWord` DAT.
+        EToken = "dat",
+        PrivacyIdeaCsv = "privacyidea-csv",
+        /// Token files that vendors supply for Duo.
+        DuoCsv = "duo-csv",
+        /// A list of `otpauth://` URIs.
+        Otpauth = "otpauth",
+        /// The `users.oath` file of `pam_oath`.
+        PamOath = "pam-oath",
+        /// A `~/.google_authenticator` file.
+        GoogleAuthenticator = "google-authenticator",
+        /// A Keycloak realm export.
+        Keycloak = "keycloak",
+    }
 }
 
 impl Format {
-    pub const ALL: [Self; 13] = [
-        Self::SafeNet,
-        Self::OathCsv,
-        Self::YubikeyCsv,
-        Self::Feitian,
-        Self::Pskc,
-        Self::Dpw,
-        Self::EToken,
-        Self::PrivacyIdeaCsv,
-        Self::DuoCsv,
-        Self::Otpauth,
-        Self::PamOath,
-        Self::GoogleAuthenticator,
-        Self::Keycloak,
-    ];
-
-    /// Returns the name used in API requests.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::SafeNet => "aladdin-xml",
-            Self::OathCsv => "oathcsv",
-            Self::YubikeyCsv => "yubikeycsv",
-            Self::Feitian => "feitian",
-            Self::Pskc => "pskc",
-            Self::Dpw => "dpw",
-            Self::EToken => "dat",
-            Self::PrivacyIdeaCsv => "privacyidea-csv",
-            Self::DuoCsv => "duo-csv",
-            Self::Otpauth => "otpauth",
-            Self::PamOath => "pam-oath",
-            Self::GoogleAuthenticator => "google-authenticator",
-            Self::Keycloak => "keycloak",
-        }
-    }
-
     /// Returns true for LinOTP's formats. Its clients rely on importing nonstandard OTP lengths and time steps, and
     /// files without tokens.
     #[must_use]

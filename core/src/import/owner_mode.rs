@@ -2,32 +2,23 @@
 
 use super::Row;
 use crate::decide::directory::user::split_login;
+use crate::text::named_enum::named_enum;
 
-/// How to interpret a file's user column.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum OwnerMode {
-    /// Use the values as logins.
-    #[default]
-    AsWritten,
-    /// The values are e-mail addresses; use the part before the `@` as the login.
-    WithoutDomain,
-    /// Import the tokens without owners and PINs.
-    Ignored,
+named_enum! {
+    /// How to interpret a file's user column.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub enum OwnerMode {
+        /// Use the values as logins.
+        #[default]
+        AsWritten = "as-written",
+        /// The values are e-mail addresses; use the part before the `@` as the login.
+        WithoutDomain = "without-domain",
+        /// Import the tokens without owners and PINs.
+        Ignored = "ignored",
+    }
 }
 
 impl OwnerMode {
-    pub const ALL: [Self; 3] = [Self::AsWritten, Self::WithoutDomain, Self::Ignored];
-
-    /// Returns the name used in API requests.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::AsWritten => "as-written",
-            Self::WithoutDomain => "without-domain",
-            Self::Ignored => "ignored",
-        }
-    }
-
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|owners| owners.name() == name)

@@ -22,6 +22,7 @@ use super::value::{ActionValue, OtpPinMode};
 use crate::algo::radius::nas_identifier::NasKey;
 use crate::decision::{Refusal, Stop};
 use crate::record::BoundAccount;
+use crate::text::named_enum::named_enum;
 use crate::time::time_zone::WallTime;
 use crate::user::PolicyName;
 
@@ -74,30 +75,18 @@ pub enum Precedence {
     Lazy,
 }
 
-/// A policy column that determines whether the policy applies.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Column {
-    /// The policy does not enable the action.
-    Action,
-    User,
-    Realm,
-    Client,
-    Time,
-    /// The action `policy_priority`.
-    Priority,
-}
-
-impl Column {
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Action => "action",
-            Self::User => "user",
-            Self::Realm => "realm",
-            Self::Client => "client",
-            Self::Time => "time",
-            Self::Priority => "priority",
-        }
+named_enum! {
+    /// A policy column that determines whether the policy applies.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Column {
+        /// The policy does not enable the action.
+        Action = "action",
+        User = "user",
+        Realm = "realm",
+        Client = "client",
+        Time = "time",
+        /// The action `policy_priority`.
+        Priority = "priority",
     }
 }
 

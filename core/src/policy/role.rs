@@ -10,6 +10,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::scope::Scope;
 use crate::record::{NamedRoleV1, PolicyV1};
+use crate::text::named_enum::named_enum;
 use crate::user::{PolicyName, RealmName};
 
 pub use holder::Holder;
@@ -26,31 +27,22 @@ const HELP_DESK_ACTIONS: &str = "show, userlist, tokenowner, checkstatus, getser
 const HOLDER_NAME_CHARS_MAX: usize = 24;
 const HASH_DIGITS: usize = 12;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Role {
-    Owner,
-    Administrator,
-    HelpDesk,
-    Auditor,
-    /// The permissions that an administrator already had when roles were introduced alongside hand-written policies.
-    /// This role cannot be assigned.
-    Custom,
+named_enum! {
+    /// The names are also part of the stored policies' names.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Role {
+        Owner = "owner",
+        Administrator = "administrator",
+        HelpDesk = "helpdesk",
+        Auditor = "auditor",
+        /// The permissions that an administrator already had when roles were introduced alongside hand-written policies.
+        /// This role cannot be assigned.
+        Custom = "custom",
+    }
 }
 
 impl Role {
     pub const ASSIGNABLE: [Self; 4] = [Self::Owner, Self::Administrator, Self::HelpDesk, Self::Auditor];
-
-    /// Returns the name used in the API and in policy names.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Owner => "owner",
-            Self::Administrator => "administrator",
-            Self::HelpDesk => "helpdesk",
-            Self::Auditor => "auditor",
-            Self::Custom => "custom",
-        }
-    }
 
     /// Returns the actions per scope. The audit log, the configuration and the cluster concern every realm, so a role
     /// that is limited to some realms does not include them.
@@ -92,8 +84,7 @@ impl Assignment {
     /// Returns the assignment that a policy belongs to, or `None` for a hand-written policy.
     pub(crate) fn from_policy(name: &PolicyName, scope: Scope, users: &str) -> Option<Self> {
         let (role_name, _) = name.as_str().strip_prefix("role_")?.split_once('_')?;
-        let role =
-            Role::ASSIGNABLE.into_iter().chain([Role::Custom]).find(|role| role.name() == role_name)?;
+        let role = Role::ALL.into_iter().find(|role| role.name() == role_name)?;
         let assignment = Self { holder: Holder::from_condition(users)?, role };
         (scope.applies_to_administrators() && assignment.policy_name(scope) == *name).then_some(assignment)
     }

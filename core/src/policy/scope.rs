@@ -2,81 +2,43 @@
 
 use std::fmt;
 
-/// A policy scope. Names are case-sensitive.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Scope {
-    /// What administrators may do with tokens and users.
-    Admin,
-    Audit,
-    Authentication,
-    /// Access control after authentication, and the details returned to the client.
-    Authorization,
-    Cluster,
-    /// Properties of new tokens and limits on their number.
-    Enrollment,
-    /// Retrieval of a token's OTP values.
-    GetToken,
-    Monitoring,
-    Notification,
-    /// Legacy scope that is stored but never evaluated.
-    Ocra,
-    /// Legacy scope that is stored but never evaluated.
-    Ocra2,
-    /// Recording of token counts.
-    Reporting,
-    /// Access to recorded token counts.
-    ReportingAccess,
-    /// What users may do with their own tokens.
-    Selfservice,
-    /// Access to the configuration.
-    System,
-    /// Access to the `/tools` endpoints.
-    Tools,
+use crate::text::named_enum::named_enum;
+
+named_enum! {
+    /// A policy scope, ordered by name. Names are case-sensitive.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Scope {
+        /// What administrators may do with tokens and users.
+        Admin = "admin",
+        Audit = "audit",
+        Authentication = "authentication",
+        /// Access control after authentication, and the details returned to the client.
+        Authorization = "authorization",
+        Cluster = "cluster",
+        /// Properties of new tokens and limits on their number.
+        Enrollment = "enrollment",
+        /// Retrieval of a token's OTP values.
+        GetToken = "gettoken",
+        Monitoring = "monitoring",
+        Notification = "notification",
+        /// Legacy scope that is stored but never evaluated.
+        Ocra = "ocra",
+        /// Legacy scope that is stored but never evaluated.
+        Ocra2 = "ocra2",
+        /// Recording of token counts.
+        Reporting = "reporting",
+        /// Access to recorded token counts.
+        ReportingAccess = "reporting.access",
+        /// What users may do with their own tokens.
+        Selfservice = "selfservice",
+        /// Access to the configuration.
+        System = "system",
+        /// Access to the `/tools` endpoints.
+        Tools = "tools",
+    }
 }
 
 impl Scope {
-    /// All scopes, ordered by name.
-    pub const ALL: [Self; 16] = [
-        Self::Admin,
-        Self::Audit,
-        Self::Authentication,
-        Self::Authorization,
-        Self::Cluster,
-        Self::Enrollment,
-        Self::GetToken,
-        Self::Monitoring,
-        Self::Notification,
-        Self::Ocra,
-        Self::Ocra2,
-        Self::Reporting,
-        Self::ReportingAccess,
-        Self::Selfservice,
-        Self::System,
-        Self::Tools,
-    ];
-
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Admin => "admin",
-            Self::Audit => "audit",
-            Self::Authentication => "authentication",
-            Self::Authorization => "authorization",
-            Self::Cluster => "cluster",
-            Self::Enrollment => "enrollment",
-            Self::GetToken => "gettoken",
-            Self::Monitoring => "monitoring",
-            Self::Notification => "notification",
-            Self::Ocra => "ocra",
-            Self::Ocra2 => "ocra2",
-            Self::Reporting => "reporting",
-            Self::ReportingAccess => "reporting.access",
-            Self::Selfservice => "selfservice",
-            Self::System => "system",
-            Self::Tools => "tools",
-        }
-    }
-
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|scope| scope.name() == name)

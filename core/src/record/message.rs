@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::secret::Sealed;
+use crate::text::named_enum::named_enum;
 use crate::time::UnixMillis;
 use crate::user::{ProviderName, Serial, TransactionId};
 
@@ -35,18 +36,18 @@ pub struct MessageV1 {
     pub expires_at: UnixMillis,
 }
 
-/// A delivery channel. Variants are stored by position, so only append new ones.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Channel {
-    Sms,
-    Email,
-    Voice,
-    Push,
+named_enum! {
+    /// A delivery channel. Variants are stored by position, so only append new ones.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+    pub enum Channel {
+        Sms = "sms",
+        Email = "email",
+        Voice = "voice",
+        Push = "push",
+    }
 }
 
 impl Channel {
-    pub const ALL: [Self; 4] = [Self::Sms, Self::Email, Self::Voice, Self::Push];
-
     /// Looks up a channel by name, ignoring case.
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
@@ -70,17 +71,6 @@ impl Channel {
             Self::Email => "EmailProvider",
             Self::Voice => "VoiceProvider",
             Self::Push => "PushProvider",
-        }
-    }
-
-    /// Returns the provider `type` used in the API.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Sms => "sms",
-            Self::Email => "email",
-            Self::Voice => "voice",
-            Self::Push => "push",
         }
     }
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::group::GroupV1;
 use super::{SessionV1, TokenType};
 use crate::secret::Sealed;
+use crate::text::named_enum::named_enum;
 use crate::time::UnixMillis;
 use crate::user::{ApplicationName, Serial};
 
@@ -74,25 +75,17 @@ pub struct RotationV1 {
     pub salt: [u8; 32],
 }
 
-/// Variants are stored by position, so only append new ones.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum SigningAlgorithm {
-    #[default]
-    Rs256,
-    Es256,
+named_enum! {
+    /// Variants are stored by position, so only append new ones.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    pub enum SigningAlgorithm {
+        #[default]
+        Rs256 = "RS256",
+        Es256 = "ES256",
+    }
 }
 
 impl SigningAlgorithm {
-    pub const ALL: [Self; 2] = [Self::Rs256, Self::Es256];
-
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Rs256 => "RS256",
-            Self::Es256 => "ES256",
-        }
-    }
-
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|algorithm| algorithm.name().eq_ignore_ascii_case(name))

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::secret::Sealed;
+use crate::text::named_enum::named_enum;
 use crate::time::UnixMillis;
 use crate::user::{RealmName, SinkName};
 
@@ -31,29 +32,20 @@ pub struct SinkFilterV1 {
     pub realms: Vec<RealmName>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum SinkFormat {
-    Json,
-    Cef,
-    /// JSON in the envelope of Splunk's HTTP Event Collector.
-    Splunk,
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    pub enum SinkFormat {
+        Json = "json",
+        Cef = "cef",
+        /// JSON in the envelope of Splunk's HTTP Event Collector.
+        Splunk = "splunk",
+    }
 }
 
 impl SinkFormat {
     #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Json => "json",
-            Self::Cef => "cef",
-            Self::Splunk => "splunk",
-        }
-    }
-
-    #[must_use]
     pub fn from_name(name: &str) -> Option<Self> {
-        [Self::Json, Self::Cef, Self::Splunk]
-            .into_iter()
-            .find(|known| known.name().eq_ignore_ascii_case(name))
+        Self::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name))
     }
 }
 
@@ -99,62 +91,42 @@ impl From<StoredSyslogOptions> for SyslogOptions {
     }
 }
 
-/// How syslog messages are delimited (RFC 6587, section 3.4).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum SinkFraming {
-    OctetCounting,
-    Newline,
-    /// Newlines, unless the server rejects them. Stored only for `tcp://`.
-    Auto,
-    /// Lines with a BSD header, for servers that do not parse RFC 5424.
-    Bsd,
+named_enum! {
+    /// How syslog messages are delimited (RFC 6587, section 3.4).
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    pub enum SinkFraming {
+        OctetCounting = "octet-counting",
+        Newline = "newline",
+        /// Newlines, unless the server rejects them. Stored only for `tcp://`.
+        Auto = "auto",
+        /// Lines with a BSD header, for servers that do not parse RFC 5424.
+        Bsd = "bsd",
+    }
 }
 
 impl SinkFraming {
     #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::OctetCounting => "octet-counting",
-            Self::Newline => "newline",
-            Self::Auto => "auto",
-            Self::Bsd => "bsd",
-        }
-    }
-
-    #[must_use]
     pub fn from_name(name: &str) -> Option<Self> {
-        [Self::OctetCounting, Self::Newline, Self::Auto, Self::Bsd]
-            .into_iter()
-            .find(|known| known.name().eq_ignore_ascii_case(name))
+        Self::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name))
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum SinkSecret {
-    /// A webhook's signing secret, `whsec_…`.
-    Signing,
-    /// The value of a webhook's `Authorization` header.
-    Authorization,
-    /// A TLS client certificate and its private key, in PEM format.
-    ClientCertificate,
-    /// The URL of a webhook's proxy, which may contain a password.
-    Proxy,
+named_enum! {
+    /// Each is named like its API parameter.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    pub enum SinkSecret {
+        /// A webhook's signing secret, `whsec_…`.
+        Signing = "secret",
+        /// The value of a webhook's `Authorization` header.
+        Authorization = "authorization",
+        /// A TLS client certificate and its private key, in PEM format.
+        ClientCertificate = "client_certificate",
+        /// The URL of a webhook's proxy, which may contain a password.
+        Proxy = "proxy",
+    }
 }
 
 impl SinkSecret {
-    pub const ALL: [Self; 4] = [Self::Signing, Self::Authorization, Self::ClientCertificate, Self::Proxy];
-
-    /// Returns the name of the API parameter.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Signing => "secret",
-            Self::Authorization => "authorization",
-            Self::ClientCertificate => "client_certificate",
-            Self::Proxy => "proxy",
-        }
-    }
-
     /// Returns the associated data for the encrypted secret.
     #[must_use]
     pub fn encryption_context(self, sink: &SinkName) -> String {

@@ -3,39 +3,26 @@
 use serde::{Deserialize, Serialize};
 
 use super::token::{TokenV1, UsageV1};
+use crate::text::named_enum::named_enum;
 use crate::time::UnixMillis;
 use crate::user::{ResolverSpec, Serial};
 
-/// A kind of change that can be undone. Variants are stored by position, so only append new ones.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum UndoAction {
-    Remove,
-    Disable,
-    Unassign,
-    /// `admin/assign` on a token that already had an owner.
-    Reassign,
-    SetRealms,
-    /// An import gave the token another seed.
-    Replace,
+named_enum! {
+    /// A kind of change that can be undone. Variants are stored by position, so only append new ones.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    pub enum UndoAction {
+        Remove = "remove",
+        Disable = "disable",
+        Unassign = "unassign",
+        /// `admin/assign` on a token that already had an owner.
+        Reassign = "reassign",
+        SetRealms = "set-realms",
+        /// An import gave the token another seed.
+        Replace = "replace",
+    }
 }
 
 impl UndoAction {
-    pub const ALL: [Self; 6] =
-        [Self::Remove, Self::Disable, Self::Unassign, Self::Reassign, Self::SetRealms, Self::Replace];
-
-    /// Returns the name used in the API.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Remove => "remove",
-            Self::Disable => "disable",
-            Self::Unassign => "unassign",
-            Self::Reassign => "reassign",
-            Self::SetRealms => "set-realms",
-            Self::Replace => "replace",
-        }
-    }
-
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|action| action.name() == name)

@@ -3,6 +3,7 @@
 use super::NAME_KEY;
 use crate::message::template::{Mail, MailText, MessageValues, OTP_PLACEHOLDER};
 use crate::secret::SecretText;
+use crate::text::named_enum::named_enum;
 
 const LINK: &str = "${link}";
 /// Values from a user directory are truncated to this many characters.
@@ -10,31 +11,25 @@ const VALUE_CHARS_MAX: usize = 200;
 /// Link lifetimes longer than this are shown in days instead of hours.
 const HOURS_MAX: u64 = 72;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MailKind {
-    Invitation,
-    Reminder,
-    /// Tells a user that one of their tokens was changed.
-    Notice,
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum MailKind {
+        Invitation = "invitation",
+        Reminder = "reminder",
+        /// Tells a user that one of their tokens was changed.
+        Notice = "notice",
+    }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MailPart {
-    Subject,
-    Body,
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum MailPart {
+        Subject = "subject",
+        Body = "body",
+    }
 }
 
 impl MailPart {
-    pub const ALL: [Self; 2] = [Self::Subject, Self::Body];
-
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Subject => "subject",
-            Self::Body => "body",
-        }
-    }
-
     const fn chars_max(self) -> usize {
         match self {
             Self::Subject => 200,
@@ -56,17 +51,6 @@ pub enum TemplateError {
 }
 
 impl MailKind {
-    pub const ALL: [Self; 3] = [Self::Invitation, Self::Reminder, Self::Notice];
-
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Invitation => "invitation",
-            Self::Reminder => "reminder",
-            Self::Notice => "notice",
-        }
-    }
-
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
