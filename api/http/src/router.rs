@@ -18,7 +18,7 @@ use tower::service_fn;
 use crate::call::Call;
 use crate::csrf;
 use crate::dispatch::{Routes, serve_route};
-use crate::endpoint::{Access, Endpoint, Methods};
+use crate::endpoint::{ADMIN_CHECKED_IN_HANDLER, Access, Endpoint, Methods};
 use crate::endpoint_doc::{Content, Doc};
 use crate::error::Failure;
 use crate::pipeline::{Handler, Route};
@@ -88,6 +88,11 @@ impl RouteTable {
         page: impl HandlerFn,
     ) -> Self {
         self.add_route(RouteSpec { path, methods, access, doc: &PAGE }, page_handler(page), true)
+    }
+
+    /// Adds a page for administrators whose handler checks their permissions.
+    pub fn add_admin_page(self, path: &'static str, methods: Methods, page: impl HandlerFn) -> Self {
+        self.add_page(path, methods, ADMIN_CHECKED_IN_HANDLER, page)
     }
 
     /// Adds a UI page that accepts files.

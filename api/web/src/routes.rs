@@ -14,12 +14,9 @@ use crate::{admin, assets, brand, language, oidc, selfservice};
 pub fn routes(table: RouteTable) -> RouteTable {
     let groups = [
         add_admin_routes,
-        add_application_routes,
         add_configuration_routes,
         add_history_routes,
         add_cluster_and_policy_routes,
-        add_rollout_routes,
-        add_undo_routes,
         add_selfservice_routes,
         add_oidc_routes,
     ];
@@ -39,51 +36,27 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         .add_page("/manage/waiting", Post, Open, second_step::poll)
         .add_page("/manage/logout", Post, SESSION, admin::sign_out::logout)
         .add_page("/manage/language", Post, Open, language::set_language)
-        .add_page("/manage/", Get, ADMIN_CHECKED_IN_HANDLER, admin::dashboard::handler::page)
-        .add_page(
-            "/manage/checklist",
-            Post,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::dashboard::handler::checklist_action,
-        )
-        .add_page(
-            "/manage/self-service",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::self_enrollment::handler::page,
-        )
-        .add_page("/manage/tokens", Any, ADMIN_CHECKED_IN_HANDLER, admin::tokens::handler::list)
-        .add_page("/manage/tokens/new", Any, ADMIN_CHECKED_IN_HANDLER, admin::enroll::handler::enroll)
-        .add_page(
-            "/manage/tokens/{serial}",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::tokens::handler::detail_page,
-        )
-        .add_page(
-            "/manage/users/{realm}/{login}",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::users::handler::detail_page,
-        )
+        .add_admin_page("/manage/", Get, admin::dashboard::handler::page)
+        .add_admin_page("/manage/checklist", Post, admin::dashboard::handler::checklist_action)
+        .add_admin_page("/manage/self-service", Any, admin::self_enrollment::handler::page)
+        .add_admin_page("/manage/tokens", Any, admin::tokens::handler::list)
+        .add_admin_page("/manage/tokens/new", Any, admin::enroll::handler::enroll)
+        .add_admin_page("/manage/tokens/{serial}", Any, admin::tokens::handler::detail_page)
+        .add_admin_page("/manage/users/{realm}/{login}", Any, admin::users::handler::detail_page)
+        .add_admin_page("/manage/users", Get, admin::user_list::handler::list)
+        .add_admin_page("/manage/invitations", Get, admin::invitations::handler::list)
+        .add_admin_page("/manage/invitations/new", Any, admin::invitations::handler::new)
+        .add_admin_page("/manage/invitations/{id}", Any, admin::invitations::handler::detail_page)
+        .add_admin_page("/manage/leavers", Any, admin::leavers::handler::page)
+        .add_admin_page("/manage/undo", Get, admin::undo::handler::list)
+        .add_admin_page("/manage/undo/review", Any, admin::undo::handler::review)
+        .add_admin_page("/manage/undo/purge", Any, admin::undo::handler::purge)
         .add_page("/manage/audit", Get, requires_action(&access::VIEW), admin::audit::handler::list)
         .add_upload_page(
             "/manage/tokens/import",
             Any,
             ADMIN_CHECKED_IN_HANDLER,
             admin::token_import::handler::page,
-        )
-}
-
-fn add_application_routes(table: RouteTable) -> RouteTable {
-    use admin::applications::{detail, list};
-    table
-        .add_page("/manage/applications", Methods::Any, ADMIN_CHECKED_IN_HANDLER, list::handler::page)
-        .add_page(
-            "/manage/applications/{name}",
-            Methods::Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            detail::handler::page,
         )
 }
 
@@ -101,52 +74,24 @@ fn add_configuration_routes(table: RouteTable) -> RouteTable {
     use Methods::{Any, Get};
 
     table
-        .add_page("/manage/stores", Any, ADMIN_CHECKED_IN_HANDLER, admin::resolvers::handler::list)
-        .add_page("/manage/stores/new", Any, ADMIN_CHECKED_IN_HANDLER, admin::resolvers::edit::handler::new)
-        .add_page(
-            "/manage/stores/{name}",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::resolvers::edit::handler::detail_page,
-        )
-        .add_page("/manage/realms/{name}", Any, ADMIN_CHECKED_IN_HANDLER, admin::realms::handler::detail_page)
+        .add_admin_page("/manage/applications", Any, admin::applications::list::handler::page)
+        .add_admin_page("/manage/applications/{name}", Any, admin::applications::detail::handler::page)
+        .add_admin_page("/manage/stores", Any, admin::resolvers::handler::list)
+        .add_admin_page("/manage/stores/new", Any, admin::resolvers::edit::handler::new)
+        .add_admin_page("/manage/stores/{name}", Any, admin::resolvers::edit::handler::detail_page)
+        .add_admin_page("/manage/realms/{name}", Any, admin::realms::handler::detail_page)
         .add_page("/manage/messages", Get, requires_action(&access::READ), admin::providers::handler::list)
-        .add_page(
-            "/manage/messages/{type}/new",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::providers::handler::create,
-        )
-        .add_page(
-            "/manage/messages/{type}/{name}",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::providers::handler::detail_page,
-        )
-        .add_page("/manage/reports", Any, ADMIN_CHECKED_IN_HANDLER, admin::reports::handler::page)
-        .add_page("/manage/settings", Any, ADMIN_CHECKED_IN_HANDLER, admin::settings::handler::settings)
-        .add_page(
-            "/manage/administrators",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::administrators::handler::administrators,
-        )
-        .add_page("/manage/keys", Any, ADMIN_CHECKED_IN_HANDLER, admin::api_keys::handler::keys)
-        .add_page(
-            "/manage/subscription",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::subscription::handler::subscription,
-        )
-        .add_page("/manage/protection", Any, ADMIN_CHECKED_IN_HANDLER, admin::protection::handler::page)
-        .add_page("/manage/sinks", Any, ADMIN_CHECKED_IN_HANDLER, admin::sinks::handler::page)
+        .add_admin_page("/manage/messages/{type}/new", Any, admin::providers::handler::create)
+        .add_admin_page("/manage/messages/{type}/{name}", Any, admin::providers::handler::detail_page)
+        .add_admin_page("/manage/reports", Any, admin::reports::handler::page)
+        .add_admin_page("/manage/settings", Any, admin::settings::handler::settings)
+        .add_admin_page("/manage/administrators", Any, admin::administrators::handler::administrators)
+        .add_admin_page("/manage/keys", Any, admin::api_keys::handler::keys)
+        .add_admin_page("/manage/subscription", Any, admin::subscription::handler::subscription)
+        .add_admin_page("/manage/protection", Any, admin::protection::handler::page)
+        .add_admin_page("/manage/sinks", Any, admin::sinks::handler::page)
         .add_upload_page("/manage/branding", Any, ADMIN_CHECKED_IN_HANDLER, admin::branding::handler::page)
-        .add_page(
-            "/manage/branding/mail/{kind}",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::branding::mail::handler::page,
-        )
+        .add_admin_page("/manage/branding/mail/{kind}", Any, admin::branding::mail::handler::page)
         .add_page("/manage/doctor", Get, requires_action(&access::READ), admin::doctor::handler::page)
 }
 
@@ -190,43 +135,9 @@ fn add_cluster_and_policy_routes(table: RouteTable) -> RouteTable {
         .add_page("/manage/cluster/keys", Get, requires_action(&cluster::KEYS), keys::handler::page)
         .add_page("/manage/cluster/keys/rotate", Post, requires_action(&cluster::KEYS), keys::handler::rotate)
         .add_page("/manage/policies", Get, requires_action(&access::READ), admin::policies::handler::list)
-        .add_page("/manage/policies/new", Any, ADMIN_CHECKED_IN_HANDLER, admin::policies::handler::new)
-        .add_page(
-            "/manage/policies/import",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::policies::import::handler::import,
-        )
-        .add_page(
-            "/manage/policies/{name}",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::policies::handler::detail_page,
-        )
-}
-
-fn add_undo_routes(table: RouteTable) -> RouteTable {
-    use admin::undo::handler;
-    table
-        .add_page("/manage/leavers", Methods::Any, ADMIN_CHECKED_IN_HANDLER, admin::leavers::handler::page)
-        .add_page("/manage/undo", Methods::Get, ADMIN_CHECKED_IN_HANDLER, handler::list)
-        .add_page("/manage/undo/review", Methods::Any, ADMIN_CHECKED_IN_HANDLER, handler::review)
-        .add_page("/manage/undo/purge", Methods::Any, ADMIN_CHECKED_IN_HANDLER, handler::purge)
-}
-
-fn add_rollout_routes(table: RouteTable) -> RouteTable {
-    use Methods::{Any, Get};
-    use admin::{invitations, user_list};
-    table
-        .add_page("/manage/users", Get, ADMIN_CHECKED_IN_HANDLER, user_list::handler::list)
-        .add_page("/manage/invitations", Get, ADMIN_CHECKED_IN_HANDLER, invitations::handler::list)
-        .add_page("/manage/invitations/new", Any, ADMIN_CHECKED_IN_HANDLER, invitations::handler::new)
-        .add_page(
-            "/manage/invitations/{id}",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            invitations::handler::detail_page,
-        )
+        .add_admin_page("/manage/policies/new", Any, admin::policies::handler::new)
+        .add_admin_page("/manage/policies/import", Any, admin::policies::import::handler::import)
+        .add_admin_page("/manage/policies/{name}", Any, admin::policies::handler::detail_page)
 }
 
 fn add_oidc_routes(table: RouteTable) -> RouteTable {
