@@ -27,6 +27,11 @@ pub(crate) fn session_csrf(call: &Call) -> &str {
 }
 
 impl<'a> Flash<'a> {
+    /// Creates a message about one object.
+    pub(crate) const fn new(action: &'a str, subject: &'a str) -> Self {
+        Self { action, subject, count: 1 }
+    }
+
     /// Reads the message from the query string. Returns `None` unless this session signed it.
     pub(crate) fn read(call: &'a Call) -> Option<Self> {
         let (params, csrf) = (&call.params, session_csrf(call));

@@ -1,6 +1,8 @@
 //! Forms and form controls.
 
 use maud::{Markup, Render, html};
+use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
 use tessera_core::decision::Refusal;
 pub(crate) use tessera_core::text::percent::url_encode;
 
@@ -33,6 +35,28 @@ pub(crate) fn hidden_input(name: &str, value: &str) -> Markup {
 /// Renders a link styled as a button. Use the class `main` for the page's primary action.
 pub(crate) fn button(class: &str, address: &str, icon: Option<Icon>, text: &str) -> Markup {
     html! { a.button.(class) href=(address) { @if let Some(icon) = icon { (icon) } (text) } }
+}
+
+pub(crate) fn cancel_button(language: Language, address: &str) -> Markup {
+    button("", address, None, language.say("Cancel", "Abbrechen"))
+}
+
+/// Renders a dialog's buttons: one that submits `action`, and one that goes `back`.
+pub(crate) fn dialog_buttons(
+    language: Language,
+    class: &str,
+    action: &str,
+    text: &str,
+    back: &str,
+) -> Markup {
+    html! {
+        div.buttons { button.button.(class) name="action" value=(action) { (text) } (cancel_button(language, back)) }
+    }
+}
+
+/// Renders why a form was rejected, if it was.
+pub(crate) fn alert(problem: Option<&str>) -> Markup {
+    html! { @if let Some(problem) = problem { p.problem role="alert" { (problem) } } }
 }
 
 /// Renders an input with its label, optional help text and validation error.
@@ -68,6 +92,14 @@ pub(crate) fn problem_text(refusal: &Refusal) -> String {
         initial.make_ascii_uppercase();
     }
     text
+}
+
+/// Returns the text of a refusal, to show the form again with it. Other failures are passed on.
+pub(crate) fn form_problem(failure: Failure) -> Result<String, Failure> {
+    match failure {
+        Failure::Refused { refusal, .. } | Failure::Unaudited(refusal) => Ok(problem_text(&refusal)),
+        Failure::Status { .. } | Failure::Run(_) => Err(failure),
+    }
 }
 
 /// Renders an `<input>` of type `kind`.

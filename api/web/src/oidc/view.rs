@@ -5,7 +5,7 @@ use tessera_api_http::say;
 use tessera_core::decide::oidc::authorize::SignInPage;
 
 use crate::components::token::type_label;
-use crate::selfservice::layout::{HOME, Layout, PortalPage, Viewer, helpdesk, invitation_note};
+use crate::selfservice::layout::{HOME, PortalPage, Viewer, helpdesk, invitation_note};
 
 pub(crate) struct SignInView<'a> {
     pub(crate) viewer: Viewer<'a>,
@@ -52,12 +52,7 @@ impl SignInView<'_> {
                 "{name} verlangt für das Konto {login} einen zweiten Schritt. Richten Sie ihn jetzt ein, danach sind Sie angemeldet."
             );
             let title = viewer.say("Set up a sign-in method", "Anmeldemethode einrichten");
-            return PortalPage::new(
-                Layout::Narrow,
-                title,
-                &lead,
-                html! { (offers) ul.else { (self.other_account()) } },
-            );
+            return PortalPage::narrow(title, &lead, html! { (offers) ul.else { (self.other_account()) } });
         }
         let lead = say!(
             viewer.language,
@@ -73,8 +68,7 @@ impl SignInView<'_> {
             @if page.links_to_portal { (main_link(HOME, viewer.say("Manage my sign-in methods", "Anmeldemethoden verwalten"))) }
             ul.else { (self.other_account()) }
         };
-        PortalPage::new(
-            Layout::Narrow,
+        PortalPage::narrow(
             viewer.say("You need a sign-in method", "Sie brauchen eine Anmeldemethode"),
             &lead,
             body,
@@ -90,7 +84,7 @@ impl SignInView<'_> {
             "Das Konto {login} darf diese Anwendung nicht nutzen. Bitten Sie Ihren Helpdesk um Zugriff oder verwenden Sie ein anderes Konto."
         );
         let body = html! { (helpdesk(&self.sign_in.login_page)) ul.else { (self.other_account()) } };
-        PortalPage::new(Layout::Narrow, &title, &lead, body)
+        PortalPage::narrow(&title, &lead, body)
     }
 
     pub(crate) fn continue_as(&self, login: &str) -> PortalPage {
@@ -107,12 +101,7 @@ impl SignInView<'_> {
             "main wide",
             viewer.say("Continue", "Weiter"),
         );
-        PortalPage::new(
-            Layout::Narrow,
-            &title,
-            &lead,
-            html! { div.block { (button) } ul.else { (self.other_account()) } },
-        )
+        PortalPage::narrow(&title, &lead, html! { div.block { (button) } ul.else { (self.other_account()) } })
     }
 
     fn other_account(&self) -> Markup {
@@ -130,7 +119,7 @@ pub(crate) fn not_pending(viewer: Viewer<'_>, restart_url: &str) -> PortalPage {
         "You have already completed it, it has expired, or your browser blocks cookies. Open the application again, or continue here.",
         "Sie ist abgeschlossen oder abgelaufen, oder Ihr Browser blockiert Cookies. Öffnen Sie die Anwendung erneut oder fahren Sie hier fort.",
     );
-    PortalPage::new(Layout::Narrow, title, lead, main_link(restart_url, viewer.say("Continue", "Weiter")))
+    PortalPage::narrow(title, lead, main_link(restart_url, viewer.say("Continue", "Weiter")))
 }
 
 pub(super) fn sign_out(viewer: Viewer<'_>, login: &str, address: &str) -> PortalPage {
@@ -140,12 +129,7 @@ pub(super) fn sign_out(viewer: Viewer<'_>, login: &str, address: &str) -> Portal
         "Sie sind als {login} angemeldet. Um angemeldet zu bleiben, schließen Sie diese Seite."
     );
     let body = html! { div.block { (viewer.button(address, "leave", "main wide", viewer.say("Sign out", "Abmelden"))) } };
-    PortalPage::new(
-        Layout::Narrow,
-        viewer.say("Do you want to sign out?", "Möchten Sie sich abmelden?"),
-        &lead,
-        body,
-    )
+    PortalPage::narrow(viewer.say("Do you want to sign out?", "Möchten Sie sich abmelden?"), &lead, body)
 }
 
 pub(super) fn signed_out(viewer: Viewer<'_>) -> PortalPage {
@@ -153,7 +137,7 @@ pub(super) fn signed_out(viewer: Viewer<'_>) -> PortalPage {
         "Applications that you have opened may keep you signed in. On a shared computer, sign out of each one.",
         "In bereits geöffneten Anwendungen bleiben Sie möglicherweise angemeldet. Melden Sie sich an einem gemeinsam genutzten Computer auch dort ab.",
     );
-    PortalPage::new(Layout::Narrow, viewer.say("You are signed out", "Sie sind abgemeldet"), lead, html! {})
+    PortalPage::narrow(viewer.say("You are signed out", "Sie sind abgemeldet"), lead, html! {})
 }
 
 pub(super) fn no_session(viewer: Viewer<'_>) -> PortalPage {
@@ -161,10 +145,5 @@ pub(super) fn no_session(viewer: Viewer<'_>) -> PortalPage {
         "No session was ended. If you are signed in elsewhere, sign out in that browser.",
         "Es wurde keine Sitzung beendet. Wenn Sie anderswo angemeldet sind, melden Sie sich in jenem Browser ab.",
     );
-    PortalPage::new(
-        Layout::Narrow,
-        viewer.say("No session was found", "Keine Sitzung gefunden"),
-        lead,
-        html! {},
-    )
+    PortalPage::narrow(viewer.say("No session was found", "Keine Sitzung gefunden"), lead, html! {})
 }

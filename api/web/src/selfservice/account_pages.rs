@@ -8,7 +8,7 @@ use tessera_core::decide::selfservice::session::SignOut;
 use tessera_core::decision::Refusal;
 
 use super::context::public_page;
-use super::layout::{HOME, Layout, PortalPage, Viewer};
+use super::layout::{HOME, PortalPage, Viewer};
 
 /// `POST /selfservice/logout`.
 pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
@@ -32,10 +32,5 @@ fn help_page(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
         @if let Some(contact) = contact { p.card.form-card { (contact) } }
         p.block { a.button href=(HOME) { (viewer.say("Back", "Zurück")) } }
     };
-    PortalPage::new(
-        Layout::Narrow,
-        viewer.say("Your help desk can help", "Ihr Helpdesk hilft weiter"),
-        lead,
-        body,
-    )
+    PortalPage::narrow(viewer.say("Your help desk can help", "Ihr Helpdesk hilft weiter"), lead, body)
 }

@@ -13,7 +13,7 @@ use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::secret::SecretText;
 
 use super::context::public_page;
-use super::layout::{Layout, PortalPage, Viewer, helpdesk};
+use super::layout::{PortalPage, Viewer, helpdesk};
 use crate::flow::oidc_url;
 
 /// Returns to the client, or explains why its request cannot be trusted with a redirect.
@@ -58,7 +58,7 @@ fn response_form(viewer: Viewer<'_>, address: &str, fields: &[(String, SecretTex
             button.button.main.wide { (viewer.say("Continue", "Weiter")) }
         }
     };
-    PortalPage::new(Layout::Narrow, viewer.say("Back to the application", "Zurück zur Anwendung"), "", form)
+    PortalPage::narrow(viewer.say("Back to the application", "Zurück zur Anwendung"), "", form)
 }
 
 /// Repeats nothing from the request, because anyone can write its text.
@@ -93,5 +93,5 @@ fn invalid_request(viewer: Viewer<'_>, error: RequestError, info: &LoginPageInfo
     );
     let title =
         viewer.say("The application’s request was rejected", "Die Anfrage der Anwendung wurde abgelehnt");
-    PortalPage::new(Layout::Narrow, title, lead, html! { p.problem.after { (cause) } (helpdesk(info)) })
+    PortalPage::narrow(title, lead, html! { p.problem.after { (cause) } (helpdesk(info)) })
 }

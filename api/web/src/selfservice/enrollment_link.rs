@@ -13,7 +13,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
 
 use super::context::{self, PortalContext, public_page};
-use super::layout::{Layout, PortalPage, Viewer};
+use super::layout::{PortalPage, Viewer};
 use super::verify_token::setup_page;
 use crate::components::hidden_input;
 
@@ -82,12 +82,7 @@ fn enrollment_link_page(viewer: Viewer<'_>, login: &str, key: &str) -> PortalPag
     );
     let content = html! { (hidden_input("key", key)) button.button.main.wide { (viewer.say("Get started", "Beginnen")) } };
     let title = viewer.say("Set up your sign-in method", "Richten Sie Ihre Anmeldung ein");
-    PortalPage::new(
-        Layout::Narrow,
-        title,
-        &lead,
-        viewer.form("/selfservice/link", "follow", "card form-card", &content),
-    )
+    PortalPage::narrow(title, &lead, viewer.form("/selfservice/link", "follow", "card form-card", &content))
 }
 
 /// Renders the page for a used, expired or invalid link.
@@ -98,15 +93,10 @@ fn invalid_link_page(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
         "Der Link ist abgelaufen oder wurde bereits verwendet. Bitten Sie Ihren Helpdesk um einen neuen. Falls Sie den Link nicht selbst verwendet haben, weisen Sie darauf hin.",
     );
     let body = html! { @if let Some(contact) = contact { p.card.form-card { (contact) } } };
-    PortalPage::new(
-        Layout::Narrow,
-        viewer.say("This link is no longer valid", "Dieser Link gilt nicht mehr"),
-        lead,
-        body,
-    )
+    PortalPage::narrow(viewer.say("This link is no longer valid", "Dieser Link gilt nicht mehr"), lead, body)
 }
 
 fn ready_view(viewer: Viewer<'_>, next_steps: Markup) -> PortalPage {
     let lead = viewer.say("Your sign-in method is ready to use.", "Ihre Anmeldemethode ist einsatzbereit.");
-    PortalPage::new(Layout::Narrow, viewer.say("You are all set", "Alles ist eingerichtet"), lead, next_steps)
+    PortalPage::narrow(viewer.say("You are all set", "Alles ist eingerichtet"), lead, next_steps)
 }

@@ -81,6 +81,10 @@ impl PortalPage {
     pub(crate) fn new(layout: Layout, title: &str, lead: &str, body: Markup) -> Self {
         Self { title: title.to_owned(), intro: lead.to_owned(), body, layout }
     }
+
+    pub(crate) fn narrow(title: &str, lead: &str, body: Markup) -> Self {
+        Self::new(Layout::Narrow, title, lead, body)
+    }
 }
 
 #[derive(Clone, Debug, Default)]

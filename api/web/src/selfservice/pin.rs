@@ -5,7 +5,7 @@ use tessera_api_http::say;
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
 use super::form_error::{FormError, error_note};
-use super::layout::{Layout, PortalPage, Viewer};
+use super::layout::{PortalPage, Viewer};
 use crate::components::field;
 
 fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
@@ -67,8 +67,7 @@ pub(crate) fn render(rule: &PinRule, viewer: Viewer<'_>, problem: Option<&FormEr
     };
     let lead = viewer
         .say("The PIN applies to all your sign-in methods.", "Die PIN gilt für alle Ihre Anmeldemethoden.");
-    PortalPage::new(
-        Layout::Narrow,
+    PortalPage::narrow(
         viewer.say("Change your PIN", "PIN ändern"),
         lead,
         viewer.form("/selfservice/pin", "pin", "card form-card", &content),

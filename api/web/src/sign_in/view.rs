@@ -8,7 +8,7 @@ use tessera_core::decide::login::passkey::PasskeyChallenge;
 use crate::components::form::dropdown;
 use crate::components::{Icon, field, hidden_input};
 use crate::selfservice::form_error::{FormError, error_note};
-use crate::selfservice::layout::{Layout, PortalPage, Viewer, invitation_note};
+use crate::selfservice::layout::{PortalPage, Viewer, invitation_note};
 use crate::selfservice::second_factor::view::{FactorForm, passkey_errors};
 use crate::selfservice::token::view::TokenCard;
 
@@ -64,7 +64,7 @@ impl PasswordStep<'_> {
             "Set up and manage your sign-in methods.",
             "Hier richten Sie Ihre Anmeldemethoden ein und verwalten sie.",
         );
-        PortalPage::new(Layout::Narrow, viewer.say("Sign in", "Anmelden"), lead, body)
+        PortalPage::narrow(viewer.say("Sign in", "Anmelden"), lead, body)
     }
 }
 
@@ -138,8 +138,7 @@ impl MfaStep<'_> {
                 (links)
             }
         };
-        PortalPage::new(
-            Layout::Narrow,
+        PortalPage::narrow(
             viewer.say("Verify your identity", "Bestätigen Sie, dass Sie es sind"),
             &lead,
             body,

@@ -30,7 +30,7 @@ use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
 use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::row::full_name;
-use crate::components::form::problem_text;
+use crate::components::form::form_problem;
 use crate::components::group_picker::GroupPicker;
 use crate::components::role::holder_label;
 use crate::layout::Section;
@@ -52,10 +52,9 @@ pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
     };
     match run_action(&mut call, &action, &username).await {
         Ok(reply) => Ok(reply),
-        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, Dialog::parse(&action), &username, Some(problem_text(&refusal))).await
+        Err(failure) => {
+            render_page(&call, Dialog::parse(&action), &username, Some(form_problem(failure)?)).await
         }
-        Err(other) => Err(other),
     }
 }
 
@@ -104,7 +103,7 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
         }
         _ => return Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
     };
-    Ok(Flash { action: flash_action, subject: username, count: 1 }.redirect_to(call, PAGE))
+    Ok(Flash::new(flash_action, username).redirect_to(call, PAGE))
 }
 
 async fn change_role(call: &Call, action: &str, form: RoleForm) -> Result<Reply, Failure> {
@@ -121,7 +120,7 @@ async fn change_role(call: &Call, action: &str, form: RoleForm) -> Result<Reply,
         }
         "role"
     };
-    Ok(Flash { action, subject: &subject, count: 1 }.redirect_to(call, PAGE))
+    Ok(Flash::new(action, &subject).redirect_to(call, PAGE))
 }
 
 /// Returns the page with the enrollment link, if the new administrator needs one.
@@ -151,7 +150,7 @@ async fn sign_in_again(call: &Call, request: AdminLogin) -> Result<Reply, Failur
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
     Ok(match session::begin(&*state, &shared.node.keyring(), &admin, now, shared.settings.lifetime()) {
         Ok((issued, names)) => {
-            let flash = Flash { action: "password", subject: &admin.administrator.login, count: 1 };
+            let flash = Flash::new("password", &admin.administrator.login);
             let redirect = flash.redirect_in_session(&issued.csrf, page);
             shared.settings.cookie_options().set(redirect, &names, &issued.token, &issued.csrf)
         }

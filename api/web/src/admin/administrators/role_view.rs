@@ -10,7 +10,7 @@ use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use super::PAGE;
 use super::role_parts::{change_role_button, parameters, role_summary};
 use super::view::AdministratorsPage;
-use crate::components::form::url_encode;
+use crate::components::form::{alert, cancel_button, url_encode};
 use crate::components::role::holder_label;
 use crate::components::{Form, Icon, button, hidden_input};
 
@@ -85,7 +85,7 @@ impl AdministratorsPage<'_> {
         // Accept only an existing administrator or role holder, so that a crafted link cannot prefill the dialog with
         // an arbitrary name.
         let Some(holder) = holder.filter(|holder| local.is_some() || self.role_of(holder).is_some()) else {
-            return html! { @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } } };
+            return alert(self.problem);
         };
         let fields = html! {
             @for (name, value) in parameters(&holder) { (hidden_input(name, &value)) }
@@ -111,12 +111,12 @@ impl AdministratorsPage<'_> {
     ) -> Markup {
         let content = html! {
             h2 { (title) }
-            @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+            (alert(self.problem))
             (fields)
             (self.form.role_fields(language))
             div.buttons {
                 button.button.main name="action" value=(action) { (language.say("Save", "Speichern")) }
-                a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
+                (cancel_button(language, PAGE))
                 @if has_role {
                     button.button.stop name="action" value="remove-role" formnovalidate { (language.say("Remove role", "Rolle entziehen")) }
                 }

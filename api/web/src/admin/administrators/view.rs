@@ -11,7 +11,7 @@ use super::role_form::RoleForm;
 use super::role_parts::{change_role_button, role_summary};
 use crate::admin::resolvers::view::user_count;
 use crate::admin::settings::view::Tab;
-use crate::components::form::url_encode;
+use crate::components::form::{alert, dialog_buttons, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, button, field, hidden_input};
 use crate::layout::Section;
@@ -167,11 +167,7 @@ impl AdministratorsPage<'_> {
                     }
                 }
                 (Tab::Administrators.links(language))
-                @if self.dialog == Dialog::Closed {
-                    @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
-                } @else {
-                    (self.render_dialog(language))
-                }
+                (self.render_dialog(language))
                 (self.local_section(language))
                 (self.role_sections(language))
                 @if !self.resolvers.is_empty() { (self.resolver_section(language)) }
@@ -243,7 +239,7 @@ impl AdministratorsPage<'_> {
     fn render_dialog(&self, language: Language) -> Markup {
         let username = self.username;
         let (title, text, fields, class, action, verb) = match self.dialog {
-            Dialog::Closed => return html! {},
+            Dialog::Closed => return alert(self.problem),
             Dialog::ChangeRole => return self.change_role_dialog(language),
             Dialog::DirectoryRole => return self.directory_dialog(language),
             Dialog::Add => (
@@ -288,12 +284,9 @@ impl AdministratorsPage<'_> {
         let content = html! {
             h2 { (title) }
             p.soft { (text) }
-            @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+            (alert(self.problem))
             (fields)
-            div.buttons {
-                button.button.(class) name="action" value=(action) { (verb) }
-                a.button href=(if self.may_list { PAGE } else { Section::Dashboard.url() }) { (language.say("Cancel", "Abbrechen")) }
-            }
+            (dialog_buttons(language, class, action, verb, if self.may_list { PAGE } else { Section::Dashboard.url() }))
         };
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }

@@ -14,7 +14,7 @@ use super::view::{ApiKeysPage, Dialog, Draft, Expiry, Key, new_key_page};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
-use crate::components::form::problem_text;
+use crate::components::form::form_problem;
 use crate::layout::Section;
 
 const PAGE: &str = Tab::Keys.url();
@@ -38,10 +38,7 @@ pub(crate) async fn keys(call: Call) -> Result<Reply, Failure> {
     }
     match run_action(&call, &dialog).await {
         Ok(reply) => Ok(reply),
-        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, &dialog, Some(problem_text(&refusal))).await
-        }
-        Err(other) => Err(other),
+        Err(failure) => render_page(&call, &dialog, Some(form_problem(failure)?)).await,
     }
 }
 
@@ -74,7 +71,7 @@ async fn run_action(call: &Call, dialog: &Dialog) -> Result<Reply, Failure> {
             if !call.run_as_action("admins/keys/revoke", RevokeApiKey { name: Some(name.clone()) }).await? {
                 return Err(Refusal::NotFound(format!("API key '{name}' not found")).into());
             }
-            Ok(Flash { action: "revoke", subject: name, count: 1 }.redirect_to(call, PAGE))
+            Ok(Flash::new("revoke", name).redirect_to(call, PAGE))
         }
         Dialog::Closed => Err(Refusal::Invalid("unknown action".to_owned()).into()),
     }

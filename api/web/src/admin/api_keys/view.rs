@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::admin::settings::view::Tab;
-use crate::components::form::{checkbox, dropdown, url_encode};
+use crate::components::form::{alert, checkbox, dialog_buttons, dropdown, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, copyable_secret, field, hidden_input};
 
@@ -116,7 +116,7 @@ impl ApiKeysPage<'_> {
                 }
                 (Tab::Keys.links(language))
                 @match self.dialog {
-                    Dialog::Closed => { @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } } }
+                    Dialog::Closed => { (alert(self.problem)) }
                     Dialog::Create(draft) => { (self.create_dialog(language, draft)) }
                     Dialog::Revoke(name) => { (self.revoke_dialog(language, name)) }
                 }
@@ -170,7 +170,7 @@ impl ApiKeysPage<'_> {
         };
         let content = html! {
             h2 { (language.say("New key", "Neuer Schlüssel")) }
-            @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+            (alert(self.problem))
             (field("name", language.say("Name", "Name"), language.say("Identifies the application in policies and in the audit log.",
                 "Bezeichnet die Anwendung in Richtlinien und im Audit-Log."), None, &name))
             fieldset.scopes {
@@ -184,10 +184,7 @@ impl ApiKeysPage<'_> {
             }
             (checkbox("read", "1", draft.read_only, language.say("Read-only", "Nur Lesezugriff")))
             (field("days", language.say("Valid for", "Gültig für"), "", None, &dropdown("days", &lifetimes, &draft.lifetime_days)))
-            div.buttons {
-                button.button.main name="action" value="create" { (language.say("Create key", "Schlüssel erstellen")) }
-                a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
-            }
+            (dialog_buttons(language, "main", "create", language.say("Create key", "Schlüssel erstellen"), PAGE))
         };
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
@@ -198,12 +195,9 @@ impl ApiKeysPage<'_> {
             p.soft { (language.say("Applications that use this key lose access immediately. This cannot be undone.",
                 "Anwendungen mit diesem Schlüssel verlieren sofort den Zugriff. Das lässt sich nicht rückgängig \
                  machen.")) }
-            @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+            (alert(self.problem))
             (hidden_input("name", name))
-            div.buttons {
-                button.button.stop name="action" value="revoke" { (language.say("Revoke", "Widerrufen")) }
-                a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
-            }
+            (dialog_buttons(language, "stop", "revoke", language.say("Revoke", "Widerrufen"), PAGE))
         };
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }

@@ -33,7 +33,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
             Ok(logo) => {
                 let changes = fields.iter().filter_map(|field| field.change("")).chain(logo).collect();
                 if save(&call, changes, &mut fields).await? {
-                    let flash = Flash { action: "save", subject: title, count: 1 };
+                    let flash = Flash::new("save", title);
                     return Ok(flash.redirect_to(&call, Tab::Branding.url()));
                 }
             }

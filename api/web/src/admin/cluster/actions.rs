@@ -14,7 +14,7 @@ use tessera_node::RunError;
 use super::handler::render_page;
 use super::page::PAGE;
 use crate::admin::flash::Flash;
-use crate::components::form::problem_text;
+use crate::components::form::form_problem;
 
 const COMPARE_TIMEOUT: Duration = Duration::from_secs(8);
 
@@ -70,7 +70,7 @@ pub(crate) async fn compare_node_data(call: Call) -> Result<Reply, Failure> {
         0 => call.page_request.language.say("All nodes", "Alle Knoten"),
         _ => call.page_request.language.say("All reachable nodes", "Alle erreichbaren Knoten"),
     };
-    Ok(Flash { action: "compare", subject, count: 1 }.redirect_to(&call, PAGE))
+    Ok(Flash::new("compare", subject).redirect_to(&call, PAGE))
 }
 
 /// Redirects with a flash message on success, or renders the page with the error.
@@ -83,11 +83,8 @@ async fn report_result(
     match result {
         Ok(()) => {
             let target = say!(call.page_request.language, "Node {node}", "Knoten {node}");
-            Ok(Flash { action, subject: &target, count: 1 }.redirect_to(call, PAGE))
+            Ok(Flash::new(action, &target).redirect_to(call, PAGE))
         }
-        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(call, Some(&problem_text(&refusal))).await
-        }
-        Err(other) => Err(other),
+        Err(failure) => render_page(call, Some(&form_problem(failure)?)).await,
     }
 }

@@ -5,6 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use super::page::PAGE;
+use crate::components::form::cancel_button;
 use crate::components::{Form, field, hidden_input};
 
 #[derive(Clone, Copy, Debug)]
@@ -15,10 +16,6 @@ pub(crate) struct RemoveNodeForm<'a> {
     pub(crate) csrf: &'a str,
 }
 
-fn cancel_link(language: Language) -> Markup {
-    html! { a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) } }
-}
-
 impl RemoveNodeForm<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let node = self.node;
@@ -26,7 +23,7 @@ impl RemoveNodeForm<'_> {
             (hidden_input("node", &node.to_string()))
             div.buttons {
                 button.button.stop { (language.say("Remove permanently", "Endgültig entfernen")) }
-                (cancel_link(language))
+                (cancel_button(language, PAGE))
             }
         };
         html! {

@@ -57,9 +57,7 @@ pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
         Ok(report) if options.dry_run => Ok((impact::of_rollback(&call, request, &report).await?, report)),
         Ok(_) => {
             let subject = ctx.language.say("Configuration", "Konfiguration");
-            return Ok(
-                Flash { action: "roll-back", subject, count: 1 }.redirect_to(&call, Tab::History.url())
-            );
+            return Ok(Flash::new("roll-back", subject).redirect_to(&call, Tab::History.url()));
         }
         Err(failure) => Err(problem_text(&extract_refusal(failure)?)),
     };

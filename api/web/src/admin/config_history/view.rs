@@ -13,7 +13,7 @@ use tessera_core::time::time_zone::Zone;
 
 use crate::admin::settings::view::Tab;
 use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{hidden_input, text, url_encode};
+use crate::components::form::{cancel_button, hidden_input, text, url_encode};
 use crate::components::{Form, Note, Tone, button, field, impact};
 use crate::local_time::localize;
 
@@ -162,7 +162,7 @@ impl HistoryView<'_> {
                  wiederhergestellt.")) }
             div.buttons {
                 button.button.main name=(name) value=(number) { (language.say("Apply changes", "Änderungen anwenden")) }
-                (button("", Tab::History.url(), None, language.say("Cancel", "Abbrechen")))
+                (cancel_button(language, Tab::History.url()))
             }
         };
         Form { action: ROLLBACK_URL, csrf: self.csrf }.wrap("question", &content)

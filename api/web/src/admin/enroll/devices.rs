@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
+use crate::components::form::alert;
 use crate::components::token::{code_list, passkey_errors};
 use crate::components::{Icon, authenticator, hidden_input};
 
@@ -87,7 +88,7 @@ impl Passkey<'_> {
                     (hidden_input("realm", self.owner.1))
                     (hidden_input("action", "register"))
                     (hidden_input("attestationResponse", ""))
-                    @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+                    (alert(self.problem))
                     (passkey_errors(language, duplicate, &wrong_domain))
                     p { (language.say("Insert the key, select Register, then touch the key.", "Stecken Sie den Schlüssel ein, wählen Sie „Registrieren“ und berühren Sie dann den Schlüssel.")) }
                     div.buttons { button.button.main { (Icon::Fingerprint) (language.say("Register", "Registrieren")) } }

@@ -28,7 +28,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::row::{full_name, user_url};
-use crate::components::form::problem_text;
+use crate::components::form::{form_problem, problem_text};
 use crate::components::token::{format_secret, token_url};
 use crate::layout::Section;
 
@@ -49,10 +49,7 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
     };
     match result {
         Ok(reply) => Ok(reply),
-        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            form(&call, Some(&problem_text(&refusal))).await
-        }
-        Err(other) => Err(other),
+        Err(failure) => form(&call, Some(&form_problem(failure)?)).await,
     }
 }
 
@@ -205,7 +202,7 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
         let page = one_time_secrets_page(language, serial, &texts, &back);
         return Ok(ctx.page(language.say("New token", "Neues Token"), &page, None));
     }
-    Ok(Flash { action: "create", subject: serial, count: 1 }.redirect_to(call, &back))
+    Ok(Flash::new("create", serial).redirect_to(call, &back))
 }
 
 /// Creates a link that lets the user enroll the token remotely.
@@ -264,7 +261,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
         Ok(enrolled) => {
             let serial = enrolled.serial.as_str();
             let back = return_url(&login, &realm, serial);
-            return Ok(Flash { action: "create", subject: serial, count: 1 }.redirect_to(call, &back));
+            return Ok(Flash::new("create", serial).redirect_to(call, &back));
         }
         Err(Failure::Refused { refusal, .. }) => problem_text(&refusal),
         Err(other) => return Err(other),
@@ -314,7 +311,7 @@ async fn assign(call: &Call) -> Result<Reply, Failure> {
     let serial = otp_match.unwrap_or(submitted);
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
     call.run_as_action("admin/assign", Assign { serials: vec![serial.clone()], user, pin: None }).await?;
-    Ok(Flash { action: "assign", subject: &serial, count: 1 }.redirect_to(call, &user_url(&realm, &login)))
+    Ok(Flash::new("assign", &serial).redirect_to(call, &user_url(&realm, &login)))
 }
 
 /// Verifies the first code and activates the token, or shows the form again with an error.
@@ -324,7 +321,7 @@ async fn verify_first_code(call: &mut Call) -> Result<Reply, Failure> {
     let back = call.params.text("back").and_then(local_redirect).unwrap_or("/manage/tokens").to_owned();
     let digits = call.params.number("digits")?.unwrap_or(DEFAULT_DIGITS);
     if call.run_as_action("admin/verify", VerifyEnrollment { serial: Some(serial.clone()), otp }).await? {
-        return Ok(Flash { action: "create", subject: &serial, count: 1 }.redirect_to(call, &back));
+        return Ok(Flash::new("create", &serial).redirect_to(call, &back));
     }
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let language = ctx.language;

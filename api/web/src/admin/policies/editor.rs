@@ -17,7 +17,7 @@ use super::dry_run::DryRun;
 use super::model::{FieldError, Policy};
 use super::view::{self, status_badge, url};
 use super::{NEW_POLICY_PATH, lost_rights};
-use crate::components::form::{dropdown, text, url_encode};
+use crate::components::form::{alert, dropdown, text, url_encode};
 use crate::components::group_picker::GroupPicker;
 use crate::components::{Icon, Note, Tone, authenticator, button, field, hidden_input, impact};
 
@@ -95,7 +95,7 @@ impl Editor<'_> {
                 (hidden_input("csrf_token", self.csrf))
                 (hidden_input("seen", self.original_policy))
                 (self.header(language))
-                @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+                (alert(self.problem))
                 @if let Some(found) = self.impact {
                     (impact::confirmation(language, found, &html! { @if found.needs_review() && self.lost_rights.is_empty() {
                         button.button.stop name="action" value=(self.pending_action) { (language.say("Save anyway", "Trotzdem speichern")) }

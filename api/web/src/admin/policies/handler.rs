@@ -148,7 +148,7 @@ async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
         .await
     {
         Ok(PolicyUpdateOutcome::Done) => {
-            Ok(Flash { action: "remove", subject: name, count: 1 }.redirect_to(call, view::POLICIES_PATH))
+            Ok(Flash::new("remove", name).redirect_to(call, view::POLICIES_PATH))
         }
         // The policy was changed concurrently. Show the current version and ask for confirmation again.
         Ok(PolicyUpdateOutcome::Conflict(Some(_))) => Ok(see_other(&format!("{}?ask=remove", url(name)))),
@@ -223,9 +223,7 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
             .await;
     }
     match call.run_as_action("system/setPolicy", update).await {
-        Ok(PolicyUpdateOutcome::Done) => {
-            Ok(Flash { action, subject: "", count: 1 }.redirect_to(call, &url(&name)))
-        }
+        Ok(PolicyUpdateOutcome::Done) => Ok(Flash::new(action, "").redirect_to(call, &url(&name))),
         Ok(PolicyUpdateOutcome::Conflict(current)) => {
             show_conflict(call, draft, current, &dry_run.policy).await
         }

@@ -13,10 +13,10 @@ use super::lost_rights::{self, scope_label};
 use super::model::Policy;
 use super::{NEW_POLICY_PATH, templates};
 use crate::admin::tokens::view::search;
-use crate::components::form::url_encode;
+use crate::components::form::{cancel_button, url_encode};
 use crate::components::role::role_label;
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Tone, button, hidden_input, impact};
+use crate::components::{Form, Icon, Note, Tone, hidden_input, impact};
 
 pub(crate) const POLICIES_PATH: &str = "/manage/policies";
 pub(super) const IMPORT_PATH: &str = "/manage/policies/import";
@@ -258,7 +258,7 @@ pub(crate) fn confirm_removal(
             (hidden_input("seen", version))
             button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
         }))
-        (button("", &address, None, language.say("Cancel", "Abbrechen")))
+        (cancel_button(language, &address))
     };
     let note = Note {
         tone: Tone::Error,

@@ -18,8 +18,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     if call.params.text("action") == Some("unblock") {
         let source = call.params.get_owned("source");
         call.run_as_action(UNBLOCK_ACTION, UnblockSource { source: source.clone() }).await?;
-        let flash =
-            Flash { action: "unblock-source", subject: source.as_deref().unwrap_or_default(), count: 1 };
+        let flash = Flash::new("unblock-source", source.as_deref().unwrap_or_default());
         return Ok(flash.redirect_to(&call, Section::Protection.url()));
     }
     let ctx = AdminContext::open(&call, Section::Protection).await?;

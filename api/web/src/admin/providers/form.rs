@@ -16,7 +16,7 @@ use super::fields::{
 use super::view::url;
 use crate::admin::field_translations;
 use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{checkbox, dropdown, text, url_encode};
+use crate::components::form::{checkbox, dialog_buttons, dropdown, text, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Note, Tone, button, field, hidden_input};
 use crate::layout::Section;
@@ -154,10 +154,7 @@ impl Provider<'_> {
             @if let Some(form) = self.form {
                 fieldset disabled[!self.may_write] { (self.fields(language, form)) }
                 @if self.may_write {
-                    div.buttons {
-                        button.button.main name="action" value="save" { (language.say("Save", "Speichern")) }
-                        (button("", "/manage/messages", None, language.say("Cancel", "Abbrechen")))
-                    }
+                    (dialog_buttons(language, "main", "save", language.say("Save", "Speichern"), "/manage/messages"))
                 }
             } @else {
                 p { (language.say("This provider is password-protected, so its settings are hidden. To change them, call system/setProvider with the password.",
@@ -279,10 +276,7 @@ impl Provider<'_> {
                 (field("managed", language.say("Protection password", "Schutz-Passwort"), "", None,
                     &html! { input.input type="password" name="managed" id="managed" autocomplete="off" required; }))
             }
-            div.buttons {
-                button.button name="action" value="remove" { (language.say("Delete", "Löschen")) }
-                (button("", &self.url(), None, language.say("Cancel", "Abbrechen")))
-            }
+            (dialog_buttons(language, "", "remove", language.say("Delete", "Löschen"), &self.url()))
         };
         let consequence = match (self.is_only_provider, self.channel) {
             (false, _) => language.say(

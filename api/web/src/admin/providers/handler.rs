@@ -21,7 +21,7 @@ use super::form_mapping::{self, Draft};
 use super::view::{ProvidersPage, Row, url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::{Flash, session_csrf};
-use crate::components::form::problem_text;
+use crate::components::form::form_problem;
 use crate::layout::Section;
 
 /// Default provider timeout in seconds.
@@ -135,10 +135,7 @@ impl ProviderContext {
             Ok(ActionOutcome::Reply(reply)) => return Ok(reply),
             Ok(ActionOutcome::Tested(test_result)) => (None, Some(test_result)),
             Ok(ActionOutcome::Failed(problem)) => (Some(problem), None),
-            Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-                (Some(Problem::Refused(problem_text(&refusal))), None)
-            }
-            Err(other) => return Err(other),
+            Err(failure) => (Some(Problem::Refused(form_problem(failure)?)), None),
         };
         let form = draft.map(|draft| draft.redisplay(&self.initial_config())).or_else(|| self.form());
         self.page(&call, form.as_ref(), problem.as_ref(), test_result.as_ref()).await
@@ -180,9 +177,7 @@ impl ProviderContext {
         let page = url(self.channel, &self.name);
         let csrf = session_csrf(call).to_owned();
         let redirect = |keyword, page: &str| {
-            ActionOutcome::Reply(
-                Flash { action: keyword, subject: &self.name, count: 1 }.redirect_in_session(&csrf, page),
-            )
+            ActionOutcome::Reply(Flash::new(keyword, &self.name).redirect_in_session(&csrf, page))
         };
         match (action, draft) {
             ("save", Some(draft)) => {

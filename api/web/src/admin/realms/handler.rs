@@ -119,8 +119,7 @@ async fn run_action(
     let flash_action = match action {
         "remove" => {
             call.run_as_action("system/delRealm", DelRealm { realm: Some(name.to_string()) }).await?;
-            return Ok(Flash { action: "remove", subject: name.as_str(), count: 1 }
-                .redirect_to(call, "/manage/stores"));
+            return Ok(Flash::new("remove", name.as_str()).redirect_to(call, "/manage/stores"));
         }
         "default" => {
             call.run_as_action("system/setDefaultRealm", SetDefaultRealm { realm: Some(name.to_string()) })
@@ -145,7 +144,7 @@ async fn run_action(
             "save"
         }
     };
-    Ok(Flash { action: flash_action, subject: name.as_str(), count: 1 }.redirect_to(call, &page_url))
+    Ok(Flash::new(flash_action, name.as_str()).redirect_to(call, &page_url))
 }
 
 /// Applies the requested change (move up, remove or add) to the realm's resolvers and returns the new list.

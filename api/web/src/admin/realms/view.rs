@@ -9,7 +9,7 @@ use tessera_core::user::RealmName;
 use crate::admin::resolvers::view::{
     ResolverType, breadcrumb_nav, reachability_badge, realm_url, resolver_url,
 };
-use crate::components::form::{dropdown, hidden_input, url_encode};
+use crate::components::form::{cancel_button, dialog_buttons, dropdown, hidden_input, url_encode};
 use crate::components::{Form, Icon, Note, Tone, button, impact};
 
 #[derive(Clone, Debug)]
@@ -80,7 +80,7 @@ impl RealmPage<'_> {
         let buttons = html! {
             (hidden_input("store", change.resolver))
             button.button.stop name="action" value=(change.action) { (language.say("Save anyway", "Trotzdem speichern")) }
-            (button("", &realm_url(self.name), None, language.say("Cancel", "Abbrechen")))
+            (cancel_button(language, &realm_url(self.name)))
         };
         self.form("", &impact::confirmation(language, &change.impact, &buttons))
     }
@@ -238,10 +238,7 @@ impl RealmPage<'_> {
                 h2 { (say!(language, "Delete the realm {name}?", "Den Realm {name} löschen?")) }
                 p { (token_note) @if tokens != Some(0) { (disabled_note) } (resolver_note) }
                 @if let Some(found) = &self.deletion_impact { (impact::render(language, found)) }
-                div.buttons {
-                    button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
-                    (button("", &realm_url(name), None, language.say("Cancel", "Abbrechen")))
-                }
+                (dialog_buttons(language, "stop", "remove", language.say("Delete", "Löschen"), &realm_url(name)))
             },
         )
     }

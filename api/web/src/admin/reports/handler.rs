@@ -21,7 +21,7 @@ use super::view::{EnrolledUsers, RealmCounts, Reports, TrendChart, TrendSection}
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::Timestamp;
-use crate::components::form::problem_text;
+use crate::components::form::{form_problem, problem_text};
 use crate::components::timestamp::RelativeDay;
 use crate::layout::Section;
 
@@ -41,12 +41,9 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         None => None,
         Some("forget") => match delete_old_reports(&call).await {
             Ok((date, _)) => {
-                return Ok(Flash { action: "forget", subject: &date, count: 1 }.redirect_to(&call, PAGE));
+                return Ok(Flash::new("forget", &date).redirect_to(&call, PAGE));
             }
-            Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-                Some(problem_text(&refusal))
-            }
-            Err(other) => return Err(other),
+            Err(failure) => Some(form_problem(failure)?),
         },
         Some(other) => return Err(invalid_param("action", &format!("unknown action '{other}'")).into()),
     };

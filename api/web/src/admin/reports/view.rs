@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use crate::components::form::{dropdown, text, url_encode};
+use crate::components::form::{alert, dialog_buttons, dropdown, text, url_encode};
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field};
 
 /// The dashboard's "Users with a token".
@@ -103,7 +103,7 @@ impl Reports<'_> {
                         (button("", &format!("/reporting/show?outform=csv&status=*&date={}", url_encode(past.from)), None, language.say("Export CSV", "CSV exportieren")))
                     }
                 }
-                @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+                (alert(self.problem))
                 @if let Some(rows) = self.today { (self.current_counts_section(language, rows)) }
                 @if let Some(past) = self.trend { (past.render(language, self.csrf)) }
             }
@@ -304,10 +304,7 @@ fn reporting_disabled_note(language: Language) -> Markup {
 fn purge_dialog(language: Language, day: &str, csrf: &str) -> Markup {
     let content = html! {
         (field("date", language.say("Delete data before", "Daten löschen vor dem"), "", None, &text("date", "date", day)))
-        div.buttons {
-            button.button name="action" value="forget" { (language.say("Delete", "Löschen")) }
-            (button("", PAGE, None, language.say("Cancel", "Abbrechen")))
-        }
+        (dialog_buttons(language, "", "forget", language.say("Delete", "Löschen"), PAGE))
     };
     Note {
         tone: Tone::Warn,

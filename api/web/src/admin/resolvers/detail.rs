@@ -8,7 +8,7 @@ use super::view::{
     ResolverType, breadcrumb_nav, links, reachability_badge, realm_url, resolver_url, user_count,
 };
 use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{self, dropdown};
+use crate::components::form::{self, cancel_button, dialog_buttons, dropdown};
 use crate::components::{Form, Icon, button, field};
 use crate::layout::Section;
 
@@ -98,10 +98,6 @@ impl ResolverPage<'_> {
         Form { action: &resolver_url(self.name), csrf: self.csrf }.wrap("card question boxed", &body)
     }
 
-    fn cancel_button(&self, language: Language) -> Markup {
-        button("", &resolver_url(self.name), None, language.say("Cancel", "Abbrechen"))
-    }
-
     fn move_dialog(&self, language: Language) -> Markup {
         let options: Vec<(&str, &str)> =
             self.migration_targets.iter().map(|name| (name.as_str(), name.as_str())).collect();
@@ -115,10 +111,7 @@ impl ResolverPage<'_> {
             ),
             &html! {
                 (field("to", label, "", None, &dropdown("to", &options, "")))
-                div.buttons {
-                    button.button.main name="action" value="move" { (language.say("Move tokens", "Token verschieben")) }
-                    (self.cancel_button(language))
-                }
+                (dialog_buttons(language, "main", "move", language.say("Move tokens", "Token verschieben"), &resolver_url(self.name)))
             },
         )
     }
@@ -134,10 +127,7 @@ impl ResolverPage<'_> {
             ),
             &html! {
                 (field("to", language.say("New resolver", "Neuer Resolver"), "", None, &dropdown("to", &options, "")))
-                div.buttons {
-                    button.button.main name="action" value="preview-replacement" { (language.say("Preview", "Vorschau")) }
-                    (self.cancel_button(language))
-                }
+                (dialog_buttons(language, "main", "preview-replacement", language.say("Preview", "Vorschau"), &resolver_url(self.name)))
             },
         )
     }
@@ -149,7 +139,7 @@ impl ResolverPage<'_> {
                 div.card.question.boxed {
                     h2 { (say!(language, "{name} is still in use", "{name} wird noch verwendet")) }
                     p { (language.say("Remove it from these realms first: ", "Entfernen Sie den Resolver zuerst aus diesen Realms: ")) (links(language, self.realms, realm_url)) }
-                    div.buttons { (self.cancel_button(language)) }
+                    div.buttons { (cancel_button(language, &resolver_url(self.name))) }
                 }
             };
         }
@@ -168,10 +158,7 @@ impl ResolverPage<'_> {
             &say!(language, "Delete {name}?", "{name} löschen?"),
             text,
             &html! {
-                div.buttons {
-                    button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
-                    (self.cancel_button(language))
-                }
+                (dialog_buttons(language, "stop", "remove", language.say("Delete", "Löschen"), &resolver_url(self.name)))
             },
         )
     }

@@ -92,7 +92,7 @@ async fn create_realm(call: &Call) -> Result<Reply, Failure> {
         return Err(invalid_param("stores", "choose at least one resolver").into());
     }
     set_realm(call, &name, &specs).await?;
-    Ok(Flash { action: "create", subject: name.as_str(), count: 1 }.redirect_to(call, "/manage/stores"))
+    Ok(Flash::new("create", name.as_str()).redirect_to(call, "/manage/stores"))
 }
 
 /// Parses a realm name and checks that it is unused, because `SetRealm` would overwrite an existing realm.

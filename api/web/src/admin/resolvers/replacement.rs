@@ -10,6 +10,7 @@ use tessera_core::decide::users::resolver::{ReplaceResolver, Replacement};
 
 use super::view::resolver_url;
 use crate::admin::context::AdminContext;
+use crate::components::form::dialog_buttons;
 use crate::components::{Form, button, hidden_input};
 
 /// The number of names in one list. `tessera resolver replace --json` has all.
@@ -40,10 +41,7 @@ pub(super) async fn page(
                         "Trotz dieser Probleme ersetzen")) }
                 }
             }
-            div.buttons {
-                button.button.main name="action" value="replace" { (language.say("Replace", "Ersetzen")) }
-                (button("", &resolver_url(old), None, language.say("Cancel", "Abbrechen")))
-            }
+            (dialog_buttons(language, "main", "replace", language.say("Replace", "Ersetzen"), &resolver_url(old)))
         } @else {
             div.buttons { (button("main", &resolver_url(&new), None, language.say("Done", "Fertig"))) }
         }

@@ -8,7 +8,7 @@ use tessera_core::resolver::failure::ResolverFailure;
 
 use super::view::{ResolverType, user_count};
 use super::{error_advice, fields};
-use crate::components::form::{dropdown, text};
+use crate::components::form::{alert, dropdown, text};
 use crate::components::{Note, Tone, field};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -66,7 +66,7 @@ impl NameAndRealm {
         let new_realm_label = language.say("New realm", "Neuer Realm");
         let none = language.say("None yet", "Noch keiner");
         html! {
-            @if let Some(problem) = &self.problem { p.problem role="alert" { (problem) } }
+            (alert(self.problem.as_deref()))
             @if let Some(realms) = &self.realms {
                 @let known = realms.iter().map(|name| (name.as_str(), name.as_str()));
                 @let all: Vec<(&str, &str)> = known.chain([(NEW_REALM, new_realm_label), ("", none)]).collect();

@@ -6,7 +6,7 @@ use tessera_api_http::say;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
 
 use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{checkbox, text, url_encode};
+use crate::components::form::{cancel_button, checkbox, text, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Tone, button, field};
 use crate::layout::Section;
@@ -298,7 +298,7 @@ impl ResolversPage<'_> {
             }
             div.buttons {
                 button.button.main name="action" value="realm" { (language.say("Create realm", "Realm anlegen")) }
-                @if self.realms.iter().any(|realm| !realm.is_admin) { (button("", "/manage/stores", None, language.say("Cancel", "Abbrechen"))) }
+                @if self.realms.iter().any(|realm| !realm.is_admin) { (cancel_button(language, "/manage/stores")) }
             }
         };
         Form { action: "/manage/stores", csrf: self.csrf }.wrap("card question boxed", &content)

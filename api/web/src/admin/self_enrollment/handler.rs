@@ -24,8 +24,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         };
         match call.run_as_action("system/setSelfEnrollment", request.clone()).await {
             Ok(()) => {
-                return Ok(Flash { action: "save", subject: title, count: 1 }
-                    .redirect_to(&call, Section::SelfService.url()));
+                return Ok(Flash::new("save", title).redirect_to(&call, Section::SelfService.url()));
             }
             Err(failure) => rejected = Some((request, problem_text(&extract_refusal(failure)?))),
         }

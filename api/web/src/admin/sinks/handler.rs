@@ -13,16 +13,14 @@ use tessera_core::user::RealmName;
 use super::view::{Dialog, PAGE, SinkForm, SinksPage, clear_parameter, new_secret_page};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::form::problem_text;
+use crate::components::form::form_problem;
 use crate::layout::Section;
 
 pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let Some(action) = call.params.get_owned("action") else { return render_page(&call, None, None).await };
     match run_action(&mut call, &action).await {
-        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, None, Some(&problem_text(&refusal))).await
-        }
-        other => other,
+        Ok(reply) => Ok(reply),
+        Err(failure) => render_page(&call, None, Some(&form_problem(failure)?)).await,
     }
 }
 
@@ -53,7 +51,7 @@ async fn run_action(call: &mut Call, action: &str) -> Result<Reply, Failure> {
         }
         _ => return Err(Refusal::Invalid("unknown action".to_owned()).into()),
     }
-    Ok(Flash { action, subject: &name, count: 1 }.redirect_to(call, PAGE))
+    Ok(Flash::new(action, &name).redirect_to(call, PAGE))
 }
 
 fn submitted_form(params: &Params) -> SinkForm {

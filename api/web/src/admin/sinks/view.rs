@@ -7,7 +7,7 @@ use tessera_api_ops::sinks::TestOutcome;
 use tessera_core::decide::system::sinks::SinkStatus;
 use tessera_core::record::SinkSecret;
 
-use crate::components::form::{self, checkbox, dropdown, url_encode};
+use crate::components::form::{self, alert, checkbox, dialog_buttons, dropdown, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Tone, button, copyable_secret, field, hidden_input};
 use crate::layout::Section;
@@ -124,7 +124,7 @@ impl SinksPage<'_> {
     }
 
     fn render_dialog(&self, language: Language) -> Markup {
-        let problem = html! { @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } } };
+        let problem = alert(self.problem);
         let save = language.say("Save", "Speichern");
         let (title, fields, action, verb) = match &self.dialog {
             Dialog::Closed => return problem,
@@ -150,10 +150,7 @@ impl SinksPage<'_> {
         };
         let content = html! {
             h2 { (title) } (problem) (fields)
-            div.buttons {
-                button.button.(if action == "remove" { "stop" } else { "main" }) name="action" value=(action) { (verb) }
-                a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
-            }
+            (dialog_buttons(language, if action == "remove" { "stop" } else { "main" }, action, verb, PAGE))
         };
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }

@@ -12,7 +12,7 @@ use super::view::{Subscription, SubscriptionPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
-use crate::components::form::problem_text;
+use crate::components::form::form_problem;
 use crate::layout::Section;
 use crate::local_time::localize;
 
@@ -31,12 +31,9 @@ pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
     match result {
         Ok(action) => {
             let target = Tab::Subscription.name(call.page_request.language);
-            Ok(Flash { action, subject: target, count: 1 }.redirect_to(&call, Tab::Subscription.url()))
+            Ok(Flash::new(action, target).redirect_to(&call, Tab::Subscription.url()))
         }
-        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, Some(problem_text(&refusal))).await
-        }
-        Err(other) => Err(other),
+        Err(failure) => render_page(&call, Some(form_problem(failure)?)).await,
     }
 }
 

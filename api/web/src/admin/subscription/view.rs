@@ -6,6 +6,7 @@ use tessera_api_http::say;
 use tessera_core::configuration::subscription_file::Volume;
 
 use crate::admin::settings::view::Tab;
+use crate::components::form::{alert, dialog_buttons};
 use crate::components::{Form, Note, Timestamp, Tone, button, hidden_input};
 
 const PAGE: &str = "/manage/subscription";
@@ -56,7 +57,7 @@ impl SubscriptionPage<'_> {
                 form.question.card.ask method="post" action=(PAGE) enctype="multipart/form-data" {
                     (hidden_input("csrf_token", self.csrf))
                     h2 { (title) }
-                    @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+                    (alert(self.problem))
                     div.field {
                         label for="license" { (language.say("Subscription file", "Subskriptionsdatei")) }
                         input.input type="file" name="license" id="license" accept=".pem,.txt,.lic" aria-describedby="license-help";
@@ -78,10 +79,7 @@ impl SubscriptionPage<'_> {
             h2 { (language.say("Remove the subscription?", "Subskription entfernen?")) }
             p.soft { (language.say("No features are affected. To reinstall the subscription, you will need the file.",
                 "Alle Funktionen bleiben verfügbar. Um die Subskription erneut einzuspielen, brauchen Sie die Datei.")) }
-            div.buttons {
-                button.button.stop name="action" value="remove" { (language.say("Remove", "Entfernen")) }
-                a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
-            }
+            (dialog_buttons(language, "stop", "remove", language.say("Remove", "Entfernen"), PAGE))
         };
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }

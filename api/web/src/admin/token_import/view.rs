@@ -9,7 +9,7 @@ use tessera_core::import::format::Format;
 use tessera_core::import::notes::ImportNotes;
 
 use super::problems::{line_errors, notes, table_fields};
-use crate::components::form::{dropdown, text};
+use crate::components::form::{alert, cancel_button, dropdown, text};
 use crate::components::token::TokenTypeLabel;
 use crate::components::{Icon, Note, Tone, button, field, hidden_input};
 
@@ -82,7 +82,7 @@ impl Import<'_> {
             div.work.person {
                 div.head {
                     h1 { (language.say("Import tokens", "Token importieren")) }
-                    (button("", "/manage/tokens", None, language.say("Cancel", "Abbrechen")))
+                    (cancel_button(language, "/manage/tokens"))
                 }
                 (progress(language))
                 form.import #import method="post" action="/manage/tokens/import" enctype="multipart/form-data" data-upload {
@@ -103,7 +103,7 @@ impl Import<'_> {
 
     fn result(&self, language: Language) -> Markup {
         html! {
-            @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+            (alert(self.problem))
             @if self.must_reselect_file && !self.file.is_empty() {
                 p { (language.say("Select the same file again to continue.",
                     "Wählen Sie dieselbe Datei erneut aus, um fortzufahren.")) }

@@ -6,7 +6,7 @@ use tessera_api_http::say;
 
 use super::view::{Owner, TokenPermissions};
 use crate::components::audit_event::{self, RecentEvents};
-use crate::components::form::{checkbox, dropdown, text, url_encode};
+use crate::components::form::{alert, checkbox, dialog_buttons, dropdown, text, url_encode};
 use crate::components::token::{State, TokenTypeLabel, last_token_notice, undo_notice};
 use crate::components::{Form, Icon, Timestamp, Tone, button, field, hidden_input};
 
@@ -128,7 +128,7 @@ impl TokenDetail<'_> {
                     a.button.round href=(if self.return_url.is_empty() { "/manage/tokens" } else { self.return_url })
                         aria-label=(language.say("Close", "Schließen")) { (Icon::Cross) }
                 }
-                @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+                (alert(self.problem))
                 @if self.dialog == Dialog::Closed {
                     (self.status_note(language))
                     (self.recent_activity(language))
@@ -285,9 +285,7 @@ impl TokenDetail<'_> {
     }
 
     fn render_dialog(&self, language: Language) -> Markup {
-        let cancel = html! {
-            a.button href=(if self.return_url.is_empty() { self.url() } else { self.return_url.to_owned() }) { (language.say("Cancel", "Abbrechen")) }
-        };
+        let back = if self.return_url.is_empty() { self.url() } else { self.return_url.to_owned() };
         let dialog_form =
             |title: &str, text: &str, fields: &Markup, (class, action, verb): (&str, &str, &str)| {
                 self.form(
@@ -296,7 +294,7 @@ impl TokenDetail<'_> {
                         h3 { (title) }
                         @if !text.is_empty() { p.soft { (text) } }
                         (fields)
-                        div.buttons { button.button.(class) name="action" value=(action) { (verb) } (cancel) }
+                        (dialog_buttons(language, class, action, verb, &back))
                     },
                 )
             };

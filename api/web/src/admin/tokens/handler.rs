@@ -20,7 +20,7 @@ use super::{actions, bulk, lost};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::form::problem_text;
+use crate::components::form::form_problem;
 use crate::components::pager::{Pager, page_number};
 use crate::components::token::token_url;
 use crate::layout::Section;
@@ -53,10 +53,9 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
     };
     match run_action(&mut call, &serial, &action, &back).await {
         Ok(reply) => Ok(reply),
-        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, &serial, &back, Some((Dialog::parse(&action), problem_text(&refusal)))).await
+        Err(failure) => {
+            render_page(&call, &serial, &back, Some((Dialog::parse(&action), form_problem(failure)?))).await
         }
-        Err(other) => Err(other),
     }
 }
 
@@ -87,7 +86,7 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
         _ => actions::apply(call, action, serial).await?,
     }
     let page = if action == "remove" && back.is_empty() { "/manage/tokens" } else { page };
-    Ok(Flash { action, subject: serial, count: 1 }.redirect_with_undo(call, page))
+    Ok(Flash::new(action, serial).redirect_with_undo(call, page))
 }
 
 async fn token(call: &Call, serial: &str) -> Result<TokenRow, Failure> {

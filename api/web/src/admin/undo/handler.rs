@@ -96,7 +96,7 @@ pub(crate) async fn purge(call: Call) -> Result<Reply, Failure> {
     let serial = call.params.required("serial")?;
     if call.params.has("action") {
         call.run_as_action("admin/purge", Purge { serial: Some(serial.to_owned()) }).await?;
-        return Ok(Flash { action: "purge", subject: serial, count: 1 }.redirect_to(&call, "/manage/undo"));
+        return Ok(Flash::new("purge", serial).redirect_to(&call, "/manage/undo"));
     }
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     ctx.require_permission("admin/remove")?;

@@ -10,6 +10,7 @@ use tessera_core::decide::undo::restore::RestoredBatch;
 
 use super::list::{describe, parameters, title, token_count};
 use crate::components::breadcrumbs::breadcrumbs;
+use crate::components::form::dialog_buttons;
 use crate::components::{Form, Note, Tone, button, hidden_input};
 use crate::layout::Section;
 
@@ -18,10 +19,6 @@ const LISTED_TOKENS_MAX: usize = 100;
 fn page(language: Language, heading: &str, content: &Markup) -> Markup {
     let parents = [("/manage/tokens", Section::Tokens.name(language)), ("/manage/undo", title(language))];
     html! { div.work.undo { div { (breadcrumbs(&parents, "")) h1 { (heading) } } (content) } }
-}
-
-fn cancel_button(language: Language) -> Markup {
-    button("", "/manage/undo", None, language.say("Cancel", "Abbrechen"))
 }
 
 pub(super) struct PreviewPage<'a> {
@@ -51,10 +48,7 @@ impl PreviewPage<'_> {
             p { (language.say("The tokens return to their earlier state. Used codes, ended sessions and revoked invitations stay invalid. Tokens that have changed since are skipped.",
                 "Die Token erhalten ihren früheren Zustand. Verwendete Codes, beendete Sitzungen und widerrufene Einladungen bleiben ungültig. Seither geänderte Token werden übersprungen.")) }
             @for (name, value) in parameters(self.filter) { (hidden_input(name, &value)) }
-            div.buttons {
-                button.button.main name="action" value="restore" { (language.say("Restore", "Wiederherstellen")) }
-                (cancel_button(language))
-            }
+            (dialog_buttons(language, "main", "restore", language.say("Restore", "Wiederherstellen"), "/manage/undo"))
         };
         let content = html! {
             (Form { action: "/manage/undo/review", csrf: self.csrf }.wrap("card stack", &form))
@@ -136,10 +130,7 @@ pub(super) fn purge_dialog(language: Language, serial: &str, csrf: &str) -> Mark
         p { (language.say("The token with this serial and all kept copies are deleted. This cannot be undone. Existing backups still contain it.",
             "Das Token mit dieser Seriennummer und alle Kopien werden gelöscht. Das lässt sich nicht rückgängig machen. Vorhandene Backups enthalten es weiterhin.")) }
         (hidden_input("serial", serial))
-        div.buttons {
-            button.button.stop name="action" value="purge" { (language.say("Purge", "Endgültig löschen")) }
-            (cancel_button(language))
-        }
+        (dialog_buttons(language, "stop", "purge", language.say("Purge", "Endgültig löschen"), "/manage/undo"))
     };
     let heading = say!(language, "Purge {serial}?", "{serial} endgültig löschen?");
     page(language, &heading, &Form { action: "/manage/undo/purge", csrf }.wrap("card stack", &form))

@@ -174,7 +174,7 @@ async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) ->
         _ => return Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
     }
     let action = if action == "enable" { "unblock" } else { action };
-    Ok(Flash { action, subject: &user.user, count: 1 }.redirect_with_undo(call, page))
+    Ok(Flash::new(action, &user.user).redirect_with_undo(call, page))
 }
 
 /// Returns `None` if a resolver is unavailable.

@@ -9,6 +9,7 @@ use tessera_core::resolver::resolver_name::{ADMIN_REALM, name_of};
 
 use super::view::UserPage;
 use crate::components::button;
+use crate::components::form::dialog_buttons;
 use crate::components::status::StatusStyle;
 
 impl UserPage<'_> {
@@ -69,10 +70,7 @@ impl UserPage<'_> {
             @if !other_realms.is_empty() {
                 p { (say!(language, "These realms have the same users, and need their own block: {0}.", "Diese Realms haben dieselben Benutzer und sind einzeln zu blockieren: {0}.", other_realms.join(", "))) }
             }
-            div.buttons {
-                button.button.stop name="action" value="block-user" { (language.say("Block", "Blockieren")) }
-                (button("", &self.url(), None, language.say("Cancel", "Abbrechen")))
-            }
+            (dialog_buttons(language, "stop", "block-user", language.say("Block", "Blockieren"), &self.url()))
         };
         html! {
             div.work.undo {

@@ -13,7 +13,7 @@ use super::networks;
 use crate::admin::tokens::view::TokenPermissions;
 use crate::components::audit_event::{self, RecentEvents};
 use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::url_encode;
+use crate::components::form::{dialog_buttons, url_encode};
 use crate::components::token::{State, TokenTypeLabel, undo_notice};
 use crate::components::{Form, Icon, Timestamp, button, hidden_input};
 use crate::layout::Section;
@@ -165,10 +165,7 @@ impl UserPage<'_> {
             p { (language.say("To keep the user out even where no token is required, block them instead.",
                 "Soll sich der Benutzer auch ohne Token nicht anmelden können, blockieren Sie ihn stattdessen.")) }
             ul { @for item in self.tokens { li { (item.kind.name(language)) " " span.soft { (item.serial) } } } }
-            div.buttons {
-                button.button.stop name="action" value="block" { (language.say("Disable", "Deaktivieren")) }
-                (button("", &self.url(), None, language.say("Cancel", "Abbrechen")))
-            }
+            (dialog_buttons(language, "stop", "block", language.say("Disable", "Deaktivieren"), &self.url()))
         };
         html! {
             div.work.undo {

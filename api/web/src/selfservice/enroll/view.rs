@@ -164,8 +164,7 @@ impl EnrollForm<'_> {
             button.button.main.wide { (if self.code == "tan" { viewer.say("Show my codes", "Codes anzeigen") } else { viewer.say("Set up", "Einrichten") }) }
         };
         let (_, (name, hint)) = type_label(viewer, self.code);
-        PortalPage::new(
-            Layout::Narrow,
+        PortalPage::narrow(
             name,
             &format!("{hint}."),
             viewer.form(&viewer.flow.url(&format!("new/{}", self.code)), "begin", "card form-card", &content),

@@ -4,7 +4,7 @@ use maud::html;
 
 use crate::components::form::text;
 use crate::components::{Note, Tone, field, hidden_input};
-use crate::selfservice::layout::{Layout, PortalPage, Viewer};
+use crate::selfservice::layout::{PortalPage, Viewer};
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct TestLoginPage<'a> {
@@ -65,6 +65,6 @@ impl TestLoginPage<'_> {
             "This is a real login: it uses up the code, and a wrong code counts as a failed attempt.",
             "Dies ist eine echte Anmeldung: Der Code wird verbraucht, ein falscher zählt als Fehlversuch.",
         );
-        PortalPage::new(Layout::Narrow, viewer.say("Test a login", "Anmeldung testen"), lead, body)
+        PortalPage::narrow(viewer.say("Test a login", "Anmeldung testen"), lead, body)
     }
 }

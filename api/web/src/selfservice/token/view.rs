@@ -94,12 +94,7 @@ impl TokenCard {
         } else {
             viewer.say("Test your sign-in method", "Methode testen")
         };
-        PortalPage::new(
-            Layout::Narrow,
-            title,
-            format!("{} {}", self.name(viewer.language), self.target).trim(),
-            body,
-        )
+        PortalPage::narrow(title, format!("{} {}", self.name(viewer.language), self.target).trim(), body)
     }
 }
 

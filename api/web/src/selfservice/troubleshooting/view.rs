@@ -104,5 +104,5 @@ pub(crate) fn resync(
         "Ihre App oder Ihr Token ist möglicherweise nicht synchron. Geben Sie zwei aufeinanderfolgende \
          Codes ein.",
     );
-    PortalPage::new(Layout::Narrow, viewer.say("Resync your codes", "Codes synchronisieren"), lead, body)
+    PortalPage::narrow(viewer.say("Resync your codes", "Codes synchronisieren"), lead, body)
 }

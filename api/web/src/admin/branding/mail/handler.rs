@@ -35,7 +35,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         let parts = fields.iter().zip(MailPart::ALL);
         let changes = parts.filter_map(|(field, part)| field.change(template.default_text(part))).collect();
         if save(&call, changes, &mut fields).await? {
-            return Ok(Flash { action: "save", subject: title, count: 1 }.redirect_to(&call, &mail_url(kind)));
+            return Ok(Flash::new("save", title).redirect_to(&call, &mail_url(kind)));
         }
     }
     let [subject, body] = &fields;

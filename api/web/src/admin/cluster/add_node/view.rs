@@ -6,6 +6,7 @@ use tessera_api_http::say;
 
 use crate::admin::cluster::nodes::view::{JoiningNode, Stage};
 use crate::admin::cluster::page::PAGE;
+use crate::components::form::cancel_button;
 use crate::components::{Form, Note, Timestamp, Tone, button, field, hidden_input};
 
 #[derive(Clone, Debug, Default)]
@@ -39,7 +40,7 @@ impl HostForm<'_> {
             (field("host", label, help, self.problem, &input))
             div.buttons {
                 button.button.main { (language.say("Show commands", "Befehle anzeigen")) }
-                a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
+                (cancel_button(language, PAGE))
             }
         };
         html! {

@@ -13,7 +13,7 @@ use tessera_node::KeyStatus;
 use super::view::{ClusterKeysPage, RotationStep, Row};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::form::problem_text;
+use crate::components::form::form_problem;
 use crate::layout::Section;
 
 /// `GET /manage/cluster/keys`.
@@ -27,13 +27,9 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
     match rotate_key(&call).await {
         Ok((_, KeyId(key))) => {
             let target = say!(call.page_request.language, "Key {key}", "Schlüssel {key}");
-            Ok(Flash { action: "switch", subject: &target, count: 1 }
-                .redirect_to(&call, "/manage/cluster/keys"))
+            Ok(Flash::new("switch", &target).redirect_to(&call, "/manage/cluster/keys"))
         }
-        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, Some(&problem_text(&refusal))).await
-        }
-        Err(other) => Err(other),
+        Err(failure) => render_page(&call, Some(&form_problem(failure)?)).await,
     }
 }
 

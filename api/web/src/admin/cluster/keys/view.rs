@@ -6,6 +6,7 @@ use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
 
 use crate::admin::cluster::page::PAGE;
+use crate::components::form::alert;
 use crate::components::{Form, Note, Tone, hidden_input};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,7 +64,7 @@ impl ClusterKeysPage<'_> {
                          währenddessen weiter möglich.",
                     ))
                 }
-                @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+                (alert(self.problem))
                 div.person #keys data-again="/manage/cluster/keys" {
                     (self.step(language))
                     (self.table(language))

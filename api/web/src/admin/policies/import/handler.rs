@@ -18,7 +18,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::policies::handler::{PolicySearch, page_with_flash};
 use crate::admin::policies::{self, convert};
-use crate::components::form::problem_text;
+use crate::components::form::form_problem;
 use crate::layout::Section;
 
 pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
@@ -42,10 +42,7 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
     };
     let (preview, problem) = match outcome {
         Ok(preview) => (preview, None),
-        Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            (None, Some(problem_text(&refusal)))
-        }
-        Err(other) => return Err(other),
+        Err(failure) => (None, Some(form_problem(failure)?)),
     };
     let content = Import { preview: preview.as_ref(), problem: problem.as_deref(), csrf: &ctx.csrf };
     let content = found

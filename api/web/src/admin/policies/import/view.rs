@@ -10,6 +10,7 @@ use crate::admin::policies::dry_run::policy_editors_note;
 use crate::admin::policies::lost_rights;
 use crate::admin::policies::model::Policy;
 use crate::admin::policies::view::{IMPORT_PATH, POLICIES_PATH};
+use crate::components::form::{alert, dialog_buttons};
 use crate::components::{Form, button, hidden_input, impact};
 
 #[derive(Clone, Debug)]
@@ -44,7 +45,7 @@ impl Import<'_> {
         html! {
             div.rule {
                 h1 { (language.say("Import policies", "Richtlinien importieren")) }
-                @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+                (alert(self.problem))
                 @match self.preview { Some(preview) => (self.preview(language, preview)), None => (self.upload_form(language)) }
             }
         }
@@ -58,11 +59,7 @@ impl Import<'_> {
             form.question method="post" action=(IMPORT_PATH) enctype="multipart/form-data" {
                 (hidden_input("csrf_token", self.csrf))
                 input.input type="file" name="file" required aria-label=(language.say("File", "Datei"));
-                div.buttons {
-                    button.button.main name="action" value="preview" { (language.say("Preview changes",
-                        "Vorschau anzeigen")) }
-                    (button("", POLICIES_PATH, None, language.say("Cancel", "Abbrechen")))
-                }
+                (dialog_buttons(language, "main", "preview", language.say("Preview changes", "Vorschau anzeigen"), POLICIES_PATH))
             }
         }
     }

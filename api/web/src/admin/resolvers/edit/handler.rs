@@ -173,7 +173,7 @@ async fn count_users(call: &Call, view: &ResolverView) -> Result<Option<u64>, Fa
 async fn remove(call: &Call, name: &str) -> Result<Option<Reply>, Failure> {
     let request = DelResolver { resolver: Some(name.to_owned()) };
     call.run_as_action("system/delResolver", Checked { request, is_strict: true }).await?;
-    Ok(Some(Flash { action: "remove", subject: name, count: 1 }.redirect_to(call, "/manage/stores")))
+    Ok(Some(Flash::new("remove", name).redirect_to(call, "/manage/stores")))
 }
 
 async fn migrate(call: &Call, name: &str) -> Result<Option<Reply>, Failure> {
@@ -298,7 +298,7 @@ impl EditPage {
             None => ("create", "/manage/stores".to_owned()),
             Some(_) => ("save", resolver_url(&name)),
         };
-        Ok(Flash { action, subject: &name, count: 1 }.redirect_to(call, &page))
+        Ok(Flash::new(action, &name).redirect_to(call, &page))
     }
 }
 

@@ -118,7 +118,7 @@ async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Re
         return Ok(saved_without_realm_reply(ctx, name, &extract_refusal(problem)?));
     }
     let page = if is_new { "/manage/stores".to_owned() } else { resolver_url(name) };
-    Ok(Flash { action: "people", subject: name, count: 1 }.redirect_to(call, &page))
+    Ok(Flash::new("people", name).redirect_to(call, &page))
 }
 
 async fn run(call: &Call, name: &str, users: Vec<ManagedUser>, dry_run: bool) -> Result<UserDiff, Failure> {

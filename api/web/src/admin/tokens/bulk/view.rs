@@ -5,6 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::tokens::consequences::Consequences;
 
+use crate::components::form::dialog_buttons;
 use crate::components::token::{last_token_notice, undo_notice};
 use crate::components::{Form, field, hidden_input};
 
@@ -115,10 +116,7 @@ impl Confirmation<'_> {
                 (field("number", &say!(language, "Type {count} to confirm", "Geben Sie zur Bestätigung {count} ein"), "",
                     self.count_mismatch.then_some(problem), &input))
             }
-            div.buttons {
-                button.button.stop name="action" value=(action) { (language.say(english, german)) }
-                a.button href=(self.return_url) { (language.say("Cancel", "Abbrechen")) }
-            }
+            (dialog_buttons(language, "stop", action, language.say(english, german), self.return_url))
         };
         html! {
             div.work.person {

@@ -18,7 +18,7 @@ use crate::admin::flash::Flash;
 use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::row;
 use crate::components::Icon;
-use crate::components::form::problem_text;
+use crate::components::form::form_problem;
 use crate::components::timestamp::format_absolute;
 use crate::components::token::TokenTypeLabel;
 use crate::layout::Section;
@@ -37,10 +37,8 @@ pub(crate) async fn page(call: &Call, shown: &[TokenRow], back: &str) -> Result<
     let mut problem = None;
     if call.params.has("action") {
         match submit(call, &ctx, &tokens, back).await {
-            Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-                problem = Some(problem_text(&refusal));
-            }
-            result => return result,
+            Ok(reply) => return Ok(reply),
+            Err(failure) => problem = Some(form_problem(failure)?),
         }
     }
     let selected = if problem.is_some() { call.params.list("lost") } else { suggestion(shown, &tokens) };

@@ -10,7 +10,7 @@ use tessera_core::decide::tokens::losttoken::Replacement;
 use tessera_core::decide::tokens::losttoken::{DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS};
 use tessera_core::decide::tokens::show::TokenRow;
 
-use crate::components::form::dropdown;
+use crate::components::form::{alert, dialog_buttons, dropdown};
 use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Form, Note, Tone, button, copyable_secret, field};
 
@@ -40,7 +40,7 @@ pub(super) struct LostForm<'a> {
 impl LostForm<'_> {
     pub(super) fn render(&self, language: Language) -> Markup {
         let content = html! {
-            @if let Some(problem) = &self.problem { p.problem role="alert" { (problem) } }
+            (alert(self.problem.as_deref()))
             fieldset.stack {
                 legend.label { (language.say("Which methods were on the device?", "Welche Methoden waren auf dem Gerät?")) }
                 @for Method { token, kind, state, is_selected } in &self.methods {
@@ -58,10 +58,7 @@ impl LostForm<'_> {
             }
             (self.replacement(language))
             (self.limits(language))
-            div.buttons {
-                button.button.main name="action" value="lost" { (language.say("Confirm the loss", "Verlust bestätigen")) }
-                (button("", self.back, None, language.say("Cancel", "Abbrechen")))
-            }
+            (dialog_buttons(language, "main", "lost", language.say("Confirm the loss", "Verlust bestätigen"), self.back))
         };
         html! {
             div.work.undo {
