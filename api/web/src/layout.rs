@@ -30,6 +30,15 @@ pub(crate) enum Section {
     Cluster,
 }
 
+struct SectionEntry {
+    url: &'static str,
+    icon: Icon,
+    /// The second key of the keyboard shortcut. The first key is always `g`.
+    key: &'static str,
+    /// The CSS class that scopes the section's styles, so that sections can reuse class names.
+    class: &'static str,
+}
+
 impl Section {
     pub(crate) const PRIMARY: [Self; 6] =
         [Self::Dashboard, Self::Applications, Self::Tokens, Self::Users, Self::Audit, Self::Reports];
@@ -45,85 +54,29 @@ impl Section {
     ];
     pub(crate) const ADVANCED: [Self; 1] = [Self::Policies];
 
-    const fn icon(self) -> Icon {
-        match self {
-            Self::Dashboard => Icon::Tiles,
-            Self::Applications => Icon::Window,
-            Self::Tokens => Icon::Token,
-            Self::Users => Icon::People,
-            Self::Policies => Icon::Shield,
-            Self::Audit => Icon::Lines,
-            Self::Reports => Icon::Chart,
-            Self::Resolvers => Icon::Database,
-            Self::Protection => Icon::Lock,
-            Self::SelfService => Icon::Phone,
-            Self::Messages => Icon::Message,
-            Self::Sinks => Icon::Swap,
-            Self::Administrators => Icon::Key,
-            Self::Settings => Icon::Sliders,
-            Self::Cluster => Icon::Cluster,
-        }
-    }
-
-    /// Returns the CSS class that scopes this section's styles, so that sections can reuse class names.
-    const fn class(self) -> &'static str {
-        match self {
-            Self::Tokens => "in-tokens",
-            Self::Users => "in-users",
-            Self::Policies => "in-policies",
-            Self::Audit => "in-audit",
-            Self::Resolvers => "in-stores",
-            Self::Messages => "in-messages",
-            Self::Settings
-            | Self::Applications
-            | Self::Reports
-            | Self::Protection
-            | Self::Sinks
-            | Self::Administrators => "in-settings",
-            Self::Dashboard | Self::SelfService => "",
-            Self::Cluster => "in-cluster",
-        }
-    }
-
-    /// Returns the second key of the section's keyboard shortcut. The first key is always `g`.
-    const fn key(self) -> &'static str {
-        match self {
-            Self::Dashboard => "d",
-            Self::Applications => "l",
-            Self::Tokens => "t",
-            Self::Users => "u",
-            Self::Policies => "p",
-            Self::Audit => "a",
-            Self::Reports => "o",
-            Self::Resolvers => "s",
-            Self::Protection => "b",
-            Self::SelfService => "v",
-            Self::Messages => "m",
-            Self::Sinks => "n",
-            Self::Administrators => "i",
-            Self::Settings => "e",
-            Self::Cluster => "c",
-        }
+    const fn entry(self) -> SectionEntry {
+        let (url, icon, key, class) = match self {
+            Self::Dashboard => ("/manage/", Icon::Tiles, "d", ""),
+            Self::Applications => ("/manage/applications", Icon::Window, "l", "in-settings"),
+            Self::Tokens => ("/manage/tokens", Icon::Token, "t", "in-tokens"),
+            Self::Users => ("/manage/users", Icon::People, "u", "in-users"),
+            Self::Policies => ("/manage/policies", Icon::Shield, "p", "in-policies"),
+            Self::Audit => ("/manage/audit", Icon::Lines, "a", "in-audit"),
+            Self::Reports => ("/manage/reports", Icon::Chart, "o", "in-settings"),
+            Self::Resolvers => ("/manage/stores", Icon::Database, "s", "in-stores"),
+            Self::Protection => ("/manage/protection", Icon::Lock, "b", "in-settings"),
+            Self::SelfService => ("/manage/self-service", Icon::Phone, "v", ""),
+            Self::Messages => ("/manage/messages", Icon::Message, "m", "in-messages"),
+            Self::Sinks => ("/manage/sinks", Icon::Swap, "n", "in-settings"),
+            Self::Administrators => ("/manage/administrators", Icon::Key, "i", "in-settings"),
+            Self::Settings => ("/manage/settings", Icon::Sliders, "e", "in-settings"),
+            Self::Cluster => ("/manage/cluster", Icon::Cluster, "c", "in-cluster"),
+        };
+        SectionEntry { url, icon, key, class }
     }
 
     pub(crate) const fn url(self) -> &'static str {
-        match self {
-            Self::Dashboard => "/manage/",
-            Self::Applications => "/manage/applications",
-            Self::Tokens => "/manage/tokens",
-            Self::Users => "/manage/users",
-            Self::Policies => "/manage/policies",
-            Self::Audit => "/manage/audit",
-            Self::Reports => "/manage/reports",
-            Self::Resolvers => "/manage/stores",
-            Self::Protection => "/manage/protection",
-            Self::SelfService => "/manage/self-service",
-            Self::Messages => "/manage/messages",
-            Self::Sinks => "/manage/sinks",
-            Self::Administrators => "/manage/administrators",
-            Self::Settings => "/manage/settings",
-            Self::Cluster => "/manage/cluster",
-        }
+        self.entry().url
     }
 
     pub(crate) const fn name(self, language: Language) -> &'static str {
@@ -251,7 +204,7 @@ impl AdminLayout<'_> {
     pub(crate) fn page(&self, title: &str, content: &Markup) -> String {
         let language = self.language;
         let main = html! {
-            main.sheet.(self.section.map_or("", Section::class)) #main tabindex="-1" {
+            main.sheet.(self.section.map_or("", |section| section.entry().class)) #main tabindex="-1" {
                 (self.brand.banner())
                 (self.notice())
                 (content)
@@ -292,7 +245,7 @@ impl AdminLayout<'_> {
                 h2 { (language.say("Keyboard shortcuts", "Tastenkürzel")) }
                 dl.facts {
                     @for key in global_keys { (line(key)) }
-                    @for section in self.visible_sections { dt { kbd { "g" } " " kbd { (section.key()) } } dd { (section.name(language)) } }
+                    @for section in self.visible_sections { dt { kbd { "g" } " " kbd { (section.entry().key) } } dd { (section.name(language)) } }
                 }
                 h3 { (language.say("In lists", "In Listen")) }
                 dl.facts { @for key in list_keys { (line(key)) } }
@@ -319,8 +272,8 @@ impl AdminLayout<'_> {
         let links = |sections: &[Section]| {
             html! {
                 @for section in sections.iter().filter(|section| self.visible_sections.contains(section)) {
-                    a href=(section.url()) data-key=(section.key()) aria-current=[(Some(*section) == self.section).then_some("page")] {
-                        (section.icon()) (section.name(language))
+                    a href=(section.url()) data-key=(section.entry().key) aria-current=[(Some(*section) == self.section).then_some("page")] {
+                        (section.entry().icon) (section.name(language))
                     }
                 }
             }

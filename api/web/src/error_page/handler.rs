@@ -16,6 +16,7 @@ use crate::layout::MinimalLayout;
 pub const ERROR_PAGES: ErrorPages =
     ErrorPages { render_refusal: refusal_page, render_failure: server_error_page };
 
+#[expect(clippy::wildcard_enum_match_arm, reason = "other refusals need no page of their own")]
 pub(crate) fn refusal_page(
     configuration: &Configuration,
     page_request: &PageRequest,
@@ -37,43 +38,7 @@ pub(crate) fn refusal_page(
         Refusal::NotAllowed(_) => (ErrorKind::Forbidden, StatusCode::FORBIDDEN),
         Refusal::Unavailable(_) => (ErrorKind::Refused, StatusCode::SERVICE_UNAVAILABLE),
         Refusal::UnknownSerial(_) | Refusal::UnknownUser(_) => (ErrorKind::NotFound, StatusCode::NOT_FOUND),
-        Refusal::MissingParameter(_)
-        | Refusal::InvalidParameter { .. }
-        | Refusal::UnusableParameter { .. }
-        | Refusal::Usage(_)
-        | Refusal::SeedAndGenkey
-        | Refusal::AmbiguousSerial(_)
-        | Refusal::SeveralTokens
-        | Refusal::UnknownTokenType(_)
-        | Refusal::TokenTypeMismatch { .. }
-        | Refusal::UnknownOwner { .. }
-        | Refusal::AmbiguousUser(_)
-        | Refusal::UnknownResolver(_)
-        | Refusal::NoSelection
-        | Refusal::NoRelyingParty
-        | Refusal::Unsupported { .. }
-        | Refusal::IdempotencyKeyReused(_)
-        | Refusal::ResolverExists(_)
-        | Refusal::ResolverFailed(_)
-        | Refusal::TokenInOtherRealm
-        | Refusal::TokenAlreadyAssigned
-        | Refusal::AuditSearchFailed(_)
-        | Refusal::InvalidSeed(_)
-        | Refusal::Denied(_)
-        | Refusal::Invalid(_)
-        | Refusal::Conflict(_)
-        | Refusal::NotFound(_)
-        | Refusal::UpgradePending(_)
-        | Refusal::Internal(_)
-        | Refusal::Unauthenticated(_)
-        | Refusal::RateLimited(_)
-        | Refusal::Detailed { .. }
-        | Refusal::TooManyTokens(_)
-        | Refusal::TooManyTokensOfType(_)
-        | Refusal::RealmFull(_)
-        | Refusal::QuotaExceeded(_)
-        | Refusal::InvalidPin(_)
-        | Refusal::InvalidPolicyName(_) => (ErrorKind::Refused, StatusCode::BAD_REQUEST),
+        _ => (ErrorKind::Refused, StatusCode::BAD_REQUEST),
     };
     let number =
         Some(error::code(refusal)).filter(|number| *number != GENERIC_ERROR_CODE).unwrap_or_default();

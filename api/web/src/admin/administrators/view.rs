@@ -31,17 +31,16 @@ pub(crate) enum Dialog {
 }
 
 impl Dialog {
-    const ALL: [(Self, &'static str); 6] = [
-        (Self::ChangeRole, "role"),
-        (Self::DirectoryRole, "directory"),
-        (Self::Add, "add"),
-        (Self::Password, "password"),
-        (Self::ChangeOwnPassword, "own"),
-        (Self::Remove, "remove"),
-    ];
-
     pub(crate) fn parse(name: &str) -> Self {
-        Self::ALL.into_iter().find(|(_, known)| *known == name).map_or(Self::Closed, |(ask, _)| ask)
+        match name {
+            "role" => Self::ChangeRole,
+            "directory" => Self::DirectoryRole,
+            "add" => Self::Add,
+            "password" => Self::Password,
+            "own" => Self::ChangeOwnPassword,
+            "remove" => Self::Remove,
+            _ => Self::Closed,
+        }
     }
 }
 

@@ -57,60 +57,45 @@ impl EnrollMethod {
         Self::Radius,
     ];
 
+    /// Returns the code, and the English and German name.
+    const fn names(self) -> (&'static str, &'static str, &'static str) {
+        match self {
+            Self::App => ("totp", "Authenticator app", "Authenticator-App"),
+            Self::Hardware => ("stock", "Hardware token", "Hardware-Token"),
+            Self::Sms => ("sms", "SMS", "SMS"),
+            Self::Email => ("email", "Email", "E-Mail"),
+            Self::Voice => ("voice", "Phone call", "Anruf"),
+            Self::Yubikey => ("yubikey", "YubiKey", "YubiKey"),
+            Self::Yubico => ("yubico", "YubiKey (YubiCloud)", "YubiKey (YubiCloud)"),
+            Self::Hotp => ("hmac", "Counter-based app (HOTP)", "Zählerbasierte App (HOTP)"),
+            Self::Motp => ("motp", "mOTP", "mOTP"),
+            Self::Password => ("pw", "Password", "Passwort"),
+            Self::PinOnly => ("spass", "PIN only", "Nur PIN"),
+            Self::DayPassword => ("dpw", "Daily password", "Tagespasswort"),
+            Self::Ocra => ("ocra2", "Signing app (OCRA2)", "Signatur-App (OCRA2)"),
+            Self::Forward => ("forward", "Forwarding token", "Weiterleitung"),
+            Self::Remote => ("remote", "Remote server", "Remote-Server"),
+            Self::Radius => ("radius", "RADIUS server", "RADIUS-Server"),
+            Self::Push => ("push", "Push notification", "Push-Nachricht"),
+            Self::Qr => ("qr", "QR code login", "QR-Code-Anmeldung"),
+            Self::Passkey => ("fido2", "Security key", "Sicherheitsschlüssel"),
+            Self::RecoveryCodes => ("tan", "Recovery codes", "Notfallcodes"),
+        }
+    }
+
     /// Returns the API name of the token type, or `stock` when assigning an existing token.
     pub(crate) const fn code(self) -> &'static str {
-        match self {
-            Self::App => "totp",
-            Self::Hardware => "stock",
-            Self::Sms => "sms",
-            Self::Email => "email",
-            Self::Voice => "voice",
-            Self::Yubikey => "yubikey",
-            Self::Yubico => "yubico",
-            Self::Hotp => "hmac",
-            Self::Motp => "motp",
-            Self::Password => "pw",
-            Self::PinOnly => "spass",
-            Self::DayPassword => "dpw",
-            Self::Ocra => "ocra2",
-            Self::Forward => "forward",
-            Self::Remote => "remote",
-            Self::Radius => "radius",
-            Self::Push => "push",
-            Self::Qr => "qr",
-            Self::Passkey => "fido2",
-            Self::RecoveryCodes => "tan",
-        }
+        self.names().0
+    }
+
+    const fn name(self, language: Language) -> &'static str {
+        let (_, english, german) = self.names();
+        language.say(english, german)
     }
 
     pub(crate) fn parse(code: &str) -> Self {
         let mut all = Self::COMMON.into_iter().chain(Self::OTHER_METHODS);
         all.find(|method| method.code() == code).unwrap_or_default()
-    }
-
-    const fn name(self, language: Language) -> &'static str {
-        match self {
-            Self::App => language.say("Authenticator app", "Authenticator-App"),
-            Self::Hardware => language.say("Hardware token", "Hardware-Token"),
-            Self::Sms => "SMS",
-            Self::Email => language.say("Email", "E-Mail"),
-            Self::Voice => language.say("Phone call", "Anruf"),
-            Self::Yubikey => "YubiKey",
-            Self::Yubico => language.say("YubiKey (YubiCloud)", "YubiKey (YubiCloud)"),
-            Self::Hotp => language.say("Counter-based app (HOTP)", "Zählerbasierte App (HOTP)"),
-            Self::Motp => "mOTP",
-            Self::Password => language.say("Password", "Passwort"),
-            Self::PinOnly => language.say("PIN only", "Nur PIN"),
-            Self::DayPassword => language.say("Daily password", "Tagespasswort"),
-            Self::Ocra => language.say("Signing app (OCRA2)", "Signatur-App (OCRA2)"),
-            Self::Forward => language.say("Forwarding token", "Weiterleitung"),
-            Self::Remote => language.say("Remote server", "Remote-Server"),
-            Self::Radius => language.say("RADIUS server", "RADIUS-Server"),
-            Self::Push => language.say("Push notification", "Push-Nachricht"),
-            Self::Qr => language.say("QR code login", "QR-Code-Anmeldung"),
-            Self::Passkey => language.say("Security key", "Sicherheitsschlüssel"),
-            Self::RecoveryCodes => language.say("Recovery codes", "Notfallcodes"),
-        }
     }
 
     /// Returns true if the token generates codes that can be verified immediately.
@@ -171,30 +156,14 @@ impl EnrollForm<'_> {
     }
 
     fn fields(&self, language: Language) -> Markup {
-        let (action, verb) = match self.method {
-            EnrollMethod::App | EnrollMethod::Hotp => {
-                ("create", language.say("Show QR code", "QR-Code anzeigen"))
-            }
-            EnrollMethod::Hardware => ("assign", language.say("Assign", "Zuweisen")),
-            EnrollMethod::Sms
-            | EnrollMethod::Email
-            | EnrollMethod::Voice
-            | EnrollMethod::Yubikey
-            | EnrollMethod::Yubico
-            | EnrollMethod::Motp
-            | EnrollMethod::Password
-            | EnrollMethod::PinOnly
-            | EnrollMethod::DayPassword
-            | EnrollMethod::Ocra
-            | EnrollMethod::Forward
-            | EnrollMethod::Remote
-            | EnrollMethod::Push
-            | EnrollMethod::Qr
-            | EnrollMethod::Passkey
-            | EnrollMethod::RecoveryCodes
-            | EnrollMethod::Radius => ("create", language.say("Enroll", "Ausrollen")),
+        let is_new_token = self.method != EnrollMethod::Hardware;
+        let (action, verb) = if self.method.generates_codes() {
+            ("create", language.say("Show QR code", "QR-Code anzeigen"))
+        } else if is_new_token {
+            ("create", language.say("Enroll", "Ausrollen"))
+        } else {
+            ("assign", language.say("Assign", "Zuweisen"))
         };
-        let is_new_token = !matches!(self.method, EnrollMethod::Hardware);
         html! {
             @if self.needs_public_url {
                 p.problem role="alert" {

@@ -24,18 +24,17 @@ pub(crate) enum Dialog {
 }
 
 impl Dialog {
-    const ALL: [(Self, &'static str); 7] = [
-        (Self::Pin, "pin"),
-        (Self::Edit, "edit"),
-        (Self::Found, "found"),
-        (Self::TestCode, "try"),
-        (Self::Resync, "resync"),
-        (Self::Assign, "assign"),
-        (Self::Remove, "remove"),
-    ];
-
     pub(crate) fn parse(name: &str) -> Self {
-        Self::ALL.into_iter().find(|(_, known)| *known == name).map_or(Self::Closed, |(ask, _)| ask)
+        match name {
+            "pin" => Self::Pin,
+            "edit" => Self::Edit,
+            "found" => Self::Found,
+            "try" => Self::TestCode,
+            "resync" => Self::Resync,
+            "assign" => Self::Assign,
+            "remove" => Self::Remove,
+            _ => Self::Closed,
+        }
     }
 }
 

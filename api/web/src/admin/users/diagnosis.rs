@@ -38,6 +38,7 @@ impl UserPage<'_> {
         .banner()
     }
 
+    #[expect(clippy::wildcard_enum_match_arm, reason = "every other reason prevents logins")]
     fn headline(&self, language: Language) -> (Tone, String) {
         let user_name = self.short_name;
         match self.reason {
@@ -62,32 +63,7 @@ impl UserPage<'_> {
                 );
                 (Tone::Info, title)
             }
-            DiagnosisReason::Locked
-            | DiagnosisReason::NoRecipient
-            | DiagnosisReason::UsedUp
-            | DiagnosisReason::Expired
-            | DiagnosisReason::NotYetValid
-            | DiagnosisReason::Disabled
-            | DiagnosisReason::Unconfirmed
-            | DiagnosisReason::Unpaired
-            | DiagnosisReason::TokenForbidden
-            | DiagnosisReason::OutOfScope
-            | DiagnosisReason::Corrupt
-            | DiagnosisReason::NoToken
-            | DiagnosisReason::UserForbidden
-            | DiagnosisReason::SourceBlocked
-            | DiagnosisReason::UnknownUser
-            | DiagnosisReason::AmbiguousUser
-            | DiagnosisReason::UserBlocked
-            | DiagnosisReason::Suspended
-            | DiagnosisReason::AccountDisabled
-            | DiagnosisReason::GuestAccount
-            | DiagnosisReason::AccountExpired
-            | DiagnosisReason::AccountLocked
-            | DiagnosisReason::PasswordExpired
-            | DiagnosisReason::PasswordMustChange
-            | DiagnosisReason::UnverifiablePassword
-            | DiagnosisReason::ResolverUnavailable => (
+            _ => (
                 Tone::Error,
                 say!(language, "{user_name} cannot log in", "{user_name} kann sich nicht anmelden"),
             ),
