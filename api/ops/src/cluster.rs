@@ -1,5 +1,6 @@
 //! Node removal, leadership transfer and cluster key rotation.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use tessera_api_http::call::Call;
@@ -10,6 +11,7 @@ use tessera_core::decide::cluster::key_rotation::SwitchKey;
 use tessera_core::decide::cluster::node_registry::{AuditClusterCommand, RetireNode, nodes};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::KeyId;
+use tessera_node::KeyStatus;
 
 /// Reads the required `node` parameter.
 pub fn node_param(call: &Call) -> Result<u64, Failure> {
@@ -86,4 +88,12 @@ pub fn node_list(language: Language, nodes: &[u64]) -> String {
         1 => say!(language, "node {id_list}", "Knoten {id_list}"),
         _ => say!(language, "nodes {id_list}", "Knoten {id_list}"),
     }
+}
+
+/// Returns the cluster keys that are present on a node or still referenced.
+#[must_use]
+pub fn known_keys(status: &KeyStatus) -> BTreeSet<KeyId> {
+    let present = status.nodes.values().flatten().flatten().map(|(key, _)| key);
+    let referenced = status.usage.sealed.keys().chain(status.usage.pin_counts_by_key.keys());
+    present.chain(referenced).chain(&status.current).copied().collect()
 }

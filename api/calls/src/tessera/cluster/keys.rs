@@ -8,7 +8,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
-use tessera_api_ops::cluster::rotate_key;
+use tessera_api_ops::cluster::{known_keys, rotate_key};
 use tessera_core::secret::KeyId;
 use tessera_node::KeyStatus;
 
@@ -70,13 +70,6 @@ fn render(status: &KeyStatus) -> Status {
         status.nodes.values().flatten().flatten().map(|(id, check)| (*id, check.as_str())).collect();
     let key_usage = &status.usage;
     let required: BTreeSet<KeyId> = key_usage.required_keys().chain(status.current).collect();
-    let ids: BTreeSet<KeyId> = check_values
-        .keys()
-        .chain(key_usage.sealed.keys())
-        .chain(key_usage.pin_counts_by_key.keys())
-        .chain(&status.current)
-        .copied()
-        .collect();
     let key = |id: &KeyId| Key {
         id: id.0,
         check: check_values.get(id).copied().unwrap_or_default().to_owned(),
@@ -93,7 +86,7 @@ fn render(status: &KeyStatus) -> Status {
     Status {
         current: status.current.map(|id| id.0),
         stale: status.stale_count(),
-        keys: ids.iter().map(key).collect(),
+        keys: known_keys(status).iter().map(key).collect(),
         nodes: status.nodes.iter().map(node_keys).collect(),
     }
 }

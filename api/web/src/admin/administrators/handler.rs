@@ -1,7 +1,5 @@
 //! `/manage/administrators`: lists, adds and removes administrators.
 
-use std::collections::BTreeSet;
-
 use tessera_api_http::auth::session;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -11,25 +9,22 @@ use tessera_core::decide::admins::local_accounts::{
     AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
 };
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
-use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decide::admins::roles::{HolderParams, ListRoles, RemoveRole, SetRole};
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::{Administrator, Caller};
-use tessera_core::policy::Scope;
-use tessera_core::policy::catalogue::definitions;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use tessera_core::user::{RealmName, ResolverSpec};
 
 use super::role_form::RoleForm;
-use super::view::{AdminResolver, AdminRights, AdministratorsPage, Dialog, LocalAdmin, TokenAccess};
+use super::view::{AdminResolver, AdministratorsPage, Dialog, LocalAdmin};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
 use crate::admin::tokens::link_page::link_page;
-use crate::admin::tokens::row::full_name;
+use crate::admin::tokens::row::entry_name;
 use crate::components::form::form_problem;
 use crate::components::group_picker::GroupPicker;
 use crate::components::role::holder_label;
@@ -37,11 +32,6 @@ use crate::layout::Section;
 
 const PAGE: &str = Tab::Administrators.url();
 const MAX_LISTED_USERS: usize = 10;
-/// The scopes that together make up full access.
-const SCOPES: [Scope; 5] = [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::System, Scope::Tools];
-/// Read-only token permissions.
-const READ_ONLY_RIGHTS: [&str; 5] =
-    ["admin/show", "admin/userlist", "admin/tokenowner", "admin/checkstatus", "admin/getserial"];
 
 pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
     let username =
@@ -224,43 +214,9 @@ async fn local_admins(call: &Call) -> Result<Vec<LocalAdmin>, Failure> {
         let caller = Caller { administrator, ..call.caller.clone() };
         let rights = call.shared.node.rights_of(&caller).await??;
         let is_caller = local_admin_username(call) == Some(&login);
-        locals.push(LocalAdmin { login, rights: summarize_rights(&rights), is_caller });
+        locals.push(LocalAdmin { login, rights, is_caller });
     }
     Ok(locals)
-}
-
-fn summarize_rights(rights: &AdminView) -> AdminRights {
-    let has = |name: &str| rights.global_permissions.contains(name);
-    let has_all = |scope: Scope| {
-        let mut all = definitions(scope).map(|action| format!("{}/{}", scope.name(), action.name));
-        all.all(|name| rights.permissions_in_all_realms.contains(&name) || has(&name))
-    };
-    let token_actions = |all: &BTreeSet<String>| -> Vec<String> {
-        all.iter().filter(|right| right.starts_with("admin/")).cloned().collect()
-    };
-    let global_actions = token_actions(&rights.permissions_in_all_realms);
-    let realm_actions: Vec<(&RealmName, Vec<String>)> = rights
-        .by_realm
-        .iter()
-        .map(|(realm, all)| (realm, token_actions(all)))
-        .filter(|(realm, all)| realm.as_str() != ADMIN_REALM && !all.is_empty())
-        .collect();
-    let mut all = global_actions.iter().chain(realm_actions.iter().flat_map(|(_, all)| all));
-    AdminRights {
-        full_access: SCOPES.into_iter().all(has_all),
-        read_only: all.all(|right| READ_ONLY_RIGHTS.contains(&right.as_str())),
-        tokens: match (global_actions.is_empty(), realm_actions.is_empty()) {
-            (false, _) => TokenAccess::Everywhere,
-            (true, false) => {
-                TokenAccess::InRealms(realm_actions.iter().map(|(realm, _)| realm.to_string()).collect())
-            }
-            (true, true) => TokenAccess::NoRealms,
-        },
-        can_edit_settings: has("system/write"),
-        can_view_settings: has("system/read"),
-        can_view_audit_log: has("audit/view"),
-        can_manage_cluster: has("cluster/members"),
-    }
 }
 
 async fn admin_resolvers(call: &Call, ctx: &AdminContext) -> Result<Vec<AdminResolver>, Failure> {
@@ -288,44 +244,13 @@ fn admin_resolver(spec: &ResolverSpec, found: Option<&UserSearchResult>) -> Admi
     };
     let matching_users = found.users.iter().filter(|user| user.owner.resolver == *spec);
     let total = u64::try_from(matching_users.clone().count()).unwrap_or(u64::MAX);
-    let names = matching_users.take(MAX_LISTED_USERS).map(|user| {
-        let field = |name: &str| user.entry.attributes.get(name).map_or("", String::as_str);
-        let login = user.entry.login.clone();
-        (full_name(field("givenname"), field("surname"), &login), login)
-    });
+    let names = matching_users
+        .take(MAX_LISTED_USERS)
+        .map(|user| format!("{} ({})", entry_name(&user.entry), user.entry.login));
     AdminResolver {
         is_reachable: !found.unavailable_resolvers.contains(&name),
         users: names.collect(),
         total: Some(total),
         name,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn rights(realm: &[&str], global: &[&str]) -> AdminView {
-        let set = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
-        AdminView {
-            by_realm: [(RealmName::from("lab"), set(realm)), (RealmName::from("office"), BTreeSet::new())]
-                .into(),
-            global_permissions: set(global),
-            ..AdminView::default()
-        }
-    }
-
-    #[test]
-    fn summarizes_rights() {
-        let summary = summarize_rights(&rights(&["admin/show", "admin/enable"], &["audit/view"]));
-        assert_eq!(summary.tokens, TokenAccess::InRealms(vec!["lab".to_owned()]));
-        assert!(
-            summary.can_view_audit_log
-                && !summary.read_only
-                && !summary.full_access
-                && !summary.can_edit_settings
-        );
-        assert!(summarize_rights(&rights(&["admin/show"], &[])).read_only);
-        assert_eq!(summarize_rights(&rights(&[], &[])).tokens, TokenAccess::NoRealms);
     }
 }

@@ -3,10 +3,12 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decide::admins::roles::RoleEntry;
 use tessera_core::policy::role::{Holder, Role};
 
 use super::PAGE;
+use super::rights_summary::rights_summary;
 use super::role_form::RoleForm;
 use super::role_parts::{change_role_button, role_summary};
 use crate::admin::resolvers::view::user_count;
@@ -44,80 +46,10 @@ impl Dialog {
     }
 }
 
-/// The realms in which an administrator may manage tokens.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum TokenAccess {
-    #[default]
-    NoRealms,
-    InRealms(Vec<String>),
-    Everywhere,
-}
-
-/// A summary of an administrator's permissions.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct AdminRights {
-    pub(crate) full_access: bool,
-    pub(crate) tokens: TokenAccess,
-    pub(crate) read_only: bool,
-    pub(crate) can_edit_settings: bool,
-    pub(crate) can_view_settings: bool,
-    pub(crate) can_view_audit_log: bool,
-    pub(crate) can_manage_cluster: bool,
-}
-
-impl AdminRights {
-    pub(crate) fn summary_sentence(&self, language: Language) -> String {
-        if self.full_access {
-            return language.say("Has full access.", "Hat Vollzugriff.").to_owned();
-        }
-        let token_scope = match &self.tokens {
-            TokenAccess::NoRealms => None,
-            TokenAccess::InRealms(realms) => {
-                Some(say!(language, "tokens in {0}", "Token in {0}", join_list(language, realms)))
-            }
-            TokenAccess::Everywhere => Some(language.say("all tokens", "alle Token").to_owned()),
-        };
-        let tokens = token_scope.map(|token_scope| match self.read_only {
-            true => say!(language, "view {token_scope}", "{token_scope} sehen"),
-            false => say!(language, "manage {token_scope}", "{token_scope} verwalten"),
-        });
-        let settings = match (self.can_edit_settings, self.can_view_settings) {
-            (true, _) => {
-                Some(language.say("change settings and policies", "Einstellungen und Richtlinien ändern"))
-            }
-            (false, true) => {
-                Some(language.say("view settings and policies", "Einstellungen und Richtlinien sehen"))
-            }
-            (false, false) => None,
-        };
-        let audit_log =
-            self.can_view_audit_log.then(|| language.say("view the audit log", "das Audit-Log sehen"));
-        let cluster = self
-            .can_manage_cluster
-            .then(|| language.say("add and remove nodes", "Knoten hinzufügen und entfernen"));
-        let others = [settings, audit_log, cluster].into_iter().flatten().map(str::to_owned);
-        let all: Vec<String> = tokens.into_iter().chain(others).collect();
-        if all.is_empty() {
-            return language.say("Has no permissions.", "Hat keine Berechtigungen.").to_owned();
-        }
-        say!(language, "May {0}.", "Darf {0}.", join_list(language, &all))
-    }
-}
-
-/// Joins items as "a, b and c".
-fn join_list(language: Language, items: &[String]) -> String {
-    match items {
-        [first @ .., last] if !first.is_empty() => {
-            say!(language, "{0} and {last}", "{0} und {last}", first.join(", "))
-        }
-        _ => items.concat(),
-    }
-}
-
 #[derive(Clone, Debug)]
 pub(crate) struct LocalAdmin {
     pub(crate) login: String,
-    pub(crate) rights: AdminRights,
+    pub(crate) rights: AdminView,
     pub(crate) is_caller: bool,
 }
 
@@ -126,7 +58,7 @@ pub(crate) struct AdminResolver {
     pub(crate) name: String,
     pub(crate) is_reachable: bool,
     /// Full name and username of the first few users.
-    pub(crate) users: Vec<(String, String)>,
+    pub(crate) users: Vec<String>,
     /// `None` if the caller may not list users.
     pub(crate) total: Option<u64>,
 }
@@ -202,7 +134,7 @@ impl AdministratorsPage<'_> {
                 div.holder {
                     h3 { (local.login) @if local.is_caller { " " span.soft { (language.say("(you)", "(Sie)")) } } }
                     @if let Some(entry) = role { (role_summary(language, entry)) }
-                    @else { p.soft { (local.rights.summary_sentence(language)) } }
+                    @else { p.soft { (rights_summary(language, &local.rights)) } }
                 }
                 div.buttons {
                     (self.new_token_button(language, &holder))
@@ -304,9 +236,10 @@ impl AdministratorsPage<'_> {
 
 impl AdminResolver {
     fn render(&self, language: Language) -> Markup {
-        let names: Vec<String> = self.users.iter().map(|(name, login)| format!("{name} ({login})")).collect();
-        let remaining =
-            self.total.unwrap_or_default().saturating_sub(u64::try_from(names.len()).unwrap_or(u64::MAX));
+        let remaining = self
+            .total
+            .unwrap_or_default()
+            .saturating_sub(u64::try_from(self.users.len()).unwrap_or(u64::MAX));
         html! {
             li {
                 (Icon::Database)
@@ -318,7 +251,7 @@ impl AdminResolver {
                         } @else if !self.is_reachable {
                             (language.say("These users cannot sign in right now.", "Diese Benutzer können sich derzeit nicht anmelden."))
                         } @else {
-                            (names.join(", "))
+                            (self.users.join(", "))
                             @if remaining > 0 { (say!(language, " and {0} more", " und {0} weitere", language.number(remaining))) }
                         }
                     }
@@ -362,46 +295,4 @@ fn new_password_field(language: Language, has_focus: bool) -> Markup {
     };
     let help = language.say("At least 8 characters.", "Mindestens 8 Zeichen.");
     field("password", language.say("New password", "Neues Passwort"), help, None, &input)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn describes_rights_in_one_sentence() {
-        let realms =
-            |names: &[&str]| TokenAccess::InRealms(names.iter().map(|name| (*name).to_owned()).collect());
-        for (rights, english, german) in [
-            (
-                AdminRights { full_access: true, ..AdminRights::default() },
-                "Has full access.",
-                "Hat Vollzugriff.",
-            ),
-            (
-                AdminRights {
-                    tokens: realms(&["lab", "office", "shop"]),
-                    can_view_audit_log: true,
-                    ..AdminRights::default()
-                },
-                "May manage tokens in lab, office and shop and view the audit log.",
-                "Darf Token in lab, office und shop verwalten und das Audit-Log sehen.",
-            ),
-            (
-                AdminRights {
-                    tokens: TokenAccess::Everywhere,
-                    read_only: true,
-                    can_view_settings: true,
-                    can_manage_cluster: true,
-                    ..AdminRights::default()
-                },
-                "May view all tokens, view settings and policies and add and remove nodes.",
-                "Darf alle Token sehen, Einstellungen und Richtlinien sehen und Knoten hinzufügen und entfernen.",
-            ),
-            (AdminRights::default(), "Has no permissions.", "Hat keine Berechtigungen."),
-        ] {
-            assert_eq!(rights.summary_sentence(Language::English), english);
-            assert_eq!(rights.summary_sentence(Language::German), german);
-        }
-    }
 }

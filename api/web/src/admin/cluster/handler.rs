@@ -12,7 +12,7 @@ use tessera_core::state::StateRead as _;
 
 use super::dialogs::RemoveNodeForm;
 use super::integrity::view::Load;
-use super::nodes::handler::{ClusterView, Rights};
+use super::nodes::handler::ClusterView;
 use super::page::{ClusterPermissions, PAGE};
 use super::view::ClusterPage;
 use super::{backup, integrity};
@@ -45,21 +45,20 @@ pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Re
         true => None,
         false => Some(integrity::handler::load_integrity_panel(call, &ctx, &cluster_view).await?),
     };
-    let rights =
-        Rights { members: is_allowed("cluster/members"), maintenance: is_allowed("cluster/maintenance") };
+    let rights = ClusterPermissions {
+        members: is_allowed("cluster/members"),
+        can_back_up: is_allowed("cluster/backup"),
+        maintenance: is_allowed("cluster/maintenance"),
+        keys: is_allowed("cluster/keys"),
+    };
     let content = ClusterPage {
         quorum: &cluster_view.quorum_status(),
         warnings: &cluster_view.warnings(rights),
         nodes: &cluster_view.nodes(rights),
-        joining_nodes: &cluster_view.joining_nodes(call, &ctx, rights),
+        joining_nodes: &cluster_view.joining_nodes(call, &ctx, rights.members),
         integrity_panel: integrity_panel.as_ref(),
         load: &local_node_load(call),
-        permissions: ClusterPermissions {
-            add: rights.members,
-            can_back_up: is_allowed("cluster/backup"),
-            compare_state: rights.maintenance,
-            keys: is_allowed("cluster/keys"),
-        },
+        permissions: rights,
         csrf: &ctx.csrf,
     };
     let (title, content) = (Section::Cluster.name(ctx.language), content.render(ctx.language));

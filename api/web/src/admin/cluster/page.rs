@@ -4,8 +4,8 @@ pub(crate) const PAGE: &str = "/manage/cluster";
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ClusterPermissions {
-    pub(crate) add: bool,
+    pub(crate) members: bool,
     pub(crate) can_back_up: bool,
-    pub(crate) compare_state: bool,
+    pub(crate) maintenance: bool,
     pub(crate) keys: bool,
 }

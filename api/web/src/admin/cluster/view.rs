@@ -11,11 +11,10 @@ use super::quorum::QuorumStatus;
 use super::warning::Warning;
 use crate::components::{Icon, Note, button};
 
-#[derive(Debug)]
 pub(crate) struct ClusterPage<'a> {
     pub(crate) quorum: &'a QuorumStatus,
     pub(crate) warnings: &'a [Warning],
-    pub(crate) nodes: &'a [Node],
+    pub(crate) nodes: &'a [Node<'a>],
     pub(crate) joining_nodes: &'a [JoiningNode],
     /// The integrity panel; `None` during an automatic refresh, which skips it.
     pub(crate) integrity_panel: Option<&'a IntegrityPanel>,
@@ -53,7 +52,7 @@ impl ClusterPage<'_> {
                 @if self.permissions.can_back_up {
                     (button("", "/manage/cluster?ask=backup", None, language.say("Back up now…", "Jetzt sichern…")))
                 }
-                @if self.permissions.add {
+                @if self.permissions.members {
                     (button("main", "/manage/cluster/add", Some(Icon::Plus), language.say("Add a node", "Knoten hinzufügen")))
                 }
             }

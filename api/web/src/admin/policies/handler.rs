@@ -15,7 +15,6 @@ use tessera_core::decide::system::policy::{
     GetPolicy, LostRights, PolicyFieldError, PolicyUpdateOutcome, PreviewLostRights, UpdatePolicy,
 };
 use tessera_core::decision::Refusal;
-use tessera_core::policy::catalogue::definitions;
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::{Policy, PolicyFields, Scope};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
@@ -46,7 +45,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         return Ok(see_other(&url(&only.name)));
     }
     let picker = match ctx.has_right(WRITE) {
-        true => template_picker(ctx.language, &scopes(), false),
+        true => template_picker(ctx.language, false),
         false => Markup::default(),
     };
     let content = search.index(view::POLICIES_PATH, "").render_main(ctx.language, &picker);
@@ -69,7 +68,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
             Draft::from_template(scope, action, &search.unused_name(templates::policy_name(scope, action)))
         }
         (None, None) => {
-            let picker = template_picker(ctx.language, &scopes(), true);
+            let picker = template_picker(ctx.language, true);
             let content = search.index(view::POLICIES_PATH, "").render_sidebar(ctx.language, &picker);
             return Ok(page_with_flash(
                 &call,
@@ -119,13 +118,6 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     };
     let content = search.index(&url(&name), &name).render_sidebar(ctx.language, &content);
     Ok(page_with_flash(&call, &ctx, &description.title(ctx.language), &content, Some(policy)))
-}
-
-fn scopes() -> Vec<templates::Scope> {
-    let all = Scope::ALL.into_iter();
-    let scopes =
-        all.map(|scope| templates::Scope { name: scope.name(), action_count: definitions(scope).count() });
-    scopes.filter(|scope| scope.action_count > 0).collect()
 }
 
 fn not_found(name: &str) -> Refusal {

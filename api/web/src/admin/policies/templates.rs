@@ -2,6 +2,8 @@
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
+use tessera_core::policy::Scope;
+use tessera_core::policy::catalogue::definitions;
 
 use super::NEW_POLICY_PATH;
 use super::action_labels::action_sentence;
@@ -11,13 +13,6 @@ use crate::components::form::url_encode;
 /// Scope, actions, and optionally a policy name with the English and German title. Without those, the actions provide
 /// the name and title.
 type Template = (&'static str, &'static str, Option<[&'static str; 3]>);
-
-/// A policy scope that the administrator can pick when no template fits.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Scope {
-    pub(crate) name: &'static str,
-    pub(crate) action_count: usize,
-}
 
 const TOPICS: [([&str; 2], &[Template]); 4] = [
     (
@@ -142,7 +137,8 @@ pub(super) fn title(language: Language, policy: &Policy) -> Option<&'static str>
     Some(language.say(english, german))
 }
 
-pub(crate) fn template_picker(language: Language, scopes: &[Scope], is_page: bool) -> Markup {
+pub(crate) fn template_picker(language: Language, is_page: bool) -> Markup {
+    let scopes = Scope::ALL.map(|scope| (scope.name(), definitions(scope).count()));
     let title = language.say("Choose a template", "Vorlage wählen");
     let say = |[english, german]: [&'static str; 2]| language.say(english, german);
     let label = |(scope, action, label): &Template| match label {
@@ -176,8 +172,9 @@ pub(crate) fn template_picker(language: Language, scopes: &[Scope], is_page: boo
             section {
                 h3 { (language.say("Or start from a scope", "Oder mit einem Bereich beginnen")) }
                 p.scopes {
-                    @for scope in scopes { a href={ (NEW_POLICY_PATH) "?scope=" (scope.name) } { span.code { (scope.name) } " " span.soft {
-                        (scope.action_count) } } }
+                    @for (name, action_count) in scopes.iter().filter(|(_, count)| *count > 0) {
+                        a href={ (NEW_POLICY_PATH) "?scope=" (name) } { span.code { (name) } " " span.soft { (action_count) } }
+                    }
                 }
             }
         }

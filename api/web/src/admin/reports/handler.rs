@@ -55,16 +55,12 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         Err(refusal) => (TrendPeriod::last_30_days(ctx.now), Some(problem_text(&refusal))),
     };
     let trend = match ctx.has_right("reporting.access/period") {
-        true => Some(TrendData::find(&call, &ctx, period).await?),
+        true => Some(trend_section(&call, &ctx, period, has_dialog).await?),
         false => None,
     };
     if rows.is_none() && trend.is_none() {
         ctx.require_permission("monitoring/tokens")?;
     }
-    let cutoff = iso_date(UnixMillis(ctx.now.0.saturating_sub(DEFAULT_RETENTION_DAYS * DAY_MS)));
-    let purge_before =
-        Some(cutoff.as_str()).filter(|_| has_dialog && ctx.has_right("reporting.access/delete_before"));
-    let trend = trend.as_ref().map(|trend| trend.to_view(&ctx, purge_before));
     let problem = problem.or(period_error);
     let page = Reports {
         today: rows.as_deref(),
@@ -149,63 +145,42 @@ fn realm_counts(counts: &Counts, pending: u64) -> RealmCounts {
     }
 }
 
-struct TrendData {
-    from: String,
-    to: String,
-    status: &'static str,
-    days: u64,
-    step_starts: Vec<Timestamp>,
-    trends: Vec<TrendChart>,
-    reporting_enabled: Option<bool>,
-}
-
-impl TrendData {
-    async fn find(call: &Call, ctx: &AdminContext, period: TrendPeriod) -> Result<Self, Failure> {
-        let status = call.params.text("status").and_then(TokenStatus::parse).unwrap_or(TokenStatus::TOTAL);
-        let found = trends(call, status, period).await?;
-        let is_recorded = match ctx.has_right("system/read") {
-            true => {
-                let reported = call
-                    .run_as_action(
-                        "system/getReportedStatuses",
-                        ReportedStatuses { realms: ALL_REALMS.to_owned() },
-                    )
-                    .await?;
-                Some(reported.iter().any(|(_, statuses)| !statuses.is_empty()))
-            }
-            false => None,
-        };
-        let realm_trends = found.into_iter().map(|(realm, trend)| TrendChart {
-            realm: name(&realm),
-            steps: trend.steps,
-            highest: trend.period_peak.map(|(count, at)| (count, at.map(|at| date(ctx.now, at)))),
-            all_time_peak: trend.all_time_peak,
-        });
-        Ok(Self {
-            from: iso_date(period.from),
-            to: iso_date(UnixMillis(period.to.0.saturating_sub(DAY_MS))),
-            status: status.name(),
-            days: period.days,
-            step_starts: period.start_times().map(|at| date(ctx.now, at)).collect(),
-            trends: realm_trends.collect(),
-            reporting_enabled: is_recorded,
-        })
-    }
-
-    fn to_view<'p>(&'p self, ctx: &AdminContext, purge_before: Option<&'p str>) -> TrendSection<'p> {
-        TrendSection {
-            from: &self.from,
-            to: &self.to,
-            status: self.status,
-            days: self.days,
-            step_starts: &self.step_starts,
-            trends: &self.trends,
-            is_recorded: self.reporting_enabled,
-            may_export: ctx.has_right("reporting.access/show"),
-            may_purge: ctx.has_right("reporting.access/delete_before"),
-            purge_before,
+async fn trend_section(
+    call: &Call,
+    ctx: &AdminContext,
+    period: TrendPeriod,
+    has_dialog: bool,
+) -> Result<TrendSection, Failure> {
+    let status = call.params.text("status").and_then(TokenStatus::parse).unwrap_or(TokenStatus::TOTAL);
+    let found = trends(call, status, period).await?;
+    let is_recorded = match ctx.has_right("system/read") {
+        true => {
+            let request = ReportedStatuses { realms: ALL_REALMS.to_owned() };
+            let reported = call.run_as_action("system/getReportedStatuses", request).await?;
+            Some(reported.iter().any(|(_, statuses)| !statuses.is_empty()))
         }
-    }
+        false => None,
+    };
+    let realm_trends = found.into_iter().map(|(realm, trend)| TrendChart {
+        realm: name(&realm),
+        steps: trend.steps,
+        highest: trend.period_peak.map(|(count, at)| (count, at.map(|at| date(ctx.now, at)))),
+        all_time_peak: trend.all_time_peak,
+    });
+    let may_purge = ctx.has_right("reporting.access/delete_before");
+    let cutoff = UnixMillis(ctx.now.0.saturating_sub(DEFAULT_RETENTION_DAYS * DAY_MS));
+    Ok(TrendSection {
+        from: iso_date(period.from),
+        to: iso_date(UnixMillis(period.to.0.saturating_sub(DAY_MS))),
+        status: status.name(),
+        days: period.days,
+        step_starts: period.start_times().map(|at| date(ctx.now, at)).collect(),
+        trends: realm_trends.collect(),
+        is_recorded,
+        may_export: ctx.has_right("reporting.access/show"),
+        may_purge,
+        purge_before: (has_dialog && may_purge).then(|| iso_date(cutoff)),
+    })
 }
 
 /// Formats a date as `YYYY-MM-DD`.

@@ -44,21 +44,21 @@ pub(crate) struct TrendChart {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct TrendSection<'a> {
+pub(crate) struct TrendSection {
     /// The first day, `YYYY-MM-DD`.
-    pub(crate) from: &'a str,
-    pub(crate) to: &'a str,
-    pub(crate) status: &'a str,
+    pub(crate) from: String,
+    pub(crate) to: String,
+    pub(crate) status: &'static str,
     /// Length of each interval in days.
     pub(crate) days: u64,
-    pub(crate) step_starts: &'a [Timestamp],
-    pub(crate) trends: &'a [TrendChart],
+    pub(crate) step_starts: Vec<Timestamp>,
+    pub(crate) trends: Vec<TrendChart>,
     /// Whether a policy enables reporting; `None` if the caller may not view policies.
     pub(crate) is_recorded: Option<bool>,
     pub(crate) may_export: bool,
     pub(crate) may_purge: bool,
     /// The suggested cutoff date, if the delete dialog is open.
-    pub(crate) purge_before: Option<&'a str>,
+    pub(crate) purge_before: Option<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -68,7 +68,7 @@ pub(crate) struct Reports<'a> {
     /// Totals. A token in several realms counts once.
     pub(crate) totals: RealmCounts,
     pub(crate) may_count_users: bool,
-    pub(crate) trend: Option<&'a TrendSection<'a>>,
+    pub(crate) trend: Option<&'a TrendSection>,
     pub(crate) problem: Option<&'a str>,
     pub(crate) csrf: &'a str,
 }
@@ -100,7 +100,7 @@ impl Reports<'_> {
                 div.head {
                     h1 { (language.say("Reports", "Berichte")) }
                     @if let Some(past) = self.trend.filter(|past| past.may_export) {
-                        (button("", &format!("/reporting/show?outform=csv&status=*&date={}", url_encode(past.from)), None, language.say("Export CSV", "CSV exportieren")))
+                        (button("", &format!("/reporting/show?outform=csv&status=*&date={}", url_encode(&past.from)), None, language.say("Export CSV", "CSV exportieren")))
                     }
                 }
                 (alert(self.problem))
@@ -173,7 +173,7 @@ impl Reports<'_> {
     }
 }
 
-impl TrendSection<'_> {
+impl TrendSection {
     fn render(&self, language: Language, csrf: &str) -> Markup {
         let has_data = self.trends.iter().any(|trend| trend.all_time_peak.is_some());
         html! {
@@ -189,7 +189,7 @@ impl TrendSection<'_> {
                 } @else if self.is_recorded == Some(true) {
                     p.soft { (language.say("No counts have changed since recording began.", "Seit Beginn der Aufzeichnung gab es keine Änderungen.")) }
                 }
-                @if let Some(day) = self.purge_before {
+                @if let Some(day) = &self.purge_before {
                     (purge_dialog(language, day, csrf))
                 } @else if self.may_purge && has_data {
                     p { (button("stop", &format!("{PAGE}?ask=forget"), None, language.say("Delete old data…", "Alte Daten löschen…"))) }
@@ -203,8 +203,8 @@ impl TrendSection<'_> {
         html! {
             form.period action=(PAGE) {
                 (field("status", language.say("Metric", "Kennzahl"), "", None, &dropdown("status", &states, self.status)))
-                (field("from", language.say("From", "Von"), "", None, &text("from", "date", self.from)))
-                (field("to", language.say("To", "Bis"), "", None, &text("to", "date", self.to)))
+                (field("from", language.say("From", "Von"), "", None, &text("from", "date", &self.from)))
+                (field("to", language.say("To", "Bis"), "", None, &text("to", "date", &self.to)))
                 button.button { (language.say("Show", "Anzeigen")) }
             }
         }

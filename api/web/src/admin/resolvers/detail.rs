@@ -175,14 +175,3 @@ pub(crate) fn new_resolver_page(language: Language, kind: ResolverType, form: &M
         }
     }
 }
-
-/// Reports that a resolver was saved but could not be added to the realm.
-pub(crate) fn realm_assignment_failed_notice(language: Language, name: &str, problem: &Markup) -> Markup {
-    html! {
-        div.work.person {
-            h1 { (say!(language, "{name} was saved but not added to a realm", "{name} ist gespeichert, aber in keinem Realm")) }
-            (problem)
-            div.buttons { (button("main", "/manage/stores", None, language.say("Back to resolvers", "Zu den Resolvern"))) }
-        }
-    }
-}

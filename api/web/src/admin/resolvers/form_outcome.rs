@@ -1,13 +1,13 @@
 //! Outcomes shared by the resolver form and the user import form.
 
-use maud::Markup;
+use maud::{Markup, html};
 use tessera_api_http::reply::Reply;
 use tessera_api_http::say;
 use tessera_core::decision::Refusal;
 
-use super::detail;
 use super::test_result::TestResult;
 use crate::admin::context::AdminContext;
+use crate::components::button;
 
 pub(crate) enum FormOutcome {
     Done(Reply),
@@ -23,5 +23,7 @@ pub(crate) fn saved_without_realm_reply(ctx: &AdminContext, name: &str, refusal:
         "{name} was saved but not added to a realm",
         "{name} ist gespeichert, aber in keinem Realm"
     );
-    ctx.page(&title, &detail::realm_assignment_failed_notice(ctx.language, name, &problem), None)
+    let back =
+        button("main", "/manage/stores", None, ctx.language.say("Back to resolvers", "Zu den Resolvern"));
+    ctx.page(&title, &html! { div.work.person { h1 { (title) } (problem) div.buttons { (back) } } }, None)
 }

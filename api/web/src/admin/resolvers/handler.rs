@@ -4,15 +4,14 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::users::realm::{GetRealms, RealmView, SetRealm};
+use tessera_core::decide::users::realm::{GetRealms, SetRealm};
 use tessera_core::decide::users::resolver::ResolverView;
 use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decision::Refusal;
-use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::user::{RealmName, ResolverSpec};
 
 use super::fields;
-use super::view::{NewRealm, Realm, ResolverRow, ResolverType, ResolversPage};
+use super::view::{NewRealm, ResolverRow, ResolverType, ResolversPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::layout::Section;
@@ -41,10 +40,9 @@ async fn render_page(call: &Call, new_realm: Option<NewRealm>) -> Result<Reply, 
     let overview = call.run_as_action("system/getResolvers", GetResolverOverview::default()).await?;
     let resolvers: Vec<ResolverRow> =
         overview.resolvers.iter().map(|(view, realms)| resolver_row(view, realms, &overview)).collect();
-    let realms: Vec<Realm> = overview.realms.iter().map(realm_row).collect();
     let page = ResolversPage {
         resolvers: &resolvers,
-        realms: &realms,
+        realms: &overview.realms,
         may_change: ctx.has_right("system/write"),
         kinds: &available_resolver_types(&ctx),
         new_realm: new_realm.as_ref(),
@@ -67,15 +65,6 @@ fn resolver_row(view: &ResolverView, realms: &[RealmName], overview: &ResolverOv
         location: fields::location(view),
         realms: realms.iter().map(ToString::to_string).collect(),
         is_reachable: !overview.unavailable_resolvers.contains_key(&view.spec),
-    }
-}
-
-fn realm_row(view: &RealmView) -> Realm {
-    Realm {
-        name: view.name.to_string(),
-        resolvers: view.resolvers.iter().map(|spec| name_of(spec).to_owned()).collect(),
-        is_default: view.default,
-        is_admin: view.admin,
     }
 }
 

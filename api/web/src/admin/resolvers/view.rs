@@ -3,7 +3,8 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
+use tessera_core::decide::users::realm::RealmView;
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, name_of};
 
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{cancel_button, checkbox, text, url_encode};
@@ -109,15 +110,6 @@ pub(crate) struct ResolverRow {
     pub(crate) is_reachable: bool,
 }
 
-#[derive(Clone, Debug)]
-pub(crate) struct Realm {
-    pub(crate) name: String,
-    /// Resolver names, in lookup order.
-    pub(crate) resolvers: Vec<String>,
-    pub(crate) is_default: bool,
-    pub(crate) is_admin: bool,
-}
-
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NewRealm {
     pub(crate) name: String,
@@ -128,7 +120,7 @@ pub(crate) struct NewRealm {
 #[derive(Clone, Debug)]
 pub(crate) struct ResolversPage<'a> {
     pub(crate) resolvers: &'a [ResolverRow],
-    pub(crate) realms: &'a [Realm],
+    pub(crate) realms: &'a [RealmView],
     pub(crate) may_change: bool,
     pub(crate) kinds: &'a [ResolverType],
     pub(crate) new_realm: Option<&'a NewRealm>,
@@ -152,11 +144,15 @@ fn display_name(language: Language, name: &str) -> &str {
     }
 }
 
-pub(super) fn links(language: Language, names: &[String], address: fn(&str) -> String) -> Markup {
+pub(super) fn links(
+    language: Language,
+    names: impl IntoIterator<Item = impl AsRef<str>>,
+    address: fn(&str) -> String,
+) -> Markup {
     html! {
-        @for (index, name) in names.iter().enumerate() {
+        @for (index, name) in names.into_iter().enumerate() {
             @if index > 0 { ", " }
-            a href=(address(name)) { (display_name(language, name)) }
+            a href=(address(name.as_ref())) { (display_name(language, name.as_ref())) }
         }
     }
 }
@@ -185,7 +181,7 @@ impl ResolversPage<'_> {
 
     pub(crate) fn render(&self, language: Language) -> Markup {
         let has_resolvers = self.user_resolvers().next().is_some();
-        let has_user_realm = self.realms.iter().any(|realm| !realm.is_admin);
+        let has_user_realm = self.realms.iter().any(|realm| !realm.admin);
         let show_realm_form =
             self.may_change && (self.new_realm.is_some() || (has_resolvers && !has_user_realm));
         html! {
@@ -267,15 +263,15 @@ impl ResolversPage<'_> {
                 ul.card.items.stores {
                     @for realm in self.realms {
                         li {
-                            (if realm.is_admin { Icon::Key } else { Icon::People })
+                            (if realm.admin { Icon::Key } else { Icon::People })
                             div {
-                                h3 { a href=(realm_url(&realm.name)) { (display_name(language, &realm.name)) } }
-                                @if realm.is_admin {
+                                h3 { a href=(realm_url(realm.name.as_str())) { (display_name(language, realm.name.as_str())) } }
+                                @if realm.admin {
                                     p.soft.small { (language.say("Users in this realm are administrators", "Benutzer dieses Realms sind Administratoren")) }
                                 }
                             }
-                            p.small.soft.users-of { (links(language, &realm.resolvers, resolver_url)) }
-                            @if realm.is_default { span.state { (language.say("Default", "Standard")) } } @else { span {} }
+                            p.small.soft.users-of { (links(language, realm.resolvers.iter().map(name_of), resolver_url)) }
+                            @if realm.default { span.state { (language.say("Default", "Standard")) } } @else { span {} }
                         }
                     }
                 }
@@ -298,7 +294,7 @@ impl ResolversPage<'_> {
             }
             div.buttons {
                 button.button.main name="action" value="realm" { (language.say("Create realm", "Realm anlegen")) }
-                @if self.realms.iter().any(|realm| !realm.is_admin) { (cancel_button(language, "/manage/stores")) }
+                @if self.realms.iter().any(|realm| !realm.admin) { (cancel_button(language, "/manage/stores")) }
             }
         };
         Form { action: "/manage/stores", csrf: self.csrf }.wrap("card question boxed", &content)
@@ -338,7 +334,7 @@ pub(crate) fn user_count(language: Language, count: u64) -> String {
 mod tests {
     use super::*;
 
-    fn page(resolvers: &[ResolverRow], realms: &[Realm], may_change: bool) -> String {
+    fn page(resolvers: &[ResolverRow], realms: &[RealmView], may_change: bool) -> String {
         let page = ResolversPage {
             resolvers,
             realms,
@@ -352,11 +348,13 @@ mod tests {
 
     #[test]
     fn suggests_the_next_setup_step() {
-        let admins = |name: &str| Realm {
-            name: name.to_owned(),
+        let admins = |name: &str| RealmView {
+            name: name.into(),
+            entry: String::new(),
             resolvers: Vec::new(),
-            is_default: false,
-            is_admin: name == "linotp_admins",
+            aliases: Vec::new(),
+            default: false,
+            admin: name == "linotp_admins",
         };
         let resolver = ResolverRow {
             name: "corp".to_owned(),

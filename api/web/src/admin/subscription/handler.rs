@@ -6,15 +6,13 @@ use tessera_api_http::reply::Reply;
 use tessera_api_ops::license_upload::read_license;
 use tessera_core::decide::system::settings::DelConfig;
 use tessera_core::decide::system::subscription::{SetSupport, ShowSubscription};
-use tessera_core::time::time_zone::Zone;
 
-use super::view::{Subscription, SubscriptionPage};
+use super::view::SubscriptionPage;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
 use crate::components::form::form_problem;
 use crate::layout::Section;
-use crate::local_time::localize;
 
 pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
@@ -43,15 +41,9 @@ async fn install(call: &Call) -> Result<(), Failure> {
 
 async fn render_page(call: &Call, problem: Option<String>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
-    let stored = call.run_as_action("system/getSupportInfo", ShowSubscription).await?;
-    let subscription = stored.as_ref().map(|stored| Subscription {
-        licensee: stored.license.get("licensee").unwrap_or("–"),
-        usage: stored.volume_usage,
-        expires_at: stored.last_day.map(|day| localize(&Zone::default(), ctx.now, day)),
-        problem: stored.problem.as_deref(),
-        entries: &stored.license.entries,
-    });
+    let subscription = call.run_as_action("system/getSupportInfo", ShowSubscription).await?;
     let page = SubscriptionPage {
+        now: ctx.now,
         subscription: subscription.as_ref(),
         confirm_removal: subscription.is_some() && call.params.text("ask") == Some("remove"),
         problem: problem.as_deref(),

@@ -4,27 +4,20 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::configuration::subscription_file::Volume;
+use tessera_core::decide::system::subscription::Subscription;
+use tessera_core::time::UnixMillis;
+use tessera_core::time::time_zone::Zone;
 
 use crate::admin::settings::view::Tab;
 use crate::components::form::{alert, dialog_buttons};
-use crate::components::{Form, Note, Timestamp, Tone, button, hidden_input};
+use crate::components::{Form, Note, Tone, button, hidden_input};
+use crate::local_time::localize;
 
 const PAGE: &str = "/manage/subscription";
 
-#[derive(Clone, Debug)]
-pub(crate) struct Subscription<'a> {
-    pub(crate) licensee: &'a str,
-    /// The licensed volume and current usage; `None` if the file sets no limit.
-    pub(crate) usage: Option<(Volume, u64)>,
-    /// The last valid day; `None` if the subscription never expires.
-    pub(crate) expires_at: Option<Timestamp>,
-    pub(crate) problem: Option<&'a str>,
-    pub(crate) entries: &'a [(String, String)],
-}
-
-#[derive(Clone, Debug)]
 pub(crate) struct SubscriptionPage<'a> {
-    pub(crate) subscription: Option<&'a Subscription<'a>>,
+    pub(crate) now: UnixMillis,
+    pub(crate) subscription: Option<&'a Subscription>,
     pub(crate) confirm_removal: bool,
     pub(crate) problem: Option<&'a str>,
     pub(crate) may_write: bool,
@@ -39,7 +32,7 @@ impl SubscriptionPage<'_> {
                 (Tab::Subscription.links(language))
                 @if self.confirm_removal { (self.removal_dialog(language)) }
                 @match self.subscription {
-                    Some(subscription) => { (subscription.render(language)) }
+                    Some(subscription) => { (details(language, subscription, self.now)) }
                     None => { (empty_state(language)) }
                 }
                 @if self.may_write { (self.render_upload_form(language)) }
@@ -99,39 +92,37 @@ fn empty_state(language: Language) -> Markup {
     note.banner()
 }
 
-impl Subscription<'_> {
-    fn render(&self, language: Language) -> Markup {
-        let usage = self.usage.map(|usage| usage_text(language, usage));
-        let impact = language.say(
-            "Logins and enrollment are not affected.",
-            "Anmeldungen und das Ausrollen von Token sind weiterhin möglich.",
-        );
-        let note = match self.problem {
-            Some(problem) => Note {
-                tone: Tone::Warn,
-                title: language.say("The subscription is not valid", "Die Subskription ist nicht gültig"),
-                text: &say!(language, "Reason: {problem}. {impact}", "Grund: {problem}. {impact}"),
-                buttons: None,
-            },
-            None => Note {
-                tone: Tone::Success,
-                title: language.say("The subscription is valid", "Die Subskription ist gültig"),
-                text: usage.as_deref().unwrap_or_default(),
-                buttons: None,
-            },
-        };
-        html! {
-            (note.banner())
-            dl.facts {
-                dt { (language.say("Licensee", "Lizenznehmer")) } dd { (self.licensee) }
-                @if let Some(usage) = &usage { dt { (language.say("Usage", "Nutzung")) } dd { (usage) } }
-                dt { (language.say("Expires", "Endet")) }
-                dd { @match &self.expires_at { Some(ends) => { (ends.render_short(language)) } None => { (language.say("never", "nie")) } } }
-            }
-            details {
-                summary { (language.say("File contents", "Inhalt der Datei")) }
-                dl.facts.entries { @for (name, value) in self.entries { dt.code { (name) } dd { (value) } } }
-            }
+fn details(language: Language, subscription: &Subscription, now: UnixMillis) -> Markup {
+    let usage = subscription.volume_usage.map(|usage| usage_text(language, usage));
+    let impact = language.say(
+        "Logins and enrollment are not affected.",
+        "Anmeldungen und das Ausrollen von Token sind weiterhin möglich.",
+    );
+    let note = match &subscription.problem {
+        Some(problem) => Note {
+            tone: Tone::Warn,
+            title: language.say("The subscription is not valid", "Die Subskription ist nicht gültig"),
+            text: &say!(language, "Reason: {problem}. {impact}", "Grund: {problem}. {impact}"),
+            buttons: None,
+        },
+        None => Note {
+            tone: Tone::Success,
+            title: language.say("The subscription is valid", "Die Subskription ist gültig"),
+            text: usage.as_deref().unwrap_or_default(),
+            buttons: None,
+        },
+    };
+    html! {
+        (note.banner())
+        dl.facts {
+            dt { (language.say("Licensee", "Lizenznehmer")) } dd { (subscription.license.get("licensee").unwrap_or("–")) }
+            @if let Some(usage) = &usage { dt { (language.say("Usage", "Nutzung")) } dd { (usage) } }
+            dt { (language.say("Expires", "Endet")) }
+            dd { @match subscription.last_day { Some(ends) => { (localize(&Zone::default(), now, ends).render_short(language)) } None => { (language.say("never", "nie")) } } }
+        }
+        details {
+            summary { (language.say("File contents", "Inhalt der Datei")) }
+            dl.facts.entries { @for (name, value) in &subscription.license.entries { dt.code { (name) } dd { (value) } } }
         }
     }
 }

@@ -19,7 +19,7 @@ use tessera_node::{ImportJobError, Node};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::problems::file_error;
-use super::view::{Import, ImportResult, Preview, UploadOptions, to_u64};
+use super::view::{Import, ImportResult, Preview, to_u64};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
 
@@ -81,7 +81,8 @@ fn title(ctx: &AdminContext) -> &'static str {
 }
 
 struct Upload {
-    choices: UploadOptions,
+    format: String,
+    realm: String,
     file: String,
     /// Fingerprint of the file and the options.
     fingerprint: String,
@@ -89,25 +90,9 @@ struct Upload {
 
 impl Upload {
     fn new(call: &Call, ctx: &AdminContext) -> Self {
-        let params = &call.params;
-        let text = |name| params.text(name).unwrap_or_default().to_owned();
-        let realm = match params.text("realm") {
-            Some(chosen) => chosen.to_owned(),
-            None => preselected_realm(call, ctx),
-        };
-        let choices = UploadOptions {
-            format: text("type"),
-            realm,
-            owners: text("owners"),
-            user: text("user"),
-            token_type: text("tokentype"),
-            columns: text("columns"),
-            delimiter: text("delimiter"),
-            update: text("update"),
-            digits: text("otplen"),
-            enable: params.text("enable") != Some("false"),
-        };
-        Self { choices, file: String::new(), fingerprint: String::new() }
+        let format = call.params.get_owned("type").unwrap_or_default();
+        let realm = call.params.text("realm").map_or_else(|| preselected_realm(call, ctx), str::to_owned);
+        Self { format, realm, file: String::new(), fingerprint: String::new() }
     }
 
     /// Parses the uploaded file. The error is a user-facing message.
@@ -125,18 +110,18 @@ impl Upload {
         self.file = name;
         let text = token_import::decode_file(&call.params, content).map_err(ReadError::into_text)?;
         let format =
-            Format::find(&self.choices.format).or_else(|| detect_format(text.expose())).ok_or_else(|| {
+            Format::find(&self.format).or_else(|| detect_format(text.expose())).ok_or_else(|| {
                 let (english, german) = (
                     "The file format was not recognized. Select the format specified by your vendor.",
                     "Das Dateiformat wurde nicht erkannt. Wählen Sie das Format, das Ihr Lieferant angibt.",
                 );
                 unsupported_export(text.expose()).unwrap_or(language.say(english, german)).to_owned()
             })?;
-        format.name().clone_into(&mut self.choices.format);
+        format.name().clone_into(&mut self.format);
         let mut options = token_import::options(&mut call.params, format).map_err(ReadError::into_text)?;
         options.options.table.is_linotp = false;
         options.realm =
-            Some(self.choices.realm.as_str()).filter(|realm| !realm.is_empty()).map(RealmName::normalized);
+            Some(self.realm.as_str()).filter(|realm| !realm.is_empty()).map(RealmName::normalized);
         let node = &call.shared.node;
         self.fingerprint = fingerprint(node, &text, &options).ok_or("this node has no active cluster key")?;
         token_import::parse_file(node, options, text).await.map_err(|error| file_error(language, &error))
@@ -150,7 +135,9 @@ impl Upload {
         preview: Option<&Preview>,
     ) -> Reply {
         let content = Import {
-            upload_options: &self.choices,
+            params: &call.params,
+            format: &self.format,
+            realm: &self.realm,
             realms: &realms(ctx),
             file: &self.file,
             problem,

@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
+use tessera_api_http::params::Params;
 use tessera_api_http::say;
 use tessera_api_ops::token_import::preview::PreviewRow;
 use tessera_core::import::ImportProblem;
@@ -31,26 +32,6 @@ const FORMATS: [(&str, [&str; 2]); 13] = [
 ];
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct UploadOptions {
-    /// Empty before an upload, or if the format was not recognized.
-    pub(crate) format: String,
-    pub(crate) realm: String,
-    /// `as-written`, `without-domain` or `ignored`.
-    pub(crate) owners: String,
-    pub(crate) enable: bool,
-    /// The owner of a `.google_authenticator` file.
-    pub(crate) user: String,
-    /// The type and OTP length of the tokens in a Duo CSV file.
-    pub(crate) token_type: String,
-    pub(crate) digits: String,
-    /// The column mapping of a CSV file.
-    pub(crate) columns: String,
-    pub(crate) delimiter: String,
-    /// `true` to replace the seeds and OTP parameters of existing tokens.
-    pub(crate) update: String,
-}
-
-#[derive(Clone, Debug, Default)]
 pub(crate) struct Preview {
     pub(crate) created: u64,
     /// Existing tokens whose seed would be replaced.
@@ -66,7 +47,11 @@ pub(crate) struct Preview {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Import<'a> {
-    pub(crate) upload_options: &'a UploadOptions,
+    /// The submitted options, which are shown again.
+    pub(crate) params: &'a Params,
+    /// Empty before an upload, or if the format was not recognized.
+    pub(crate) format: &'a str,
+    pub(crate) realm: &'a str,
     pub(crate) realms: &'a [(String, String)],
     pub(crate) file: &'a str,
     pub(crate) problem: Option<&'a str>,
@@ -165,18 +150,9 @@ impl Import<'_> {
     }
 
     fn upload_option_fields(&self, language: Language) -> Markup {
-        let UploadOptions {
-            format,
-            realm,
-            owners,
-            enable,
-            user,
-            token_type,
-            digits,
-            columns,
-            delimiter,
-            update,
-        } = self.upload_options;
+        let Self { format, realm, .. } = *self;
+        let sent = |name| self.params.text(name).unwrap_or_default();
+        let (columns, delimiter, update) = (sent("columns"), sent("delimiter"), sent("update"));
         let mut formats: Vec<(&str, &str)> =
             FORMATS.iter().map(|(code, [english, german])| (*code, language.say(english, german))).collect();
         if format.is_empty() {
@@ -198,17 +174,17 @@ impl Import<'_> {
             div.pair {
                 (field("type", language.say("Format", "Format"), "", None, &dropdown("type", &formats, format)))
                 (field("realm", "Realm", "", None, &dropdown("realm", &realms, realm)))
-                (field("enable", language.say("Initial status", "Status nach dem Import"), "", None, &dropdown("enable", &states, if *enable { "true" } else { "false" })))
+                (field("enable", language.say("Initial status", "Status nach dem Import"), "", None, &dropdown("enable", &states, if sent("enable") == "false" { "false" } else { "true" })))
                 @if format == "google-authenticator" {
-                    (field("user", language.say("Owner's username", "Benutzername des Besitzers"), "", None, &text("user", "text", user)))
+                    (field("user", language.say("Owner's username", "Benutzername des Besitzers"), "", None, &text("user", "text", sent("user"))))
                 }
                 @if needs_table_options && Format::find(format).is_none_or(Format::is_table) {
                     (table_fields(language, columns, delimiter))
                 }
                 @if format == "duo-csv" {
                     @let unknown = ("", language.say("Not specified", "Nicht angegeben"));
-                    (field("tokentype", language.say("Token type", "Token-Typ"), "", None, &dropdown("tokentype", &[unknown, ("totp", "TOTP"), ("hotp", "HOTP")], token_type)))
-                    (field("otplen", language.say("Digits", "Ziffern"), "", None, &dropdown("otplen", &[unknown, ("6", "6"), ("8", "8")], digits)))
+                    (field("tokentype", language.say("Token type", "Token-Typ"), "", None, &dropdown("tokentype", &[unknown, ("totp", "TOTP"), ("hotp", "HOTP")], sent("tokentype"))))
+                    (field("otplen", language.say("Digits", "Ziffern"), "", None, &dropdown("otplen", &[unknown, ("6", "6"), ("8", "8")], sent("otplen"))))
                 }
                 @if has_differences || update == "true" {
                     (field("update", language.say("Existing tokens that differ", "Abweichende vorhandene Token"), "", None, &dropdown("update", &[
@@ -221,7 +197,7 @@ impl Import<'_> {
                         ("as-written", language.say("Assign tokens", "Token zuweisen")),
                         ("without-domain", language.say("Assign tokens, ignoring @domain", "Token zuweisen, ohne @Domain")),
                         ("ignored", language.say("Ignore users and PINs", "Benutzer und PINs ignorieren")),
-                    ], owners)))
+                    ], sent("owners"))))
                 }
             }
             @if self.must_reselect_file {
@@ -418,10 +394,10 @@ mod tests {
     use super::*;
 
     fn page(language: Language, preview: &Preview) -> String {
-        let choices =
-            UploadOptions { format: "oathcsv".to_owned(), enable: true, ..UploadOptions::default() };
         let import = Import {
-            upload_options: &choices,
+            params: &Params::default(),
+            format: "oathcsv",
+            realm: "",
             realms: &[(String::new(), "–".to_owned()), ("office".to_owned(), "office".to_owned())],
             file: "order.csv",
             problem: None,

@@ -16,7 +16,7 @@ use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
-use super::detail::Settings;
+use super::row::Settings;
 use crate::local_time::utc_seconds;
 
 /// Runs an action that needs no further input.

@@ -4,10 +4,11 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use super::view::{Owner, TokenPermissions};
+use super::row::{Owner, Settings};
+use super::view::TokenPermissions;
 use crate::components::audit_event::{self, RecentEvents};
 use crate::components::form::{alert, checkbox, dialog_buttons, dropdown, text, url_encode};
-use crate::components::token::{State, TokenTypeLabel, last_token_notice, undo_notice};
+use crate::components::token::{State, TokenTypeLabel, last_token_notice, token_url, undo_notice};
 use crate::components::{Form, Icon, Timestamp, Tone, button, field, hidden_input};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -38,28 +39,6 @@ impl Dialog {
     }
 }
 
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Settings {
-    pub(crate) description: String,
-    /// Comma-separated realm names.
-    pub(crate) realms: String,
-    pub(crate) digits: u32,
-    pub(crate) max_fail_count: u32,
-    pub(crate) window: u32,
-    pub(crate) sync_window: u32,
-    /// Maximum number of logins; empty for no limit.
-    pub(crate) max_logins: String,
-    /// Maximum number of successful logins; empty for no limit.
-    pub(crate) max_successes: String,
-    /// `YYYY-MM-DDTHH:MM` in UTC; empty for no limit.
-    pub(crate) valid_from: String,
-    pub(crate) valid_until: String,
-    /// The TOTP time step in seconds.
-    pub(crate) step: Option<String>,
-    /// Field name and value of the phone number or email address that receives codes.
-    pub(crate) target: Option<(String, String)>,
-}
-
 #[derive(Clone, Debug)]
 pub(crate) struct TokenDetail<'a> {
     pub(crate) serial: &'a str,
@@ -84,7 +63,7 @@ pub(crate) struct TokenDetail<'a> {
 
 impl TokenDetail<'_> {
     fn url(&self) -> String {
-        format!("/manage/tokens/{}", url_encode(self.serial))
+        token_url(self.serial)
     }
 
     fn dialog_link(&self, class: &str, dialog_name: &str, text: &str) -> Markup {

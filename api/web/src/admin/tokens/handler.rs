@@ -13,20 +13,19 @@ use tessera_core::settings::LastAccess;
 use tessera_core::user::RealmName;
 
 use super::detail::{Dialog, TokenDetail};
-use super::row::{self, full_name, user_url};
+use super::row::{self, user_url};
 use super::search::Search;
-use super::view::{Filter, TokenPermissions, TokensPage, UserMatch};
+use super::view::{Filter, TokenPermissions, TokensPage};
 use super::{actions, bulk, lost};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::form::form_problem;
 use crate::components::pager::{Pager, page_number};
-use crate::components::token::token_url;
+use crate::components::token::{TokenTypeLabel, token_url};
 use crate::layout::Section;
 
 const ROWS_PER_PAGE: u64 = 15;
-const MAX_LISTED_USERS: usize = 5;
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     if let Some(action) = call.params.get_owned("action") {
@@ -120,7 +119,7 @@ async fn render_page(
     let pane = TokenDetail {
         serial: token.serial.as_str(),
         owner: row::owner(ctx.language, &token).as_ref(),
-        kind: row::row(call, &ctx, &token).kind,
+        kind: TokenTypeLabel::new(token.token_type, token.serial.as_str()),
         state: row::state(ctx.now, &token),
         active: token.active,
         locked_until: token.locked_until.map(|until| ctx.timestamp(call, until)),
@@ -199,18 +198,17 @@ impl Search {
 
     fn page(&self, call: &Call, ctx: &AdminContext, pane: Option<&Markup>, open: &str) -> Reply {
         let language = ctx.language;
-        let rows: Vec<_> = self.page.rows.iter().map(|token| row::row(call, ctx, token)).collect();
-        let matches: Vec<UserMatch> =
-            self.users.users.iter().take(MAX_LISTED_USERS).map(user_match).collect();
         let content = TokensPage {
             query: &self.query,
             filter: self.filter,
             counts: token_counts_by_group(self.page.groups),
-            users: &matches,
+            users: &self.users.users,
             unreachable_resolvers: &self.users.unavailable_resolvers,
             users_pending: self.users_pending,
             otp_problem: self.otp_refusal.as_ref().map(ToString::to_string),
-            rows: &rows,
+            rows: &self.page.rows,
+            now: ctx.now,
+            localize: &|at| ctx.timestamp(call, at),
             pager: Pager { page: self.page.page, size: ROWS_PER_PAGE, total: self.page.tokens },
             open_serial: open,
             records_last_login: call.shared.node.configuration().settings.last_access() != LastAccess::Off,
@@ -228,16 +226,6 @@ impl Search {
 /// Returns true if there are no user realms yet and the administrator may add a resolver.
 pub(crate) fn needs_resolver(ctx: &AdminContext) -> bool {
     ctx.realms().next().is_none() && ctx.has_right("system/write")
-}
-
-pub(crate) fn user_match(user: &UserSearchHit) -> UserMatch {
-    let entry = &user.entry;
-    let field = |name: &str| entry.attributes.get(name).map_or("", String::as_str);
-    UserMatch {
-        name: full_name(field("givenname"), field("surname"), &entry.login),
-        login: format!("{}@{}", entry.login, user.realm),
-        address: user_url(user.realm.as_str(), &entry.login),
-    }
 }
 
 fn token_counts_by_group(groups: GroupCounts) -> [u64; Filter::ALL.len()] {

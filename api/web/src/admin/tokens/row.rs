@@ -1,6 +1,5 @@
 //! Converts tokens into page data.
 
-use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
@@ -8,30 +7,53 @@ use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::time::UnixMillis;
 use tessera_core::time::validity_date::parse_validity;
+use tessera_core::user::UserEntry;
 
-use super::detail::Settings;
-use super::view::{Owner, Row};
-use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
-use crate::components::token::{State, TokenTypeLabel, token_url};
+use crate::components::token::State;
 
 pub(crate) const OWNER_FIELDS: [&str; 2] = ["givenname", "surname"];
 
 const DAY: u64 = 86_400;
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Owner {
+    /// The full name, falling back to the username.
+    pub(crate) name: String,
+    pub(crate) realm: String,
+    /// URL of the owner's user page; empty if there is none.
+    pub(crate) address: String,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Settings {
+    pub(crate) description: String,
+    /// Comma-separated realm names.
+    pub(crate) realms: String,
+    pub(crate) digits: u32,
+    pub(crate) max_fail_count: u32,
+    pub(crate) window: u32,
+    pub(crate) sync_window: u32,
+    /// Maximum number of logins; empty for no limit.
+    pub(crate) max_logins: String,
+    /// Maximum number of successful logins; empty for no limit.
+    pub(crate) max_successes: String,
+    /// `YYYY-MM-DDTHH:MM` in UTC; empty for no limit.
+    pub(crate) valid_from: String,
+    pub(crate) valid_until: String,
+    /// The TOTP time step in seconds.
+    pub(crate) step: Option<String>,
+    /// Field name and value of the phone number or email address that receives codes.
+    pub(crate) target: Option<(String, String)>,
+}
+
 pub(crate) fn user_url(realm: &str, login: &str) -> String {
     format!("/manage/users/{}/{}", url_encode(realm), url_encode(login))
 }
 
-pub(crate) fn row(call: &Call, ctx: &AdminContext, token: &TokenRow) -> Row {
-    Row {
-        serial: token.serial.to_string(),
-        address: token_url(token.serial.as_str()),
-        owner: owner(ctx.language, token),
-        kind: TokenTypeLabel::new(token.token_type, token.serial.as_str()),
-        state: state(ctx.now, token),
-        last_login: token.last_success_at.map(|at| ctx.timestamp(call, at)),
-    }
+pub(crate) fn entry_name(entry: &UserEntry) -> String {
+    let field = |name: &str| entry.attributes.get(name).map_or("", String::as_str);
+    full_name(field("givenname"), field("surname"), &entry.login)
 }
 
 /// Returns the full name, falling back to the username.

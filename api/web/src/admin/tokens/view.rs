@@ -3,11 +3,16 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::tokens::show::TokenGroup;
+use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
+use tessera_core::decide::users::search::UserSearchHit;
+use tessera_core::time::UnixMillis;
 
+use super::row::{entry_name, owner, state, user_url};
 use crate::components::pager::Pager;
-use crate::components::token::{State, TokenTypeLabel};
+use crate::components::token::{TokenTypeLabel, token_url};
 use crate::components::{Icon, Timestamp, button, form, hidden_input};
+
+const MAX_LISTED_USERS: usize = 5;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Filter {
@@ -43,33 +48,6 @@ impl Filter {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Owner {
-    /// The full name, falling back to the username.
-    pub(crate) name: String,
-    pub(crate) realm: String,
-    /// URL of the owner's user page; empty if there is none.
-    pub(crate) address: String,
-}
-
-#[derive(Clone, Debug)]
-pub(crate) struct Row {
-    pub(crate) serial: String,
-    pub(crate) address: String,
-    pub(crate) owner: Option<Owner>,
-    pub(crate) kind: TokenTypeLabel,
-    pub(crate) state: State,
-    pub(crate) last_login: Option<Timestamp>,
-}
-
-#[derive(Clone, Debug)]
-pub(crate) struct UserMatch {
-    pub(crate) name: String,
-    /// `login@realm`.
-    pub(crate) login: String,
-    pub(crate) address: String,
-}
-
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct TokenPermissions {
     pub(crate) enroll: bool,
@@ -87,20 +65,21 @@ pub(crate) struct TokenPermissions {
     pub(crate) assign: bool,
 }
 
-#[derive(Clone, Debug)]
 pub(crate) struct TokensPage<'a> {
     pub(crate) query: &'a str,
     pub(crate) filter: Filter,
     /// Token counts, in the order of [`Filter::ALL`].
     pub(crate) counts: [u64; Filter::ALL.len()],
-    pub(crate) users: &'a [UserMatch],
+    pub(crate) users: &'a [UserSearchHit],
     /// Resolvers that did not respond to the search.
     pub(crate) unreachable_resolvers: &'a [String],
     /// Whether resolver results are still outstanding.
     pub(crate) users_pending: bool,
     /// Why the search by code has no answer.
     pub(crate) otp_problem: Option<String>,
-    pub(crate) rows: &'a [Row],
+    pub(crate) rows: &'a [TokenRow],
+    pub(crate) now: UnixMillis,
+    pub(crate) localize: &'a dyn Fn(UnixMillis) -> Timestamp,
     pub(crate) pager: Pager,
     /// Serial of the token shown in the detail pane.
     pub(crate) open_serial: &'a str,
@@ -184,8 +163,10 @@ impl TokensPage<'_> {
         html! {
             @if !self.users.is_empty() {
                 ul.people aria-label=(language.say("Users", "Benutzer")) {
-                    @for user in self.users {
-                        li { a href=(user.address) { (Icon::People) b { (user.name) } " " span.soft { (user.login) } } }
+                    @for user in self.users.iter().take(MAX_LISTED_USERS) {
+                        li { a href=(user_url(user.realm.as_str(), &user.entry.login)) {
+                            (Icon::People) b { (entry_name(&user.entry)) } " " span.soft { (user.entry.login) "@" (user.realm) }
+                        } }
                     }
                 }
             }
@@ -303,21 +284,22 @@ impl TokensPage<'_> {
         }
     }
 
-    fn row(&self, language: Language, row: &Row) -> Markup {
-        let select = say!(language, "Select {0}", "{0} auswählen", row.serial);
-        let (name, realm) = match &row.owner {
+    fn row(&self, language: Language, row: &TokenRow) -> Markup {
+        let (serial, owner) = (row.serial.as_str(), owner(language, row));
+        let select = say!(language, "Select {serial}", "{serial} auswählen");
+        let (name, realm) = match &owner {
             Some(owner) => (owner.name.as_str(), owner.realm.as_str()),
             None => (language.say("No owner", "Kein Besitzer"), ""),
         };
         html! {
-            tr aria-selected=[(row.serial == self.open_serial).then_some("true")] {
-                td { label.check { input type="checkbox" name="serial[]" value=(row.serial) aria-label=(select); } }
-                td.who { a.whole href=(row.address) { (name) } " " span.soft { (realm) } }
-                td.what { (row.kind.render(language)) }
-                td.serial.soft { (row.serial) }
-                td.how { (row.state.render(language)) }
+            tr aria-selected=[(serial == self.open_serial).then_some("true")] {
+                td { label.check { input type="checkbox" name="serial[]" value=(serial) aria-label=(select); } }
+                td.who { a.whole href=(token_url(serial)) { (name) } " " span.soft { (realm) } }
+                td.what { (TokenTypeLabel::new(row.token_type, serial).render(language)) }
+                td.serial.soft { (serial) }
+                td.how { (state(self.now, row).render(language)) }
                 @if self.records_last_login {
-                    td.end.soft.when { @if let Some(last) = &row.last_login { (last.render_short(language)) } @else { "–" } }
+                    td.end.soft.when { @if let Some(last) = row.last_success_at { ((self.localize)(last).render_short(language)) } @else { "–" } }
                 }
             }
         }

@@ -10,7 +10,7 @@ use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::{Diagnose, Diagnosis, DiagnosisReason};
 use tessera_core::decide::rights::token_selection::Selection;
-use tessera_core::decide::system::policy::{self, GetEffectiveRules};
+use tessera_core::decide::system::policy::GetEffectiveRules;
 use tessera_core::decide::tokens::lifecycle::{Reset, SetActive};
 use tessera_core::decide::tokens::revocation::user::EndSessions;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
@@ -22,11 +22,10 @@ use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::user::{RealmName, UserEntry};
 
 use super::access::Access;
-use super::view::{LastLogin, Rule, UserPage, UserToken};
+use super::view::{LastLogin, UserPage, UserToken};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::policies::action_labels::action_sentence;
 use crate::admin::tokens::handler::token_permissions;
 use crate::admin::tokens::lost;
 use crate::admin::tokens::row::{self, full_name, user_url};
@@ -64,14 +63,10 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
     let login = diagnosis.login.as_str();
     let recent_events =
         recent_events::newest_events(&call, &ctx, diagnosis.logins.clone(), Some(&diagnosis.accounts)).await;
-    let rules: Option<Vec<Rule>> = match is_resolved && ctx.has_right("system/read") {
-        true => Some(
-            call.run_as_action("system/explainPolicy", GetEffectiveRules { user: user.clone() })
-                .await?
-                .into_iter()
-                .map(|found| rule(ctx.language, &found))
-                .collect(),
-        ),
+    let rules = match is_resolved && ctx.has_right("system/read") {
+        true => {
+            Some(call.run_as_action("system/explainPolicy", GetEffectiveRules { user: user.clone() }).await?)
+        }
         false => None,
     };
     let access = Access::load(&call, &ctx, &user, is_resolved).await?;
@@ -143,11 +138,6 @@ fn page_or_dialog(call: &Call, language: Language, page: &UserPage<'_>) -> Marku
         }
         _ => page.render(language),
     }
-}
-
-fn rule(language: Language, rule: &policy::EffectiveRule) -> Rule {
-    let text = action_sentence(language, rule.scope.name(), &rule.action, &rule.value);
-    Rule { text, policy: rule.policy.to_string() }
 }
 
 async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) -> Result<Reply, Failure> {

@@ -6,10 +6,13 @@ use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::{DiagnosisReason, OpenInvitation};
 use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::status::ProtectionStatus;
+use tessera_core::decide::system::policy::EffectiveRule;
 use tessera_core::import::DEFAULT_DESCRIPTION;
 
 use super::access::Access;
 use super::networks;
+use crate::admin::policies::action_labels::action_sentence;
+use crate::admin::tokens::row::user_url;
 use crate::admin::tokens::view::TokenPermissions;
 use crate::components::audit_event::{self, RecentEvents};
 use crate::components::breadcrumbs::breadcrumbs;
@@ -43,12 +46,6 @@ pub(crate) struct UserToken {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Rule {
-    pub(crate) text: String,
-    pub(crate) policy: String,
-}
-
-#[derive(Clone, Debug)]
 pub(crate) struct UserPage<'a> {
     pub(crate) name: &'a str,
     pub(crate) short_name: &'a str,
@@ -74,7 +71,7 @@ pub(crate) struct UserPage<'a> {
     pub(crate) tokens: &'a [UserToken],
     pub(crate) are_tokens_unknown: bool,
     /// The effective policies; `None` if the caller may not view policies.
-    pub(crate) rules: Option<&'a [Rule]>,
+    pub(crate) rules: Option<&'a [EffectiveRule]>,
     /// True on a site without LinOTP's rules, whose policies rarely matter.
     pub(crate) folds_rules: bool,
     pub(super) access: Access,
@@ -85,7 +82,7 @@ pub(crate) struct UserPage<'a> {
 
 impl UserPage<'_> {
     pub(super) fn url(&self) -> String {
-        format!("/manage/users/{}/{}", url_encode(self.realm), url_encode(self.login))
+        user_url(self.realm, self.login)
     }
 
     pub(super) fn form(&self) -> Form<'_> {
@@ -250,7 +247,7 @@ impl UserPage<'_> {
                 } @else {
                     ul.card.lines {
                         @for rule in rules {
-                            li { (rule.text) " " a.code.soft href={ "/manage/policies/" (url_encode(&rule.policy)) } { (rule.policy) } }
+                            li { (action_sentence(language, rule.scope.name(), &rule.action, &rule.value)) " " a.code.soft href={ "/manage/policies/" (url_encode(rule.policy.as_str())) } { (rule.policy) } }
                         }
                     }
                 }

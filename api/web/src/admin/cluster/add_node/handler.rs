@@ -7,8 +7,7 @@ use tessera_core::decide::cluster::node_registry::InviteNode;
 use tessera_core::record::NodeEntry;
 
 use super::view::{HostForm, JoinStatus, NewNode, Progress};
-use crate::admin::cluster::nodes::handler::{ClusterView, Rights};
-use crate::admin::cluster::nodes::view::JoiningNode;
+use crate::admin::cluster::nodes::handler::ClusterView;
 use crate::admin::context::AdminContext;
 use crate::components::form::problem_text;
 use crate::layout::Section;
@@ -84,9 +83,8 @@ fn host_form(call: &Call, ctx: &AdminContext, problem: Option<&str>) -> Result<R
 }
 
 fn join_status(call: &Call, ctx: &AdminContext, cluster_view: &ClusterView, node: u64) -> JoinStatus {
-    let rights = Rights { members: true, maintenance: false };
-    let joining: Option<JoiningNode> =
-        cluster_view.joining_nodes(call, ctx, rights).into_iter().find(|joining| joining.node == node);
+    let joining =
+        cluster_view.joining_nodes(call, ctx, true).into_iter().find(|joining| joining.node == node);
     match (joining, cluster_view.record.nodes.get(&node)) {
         (Some(joining), _) => JoinStatus::Joining(joining),
         (None, Some(NodeEntry::Member(_))) => JoinStatus::Joined(cluster_view.members.failure_tolerance),

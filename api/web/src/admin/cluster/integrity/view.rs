@@ -50,7 +50,7 @@ impl IntegrityPanel {
                     dt { (language.say("Data consistent", "Daten konsistent")) }
                     dd {
                         (self.consistency.render(language))
-                        @if permissions.compare_state && self.consistency != StateComparison::SingleNode {
+                        @if permissions.maintenance && self.consistency != StateComparison::SingleNode {
                             (Form { action: "/manage/cluster/compare", csrf }
                                 .wrap("act", &html! { button.plain { (language.say("Compare now", "Jetzt vergleichen")) } }))
                         }

@@ -10,7 +10,7 @@ use tessera_api_ops::cluster::rotate_key;
 use tessera_core::secret::KeyId;
 use tessera_node::KeyStatus;
 
-use super::view::{ClusterKeysPage, RotationStep, Row};
+use super::view::{ClusterKeysPage, RotationStep};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::form::form_problem;
@@ -36,37 +36,9 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
 async fn render_page(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Cluster).await?;
     let status = call.shared.node.key_status().await?;
-    let current = status.current.unwrap_or(KeyId(0));
-    let rows = rows(&status);
-    let content = ClusterKeysPage {
-        current: current.0,
-        next: next_step(&status),
-        rows: &rows,
-        problem,
-        csrf: &ctx.csrf,
-    };
+    let content = ClusterKeysPage { status: &status, next: next_step(&status), problem, csrf: &ctx.csrf };
     let title = ctx.language.say("Cluster key", "Cluster-Schlüssel");
     Ok(ctx.page_with_flash(call, title, &content.render(ctx.language)))
-}
-
-/// Lists the keys that are present on a node or still referenced.
-fn rows(status: &KeyStatus) -> Vec<Row> {
-    let held =
-        || status.nodes.iter().flat_map(|(node, keys)| keys.iter().flatten().map(move |key| (*node, key)));
-    let usage = &status.usage;
-    let mut keys: BTreeSet<KeyId> = held().map(|(_, (key, _))| *key).collect();
-    keys.extend(usage.sealed.keys().chain(usage.pin_counts_by_key.keys()).chain(&status.current));
-    let row = |key: KeyId| Row {
-        key: key.0,
-        check: held()
-            .find(|(_, (held, _))| *held == key)
-            .map(|(_, (_, check))| check.clone())
-            .unwrap_or_default(),
-        secret_count: usage.sealed.get(&key).copied().unwrap_or_default(),
-        pin_count: usage.pin_counts_by_key.get(&key).copied().unwrap_or_default(),
-        node_ids: held().filter(|(_, (held, _))| *held == key).map(|(node, _)| node).collect(),
-    };
-    keys.into_iter().map(row).collect()
 }
 
 fn next_step(status: &KeyStatus) -> RotationStep {

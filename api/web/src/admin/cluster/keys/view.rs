@@ -3,7 +3,9 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_api_ops::cluster::node_list;
+use tessera_api_ops::cluster::{known_keys, node_list};
+use tessera_core::secret::KeyId;
+use tessera_node::KeyStatus;
 
 use crate::admin::cluster::page::PAGE;
 use crate::components::form::alert;
@@ -28,21 +30,9 @@ pub(crate) enum RotationStep {
     Remove(u32),
 }
 
-#[derive(Clone, Debug)]
-pub(crate) struct Row {
-    pub(crate) key: u32,
-    /// Check value that distinguishes different keys with the same ID.
-    pub(crate) check: String,
-    pub(crate) secret_count: u64,
-    pub(crate) pin_count: u64,
-    pub(crate) node_ids: Vec<u64>,
-}
-
-#[derive(Clone, Debug)]
 pub(crate) struct ClusterKeysPage<'a> {
-    pub(crate) current: u32,
+    pub(crate) status: &'a KeyStatus,
     pub(crate) next: RotationStep,
-    pub(crate) rows: &'a [Row],
     pub(crate) problem: Option<&'a str>,
     pub(crate) csrf: &'a str,
 }
@@ -91,7 +81,7 @@ impl ClusterKeysPage<'_> {
     }
 
     fn step_instructions(&self, language: Language) -> (Tone, String, String) {
-        let current = self.current;
+        let current = self.status.current.map_or(0, |key| key.0);
         match &self.next {
             RotationStep::Add => (
                 Tone::Success,
@@ -160,20 +150,27 @@ impl ClusterKeysPage<'_> {
                         th.end { "PINs" }
                     }
                 }
-                tbody {
-                    @for row in self.rows {
-                        tr {
-                            td {
-                                b { (say!(language, "Key {0}", "Schlüssel {0}", row.key)) }
-                                @if row.key == self.current { " " span.soft { (language.say("active", "aktiv")) } }
-                            }
-                            td { @if row.node_ids.is_empty() { "–" } @else { (node_list(language, &row.node_ids)) } }
-                            td.soft { code { (row.check) } }
-                            td.end { (language.number(row.secret_count)) }
-                            td.end { (language.number(row.pin_count)) }
-                        }
-                    }
+                tbody { @for key in known_keys(self.status) { (self.row(language, key)) } }
+            }
+        }
+    }
+
+    fn row(&self, language: Language, key: KeyId) -> Markup {
+        let KeyStatus { current, usage, nodes } = self.status;
+        let copies = nodes.iter().filter_map(|(node, keys)| {
+            keys.iter().flatten().find(|(id, _)| *id == key).map(|(_, check)| (*node, check.as_str()))
+        });
+        let (holders, checks): (Vec<u64>, Vec<&str>) = copies.unzip();
+        html! {
+            tr {
+                td {
+                    b { (say!(language, "Key {0}", "Schlüssel {0}", key.0)) }
+                    @if *current == Some(key) { " " span.soft { (language.say("active", "aktiv")) } }
                 }
+                td { @if holders.is_empty() { "–" } @else { (node_list(language, &holders)) } }
+                td.soft { code { (checks.first().unwrap_or(&"")) } }
+                td.end { (language.number(usage.sealed.get(&key).copied().unwrap_or(0))) }
+                td.end { (language.number(usage.pin_counts_by_key.get(&key).copied().unwrap_or(0))) }
             }
         }
     }

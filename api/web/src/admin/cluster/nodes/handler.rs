@@ -8,25 +8,16 @@ use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_node::store::{LocalStatus, NodeStatus, Role};
 use tessera_node::{HealthWarning, Members, MembershipState, Node};
 
-use super::view::{self, JoiningNode, Menu, NodeRole, Removal, Stage, State};
-use crate::admin::cluster::page::PAGE;
+use super::view::{self, JoiningNode, Menu, Removal, Stage};
+use crate::admin::cluster::page::{ClusterPermissions, PAGE};
 use crate::admin::cluster::quorum::QuorumStatus;
 use crate::admin::cluster::warning::Warning;
 use crate::admin::context::AdminContext;
-
-/// A node is shown as in sync if it is fewer than this many log entries behind. Some lag is normal under load.
-const SYNC_LAG_THRESHOLD: u64 = 100;
 
 pub(crate) struct ClusterView {
     pub(crate) members: Members,
     pub(crate) local_status: LocalStatus,
     pub(crate) record: Arc<NodesV1>,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Rights {
-    pub(crate) members: bool,
-    pub(crate) maintenance: bool,
 }
 
 impl ClusterView {
@@ -50,7 +41,7 @@ impl ClusterView {
         }
     }
 
-    pub(crate) fn warnings(&self, rights: Rights) -> Vec<Warning> {
+    pub(crate) fn warnings(&self, rights: ClusterPermissions) -> Vec<Warning> {
         let mut warnings = Vec::new();
         if self.members.failure_tolerance.is_some() {
             if self.local_status.leader.is_none() || !self.local_status.has_quorum {
@@ -84,24 +75,19 @@ impl ClusterView {
         warnings
     }
 
-    pub(crate) fn nodes(&self, rights: Rights) -> Vec<view::Node> {
+    pub(crate) fn nodes(&self, rights: ClusterPermissions) -> Vec<view::Node<'_>> {
         let all = self.members.nodes.iter();
         all.map(|(node, condition)| view::Node {
-            id: node.id,
-            name: self.members.name(node.id).to_owned(),
-            address: node.api_url.split_once("://").map_or(&*node.api_url, |(_, rest)| rest).to_owned(),
-            zone: node.zone.clone(),
+            status: node,
+            condition,
+            name: self.members.name(node.id),
             is_local: node.id == self.local_status.node_id,
-            role: node_role(node, condition),
-            state: state(node),
-            lag: node.lag,
-            version: node.version.clone(),
             menu: self.menu(node, condition, rights),
         })
         .collect()
     }
 
-    fn menu(&self, node: &NodeStatus, condition: &MembershipState, rights: Rights) -> Menu {
+    fn menu(&self, node: &NodeStatus, condition: &MembershipState, rights: ClusterPermissions) -> Menu {
         let is_staying = !matches!(condition, MembershipState::Leaving(_));
         let is_leader = node.role == Some(Role::Leader);
         Menu {
@@ -129,10 +115,15 @@ impl ClusterView {
         }
     }
 
-    pub(crate) fn joining_nodes(&self, call: &Call, ctx: &AdminContext, rights: Rights) -> Vec<JoiningNode> {
+    pub(crate) fn joining_nodes(
+        &self,
+        call: &Call,
+        ctx: &AdminContext,
+        may_change: bool,
+    ) -> Vec<JoiningNode> {
         let stage = |(node, entry): (&u64, &NodeEntry)| {
             let stage = self.join_stage(call, ctx, *node, entry)?;
-            Some(JoiningNode { node: *node, stage, may_change: rights.members })
+            Some(JoiningNode { node: *node, stage, may_change })
         };
         self.record.nodes.iter().filter_map(stage).collect()
     }
@@ -161,26 +152,5 @@ impl ClusterView {
         let mut others = others.filter(|other| other.id != node && other.reachable);
         (node == self.local_status.node_id)
             .then(|| others.next().map(|other| format!("{}{PAGE}", other.api_url)))?
-    }
-}
-
-const fn node_role(node: &NodeStatus, condition: &MembershipState) -> NodeRole {
-    match condition {
-        MembershipState::Leaving(_) => NodeRole::Leaving,
-        MembershipState::Joining => NodeRole::Joining,
-        MembershipState::Settled => match node.role {
-            Some(Role::Leader) => NodeRole::Leader,
-            Some(Role::Follower | Role::Learner) | None => NodeRole::Follower,
-        },
-    }
-}
-
-const fn state(node: &NodeStatus) -> State {
-    match node.reachable {
-        false => State::Unreachable,
-        true if node.quarantined => State::Quarantined,
-        true if node.diverged => State::Diverged,
-        true if node.behind || node.lag >= SYNC_LAG_THRESHOLD => State::CatchingUp,
-        true => State::InSync,
     }
 }

@@ -4,27 +4,14 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
+use tessera_node::MembershipState;
+use tessera_node::store::{NodeStatus, Role};
 
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Timestamp, hidden_input};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NodeRole {
-    Leader,
-    Follower,
-    /// Receiving data; not yet a voter.
-    Joining,
-    Leaving,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum State {
-    InSync,
-    CatchingUp,
-    Diverged,
-    Quarantined,
-    Unreachable,
-}
+/// A node is shown as in sync if it is fewer than this many log entries behind. Some lag is normal under load.
+const SYNC_LAG_THRESHOLD: u64 = 100;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Removal {
@@ -41,47 +28,15 @@ pub(crate) struct Menu {
     pub(crate) removal: Option<Removal>,
 }
 
-#[derive(Clone, Debug)]
-pub(crate) struct Node {
-    pub(crate) id: u64,
-    pub(crate) name: String,
-    /// The API address, without the scheme.
-    pub(crate) address: String,
-    pub(crate) zone: Option<String>,
+pub(crate) struct Node<'a> {
+    pub(crate) status: &'a NodeStatus,
+    pub(crate) condition: &'a MembershipState,
+    pub(crate) name: &'a str,
     pub(crate) is_local: bool,
-    pub(crate) role: NodeRole,
-    pub(crate) state: State,
-    /// Replication lag in log entries.
-    pub(crate) lag: u64,
-    pub(crate) version: String,
     pub(crate) menu: Menu,
 }
 
-impl NodeRole {
-    const fn name(self, language: Language) -> &'static str {
-        match self {
-            Self::Leader => language.say("Leader", "Leader"),
-            Self::Follower => language.say("Follower", "Follower"),
-            Self::Joining => language.say("Joining", "Tritt bei"),
-            Self::Leaving => language.say("Leaving", "Wird entfernt"),
-        }
-    }
-}
-
-impl State {
-    fn render(self, language: Language) -> Markup {
-        let (style, text) = match self {
-            Self::InSync => (StatusStyle::Healthy, language.say("In sync", "Synchron")),
-            Self::CatchingUp => (StatusStyle::New, language.say("Catching up", "Holt auf")),
-            Self::Diverged => (StatusStyle::Error, language.say("Diverged", "Abweichend")),
-            Self::Quarantined => (StatusStyle::Error, language.say("Quarantined", "In Quarantäne")),
-            Self::Unreachable => (StatusStyle::Error, language.say("Unreachable", "Nicht erreichbar")),
-        };
-        style.badge(&text)
-    }
-}
-
-pub(crate) fn table(language: Language, nodes: &[Node], csrf: &str) -> Markup {
+pub(crate) fn table(language: Language, nodes: &[Node<'_>], csrf: &str) -> Markup {
     html! {
         section {
             h2.hidden { (language.say("Nodes", "Knoten")) }
@@ -102,23 +57,47 @@ pub(crate) fn table(language: Language, nodes: &[Node], csrf: &str) -> Markup {
     }
 }
 
-impl Node {
+impl Node<'_> {
+    fn role(&self, language: Language) -> &'static str {
+        match self.condition {
+            MembershipState::Leaving(_) => language.say("Leaving", "Wird entfernt"),
+            MembershipState::Joining => language.say("Joining", "Tritt bei"),
+            MembershipState::Settled if self.status.role == Some(Role::Leader) => "Leader",
+            MembershipState::Settled => "Follower",
+        }
+    }
+
+    fn state(&self, language: Language) -> Markup {
+        let node = self.status;
+        let (style, english, german) = match node.reachable {
+            false => (StatusStyle::Error, "Unreachable", "Nicht erreichbar"),
+            true if node.quarantined => (StatusStyle::Error, "Quarantined", "In Quarantäne"),
+            true if node.diverged => (StatusStyle::Error, "Diverged", "Abweichend"),
+            true if node.behind || node.lag >= SYNC_LAG_THRESHOLD => {
+                (StatusStyle::New, "Catching up", "Holt auf")
+            }
+            true => (StatusStyle::Healthy, "In sync", "Synchron"),
+        };
+        style.badge(&language.say(english, german))
+    }
+
     fn row(&self, language: Language, csrf: &str) -> Markup {
-        let is_reachable = self.state != State::Unreachable;
+        let node = self.status;
+        let address = node.api_url.split_once("://").map_or(&*node.api_url, |(_, rest)| rest);
         html! {
             tr {
                 td {
-                    b { (say!(language, "Node {0}", "Knoten {0}", self.id)) }
+                    b { (say!(language, "Node {0}", "Knoten {0}", node.id)) }
                     " " span.soft {
-                        (self.name) ", " (self.address)
-                        @if let Some(zone) = &self.zone { (language.say(", zone ", ", Zone ")) (zone) }
+                        (self.name) ", " (address)
+                        @if let Some(zone) = &node.zone { (language.say(", zone ", ", Zone ")) (zone) }
                         @if self.is_local { (language.say(", this node", ", dieser Knoten")) }
                     }
                 }
-                td { (self.role.name(language)) }
-                td { (self.state.render(language)) }
-                td.end { @if is_reachable { (language.number(self.lag)) } @else { "–" } }
-                td.soft { @if is_reachable { (self.version) } @else { "–" } }
+                td { (self.role(language)) }
+                td { (self.state(language)) }
+                td.end { @if node.reachable { (language.number(node.lag)) } @else { "–" } }
+                td.soft { @if node.reachable { (node.version) } @else { "–" } }
                 td.end { (self.action_menu(language, csrf)) }
             }
         }
@@ -126,7 +105,7 @@ impl Node {
 
     fn action_menu(&self, language: Language, csrf: &str) -> Markup {
         let Menu { can_make_leader: make_leader, snapshot, removal } = &self.menu;
-        let id = self.id.to_string();
+        let id = self.status.id.to_string();
         let action_button = |address: &str, text: &str| {
             let fields = html! { (hidden_input("node", &id)) button.button.bare { (text) } };
             Form { action: address, csrf }.wrap("", &fields)

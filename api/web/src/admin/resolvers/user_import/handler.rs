@@ -13,7 +13,7 @@ use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password};
 
-use super::view::{Changes, Import, ImportPreview};
+use super::view::{Import, ImportPreview};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm_reply};
@@ -93,13 +93,7 @@ async fn preview(call: &Call, language: Language, name: &str) -> Result<ImportPr
     let ParsedUsers { users, ignored_columns } = uploaded_users(call, language, name, true).await?;
     let first = users.iter().take(SAMPLE_SIZE).map(sample_user).collect();
     let passwords = users.iter().filter(|user| has_password(user)).count();
-    let UserDiff { created, updated, modified, deleted } = run(call, name, users, true).await?;
-    let changes = Changes {
-        new: created.into_values().collect(),
-        changed: modified.into_values().collect(),
-        removed: deleted.into_values().collect(),
-        unchanged: u64::try_from(updated.len()).unwrap_or(u64::MAX),
-    };
+    let changes = run(call, name, users, true).await?;
     Ok(ImportPreview::Valid {
         changes,
         sample: first,

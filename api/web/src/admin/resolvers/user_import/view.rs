@@ -1,8 +1,11 @@
 //! Renders the user import form and its preview.
 
+use std::collections::BTreeMap;
+
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::import::managed_users::UserDiff;
 use tessera_core::resolver::failure::ResolverFailure;
 
 use crate::admin::resolvers::test_result::{NameAndRealm, SampleUser, render_failure, table};
@@ -14,18 +17,10 @@ use crate::components::form::{checkbox, dropdown, hidden_input};
 /// Maximum number of usernames listed per group.
 const MAX_LISTED: usize = 12;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Changes {
-    pub(crate) new: Vec<String>,
-    pub(crate) changed: Vec<String>,
-    pub(crate) removed: Vec<String>,
-    pub(crate) unchanged: u64,
-}
-
 #[derive(Clone, Debug)]
 pub(crate) enum ImportPreview {
     Valid {
-        changes: Changes,
+        changes: UserDiff,
         sample: Vec<SampleUser>,
         /// Number of users in the file who have a password.
         password_count: u64,
@@ -84,7 +79,7 @@ impl Import<'_> {
             div.end #end tabindex="-1" {
                 @match self.preview {
                     Some(ImportPreview::Valid { changes, sample: first, password_count: passwords, ignored_columns }) => {
-                        (changes.render(language, *passwords))
+                        (render_changes(language, changes, *passwords))
                         @if !ignored_columns.is_empty() {
                             p { (language.say("Ignored columns: ", "Ignorierte Spalten: "))
                                 (ignored_columns.join(", ")) }
@@ -112,34 +107,33 @@ impl Import<'_> {
     }
 }
 
-impl Changes {
-    fn render(&self, language: Language, passwords: u64) -> Markup {
-        let count = |logins: &[String]| user_count(language, u64::try_from(logins.len()).unwrap_or(u64::MAX));
-        let unchanged = user_count(language, self.unchanged);
-        html! {
-            dl.facts.changes {
-                (render_login_group(language, &say!(language, "{0} added", "{0} neu", count(&self.new)), &self.new))
-                (render_login_group(language, &say!(language, "{0} changed", "{0} geändert", count(&self.changed)), &self.changed))
-                @if !self.removed.is_empty() {
-                    dt.going { (say!(language, "{0} removed", "{0} entfernt", count(&self.removed))) }
-                    dd {
-                        (names(language, &self.removed))
-                        span.help { (language.say("These users are not in the file. Their tokens are kept, but they can no longer log in.", "Diese Benutzer fehlen in der Datei. Ihre Token bleiben erhalten, eine Anmeldung ist aber nicht mehr möglich.")) }
-                    }
+fn render_changes(language: Language, changes: &UserDiff, passwords: u64) -> Markup {
+    let count = |logins: &BTreeMap<String, String>| {
+        user_count(language, u64::try_from(logins.len()).unwrap_or(u64::MAX))
+    };
+    html! {
+        dl.facts.changes {
+            (render_login_group(language, &say!(language, "{0} added", "{0} neu", count(&changes.created)), &changes.created))
+            (render_login_group(language, &say!(language, "{0} changed", "{0} geändert", count(&changes.modified)), &changes.modified))
+            @if !changes.deleted.is_empty() {
+                dt.going { (say!(language, "{0} removed", "{0} entfernt", count(&changes.deleted))) }
+                dd {
+                    (names(language, &changes.deleted))
+                    span.help { (language.say("These users are not in the file. Their tokens are kept, but they can no longer log in.", "Diese Benutzer fehlen in der Datei. Ihre Token bleiben erhalten, eine Anmeldung ist aber nicht mehr möglich.")) }
                 }
-                @if self.unchanged > 0 { dt { (unchanged) } dd { (language.say("unchanged", "unverändert")) } }
-                dt { (user_count(language, passwords)) } dd { (language.say("with a password in this file", "mit Passwort in dieser Datei")) }
             }
+            @if !changes.updated.is_empty() { dt { (count(&changes.updated)) } dd { (language.say("unchanged", "unverändert")) } }
+            dt { (user_count(language, passwords)) } dd { (language.say("with a password in this file", "mit Passwort in dieser Datei")) }
         }
     }
 }
 
-fn render_login_group(language: Language, title: &str, logins: &[String]) -> Markup {
+fn render_login_group(language: Language, title: &str, logins: &BTreeMap<String, String>) -> Markup {
     html! { @if !logins.is_empty() { dt { (title) } dd { (names(language, logins)) } } }
 }
 
-fn names(language: Language, logins: &[String]) -> String {
-    let visible = logins.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", ");
+fn names(language: Language, logins: &BTreeMap<String, String>) -> String {
+    let visible = logins.values().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", ");
     match logins.len().saturating_sub(MAX_LISTED) {
         0 => visible,
         more => say!(language, "{visible} and {more} more", "{visible} und {more} weitere"),

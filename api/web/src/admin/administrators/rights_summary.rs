@@ -1,0 +1,120 @@
+//! Describes an administrator's permissions in one sentence.
+
+use std::collections::BTreeSet;
+
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::admins::own_permissions::AdminView;
+use tessera_core::policy::Scope;
+use tessera_core::policy::catalogue::definitions;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
+
+/// The scopes that together make up full access.
+const SCOPES: [Scope; 5] = [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::System, Scope::Tools];
+/// Read-only token permissions.
+const READ_ONLY_RIGHTS: [&str; 5] =
+    ["admin/show", "admin/userlist", "admin/tokenowner", "admin/checkstatus", "admin/getserial"];
+
+pub(super) fn rights_summary(language: Language, rights: &AdminView) -> String {
+    let has = |name: &str| rights.global_permissions.contains(name);
+    let has_all = |scope: Scope| {
+        let mut all = definitions(scope).map(|action| format!("{}/{}", scope.name(), action.name));
+        all.all(|name| rights.permissions_in_all_realms.contains(&name) || has(&name))
+    };
+    if SCOPES.into_iter().all(has_all) {
+        return language.say("Has full access.", "Hat Vollzugriff.").to_owned();
+    }
+    let may = |right, english, german| has(right).then(|| language.say(english, german).to_owned());
+    let all = [
+        token_access(language, rights),
+        may("system/write", "change settings and policies", "Einstellungen und Richtlinien ändern").or_else(
+            || may("system/read", "view settings and policies", "Einstellungen und Richtlinien sehen"),
+        ),
+        may("audit/view", "view the audit log", "das Audit-Log sehen"),
+        may("cluster/members", "add and remove nodes", "Knoten hinzufügen und entfernen"),
+    ];
+    let all: Vec<String> = all.into_iter().flatten().collect();
+    if all.is_empty() {
+        return language.say("Has no permissions.", "Hat keine Berechtigungen.").to_owned();
+    }
+    say!(language, "May {0}.", "Darf {0}.", join_list(language, &all))
+}
+
+fn token_access(language: Language, rights: &AdminView) -> Option<String> {
+    let is_token_right = |right: &&String| right.starts_with("admin/");
+    let has_any = |all: &BTreeSet<String>| all.iter().any(|right| is_token_right(&right));
+    let realms = rights.by_realm.iter().filter(|(realm, all)| realm.as_str() != ADMIN_REALM && has_any(all));
+    let names: Vec<String> = realms.clone().map(|(realm, _)| realm.to_string()).collect();
+    let tokens = match (has_any(&rights.permissions_in_all_realms), names.is_empty()) {
+        (true, _) => language.say("all tokens", "alle Token").to_owned(),
+        (false, false) => say!(language, "tokens in {0}", "Token in {0}", join_list(language, &names)),
+        (false, true) => return None,
+    };
+    let all = realms.flat_map(|(_, all)| all).chain(&rights.permissions_in_all_realms);
+    Some(match all.filter(is_token_right).all(|right| READ_ONLY_RIGHTS.contains(&right.as_str())) {
+        true => say!(language, "view {tokens}", "{tokens} sehen"),
+        false => say!(language, "manage {tokens}", "{tokens} verwalten"),
+    })
+}
+
+/// Joins items as "a, b and c".
+fn join_list(language: Language, items: &[String]) -> String {
+    match items {
+        [first @ .., last] if !first.is_empty() => {
+            say!(language, "{0} and {last}", "{0} und {last}", first.join(", "))
+        }
+        _ => items.concat(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_core::user::RealmName;
+
+    use super::*;
+
+    fn set(names: &[&str]) -> BTreeSet<String> {
+        names.iter().map(|name| (*name).to_owned()).collect()
+    }
+
+    fn rights(realms: &[&str], in_realms: &[&str], global: &[&str]) -> AdminView {
+        let by_realm = realms.iter().map(|realm| (RealmName::from(*realm), set(in_realms)));
+        AdminView {
+            by_realm: by_realm.chain([(RealmName::from("other"), BTreeSet::new())]).collect(),
+            global_permissions: set(global),
+            ..AdminView::default()
+        }
+    }
+
+    #[test]
+    fn describes_rights_in_one_sentence() {
+        let names =
+            |scope: Scope| definitions(scope).map(move |action| format!("{}/{}", scope.name(), action.name));
+        let full = AdminView {
+            global_permissions: SCOPES.into_iter().flat_map(names).collect(),
+            ..AdminView::default()
+        };
+        let reader = AdminView {
+            permissions_in_all_realms: set(&["admin/show"]),
+            ..rights(&[], &[], &["system/read", "cluster/members"])
+        };
+        for (rights, english, german) in [
+            (full, "Has full access.", "Hat Vollzugriff."),
+            (
+                rights(&["lab", "office", "shop"], &["admin/show", "admin/enable"], &["audit/view"]),
+                "May manage tokens in lab, office and shop and view the audit log.",
+                "Darf Token in lab, office und shop verwalten und das Audit-Log sehen.",
+            ),
+            (rights(&["lab"], &["admin/show"], &[]), "May view tokens in lab.", "Darf Token in lab sehen."),
+            (
+                reader,
+                "May view all tokens, view settings and policies and add and remove nodes.",
+                "Darf alle Token sehen, Einstellungen und Richtlinien sehen und Knoten hinzufügen und entfernen.",
+            ),
+            (rights(&["lab"], &[], &[]), "Has no permissions.", "Hat keine Berechtigungen."),
+        ] {
+            assert_eq!(rights_summary(Language::English, &rights), english);
+            assert_eq!(rights_summary(Language::German, &rights), german);
+        }
+    }
+}
