@@ -45,6 +45,17 @@ impl Language {
         })
     }
 
+    /// Joins items as "a, b and c".
+    #[must_use]
+    pub fn list(self, items: &[String]) -> String {
+        match items {
+            [first @ .., last] if !first.is_empty() => {
+                format!("{} {} {last}", first.join(", "), self.say("and", "und"))
+            }
+            _ => items.concat(),
+        }
+    }
+
     /// Formats a number with thousands separators.
     #[must_use]
     pub fn number(self, number: u64) -> String {

@@ -79,11 +79,7 @@ fn audited_failure(reason: impl std::fmt::Display) -> Failure {
 #[must_use]
 pub fn node_list(language: Language, nodes: &[u64]) -> String {
     let ids: Vec<String> = nodes.iter().map(u64::to_string).collect();
-    let conjunction = language.say(" and ", " und ");
-    let id_list = match ids.split_last() {
-        Some((last, others)) if !others.is_empty() => format!("{}{conjunction}{last}", others.join(", ")),
-        _ => ids.concat(),
-    };
+    let id_list = language.list(&ids);
     match nodes.len() {
         1 => say!(language, "node {id_list}", "Knoten {id_list}"),
         _ => say!(language, "nodes {id_list}", "Knoten {id_list}"),

@@ -3,7 +3,7 @@
 use std::io;
 
 use schemars::JsonSchema;
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Number, OneOf, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
@@ -17,24 +17,14 @@ use crate::linotp::token_rows::TokenRows;
 use crate::linotp::token_rows::list_tokens;
 
 /// A field value in a token record.
+#[derive(Serialize)]
+#[serde(untagged)]
 pub(crate) enum Cell {
     Text(String),
     Number(u64),
     Flag(bool),
     List(Vec<String>),
     Object(serde_json::Map<String, serde_json::Value>),
-}
-
-impl Serialize for Cell {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match self {
-            Self::Text(text) => text.serialize(serializer),
-            Self::Number(number) => number.serialize(serializer),
-            Self::Flag(flag) => flag.serialize(serializer),
-            Self::List(list) => list.serialize(serializer),
-            Self::Object(object) => object.serialize(serializer),
-        }
-    }
 }
 
 impl Cell {

@@ -202,30 +202,21 @@ fn filter(params: &Params) -> GetPolicy {
     }
 }
 
+const GET_OPTIONS: &[Param] = &[
+    optional("action", Text, "filter by action"),
+    optional("user", Text, "filter by user"),
+    optional("display_inactive", Text, "if not empty, include inactive policies"),
+    optional("export", OneOf(&["true"]), "return an importable file"),
+];
+
 pub(crate) const GET_POLICY: Doc =
     Doc::new("Shows policies.", &[value::<Members<PolicyResponse<'_>>>(), Content::Other("text/plain")])
-        .with_params(&[
-            FILTER,
-            &[
-                optional("action", Text, "filter by action"),
-                optional("user", Text, "filter by user"),
-                optional("display_inactive", Text, "if not empty, include inactive policies"),
-                optional("export", OneOf(&["true"]), "return an importable file"),
-            ],
-        ])
+        .with_params(&[FILTER, GET_OPTIONS])
         .differs_from_linotp("You can append a file name to the path, as LinOTP's documentation describes.");
 
 /// Old clients append a file name when exporting.
-pub(crate) const GET_POLICY_FILE: Doc = GET_POLICY.with_params(&[
-    FILTER,
-    &[
-        path_param("file", "not used"),
-        optional("action", Text, "filter by action"),
-        optional("user", Text, "filter by user"),
-        optional("display_inactive", Text, "if not empty, include inactive policies"),
-        optional("export", OneOf(&["true"]), "return an importable file"),
-    ],
-]);
+pub(crate) const GET_POLICY_FILE: Doc =
+    GET_POLICY.with_params(&[FILTER, &[path_param("file", "not used")], GET_OPTIONS]);
 
 pub(crate) async fn get_policy(mut call: Call) -> Result<Reply, Failure> {
     lowercase_params(&mut call);

@@ -37,7 +37,7 @@ pub(super) fn rights_summary(language: Language, rights: &AdminView) -> String {
     if all.is_empty() {
         return language.say("Has no permissions.", "Hat keine Berechtigungen.").to_owned();
     }
-    say!(language, "May {0}.", "Darf {0}.", join_list(language, &all))
+    say!(language, "May {0}.", "Darf {0}.", language.list(&all))
 }
 
 fn token_access(language: Language, rights: &AdminView) -> Option<String> {
@@ -47,7 +47,7 @@ fn token_access(language: Language, rights: &AdminView) -> Option<String> {
     let names: Vec<String> = realms.clone().map(|(realm, _)| realm.to_string()).collect();
     let tokens = match (has_any(&rights.permissions_in_all_realms), names.is_empty()) {
         (true, _) => language.say("all tokens", "alle Token").to_owned(),
-        (false, false) => say!(language, "tokens in {0}", "Token in {0}", join_list(language, &names)),
+        (false, false) => say!(language, "tokens in {0}", "Token in {0}", language.list(&names)),
         (false, true) => return None,
     };
     let all = realms.flat_map(|(_, all)| all).chain(&rights.permissions_in_all_realms);
@@ -55,16 +55,6 @@ fn token_access(language: Language, rights: &AdminView) -> Option<String> {
         true => say!(language, "view {tokens}", "{tokens} sehen"),
         false => say!(language, "manage {tokens}", "{tokens} verwalten"),
     })
-}
-
-/// Joins items as "a, b and c".
-fn join_list(language: Language, items: &[String]) -> String {
-    match items {
-        [first @ .., last] if !first.is_empty() => {
-            say!(language, "{0} and {last}", "{0} und {last}", first.join(", "))
-        }
-        _ => items.concat(),
-    }
 }
 
 #[cfg(test)]
