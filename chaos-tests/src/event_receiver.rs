@@ -57,8 +57,7 @@ impl EventReceiver {
         let url = Some(format!("{scheme}://{}", listener.local_addr()?));
         let inbox = Inbox::default();
         let receiver = Self { name, task: tokio::spawn(accept(listener, protocol, inbox.clone())), inbox };
-        let mut change = SinkChange::default();
-        (change.url, change.framing) = (url, framing);
+        let change = SinkChange { url, framing, ..SinkChange::default() };
         wait::until_ok("a sink to be added", async || Ok(client.client().set_sink(name, &change).await?))
             .await?;
         Ok(receiver)

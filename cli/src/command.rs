@@ -225,14 +225,14 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Dev(dev) => dev.run(),
         #[cfg(feature = "server")]
         Command::Cert(cert) => cert.run(connection.format(), connection.ca),
-        Command::Key(key) => key.run(connection),
+        Command::Key(key) => key.run(&connection),
         #[cfg(feature = "server")]
         Command::Backup(backup) => backup.run(connection),
         Command::Completion(completion) => connection::block_on(completion.run(Cli::command(), connection)),
         Command::Manual(manual) => manual.run(Cli::command()),
         Command::Login(login) => connection::block_on(login.run(connection)),
         Command::Logout(logout) => connection::block_on(logout.run(connection)),
-        Command::Cluster(cluster) => connection::block_on(cluster.run(connection)),
+        Command::Cluster(cluster) => cluster.run(&connection),
         #[cfg(feature = "server")]
         Command::Admin(admin::Admin::Recover(recover)) => recover.run(connection.format()),
         Command::Admin(admin) => connection.run(admin, admin::Admin::run),

@@ -170,7 +170,10 @@ mod tests {
             (ClientError::Timeout { url: String::new() }.into(), UNREACHABLE),
             (ClientError::Status { code: 503 }.into(), UNREACHABLE),
             (ClientError::Status { code: 404 }.into(), FAILED),
-            (ClientError::Api { code: 1102, message: String::new() }.into(), FAILED),
+            (
+                ClientError::Api { code: 1102, message: String::new(), kind: None, parameter: None }.into(),
+                FAILED,
+            ),
         ];
         for (error, expected) in cases {
             assert_eq!(code(&error), expected, "{error}");

@@ -77,8 +77,12 @@ pub(crate) fn stderr_is_terminal() -> bool {
     std::io::stderr().is_terminal()
 }
 
-/// Shows the progress of a long operation on one line of standard error, overwriting it each time.
+/// Shows the progress of a long operation on one line of standard error, overwriting it each time. Does
+/// nothing without a terminal.
 pub(crate) fn print_progress(text: &str) {
+    if !stderr_is_terminal() {
+        return;
+    }
     let mut stream = std::io::stderr().lock();
     let _ = if terminal::enable_escape_sequences(&std::io::stderr()) {
         write!(stream, "\r\x1b[K{}", sanitize(text))
@@ -87,6 +91,13 @@ pub(crate) fn print_progress(text: &str) {
         write!(stream, "\r{blank}\r{}", sanitize(text))
     };
     let _ = stream.flush();
+}
+
+/// Keeps the last progress line on the screen.
+pub(crate) fn end_progress() {
+    if stderr_is_terminal() {
+        note("");
+    }
 }
 
 /// Renders a progress bar for [`print_progress`].
@@ -200,6 +211,27 @@ pub(crate) fn print_results(
         Format::Json => json(value)?,
     }
     Ok(())
+}
+
+/// Prints a table, or `value` in JSON mode.
+pub(crate) fn list(
+    format: Format,
+    value: &impl Serialize,
+    header: &[&str],
+    rows: impl IntoIterator<Item = Vec<String>>,
+) -> anyhow::Result<()> {
+    match format {
+        Format::Text => table(header, rows),
+        Format::Json => json(value)?,
+    }
+    Ok(())
+}
+
+/// Adds a field to a JSON object.
+pub(crate) fn add_field(object: &mut Value, name: &str, value: impl Serialize) {
+    if let Some(fields) = object.as_object_mut() {
+        fields.insert(name.to_owned(), serde_json::json!(value));
+    }
 }
 
 /// Formats a JSON value as a table cell: strings without quotes, anything else as JSON.

@@ -1,10 +1,10 @@
 //! `/admins`: local administrators and API keys (Tessera only).
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::secret::Secret;
+use crate::secret::{Secret, plain};
 
 #[derive(Deserialize)]
 struct Administrator {
@@ -12,7 +12,7 @@ struct Administrator {
 }
 
 /// The metadata of an API key.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ApiKey {
     /// The unique name of the key.
@@ -25,33 +25,18 @@ pub struct ApiKey {
     pub created_by: String,
     /// Expiry time in Unix seconds, or `None` if the key never expires.
     pub expires: Option<u64>,
-}
-
-/// An API key's metadata, and whether the key still works.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[non_exhaustive]
-pub struct ApiKeyStatus {
-    /// The metadata.
-    #[serde(flatten)]
-    pub key: ApiKey,
     /// Whether restoring a backup has ended the key, regardless of its expiry time.
-    #[serde(default)]
     pub invalidated: bool,
 }
 
 /// A newly created API key. The server returns the key only once.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Deserialize)]
 pub struct NewApiKey {
     /// The secret to send as a bearer token.
+    #[serde(with = "plain")]
     pub key: Secret,
     /// Expiry time in Unix seconds, or `None` if the key never expires.
     pub expires: Option<u64>,
-}
-
-#[derive(Deserialize)]
-struct CreateKeyReply {
-    key: String,
-    expires: Option<u64>,
 }
 
 impl Client {
@@ -79,7 +64,7 @@ impl Client {
     }
 
     /// Lists the API keys, including those that a restore has ended (`/admins/keys`).
-    pub async fn list_api_key_statuses(&self) -> Result<Vec<ApiKeyStatus>, ClientError> {
+    pub async fn list_api_keys(&self) -> Result<Vec<ApiKey>, ClientError> {
         self.get("/admins/keys", &[]).await?.into_value()
     }
 
@@ -93,9 +78,7 @@ impl Client {
         let (scopes, lifetime) = (scopes.join(","), lifetime.map(|lifetime| lifetime.to_string()));
         let mut parameters = vec![("name", name), ("scope", &*scopes)];
         parameters.extend(lifetime.as_deref().map(|lifetime| ("lifetime", lifetime)));
-        let CreateKeyReply { key, expires } =
-            self.post("/admins/keys/create", &parameters).await?.into_value()?;
-        Ok(NewApiKey { key: Secret::new(key), expires })
+        self.post("/admins/keys/create", &parameters).await?.into_value()
     }
 
     /// Revokes an API key (`/admins/keys/revoke`). Returns false if no key has this name.

@@ -13,8 +13,6 @@ use crate::transport::Request;
 pub struct AuditQuery {
     /// Columns (`user`, `serial`, `actionDetail` …) and the values they must match; `*` matches any text.
     pub filters: Vec<(String, String)>,
-    /// The column to sort by; defaults to the row number.
-    pub sort_by: Option<String>,
     /// Sort oldest first.
     pub ascending: bool,
     /// Zero-based page number.
@@ -82,7 +80,6 @@ pub struct AuditPage {
 
 /// Audit log rows that are lost on all nodes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AuditGap {
     /// The first lost row.
     pub first: u64,
@@ -96,7 +93,6 @@ pub struct AuditGap {
 
 /// How far back the audit log reaches.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AuditStatus {
     /// The oldest row.
     pub first: Option<u64>,
@@ -116,11 +112,6 @@ pub struct AuditStatus {
     pub gaps: Vec<AuditGap>,
 }
 
-#[derive(Deserialize)]
-struct Key {
-    public_key: Option<String>,
-}
-
 impl Client {
     /// Queries the audit log (`/api/v2/auditlog/`).
     ///
@@ -130,7 +121,6 @@ impl Client {
         let (page, size) = (query.page.to_string(), query.page_size.to_string());
         let order = if query.ascending { "asc" } else { "desc" };
         let mut parameters = vec![("page", page.as_str()), ("pageSize", &size), ("sortOrder", order)];
-        parameters.extend(query.sort_by.as_deref().map(|column| ("sortBy", column)));
         parameters.extend(query.filters.iter().map(|(name, pattern)| (name.as_str(), pattern.as_str())));
         self.get("/api/v2/auditlog/", &parameters).await?.into_value()
     }
@@ -148,8 +138,7 @@ impl Client {
     /// # Errors
     /// Same as [`Self::audit_log`].
     pub async fn audit_key(&self) -> Result<Option<String>, ClientError> {
-        let key: Key = self.get("/audit/key", &[]).await?.into_value()?;
-        Ok(key.public_key)
+        self.get("/audit/key", &[]).await?.member("public_key")
     }
 
     /// Exports the audit log from row `from` onwards, including hashes and signatures, as one JSON object per

@@ -8,7 +8,6 @@ use crate::user::UserRef;
 
 /// The result of [`Client::block_user`] or [`Client::unblock_user`].
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
 pub struct UserBlock {
     /// The login, as the resolver spells it.
     pub user: String,
@@ -30,11 +29,11 @@ pub struct UserBlock {
 impl Client {
     /// Blocks a user in the named realm or in all, with or without tokens (Tessera only).
     pub async fn block_user(&self, user: &UserRef) -> Result<UserBlock, ClientError> {
-        self.post("/admin/block", &Vec::from_iter(user.parameters())).await?.into_value()
+        self.post("/admin/block", &user.parameters()).await?.into_value()
     }
 
     /// Lifts a block, and resumes the tokens of a user who has returned (Tessera only).
     pub async fn unblock_user(&self, user: &UserRef) -> Result<UserBlock, ClientError> {
-        self.post("/admin/unblock", &Vec::from_iter(user.parameters())).await?.into_value()
+        self.post("/admin/unblock", &user.parameters()).await?.into_value()
     }
 }

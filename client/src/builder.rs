@@ -41,7 +41,6 @@ pub struct ClientBuilder {
     timeout: Option<Duration>,
     ca_pem: Option<Vec<u8>>,
     insecure: bool,
-    any_host_name: bool,
     session: Option<Session>,
     api_key: Option<Secret>,
     application_key: Option<Secret>,
@@ -107,13 +106,6 @@ impl ClientBuilder {
         self
     }
 
-    /// Disables host name verification. This is safe only with a private CA.
-    #[must_use]
-    pub fn any_host_name(mut self, allow: bool) -> Self {
-        self.any_host_name = allow;
-        self
-    }
-
     /// Resumes a previously saved session.
     #[must_use]
     pub fn session(mut self, session: Session) -> Self {
@@ -132,14 +124,6 @@ impl ClientBuilder {
     #[must_use]
     pub fn application_key(mut self, key: Secret) -> Self {
         self.application_key = Some(key);
-        self
-    }
-
-    /// Returns [`ClientError::Detailed`] instead of [`ClientError::Api`], and [`ClientError::OtpRequired`] for a login
-    /// that needs an OTP. This is off by default, so that code that matches on `Api` keeps working.
-    #[must_use]
-    pub fn detailed_errors(mut self, enabled: bool) -> Self {
-        self.reporting.detailed_errors = enabled;
         self
     }
 
@@ -186,10 +170,7 @@ impl ClientBuilder {
         if let Some(key) = &self.application_key {
             headers.insert(APPLICATION_KEY_HEADER, application_key_value(key)?);
         }
-        let tls = match self.any_host_name && !self.insecure {
-            true => tls::config_without_host_name_check(self.ca_pem.as_deref())?,
-            false => tls::tls_config(self.ca_pem.as_deref(), self.insecure)?,
-        };
+        let tls = tls::tls_config(self.ca_pem.as_deref(), self.insecure)?;
         let http = reqwest::Client::builder()
             .default_headers(headers)
             .use_preconfigured_tls(tls)

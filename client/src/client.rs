@@ -3,12 +3,14 @@
 use std::fmt;
 use std::sync::Arc;
 
+use serde_json::Value;
+use zeroize::Zeroizing;
+
 use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::{self, RawReply, Reply};
 use crate::session::Session;
 use crate::transport::{Access, Parameters, Payload, Request, Retry, Transport, read_body};
-use serde_json::Value;
 
 /// The HTTP method of a generic call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -211,7 +213,21 @@ impl Client {
         self.send_slow(Request { method, ..Request::post(path, Payload::Parameters(parameters)) }).await
     }
 
-    pub(crate) async fn send_slow(&self, request: Request<'_>) -> Result<Reply, ClientError> {
+    /// Like [`Self::slow_call`], for a file. The encoded body is zeroized, because the file may contain secrets.
+    pub(crate) async fn slow_upload(
+        &self,
+        path: &str,
+        parameters: &Parameters<'_>,
+        file_name: &str,
+        content: &[u8],
+    ) -> Result<Reply, ClientError> {
+        let (content_type, bytes) = upload_body(parameters, file_name, content)?;
+        let bytes = Zeroizing::new(bytes);
+        self.send_slow(Request::post(path, Payload::Body { content_type: &content_type, bytes: &bytes }))
+            .await
+    }
+
+    async fn send_slow(&self, request: Request<'_>) -> Result<Reply, ClientError> {
         let path = request.path;
         let (url, response) = self.transport.start_stream(&request).await?;
         let (status, headers) = (response.status().as_u16(), response.headers().clone());

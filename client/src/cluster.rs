@@ -1,12 +1,12 @@
 //! Cluster health, status and membership (Tessera only).
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::secret::{Secret, plain};
-use crate::transport::{Access, Request};
+use crate::transport::{Access, Request, present};
 
 /// One node's response to `/readyz`.
 #[derive(Debug)]
@@ -22,11 +22,11 @@ pub struct NodeHealth {
 }
 
 /// The reply to `/cluster/status`.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClusterStatus {
     /// The id of the responding node.
-    #[serde(deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer", skip_serializing)]
     pub node: Option<i64>,
     /// The id of the leader, if known.
     #[serde(deserialize_with = "lenient::optional_integer")]
@@ -48,11 +48,11 @@ pub struct ClusterStatus {
 }
 
 /// One cluster node, as seen by the responding node.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NodeStatus {
     /// Node id.
-    #[serde(deserialize_with = "lenient::string")]
+    #[serde(deserialize_with = "lenient::string", serialize_with = "number_if_possible")]
     pub id: String,
     /// `leader`, `follower`, `learner`, ...
     #[serde(deserialize_with = "lenient::string")]
@@ -94,7 +94,7 @@ pub struct NodeStatus {
     #[serde(deserialize_with = "lenient::flag")]
     pub reachable: bool,
     /// The highest format level that the node supports.
-    #[serde(deserialize_with = "lenient::optional_integer")]
+    #[serde(deserialize_with = "lenient::optional_integer", rename(serialize = "level"))]
     pub supported_level: Option<i64>,
     /// Log index of the latest checkpoint for which the node has a digest.
     #[serde(deserialize_with = "lenient::optional_integer")]
@@ -112,13 +112,20 @@ pub struct NodeStatus {
     pub zone: Option<String>,
 }
 
+fn number_if_possible<S: Serializer>(id: &str, serializer: S) -> Result<S::Ok, S::Error> {
+    match id.parse() {
+        Ok(number) => serializer.serialize_u64(number),
+        Err(_) => serializer.serialize_str(id),
+    }
+}
+
 /// The node id and single-use token that a new node uses to join the cluster.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct JoinToken {
     /// The id of the new node.
     pub node: u64,
     /// The secret that the new node presents when joining.
-    #[serde(deserialize_with = "plain::deserialize")]
+    #[serde(with = "plain")]
     pub token: Secret,
     /// Expiry time, in Unix seconds.
     pub expires: u64,
@@ -135,16 +142,6 @@ pub struct SnapshotBegun {
     pub problem: Option<String>,
 }
 
-#[derive(Deserialize)]
-struct TransferReply {
-    milliseconds: u64,
-}
-
-#[derive(Deserialize)]
-struct LeaveReply {
-    node: u64,
-}
-
 /// Membership changes. These calls need an administrator session and return once the change has started; use
 /// [`Client::cluster_status`] to follow its progress.
 impl Client {
@@ -159,9 +156,7 @@ impl Client {
     ) -> Result<JoinToken, ClientError> {
         let (replaces, lifetime) =
             (replaces.map(|id| id.to_string()), lifetime_seconds.map(|seconds| seconds.to_string()));
-        let optional = [("replaces", replaces.as_deref()), ("lifetime", lifetime.as_deref())];
-        let parameters: Vec<(&str, &str)> =
-            optional.iter().filter_map(|(name, value)| Some((*name, (*value)?))).collect();
+        let parameters = present(&[("replaces", replaces.as_deref()), ("lifetime", lifetime.as_deref())]);
         self.post("/cluster/token", &parameters).await?.into_value()
     }
 
@@ -179,8 +174,7 @@ impl Client {
     /// # Errors
     /// Same as [`Client::cluster_remove`].
     pub async fn cluster_leave(&self) -> Result<u64, ClientError> {
-        let reply: LeaveReply = self.post("/cluster/leave", &[]).await?.into_value()?;
-        Ok(reply.node)
+        self.post("/cluster/leave", &[]).await?.member("node")
     }
 
     /// Like [`Client::cluster_leave`], but the node remains a member until it receives SIGTERM.
@@ -197,9 +191,7 @@ impl Client {
     /// # Errors
     /// Fails on a transport error, or if the server rejects the request.
     pub async fn cluster_transfer(&self, node: u64) -> Result<u64, ClientError> {
-        let reply = self.post("/cluster/transfer", &[("node", &node.to_string())]).await?;
-        let transfer: TransferReply = reply.into_value()?;
-        Ok(transfer.milliseconds)
+        self.post("/cluster/transfer", &[("node", &node.to_string())]).await?.member("milliseconds")
     }
 
     /// Triggers a snapshot on one or all members (`/cluster/snapshot`).
@@ -208,29 +200,16 @@ impl Client {
     /// Fails on a transport error, or if the server rejects the request.
     pub async fn cluster_snapshot(&self, node: Option<u64>) -> Result<Vec<SnapshotBegun>, ClientError> {
         let node = node.map(|node| node.to_string());
-        let parameters: Vec<(&str, &str)> = node.iter().map(|node| ("node", node.as_str())).collect();
-        self.post("/cluster/snapshot", &parameters).await?.into_value()
+        self.post("/cluster/snapshot", &present(&[("node", node.as_deref())])).await?.into_value()
     }
 }
 
 impl Client {
     /// Checks whether each node is ready to serve requests.
     pub async fn readyz(&self) -> Vec<NodeHealth> {
-        self.probe("/readyz").await
-    }
-
-    /// Returns the cluster status as seen by one node. Needs an administrator session.
-    ///
-    /// # Errors
-    /// Fails on a transport error, if the client is not logged in, or if the server is LinOTP (status 404).
-    pub async fn cluster_status(&self) -> Result<ClusterStatus, ClientError> {
-        self.get("/cluster/status", &[]).await?.into_value()
-    }
-
-    async fn probe(&self, path: &str) -> Vec<NodeHealth> {
         let mut results = Vec::new();
         for url in self.transport().urls() {
-            let request = Request { access: Access::Public, ..Request::get(path, &[]) };
+            let request = Request { access: Access::Public, ..Request::get("/readyz", &[]) };
             results.push(match self.transport().attempt(url, &request).await {
                 Ok(raw) => NodeHealth {
                     url: url.to_owned(),
@@ -247,5 +226,13 @@ impl Client {
             });
         }
         results
+    }
+
+    /// Returns the cluster status as seen by one node. Needs an administrator session.
+    ///
+    /// # Errors
+    /// Fails on a transport error, if the client is not logged in, or if the server is LinOTP (status 404).
+    pub async fn cluster_status(&self) -> Result<ClusterStatus, ClientError> {
+        self.get("/cluster/status", &[]).await?.into_value()
     }
 }

@@ -1,13 +1,13 @@
 //! Cluster key status and rotation (Tessera only).
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 
 /// The reply to `/cluster/keys`.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct KeyStatus {
     /// The id of the key used to encrypt new secrets.
     #[serde(default, deserialize_with = "lenient::optional_integer")]
@@ -21,7 +21,7 @@ pub struct KeyStatus {
 }
 
 /// A cluster key and the data that depends on it.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct KeyState {
     /// The key id.
     pub id: u64,
@@ -38,7 +38,7 @@ pub struct KeyState {
 }
 
 /// A node and the keys it holds.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct KeyHolder {
     /// Node id.
     pub id: u64,

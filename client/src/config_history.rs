@@ -3,14 +3,12 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::client::{Client, upload_body};
+use crate::client::Client;
 use crate::error::ClientError;
 use crate::impact::Impact;
-use crate::transport::{Payload, Request};
 
 /// A page of the configuration history.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ConfigHistory {
     /// The oldest version that is still available.
     pub oldest: u64,
@@ -24,7 +22,6 @@ pub struct ConfigHistory {
 
 /// One transaction that changed the configuration.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ConfigChange {
     /// The version that the change created.
     pub version: u64,
@@ -44,7 +41,6 @@ pub struct ConfigChange {
 
 /// The difference between two versions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ConfigDiff {
     /// The version of the `before` values.
     pub from: u64,
@@ -58,7 +54,6 @@ pub struct ConfigDiff {
 
 /// A changed policy, realm, setting or other item.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ConfigItemDiff {
     /// The section and name, such as `policies.vpn`.
     pub item: String,
@@ -70,7 +65,6 @@ pub struct ConfigItemDiff {
 
 /// A changed field. Secrets are masked, so both sides may be equal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ConfigFieldDiff {
     /// The field's name in a configuration file.
     pub name: String,
@@ -82,7 +76,6 @@ pub struct ConfigFieldDiff {
 
 /// The result of applying a file or rolling back.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ConfigReport {
     /// If set, nothing was stored.
     pub dry_run: bool,
@@ -99,7 +92,6 @@ pub struct ConfigReport {
 
 /// Options for applying a file or rolling back.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ConfigChangeOptions {
     /// Runs every check and reports the changes, but stores nothing.
     pub dry_run: bool,
@@ -143,15 +135,9 @@ impl OwnedParameters {
 }
 
 impl Client {
-    /// Lists up to `limit` changes below version `before`, to items whose path contains `item`.
-    pub async fn config_history(
-        &self,
-        item: Option<&str>,
-        before: Option<u64>,
-        limit: u64,
-    ) -> Result<ConfigHistory, ClientError> {
-        let parameters =
-            OwnedParameters::default().with("item", item).with("before", before).with("limit", Some(limit));
+    /// Lists up to `limit` changes to items whose path contains `item`.
+    pub async fn config_history(&self, item: Option<&str>, limit: u64) -> Result<ConfigHistory, ClientError> {
+        let parameters = OwnedParameters::default().with("item", item).with("limit", Some(limit));
         self.get("/system/config/history", &parameters.pairs()).await?.into_value()
     }
 
@@ -190,9 +176,9 @@ impl Client {
         options: ConfigChangeOptions,
     ) -> Result<ConfigReport, ClientError> {
         let parameters = OwnedParameters::from_options(options).with("prune", Some(prune));
-        let (content_type, bytes) =
-            upload_body(&parameters.pairs(), "config.json", document.to_string().as_bytes())?;
-        let payload = Payload::Body { content_type: &content_type, bytes: &bytes };
-        self.send_slow(Request::post("/system/config/apply", payload)).await?.into_value()
+        let content = document.to_string();
+        self.slow_upload("/system/config/apply", &parameters.pairs(), "config.json", content.as_bytes())
+            .await?
+            .into_value()
     }
 }

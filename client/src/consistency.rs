@@ -1,11 +1,11 @@
 //! Consistency checks: comparing the nodes' states and verifying a node's audit log (Tessera only).
 
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize};
 
 use crate::audit::AuditGap;
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::reply::{self, RawReply, Reply};
+use crate::reply::Reply;
 use crate::transport::{Payload, Request, Retry};
 
 /// The reply to `/cluster/compare`.
@@ -81,11 +81,6 @@ struct CheckWithGaps {
     fault_is_gap: bool,
 }
 
-#[derive(Deserialize)]
-struct RowHash {
-    hash: Option<String>,
-}
-
 impl Client {
     /// Compares the states of all nodes at a new checkpoint, waiting at most `limit_seconds`.
     ///
@@ -97,7 +92,7 @@ impl Client {
         let parameters = [("limit", limit.as_str())];
         // Safe to retry: at worst, an extra checkpoint is created.
         let request = Request { retry: Retry::Safe, ..Request::post(path, Payload::Parameters(&parameters)) };
-        parse_value(path, &self.transport().send(&request).await?)
+        Reply::parse(path, &self.transport().send(&request).await?)?.ensure_ok()?.into_value()
     }
 
     /// Verifies the audit log on the node at `url`, starting at row `from`. Each call covers a few thousand
@@ -111,8 +106,10 @@ impl Client {
         url: &str,
         from: u64,
     ) -> Result<(HistoryCheck, Vec<AuditGap>), ClientError> {
-        let CheckWithGaps { mut check, gaps, fault_is_gap } =
-            self.query_audit_chain(url, "from", from).await?;
+        let CheckWithGaps { mut check, gaps, fault_is_gap } = self
+            .send_to(url, &Request::get("/cluster/history", &[("from", &from.to_string())]))
+            .await?
+            .into_value()?;
         check.fault.take_if(|_| fault_is_gap);
         Ok((check, gaps))
     }
@@ -124,8 +121,7 @@ impl Client {
     pub async fn sign_history(&self, url: &str) -> Result<(), ClientError> {
         let path = "/cluster/history/sign";
         let request = Request { retry: Retry::Safe, ..Request::post(path, Payload::Parameters(&[])) };
-        parse_value::<bool>(path, &self.transport().send_to(url.trim_end_matches('/'), &request).await?)
-            .map(drop)
+        self.send_to(url, &request).await?.into_value::<bool>().map(drop)
     }
 
     /// Returns the hash of an audit log row on the node at `url`, or `None` if that node lacks the row.
@@ -133,25 +129,13 @@ impl Client {
     /// # Errors
     /// Same as [`Self::compare_states`].
     pub async fn history_hash(&self, url: &str, row: u64) -> Result<Option<String>, ClientError> {
-        let row: RowHash = self.query_audit_chain(url, "row", row).await?;
-        Ok(row.hash)
+        self.send_to(url, &Request::get("/cluster/history", &[("row", &row.to_string())]))
+            .await?
+            .member("hash")
     }
 
-    async fn query_audit_chain<T: DeserializeOwned>(
-        &self,
-        url: &str,
-        name: &str,
-        row: u64,
-    ) -> Result<T, ClientError> {
-        let path = "/cluster/history";
-        let row = row.to_string();
-        let parameters = [(name, row.as_str())];
-        let request = Request::get(path, &parameters);
-        parse_value(path, &self.transport().send_to(url.trim_end_matches('/'), &request).await?)
+    async fn send_to(&self, url: &str, request: &Request<'_>) -> Result<Reply, ClientError> {
+        Reply::parse(request.path, &self.transport().send_to(url.trim_end_matches('/'), request).await?)?
+            .ensure_ok()
     }
-}
-
-fn parse_value<T: DeserializeOwned>(path: &str, raw: &RawReply) -> Result<T, ClientError> {
-    reply::check_status(raw)?;
-    Reply::parse(path, raw)?.ensure_ok()?.into_value()
 }

@@ -1,13 +1,16 @@
 //! `/admin/why`: diagnoses why a user cannot log in.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
+use crate::transport::present;
+use crate::user::UserRef;
 
 /// An explanation of whether a user can log in and, if not, why.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Diagnosis {
     /// `ready` if the user can log in; otherwise a reason code from the API reference, such as `locked`.
@@ -29,7 +32,7 @@ pub struct Diagnosis {
 }
 
 /// One of the user's tokens, and whether it can be used.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DiagnosedToken {
     /// The token's serial number.
@@ -50,7 +53,7 @@ pub struct DiagnosedToken {
 }
 
 /// A login attempt as recorded in the audit log.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LastLogin {
     /// Time of the attempt (ISO 8601, UTC).
@@ -68,12 +71,15 @@ pub struct LastLogin {
     /// The client's address.
     #[serde(deserialize_with = "lenient::string")]
     pub client: String,
+    /// The reason code of a rejection.
+    pub reason: Option<String>,
+    /// True if the attempt was not matched by user ID, so it may be another user's.
+    pub uncertain: bool,
 }
 
 /// What a login with correct credentials would lead to.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ExpectedLogin {
     /// `None` for a client that belongs to no application.
     pub application: Option<String>,
@@ -89,16 +95,15 @@ pub struct ExpectedLogin {
 
 impl Client {
     /// Diagnoses why a user cannot log in (`/admin/why`, Tessera only). `client` is the user's source
-    /// address, for policies that depend on it.
+    /// address, for policies that depend on it. The reply contains a [`Diagnosis`] and further findings.
     pub async fn why(
         &self,
-        user: &str,
-        realm: Option<&str>,
+        user: &UserRef,
         client: Option<&str>,
-    ) -> Result<Diagnosis, ClientError> {
-        let optional = [("user", Some(user)), ("realm", realm), ("client", client)];
-        let parameters: Vec<(&str, &str)> =
-            optional.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
-        self.get("/admin/why", &parameters).await?.into_value()
+        application: Option<&str>,
+    ) -> Result<Value, ClientError> {
+        let parameters =
+            [user.parameters(), present(&[("client", client), ("application", application)])].concat();
+        Ok(self.get("/admin/why", &parameters).await?.value)
     }
 }

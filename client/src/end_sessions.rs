@@ -1,14 +1,13 @@
 //! `/admin/endsessions`: signs a user out everywhere.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::user::UserRef;
 
 /// The sessions and links that [`Client::end_sessions`] revoked.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[non_exhaustive]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndedSessions {
     /// The number of revoked self-service portal and `/userservice` sessions.
     pub sessions: u32,
@@ -21,7 +20,6 @@ pub struct EndedSessions {
 impl Client {
     /// Revokes all sessions of a user or administrator, except this client's own (Tessera only).
     pub async fn end_sessions(&self, user: &UserRef) -> Result<EndedSessions, ClientError> {
-        let parameters: Vec<(&str, &str)> = user.parameters().collect();
-        self.post("/admin/endsessions", &parameters).await?.into_value()
+        self.post("/admin/endsessions", &user.parameters()).await?.into_value()
     }
 }

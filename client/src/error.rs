@@ -70,6 +70,10 @@ pub enum ClientError {
         code: i64,
         /// The server's error message.
         message: String,
+        /// `None` if the server sent no kind, or one that this version does not know.
+        kind: Option<ErrorKind>,
+        /// The request parameter at fault.
+        parameter: Option<String>,
     },
     /// The server reported a failure with no error details.
     #[error("request to {path} failed; the server gave no reason")]
@@ -94,23 +98,8 @@ pub enum ClientError {
     /// The operating system's random number generator failed.
     #[error("failed to get random bytes from the operating system")]
     NoRandomness,
-    /// Replaces [`Self::Api`] with [`crate::ClientBuilder::detailed_errors`].
-    #[error("the server reported error {code}: {message}")]
-    #[non_exhaustive]
-    Detailed {
-        /// The LinOTP error code; -311 for errors without a specific code.
-        code: i64,
-        /// The server's error message.
-        message: String,
-        /// `None` if the server sent no kind, or one that this version does not know.
-        kind: Option<ErrorKind>,
-        /// The request parameter at fault.
-        parameter: Option<String>,
-    },
-    /// The password is correct, but the login also needs an OTP. Without [`crate::ClientBuilder::detailed_errors`],
-    /// this is [`Self::NotAuthenticated`].
+    /// The password is correct, but the login also needs an OTP.
     #[error("not authenticated: {message}")]
-    #[non_exhaustive]
     OtpRequired {
         /// The server's error message.
         message: String,
@@ -130,12 +119,10 @@ const fn status_hint(status: u16) -> &'static str {
 }
 
 impl ClientError {
-    /// Returns the class of the error, if it is known. For code -311, that needs
-    /// [`crate::ClientBuilder::detailed_errors`].
+    /// Returns the class of the error, if it is known.
     pub fn kind(&self) -> Option<ErrorKind> {
         match self {
-            Self::Detailed { kind, code, .. } => kind.or_else(|| ErrorKind::from_code(*code)),
-            Self::Api { code, .. } => ErrorKind::from_code(*code),
+            Self::Api { kind, code, .. } => kind.or_else(|| ErrorKind::from_code(*code)),
             Self::Status { code } => ErrorKind::from_status(*code),
             Self::NotAuthenticated { .. } => Some(ErrorKind::Unauthenticated),
             Self::OtpRequired { .. } => Some(ErrorKind::SecondFactorRequired),

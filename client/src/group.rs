@@ -8,7 +8,6 @@ use crate::error::ClientError;
 
 /// A group in a directory.
 #[derive(Debug, Clone, Deserialize, Serialize)]
-#[non_exhaustive]
 pub struct DirectoryGroup {
     /// The current name.
     pub name: String,
@@ -24,7 +23,6 @@ pub struct DirectoryGroup {
 
 /// The reply of [`Client::groups`].
 #[derive(Debug, Clone, Deserialize, Serialize)]
-#[non_exhaustive]
 pub struct GroupList {
     /// The groups, sorted by name.
     pub groups: Vec<DirectoryGroup>,

@@ -8,7 +8,6 @@ use crate::policy::Policy;
 
 /// What a change would do to the last week's logins, assuming correct credentials.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Impact {
     /// One sentence in English.
     pub summary: String,
@@ -24,7 +23,6 @@ pub struct Impact {
 
 /// People whom a change affects in the same way.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ImpactGroup {
     /// `rejected`, `fewer_factors`, `admitted`, `forwarded`, `other_method`, `other_input` or `unknown`.
     pub effect: String,
@@ -42,7 +40,6 @@ pub struct ImpactGroup {
 
 /// A change for [`Client::preview_impact`].
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum DraftChange<'a> {
     /// Creates or replaces a policy.
     SetPolicy(&'a Policy),

@@ -1,17 +1,14 @@
-//! Dry runs of token, user and policy imports.
+//! Dry runs of token and policy imports.
 
 use serde::{Deserialize, Serialize};
 
-use crate::client::{Client, upload_body};
+use crate::client::Client;
 use crate::error::ClientError;
 use crate::impact::Impact;
-use crate::transport::{Payload, Request};
-use crate::user::{ImportedUsers, UserRow};
 
 /// A sample token from the start of an import file, as parsed by the server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct PreviewedToken {
     /// One-based line number in the file.
     pub line: u64,
@@ -36,24 +33,9 @@ pub struct PreviewedToken {
     pub has_pin: bool,
 }
 
-/// The changes that a user import would make.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
-#[serde(default)]
-#[non_exhaustive]
-pub struct UsersPreview {
-    /// The users, grouped by type of change.
-    #[serde(flatten)]
-    pub changes: ImportedUsers,
-    /// The first few users as parsed by the server, for checking the column mapping.
-    pub first: Vec<UserRow>,
-    /// The columns that have values but were dismissed.
-    pub ignored_columns: Vec<String>,
-}
-
 /// The changes that a policy import would make, by policy name.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct PoliciesPreview {
     /// Policies that would be created.
     pub created: Vec<String>,
@@ -66,31 +48,6 @@ pub struct PoliciesPreview {
 }
 
 impl Client {
-    /// Previews [`Self::import_users`] with the same parameters (`/tools/import_users` with `dryrun`).
-    pub async fn preview_users(
-        &self,
-        parameters: &[(&str, &str)],
-        file_name: &str,
-        content: &[u8],
-    ) -> Result<UsersPreview, ClientError> {
-        let mut parameters: Vec<(&str, &str)> =
-            parameters.iter().filter(|(name, _)| *name != "dryrun").copied().collect();
-        parameters.push(("dryrun", "true"));
-        self.import_users_with_report(&parameters, file_name, content).await
-    }
-
-    /// Like [`Self::import_users`], but also returns the ignored columns.
-    pub async fn import_users_with_report(
-        &self,
-        parameters: &[(&str, &str)],
-        file_name: &str,
-        content: &[u8],
-    ) -> Result<UsersPreview, ClientError> {
-        let (content_type, bytes) = upload_body(parameters, file_name, content)?;
-        let payload = Payload::Body { content_type: &content_type, bytes: &bytes };
-        self.send_slow(Request::post("/tools/import_users", payload)).await?.into_value()
-    }
-
     /// Previews [`Self::import_policies`] (`/system/importPolicy` with `preview`).
     ///
     /// # Errors

@@ -6,6 +6,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::reply::Reply;
 use crate::secret::Secret;
+use crate::transport::present;
 use crate::user::UserRef;
 
 /// The parameters of an enrollment invitation.
@@ -40,14 +41,13 @@ pub struct TokenLink {
 impl Client {
     /// Creates a pending token and an enrollment link for its owner (`/admin/invite`, Tessera only).
     pub async fn invite_to_token(&self, request: &InviteRequest) -> Result<TokenLink, ClientError> {
-        let optional = [
+        let optional = present(&[
             ("type", request.token_type.as_deref()),
             ("pin", request.pin.as_ref().map(Secret::expose)),
             ("description", request.description.as_deref()),
             ("send", Some(if request.send { "true" } else { "false" })),
-        ];
-        let extra_params = optional.into_iter().filter_map(|(name, value)| Some((name, value?)));
-        let parameters: Vec<(&str, &str)> = request.user.parameters().chain(extra_params).collect();
+        ]);
+        let parameters = [request.user.parameters(), optional].concat();
         Ok(self.completed(self.post("/admin/invite", &parameters).await?.into_value()?))
     }
 

@@ -7,7 +7,6 @@ use crate::error::ClientError;
 
 /// The state of the leavers job.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LeaversStatus {
     /// Whether the job runs daily.
     pub enabled: bool,
@@ -21,7 +20,6 @@ pub struct LeaversStatus {
 
 /// The result of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LeaversRun {
     /// When the run ended.
     pub finished: String,
@@ -41,7 +39,6 @@ pub struct LeaversRun {
 
 /// A resolver that cannot tell who has left.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SkippedResolver {
     /// The resolver's name.
     pub resolver: String,
@@ -51,7 +48,6 @@ pub struct SkippedResolver {
 
 /// What a run would change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LeaversPlan {
     /// Identifies exactly these changes in [`Client::run_leavers`].
     pub id: String,
@@ -67,7 +63,6 @@ pub struct LeaversPlan {
 
 /// A planned change to one token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct LeaverChange {
     /// Serial number.
     pub serial: String,

@@ -85,7 +85,7 @@ mod user;
 mod validate;
 pub mod wire;
 
-pub use admin_accounts::{ApiKey, ApiKeyStatus, NewApiKey};
+pub use admin_accounts::{ApiKey, NewApiKey};
 pub use application::{
     Application, ApplicationEnrollment, ApplicationGroup, ApplicationKey, ApplicationLogin, ApplicationOidc,
     ApplicationPolicy, ApplicationReply, ApplicationStatus, Applications, OtherCaller, OtherClients,
@@ -110,7 +110,7 @@ pub use error::ClientError;
 pub use error_kind::ErrorKind;
 pub use group::{DirectoryGroup, GroupList};
 pub use impact::{DraftChange, Impact, ImpactGroup};
-pub use import_preview::{PoliciesPreview, PreviewedToken, UsersPreview};
+pub use import_preview::{PoliciesPreview, PreviewedToken};
 pub use invitation::{InviteRequest, TokenLink};
 pub use leavers::{LeaverChange, LeaversPlan, LeaversRun, LeaversStatus, SkippedResolver};
 pub use next_otps::DueOtp;
@@ -132,9 +132,9 @@ pub use session::Session;
 pub use signing_keys::SigningKey;
 pub use sink::{Sink, SinkChange, SinkTest};
 pub use tls::tls_config;
-pub use token::{InitRequest, InitResult, LostDevice, LostDeviceOptions, LostToken, TokenSelector};
+pub use token::{InitRequest, InitResult, LostDeviceOptions, LostToken, TokenSelector};
 pub use token_change::{ChangedTokens, TokenAction, UserChange};
-pub use token_import::{ImportLine, ImportRow};
+pub use token_import::{ImportLine, ImportRow, UnlistedRows};
 pub use token_list::{ShowRequest, TokenPage, TokenRow};
 pub use token_lookup::{OtpMoment, OtpOwner, TokenChallenge};
 pub use transport::UrlChoice;

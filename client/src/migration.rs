@@ -6,13 +6,11 @@ mod token;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
-use crate::client::{Client, upload_body};
+use crate::client::Client;
 use crate::error::ClientError;
 use crate::policy::Policy;
-use crate::transport::{Payload, Request};
 
 pub use token::{ForeignHash, MigratedOwner, MigratedPin, MigratedToken, MigratedUsage};
 
@@ -21,7 +19,6 @@ pub const BATCH_LEN_MAX: usize = 500;
 
 /// The users of a resolver.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
-#[non_exhaustive]
 pub struct ListedUsers {
     /// The users, sorted by name.
     pub users: Vec<ListedUser>,
@@ -219,9 +216,9 @@ impl Client {
 
     /// Sets the resolvers of the admin realm (`/migration/admins`). Their users keep the scopes that have no policy.
     pub async fn migrate_admin_realm(&self, resolvers: &[String]) -> Result<(), ClientError> {
-        let (content_type, bytes) = upload_body(&[("resolvers", &resolvers.join(","))], "batch.json", b"[]")?;
-        let payload = Payload::Body { content_type: &content_type, bytes: &bytes };
-        self.send_slow(Request::post("/migration/admins", payload)).await.map(drop)
+        self.slow_upload("/migration/admins", &[("resolvers", &resolvers.join(","))], "batch.json", b"[]")
+            .await
+            .map(drop)
     }
 
     /// Writes all policies in one transaction (`/migration/policies`). If any result is [`MigrationOutcome::Failed`],
@@ -234,13 +231,6 @@ impl Client {
         policies: &[Policy],
         mode: MigrationMode,
     ) -> Result<Vec<MigrationResult>, ClientError> {
-        let to_json = |Policy { name, scope, action, realm, user, client, time, active }: &Policy| {
-            json!({
-                "name": name, "scope": scope, "action": action, "realm": realm,
-                "user": user, "client": client, "time": time, "active": active,
-            })
-        };
-        let policies: Vec<Value> = policies.iter().map(to_json).collect();
         self.upload_json("/migration/policies", &policies, mode).await
     }
 
@@ -286,9 +276,6 @@ impl Client {
             MigrationMode::Check => &[("dry_run", "true")],
             MigrationMode::Run => &[],
         };
-        let (content_type, bytes) = upload_body(parameters, "batch.json", &json)?;
-        let bytes = Zeroizing::new(bytes);
-        let payload = Payload::Body { content_type: &content_type, bytes: &bytes };
-        self.send_slow(Request::post(path, payload)).await?.into_value()
+        self.slow_upload(path, parameters, "batch.json", &json).await?.into_value()
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::client::Client;
@@ -12,7 +12,7 @@ use crate::lenient;
 use crate::reply::{ErrorBody, Reply};
 
 /// A policy. See the manual for the syntax of each field.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Policy {
     /// The policy name: letters, digits and `_`.
@@ -74,7 +74,7 @@ pub struct PolicyQuestion {
 }
 
 /// The result of evaluating policies against a [`PolicyQuestion`].
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct PolicyAnswer {
     /// True if a policy grants the action or the scope is unrestricted.
     pub allowed: bool,
@@ -96,6 +96,13 @@ impl Policy {
             ("time", &self.time),
             ("active", if self.active { "True" } else { "False" }),
         ]
+    }
+}
+
+impl PolicyQuestion {
+    fn parameters(&self) -> [(&str, &str); 5] {
+        let Self { scope, action, user, realm, client } = self;
+        [("scope", scope), ("action", action), ("user", user), ("realm", realm), ("client", client)]
     }
 }
 
@@ -161,9 +168,7 @@ impl Client {
     pub async fn delete_policies(&self, names: &[&str], enforce: bool) -> Result<Vec<String>, ClientError> {
         let names = names.join(",");
         let mut parameters = vec![("name", names.as_str())];
-        if enforce {
-            parameters.push(("enforce", "true"));
-        }
+        parameters.extend(enforce.then_some(("enforce", "true")));
         let reply = self.post("/system/delPolicy", &parameters).await?;
         let result = reply.value.pointer("/delPolicy/result").and_then(Value::as_object);
         let entries = result.ok_or_else(|| reply.invalid("missing `delPolicy.result`"))?;
@@ -197,29 +202,26 @@ impl Client {
         if let (Some(code), Some(message)) = (element("code"), element("message")) {
             let [kind, parameter] = ["kind", "parameter"].map(|name| element(name).unwrap_or_default());
             let error = ErrorBody { code: code.parse().unwrap_or(-311), message, kind, parameter };
-            return Err(self.transport().reporting.error(error));
+            return Err(error.into());
         }
         // If the server rejects the request before reading the file, it returns the usual JSON error.
         let reply: Option<Value> = serde_json::from_str(&text).ok();
-        let error =
+        let error: Option<ErrorBody> =
             reply.and_then(|reply| serde_json::from_value(reply.pointer("/result/error")?.clone()).ok());
         if let Some(error) = error {
-            return Err(self.transport().reporting.error(error));
+            return Err(error.into());
         }
         Err(ClientError::bad_reply(path, "expected a value or an error"))
     }
 
     /// Returns the policies that would apply to a request (`/system/checkPolicy`).
     pub async fn check_policy(&self, question: &PolicyQuestion) -> Result<PolicyAnswer, ClientError> {
-        let PolicyQuestion { scope, action, user, realm, client } = question;
-        let parameters: [(&str, &str); 5] =
-            [("scope", scope), ("action", action), ("user", user), ("realm", realm), ("client", client)];
-        parse_answer(self.get("/system/checkPolicy", &parameters).await?)
+        parse_answer(self.get("/system/checkPolicy", &question.parameters()).await?)
     }
 }
 
 /// A policy, with an explanation of why it does or does not apply to a request.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ExplainedPolicy {
     /// The policy that was evaluated.
@@ -241,11 +243,8 @@ impl Client {
         &self,
         question: &PolicyQuestion,
     ) -> Result<(Vec<ExplainedPolicy>, Vec<ExpectedLogin>), ClientError> {
-        let PolicyQuestion { scope, action, user, realm, client } = question;
-        let parameters: [(&str, &str); 5] =
-            [("scope", scope), ("action", action), ("user", user), ("realm", realm), ("client", client)];
         let path = "/system/explainPolicy";
-        let reply = self.get(path, &parameters).await?;
+        let reply = self.get(path, &question.parameters()).await?;
         let logins = reply.detail.as_ref().and_then(|detail| detail.get("logins"));
         let logins = logins
             .map_or(Ok(Vec::new()), Vec::<ExpectedLogin>::deserialize)

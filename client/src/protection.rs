@@ -7,7 +7,6 @@ use crate::error::ClientError;
 
 /// The current blocks.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BlockedSources {
     /// The blocked sources, newest first.
     pub sources: Vec<BlockedSource>,
@@ -15,7 +14,6 @@ pub struct BlockedSources {
 
 /// A source whose logins failed for too many users.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BlockedSource {
     /// An IPv4 address or an IPv6 /64.
     pub source: String,

@@ -7,7 +7,6 @@ use crate::error::ClientError;
 
 /// What [`Client::replace_resolver`] has changed, and what it could not carry over.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
 pub struct ResolverReplacement {
     /// If true, nothing was changed.
     pub dry_run: bool,
@@ -37,7 +36,6 @@ pub struct ResolverReplacement {
 
 /// A user whose login the new resolver lacks, or has more than once.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
 pub struct UnmatchedUser {
     /// The login in the old resolver.
     pub login: String,
@@ -47,7 +45,6 @@ pub struct UnmatchedUser {
 
 /// A group without a counterpart.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
 pub struct UnmatchedGroup {
     /// Its name.
     pub group: String,
@@ -57,7 +54,6 @@ pub struct UnmatchedGroup {
 
 /// A rule that applies to other users, because their groups or attributes differ in the new resolver.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
 pub struct RuleDifference {
     /// An application, policy or role.
     pub subject: String,
@@ -69,7 +65,6 @@ pub struct RuleDifference {
 
 /// Whether [`Client::replace_resolver`] changes anything.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ReplaceMode {
     /// Only reports.
     DryRun,

@@ -12,34 +12,14 @@ use crate::lenient;
 /// The header that names the cause if a node could not serve a request, such as `no_quorum`.
 pub const CAUSE_HEADER: &str = "tessera-error-cause";
 
-/// How errors and warnings reach the caller.
+/// How warnings and the causes of outages reach the caller.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Reporting {
-    pub(crate) detailed_errors: bool,
     pub(crate) on_warning: Option<fn(&str)>,
     pub(crate) on_unserved: Option<fn(&str)>,
 }
 
 impl Reporting {
-    pub(crate) fn error(self, ErrorBody { code, message, kind, parameter }: ErrorBody) -> ClientError {
-        if !self.detailed_errors {
-            return ClientError::Api { code, message };
-        }
-        let parameter = Some(parameter).filter(|name| !name.is_empty());
-        ClientError::Detailed { code, message, kind: ErrorKind::from_name(&kind), parameter }
-    }
-
-    fn rejected_login(self, detail: Option<&Value>) -> ClientError {
-        let field = |name: &str| detail?.get(name).map(lenient::to_string);
-        let message = field("message").unwrap_or_default();
-        let needs_otp = field("reason").is_some_and(|reason| reason == "otp_required");
-        if needs_otp && self.detailed_errors {
-            ClientError::OtpRequired { message }
-        } else {
-            ClientError::NotAuthenticated { message }
-        }
-    }
-
     fn warn(self, detail: Option<&Value>) {
         if let Some(on_warning) = self.on_warning
             && let Some(warnings) = detail.and_then(|detail| detail.get("warnings")?.as_array())
@@ -57,14 +37,6 @@ pub(crate) struct RawReply {
     pub(crate) headers: HeaderMap,
     pub(crate) body: Vec<u8>,
     pub(crate) reporting: Reporting,
-}
-
-impl RawReply {
-    /// Returns the error of a 503 reply. With detailed errors, it has the cause if the node named one.
-    pub(crate) fn unavailable(&self) -> ClientError {
-        let named = check_status(self).err().filter(|_| self.reporting.detailed_errors);
-        named.unwrap_or(ClientError::Status { code: 503 })
-    }
 }
 
 /// A parsed reply that contains no error object.
@@ -111,6 +83,13 @@ pub(crate) struct ErrorBody {
     pub(crate) parameter: String,
 }
 
+impl From<ErrorBody> for ClientError {
+    fn from(ErrorBody { code, message, kind, parameter }: ErrorBody) -> Self {
+        let parameter = Some(parameter).filter(|name| !name.is_empty());
+        Self::Api { code, message, kind: ErrorKind::from_name(&kind), parameter }
+    }
+}
+
 impl Reply {
     /// Parses the envelope.
     ///
@@ -122,7 +101,7 @@ impl Reply {
             .map_err(|_| ClientError::bad_reply(path, "expected a JSON envelope"))?;
         let result = envelope.result.ok_or_else(|| ClientError::bad_reply(path, "missing `result`"))?;
         if let (false, Some(error)) = (result.status, result.error) {
-            return Err(raw.reporting.error(error));
+            return Err(error.into());
         }
         raw.reporting.warn(envelope.detail.as_ref());
         Ok(Self {
@@ -144,6 +123,12 @@ impl Reply {
     pub(crate) fn into_value<T: DeserializeOwned>(self) -> Result<T, ClientError> {
         serde_json::from_value(self.value)
             .map_err(|_| ClientError::bad_reply(&self.path, "unexpected `result.value`"))
+    }
+
+    /// Deserialises one member of `result.value`. A missing one counts as `null`.
+    pub(crate) fn member<T: DeserializeOwned>(&self, name: &str) -> Result<T, ClientError> {
+        T::deserialize(self.value.get(name).unwrap_or(&Value::Null))
+            .map_err(|_| self.invalid("unexpected `result.value`"))
     }
 
     /// Returns `result.value` as a boolean.
@@ -182,9 +167,19 @@ pub(crate) fn check_status(raw: &RawReply) -> Result<(), ClientError> {
     let error = result.and_then(|result| result.error);
     match (raw.status, error) {
         (401, Some(error)) => Err(ClientError::NotAuthenticated { message: error.message }),
-        (401, None) => Err(raw.reporting.rejected_login(detail.as_ref())),
-        (_, Some(error)) => Err(raw.reporting.error(error)),
+        (401, None) => Err(rejected_login(detail.as_ref())),
+        (_, Some(error)) => Err(error.into()),
         (code, None) => Err(ClientError::Status { code }),
+    }
+}
+
+fn rejected_login(detail: Option<&Value>) -> ClientError {
+    let field = |name: &str| detail?.get(name).map(lenient::to_string);
+    let message = field("message").unwrap_or_default();
+    if field("reason").is_some_and(|reason| reason == "otp_required") {
+        ClientError::OtpRequired { message }
+    } else {
+        ClientError::NotAuthenticated { message }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::client::Client;
@@ -34,11 +34,11 @@ pub struct Resolver {
 }
 
 /// A resolver with its parameters; passwords are encrypted.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ResolverDetail {
     /// The resolver's unique name.
-    #[serde(rename = "resolver", deserialize_with = "lenient::string")]
+    #[serde(rename(deserialize = "resolver"), deserialize_with = "lenient::string")]
     pub name: String,
     /// The resolver type, as in [`Resolver::kind`].
     #[serde(rename = "type", deserialize_with = "lenient::string")]
@@ -47,7 +47,7 @@ pub struct ResolverDetail {
     #[serde(deserialize_with = "lenient::string")]
     pub spec: String,
     /// Parameters by name.
-    #[serde(rename = "data")]
+    #[serde(rename(deserialize = "data"))]
     pub parameters: BTreeMap<String, Value>,
 }
 
@@ -69,7 +69,6 @@ pub enum ResolverCheck {
 
 /// Everything that a resolver test has found.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ResolverReport {
     /// The overall result.
     pub check: ResolverCheck,

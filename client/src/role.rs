@@ -12,7 +12,6 @@ use crate::secret::Secret;
 
 /// A predefined set of administrative permissions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Role {
     /// Has every permission.
     Owner,
@@ -62,7 +61,6 @@ impl RoleHolder {
 /// An assigned role.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RoleAssignment {
     /// The user, group or API key that has the role.
     #[serde(flatten)]

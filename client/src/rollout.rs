@@ -47,7 +47,6 @@ pub struct UserStatusQuery {
 
 /// One page of users, with the counts for all pages.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UserStatusList {
     /// The users, sorted by name.
     pub users: Vec<UserWithStatus>,
@@ -69,7 +68,6 @@ pub struct UserStatusList {
 
 /// A user and their enrollment status.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UserWithStatus {
     /// The login, without the realm.
     pub username: String,
@@ -123,7 +121,6 @@ pub enum InvitationPhase {
 
 /// A job that emails enrollment links.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct InvitationJob {
     /// Identifies the job in other calls.
     pub id: u32,
@@ -155,7 +152,6 @@ pub struct InvitationJob {
 
 /// An invitation job with its failures.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct InvitationJobDetails {
     /// The job's progress.
     pub job: InvitationJob,
@@ -165,7 +161,6 @@ pub struct InvitationJobDetails {
 
 /// A user who could not be invited.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FailedInvitation {
     /// The login, without the realm.
     pub username: String,

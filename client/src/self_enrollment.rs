@@ -7,7 +7,6 @@ use crate::error::ClientError;
 
 /// The state of self-enrollment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SelfEnrollment {
     /// Whether self-enrollment is enabled.
     pub enabled: bool,

@@ -30,12 +30,8 @@ pub struct Session {
 impl Session {
     /// Builds a session from the two cookies set by `/admin/login`. Returns `None` if either is missing.
     pub(crate) fn from_login(user: &str, url: &str, headers: &HeaderMap) -> Option<Self> {
-        match cookie_pair(headers) {
-            CookiePair::Set { access_token, csrf_token } => {
-                Some(Self { user: user.to_owned(), url: url.to_owned(), access_token, csrf_token })
-            }
-            CookiePair::Absent | CookiePair::Cleared => None,
-        }
+        let (access_token, csrf_token) = cookie_pair(headers)?;
+        Some(Self { user: user.to_owned(), url: url.to_owned(), access_token, csrf_token })
     }
 
     /// The value of the `Cookie` header.
@@ -58,20 +54,15 @@ impl Session {
     ///
     /// Ignores an incomplete pair, because the session cookie and CSRF token only work together.
     pub(crate) fn refresh(&mut self, headers: &HeaderMap) {
-        if let CookiePair::Set { access_token, csrf_token } = cookie_pair(headers) {
+        if let Some((access_token, csrf_token)) = cookie_pair(headers) {
             self.access_token = access_token;
             self.csrf_token = csrf_token;
         }
     }
 }
 
-enum CookiePair {
-    Absent,
-    Cleared,
-    Set { access_token: Secret, csrf_token: Secret },
-}
-
-fn cookie_pair(headers: &HeaderMap) -> CookiePair {
+/// Returns the access and CSRF tokens, unless either is missing or cleared.
+fn cookie_pair(headers: &HeaderMap) -> Option<(Secret, Secret)> {
     let (mut access, mut csrf) = (None, None);
     for header in headers.get_all(SET_COOKIE) {
         let Some((name, value)) = header.to_str().ok().and_then(cookie) else { continue };
@@ -81,13 +72,8 @@ fn cookie_pair(headers: &HeaderMap) -> CookiePair {
             _ => {}
         }
     }
-    match (access, csrf) {
-        (Some(""), _) => CookiePair::Cleared,
-        (Some(access), Some(csrf)) if !csrf.is_empty() => {
-            CookiePair::Set { access_token: Secret::new(access), csrf_token: Secret::new(csrf) }
-        }
-        _ => CookiePair::Absent,
-    }
+    let secret = |value: Option<&str>| value.filter(|value| !value.is_empty()).map(Secret::new);
+    secret(access).zip(secret(csrf))
 }
 
 /// Parses the name and value of a `Set-Cookie` header (RFC 6265 section 5.2), ignoring attributes.

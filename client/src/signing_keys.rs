@@ -7,7 +7,6 @@ use crate::error::ClientError;
 
 /// A published signing key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SigningKey {
     /// The `kid` of the tokens that it signs.
     pub id: String,

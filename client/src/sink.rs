@@ -5,10 +5,10 @@ use serde::{Deserialize, Serialize};
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::secret::Secret;
+use crate::transport::present;
 
 /// A syslog server or webhook that receives events.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
 pub struct Sink {
     /// The sink's unique name.
     pub name: String,
@@ -48,7 +48,6 @@ pub struct Sink {
 
 /// Changes to a [`Sink`]. Fields set to `None` are left unchanged.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct SinkChange {
     /// `Some(true)` only creates, and `Some(false)` only updates.
     pub is_new: Option<bool>,
@@ -69,7 +68,7 @@ pub struct SinkChange {
     /// Realms; empty for all events.
     pub realms: Option<Vec<String>>,
     /// CA certificates in PEM format; empty for the system's.
-    pub ca_certificate: Option<String>,
+    pub ca_certificate: Option<Secret>,
     /// A webhook's signing secret; empty to generate one.
     pub secret: Option<Secret>,
     /// A webhook's `Authorization` header; empty for none.
@@ -82,7 +81,6 @@ pub struct SinkChange {
 
 /// The result of sending a test event.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
 pub struct SinkTest {
     /// Whether the event was sent without an error.
     pub delivered: bool,
@@ -94,11 +92,6 @@ pub struct SinkTest {
     pub node: String,
     /// Why the event was not delivered.
     pub error: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct SavedSink {
-    secret: Option<String>,
 }
 
 impl Client {
@@ -113,7 +106,7 @@ impl Client {
         let batch_size = change.batch_size.map(|size| size.to_string());
         let [types, realms] =
             [&change.types, &change.realms].map(|list| list.as_ref().map(|list| list.join(",")));
-        let optional = [
+        let parameters = present(&[
             ("name", Some(name)),
             ("new", change.is_new.map(bool_param)),
             ("url", change.url.as_deref()),
@@ -124,15 +117,13 @@ impl Client {
             ("batch_size", batch_size.as_deref()),
             ("types", types.as_deref()),
             ("realms", realms.as_deref()),
-            ("ca_certificate", change.ca_certificate.as_deref()),
+            ("ca_certificate", change.ca_certificate.as_ref().map(Secret::expose)),
             ("secret", change.secret.as_ref().map(Secret::expose)),
             ("authorization", change.authorization.as_ref().map(Secret::expose)),
             ("proxy", change.proxy.as_ref().map(Secret::expose)),
             ("client_certificate", change.client_certificate.as_ref().map(Secret::expose)),
-        ];
-        let parameters: Vec<_> =
-            optional.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
-        let SavedSink { secret } = self.post("/system/setSink", &parameters).await?.into_value()?;
+        ]);
+        let secret: Option<String> = self.post("/system/setSink", &parameters).await?.member("secret")?;
         Ok(secret.map(Secret::new))
     }
 

@@ -138,9 +138,8 @@ impl InitResult {
     }
 }
 
-/// Options for [`Client::replace_lost_device`].
+/// Options for [`Client::replace_lost_token`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct LostDeviceOptions {
     /// Serials of the owner's other tokens on the same device.
     pub also: Vec<String>,
@@ -163,17 +162,7 @@ pub struct LostToken {
     /// When the replacement expires (inclusive), as `DD/MM/YY HH:MM`.
     #[serde(deserialize_with = "lenient::string")]
     pub end_date: String,
-}
-
-/// The result of [`Client::replace_lost_device`].
-#[derive(Debug, Clone, Deserialize)]
-#[non_exhaustive]
-pub struct LostDevice {
-    /// The temporary token.
-    #[serde(flatten)]
-    pub replacement: LostToken,
     /// Whether the server applied any [`LostDeviceOptions`]. LinOTP ignores them.
-    #[serde(default)]
     pub options_applied: bool,
 }
 
@@ -262,29 +251,16 @@ impl Client {
     }
 
     /// Replaces a lost token (`/admin/losttoken`). `replacement` selects a temporary `password`, or OTPs sent by
-    /// `email` or `sms`.
+    /// `email` or `sms`. Check [`LostToken::options_applied`].
     ///
     /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial.
+    /// Transport and API errors; 1102 for an unknown serial. Also fails if the tokens have different owners.
     pub async fn replace_lost_token(
         &self,
         serial: &str,
         replacement: &str,
-    ) -> Result<LostToken, ClientError> {
-        Ok(self.replace_lost_device(serial, replacement, &LostDeviceOptions::default()).await?.replacement)
-    }
-
-    /// Like [`Self::replace_lost_token`], for a device with several tokens or a limited replacement. Check
-    /// [`LostDevice::options_applied`].
-    ///
-    /// # Errors
-    /// As for [`Self::replace_lost_token`], or if the tokens have different owners.
-    pub async fn replace_lost_device(
-        &self,
-        serial: &str,
-        replacement: &str,
         options: &LostDeviceOptions,
-    ) -> Result<LostDevice, ClientError> {
+    ) -> Result<LostToken, ClientError> {
         let extensions = [
             ("also", (!options.also.is_empty()).then(|| options.also.join(","))),
             ("valid_hours", options.valid_hours.map(|hours| hours.to_string())),

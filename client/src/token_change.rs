@@ -8,7 +8,6 @@ use crate::token::TokenSelector;
 
 /// What [`Client::change_tokens`] does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum TokenAction {
     /// `/admin/remove`
     Remove,
@@ -23,7 +22,6 @@ pub enum TokenAction {
 /// What a call has changed for a user who has no token in the realm. Tessera extension.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum UserChange {
     /// The user's forwarded logins are blocked.
     Blocked,
@@ -38,7 +36,6 @@ pub enum UserChange {
 
 /// The result of [`Client::change_tokens`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ChangedTokens {
     /// The number of tokens affected.
     pub count: u64,

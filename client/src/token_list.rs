@@ -9,6 +9,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::token::TokenSelector;
+use crate::transport::present;
 
 /// Filters, sort order and pagination for a token list. `None` fields are not sent.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -180,9 +181,7 @@ impl Client {
         let needs_fallback = match &found {
             Ok(page) => page.rows.is_empty(),
             // The server rejects an out-of-range page number even if the result is empty.
-            Err(ClientError::Api { .. } | ClientError::Detailed { .. }) => {
-                request.page.is_some_and(|page| page > 1)
-            }
+            Err(ClientError::Api { .. }) => request.page.is_some_and(|page| page > 1),
             Err(_) => false,
         };
         if needs_fallback {
@@ -229,7 +228,7 @@ impl Client {
         let (page, page_size) =
             (request.page.map(|n| n.to_string()), request.page_size.map(|n| n.to_string()));
         let fields = request.user_fields.join(",");
-        let optional = [
+        let parameters = present(&[
             ("serial", request.serial.as_deref()),
             ("user", request.user.as_deref()),
             ("realm", realms.owner),
@@ -240,9 +239,7 @@ impl Client {
             ("page", page.as_deref()),
             ("pagesize", page_size.as_deref()),
             ("user_fields", (!fields.is_empty()).then_some(fields.as_str())),
-        ];
-        let parameters: Vec<(&str, &str)> =
-            optional.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+        ]);
         let listing: Listing = self.get("/admin/show", &parameters).await?.into_value()?;
         let number =
             |name: &str| listing.resultset.get(name).and_then(lenient::to_integer).unwrap_or_default();

@@ -8,6 +8,7 @@ use serde_json::Value;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
+use crate::transport::present;
 
 /// The token that generates a given OTP, and its owner.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
@@ -76,9 +77,7 @@ impl Client {
         token_type: Option<&str>,
         realm: Option<&str>,
     ) -> Result<Option<OtpOwner>, ClientError> {
-        let optional = [("otp", Some(otp)), ("type", token_type), ("realm", realm)];
-        let parameters: Vec<(&str, &str)> =
-            optional.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+        let parameters = present(&[("otp", Some(otp)), ("type", token_type), ("realm", realm)]);
         let found: OtpOwner = self.post("/admin/getSerialByOtp", &parameters).await?.into_value()?;
         Ok((!found.serial.is_empty()).then_some(found))
     }

@@ -12,7 +12,7 @@ use reqwest::header::{CONTENT_TYPE, COOKIE, HeaderMap, HeaderValue};
 use reqwest::{Method, Response};
 
 use crate::error::ClientError;
-use crate::reply::{RawReply, Reply, Reporting};
+use crate::reply::{RawReply, Reply, Reporting, check_status};
 use crate::session::Session;
 
 /// Maximum size of a reply body.
@@ -45,6 +45,11 @@ pub enum UrlChoice {
 
 /// Request parameters as name-value pairs.
 pub(crate) type Parameters<'a> = [(&'a str, &'a str)];
+
+/// Leaves out the parameters that have no value.
+pub(crate) fn present<'a>(all: &[(&'a str, Option<&'a str>)]) -> Vec<(&'a str, &'a str)> {
+    all.iter().filter_map(|&(name, value)| Some((name, value?))).collect()
+}
 
 /// Whether a request may be retried when it might already have been processed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -206,14 +211,18 @@ impl Transport {
             // The reply has finished or failed.
             reply_started.store(false, Ordering::Relaxed);
             match result {
-                Ok(reply) if reply.status == 503 && retryable => failure = reply.unavailable(),
+                Ok(reply) if reply.status == 503 && retryable => {
+                    // Only a read reports the node's cause. The caller of a change must learn that its outcome is unknown.
+                    let cause = check_status(&reply).err().filter(|_| request.idempotency_key.is_none());
+                    failure = cause.unwrap_or(ClientError::Status { code: 503 });
+                }
                 Ok(reply) => {
                     self.pin_to(index);
                     return Ok(reply);
                 }
                 Err(error @ ClientError::Connect { .. }) => {
                     self.mark_unreachable(node);
-                    if !failure.outcome_is_unknown() && !matches!(failure, ClientError::Detailed { .. }) {
+                    if !failure.outcome_is_unknown() && !matches!(failure, ClientError::Api { .. }) {
                         failure = error;
                     }
                 }

@@ -25,7 +25,6 @@ pub struct UndoFilter {
 
 /// The changes that are kept for undo.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UndoOperations {
     /// The newest operations first.
     pub operations: Vec<UndoOperation>,
@@ -39,7 +38,6 @@ pub struct UndoOperations {
 
 /// The changes of one kind that one command made.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UndoOperation {
     /// The value for [`UndoFilter::operation`].
     pub id: String,
@@ -59,7 +57,6 @@ pub struct UndoOperation {
 
 /// The result of one call to [`Client::restore_tokens`].
 #[derive(Debug, Clone, Deserialize)]
-#[non_exhaustive]
 pub struct UndoBatch {
     /// The tokens whose selected changes were all undone.
     pub restored: Vec<RestoredToken>,
@@ -74,7 +71,6 @@ pub struct UndoBatch {
 
 /// A token that is back in its earlier state.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RestoredToken {
     /// The token's serial.
     pub serial: String,
@@ -84,7 +80,6 @@ pub struct RestoredToken {
 
 /// A token with a change that was not undone.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SkippedToken {
     /// The token's serial.
     pub serial: String,

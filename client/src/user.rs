@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::client::{Client, upload_body};
+use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
-use crate::transport::{Payload, Request};
+use crate::transport::present;
 
 /// Identifies a user in a request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -32,13 +32,12 @@ impl UserRef {
         Self { login: login.into(), realm: Some(realm.into()), resolver: None }
     }
 
-    pub(crate) fn parameters(&self) -> impl Iterator<Item = (&str, &str)> {
-        let optional = [
+    pub(crate) fn parameters(&self) -> Vec<(&str, &str)> {
+        present(&[
             ("user", Some(self.login.as_str())),
             ("realm", self.realm.as_deref()),
             ("resConf", self.resolver.as_deref()),
-        ];
-        optional.into_iter().filter_map(|(name, value)| Some((name, value?)))
+        ])
     }
 }
 
@@ -58,7 +57,7 @@ pub struct UserQuery {
 }
 
 /// A user as listed by the server.
-#[derive(Debug, Clone, PartialEq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UserRow {
     /// Login name.
@@ -89,7 +88,7 @@ pub struct UserRow {
     #[serde(deserialize_with = "lenient::string")]
     pub resolver: String,
     /// Any other attributes.
-    #[serde(flatten)]
+    #[serde(flatten, skip_serializing)]
     pub extra: BTreeMap<String, Value>,
 }
 
@@ -105,7 +104,7 @@ pub struct UserPage {
 }
 
 /// The users that an import changed or would change, as maps from user id to login name.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Deserialize)]
 #[serde(default)]
 pub struct ImportedUsers {
     /// New users.
@@ -117,10 +116,15 @@ pub struct ImportedUsers {
     pub modified: BTreeMap<String, String>,
     /// Users deleted because they are not in the file.
     pub deleted: BTreeMap<String, String>,
+    /// In a dry run, the first few users as parsed by the server, for checking the column mapping.
+    pub first: Vec<UserRow>,
+    /// The columns that have values but were dismissed.
+    pub ignored_columns: Vec<String>,
 }
 
 impl Client {
-    /// Replaces the users of a managed resolver with those in a file (`/tools/import_users`).
+    /// Replaces the users of a managed resolver with those in a file (`/tools/import_users`). The parameter
+    /// `dryrun` only previews the import.
     ///
     /// # Errors
     /// Transport and API errors. A failed import changes nothing.
@@ -130,25 +134,19 @@ impl Client {
         file_name: &str,
         content: &[u8],
     ) -> Result<ImportedUsers, ClientError> {
-        let (content_type, bytes) = upload_body(parameters, file_name, content)?;
-        let payload = Payload::Body { content_type: &content_type, bytes: &bytes };
-        self.send_slow(Request::post("/tools/import_users", payload)).await?.into_value()
+        self.slow_upload("/tools/import_users", parameters, file_name, content).await?.into_value()
     }
 
     /// Lists users (`/admin/userlist`).
     pub async fn list_users(&self, query: &UserQuery) -> Result<UserPage, ClientError> {
         let (page, page_size) = (query.page.map(|n| n.to_string()), query.page_size.map(|n| n.to_string()));
-        let optional = [
+        let mut parameters = present(&[
             ("realm", query.realm.as_deref()),
             ("resConf", query.resolver.as_deref()),
             ("page", page.as_deref()),
             ("rp", page_size.as_deref()),
-        ];
-        let parameters: Vec<(&str, &str)> = optional
-            .into_iter()
-            .filter_map(|(name, value)| Some((name, value?)))
-            .chain(query.fields.iter().map(|(name, value)| (name.as_str(), value.as_str())))
-            .collect();
+        ]);
+        parameters.extend(query.fields.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         let reply = self.slow_call(reqwest::Method::GET, "/admin/userlist", &parameters).await?;
         let (queried, page) = (reply.queried, reply.page);
         Ok(UserPage { users: reply.into_value()?, queried, page })

@@ -5,8 +5,8 @@ mod recover;
 mod role;
 
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
-use tessera_client::{ApiKeyStatus, Client, Secret};
+use serde_json::json;
+use tessera_client::{Client, Secret};
 use tessera_core::time::UnixMillis;
 
 use super::prompt;
@@ -171,13 +171,7 @@ fn print_result(format: Format, login: &str, action: &str) -> anyhow::Result<()>
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     let admins = client.list_admins().await?;
-    match format {
-        Format::Json => output::json(&admins),
-        Format::Text => {
-            output::table(&["LOGIN"], admins.into_iter().map(|login| vec![login]));
-            Ok(())
-        }
-    }
+    output::list(format, &admins, &["LOGIN"], admins.iter().map(|login| vec![login.clone()]))
 }
 
 impl SetPasswordArgs {
@@ -221,27 +215,17 @@ impl ApiKey {
 }
 
 async fn list_keys(client: &Client, format: Format) -> anyhow::Result<()> {
-    let keys = client.list_api_key_statuses().await?;
-    if format == Format::Json {
-        let keys: Vec<Value> = keys
-            .iter()
-            .map(|ApiKeyStatus { key, invalidated, .. }| {
-                json!({ "name": key.name, "scopes": key.scopes, "created": key.created,
-                    "created_by": key.created_by, "expires": key.expires, "invalidated": invalidated })
-            })
-            .collect();
-        return output::json(&keys);
-    }
-    let rows = keys.into_iter().map(|ApiKeyStatus { key, invalidated, .. }| {
+    let keys = client.list_api_keys().await?;
+    let value = json!(keys);
+    let rows = keys.into_iter().map(|key| {
         let expires = match key.expires {
-            _ if invalidated => "expired".to_owned(),
+            _ if key.invalidated => "expired".to_owned(),
             Some(end) => format_date(end),
             None => "never".to_owned(),
         };
         vec![key.name, key.scopes.join(","), expires, format_date(key.created), key.created_by]
     });
-    output::table(&["NAME", "SCOPES", "EXPIRES", "CREATED", "BY"], rows);
-    Ok(())
+    output::list(format, &value, &["NAME", "SCOPES", "EXPIRES", "CREATED", "BY"], rows)
 }
 
 #[cfg(test)]

@@ -312,7 +312,7 @@ impl Create {
         output::note(&format!(
             "warning: this backup may be stale. The node's last entry is from {}, and a follower may lack the newest \
              writes. Prefer `tessera cluster recover`, which keeps the audit log.",
-            display_time(&format_rfc3339(node.last_entry_at()))
+            display_time(node.last_entry_at())
         ));
         note_missing_key(format, &content);
         Ok(())
@@ -377,7 +377,7 @@ impl Restore {
             config.node.id,
             config.cluster.id,
             header.records.saturating_sub(restored.dropped),
-            display_time(&format_rfc3339(header.taken_at)),
+            display_time(header.taken_at),
             header.revision
         ));
         if report.wrote_key_file {
@@ -407,9 +407,11 @@ impl Restore {
 pub(super) const LATER_SEEDS_WARNING: &str = "If you enroll or import a later token again, its used OTPs are valid. \
     Give it a new seed, or run `tessera token resync` before you assign it.";
 
-/// Reformats an RFC 3339 timestamp for display on a terminal. Redirected output keeps the original format.
-pub(super) fn display_time(instant: &str) -> String {
-    timestamp::format_for_output(instant, |text| format!("{} UTC", timestamp::format_seconds(text)))
+/// Formats a time for a terminal. Redirected output gets RFC 3339.
+pub(super) fn display_time(at: UnixMillis) -> String {
+    timestamp::format_for_output(&format_rfc3339(at), |text| {
+        format!("{} UTC", timestamp::format_seconds(text))
+    })
 }
 
 /// Formats a time as RFC 3339 in UTC.

@@ -10,10 +10,8 @@ use crate::output;
 /// Prints nothing if the caller may not list API keys; `tessera doctor` reports a lost job too.
 pub(super) async fn remind(client: &Client, node: u64) {
     let purpose = format!("check whether node {node} takes the scheduled backups");
-    let Some(statuses) = side_request::or_warn(&purpose, client.list_api_key_statuses().await) else {
-        return;
-    };
-    let keys = statuses.iter().filter(|status| !status.invalidated).map(|status| &status.key);
+    let Some(keys) = side_request::or_warn(&purpose, client.list_api_keys().await) else { return };
+    let keys = keys.iter().filter(|key| !key.invalidated);
     for key in keys.filter(|key| key.expires.is_none_or(|end| now().seconds() < end)) {
         let subject = match BackupJob::from_key_name(&key.name) {
             Some(BackupJob { node: Some(id) }) if id == node => {

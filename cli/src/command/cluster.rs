@@ -22,7 +22,7 @@ mod status;
 
 use clap::Subcommand;
 
-use super::connection::Connection;
+use super::connection::{Connection, block_on};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Cluster {
@@ -140,25 +140,27 @@ pub(crate) enum Cluster {
 }
 
 impl Cluster {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
+    pub(super) fn run(self, connection: &Connection) -> anyhow::Result<()> {
         match self {
             #[cfg(feature = "server")]
-            Self::Init(init) => init.run(&connection).await,
-            Self::Token(token) => token.run(&connection).await,
+            Self::Init(init) => block_on(init.run(connection)),
+            Self::Token(token) => connection.run(token, join_token::Token::run),
             #[cfg(feature = "server")]
-            Self::Join(join) => join.run(&connection).await,
+            Self::Join(join) => block_on(join.run(connection)),
             #[cfg(feature = "server")]
-            Self::Provision(provision) => provision.run(&connection).await,
+            Self::Provision(provision) => block_on(provision.run(connection)),
             #[cfg(feature = "server")]
-            Self::Recover(recover) => recover.run(connection.format()).await,
-            Self::Shrink(shrink) => shrink.run(&connection).await,
-            Self::Remove(remove) => remove.run(&connection).await,
-            Self::Replace(replace) => replace.run(&connection).await,
-            Self::TransferLeadership(transfer) => transfer.run(&connection).await,
-            Self::Status(status) => status.run(&connection).await,
-            Self::Compare(compare) => compare.run(connection).await,
-            Self::Snapshot(snapshot) => snapshot.run(&connection).await,
-            Self::Leave(leave) => leave.run(&connection).await,
+            Self::Recover(recover) => block_on(recover.run(connection.format())),
+            Self::Shrink(shrink) => block_on(shrink.run(connection)),
+            Self::Remove(remove) => connection.run(remove, remove_and_transfer::Remove::run),
+            Self::Replace(replace) => connection.run(replace, join_token::Replace::run),
+            Self::TransferLeadership(transfer) => {
+                connection.run(transfer, remove_and_transfer::TransferLeadership::run)
+            }
+            Self::Status(status) => connection.run(status, status::Status::run),
+            Self::Compare(compare) => block_on(compare.run(connection)),
+            Self::Snapshot(snapshot) => block_on(snapshot.run(connection)),
+            Self::Leave(leave) => block_on(leave.run(connection)),
         }
     }
 }

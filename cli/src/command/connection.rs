@@ -119,7 +119,6 @@ impl Connection {
             return Err(Self::no_server_error().into());
         }
         let mut builder = Client::builder()
-            .detailed_errors(true)
             .on_warning(output::server_warning)
             .on_unserved(crate::exit::remember_cause)
             .urls(urls.iter().cloned())

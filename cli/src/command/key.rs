@@ -10,7 +10,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use tessera_client::{Client, ClientError, KeyState, KeyStatus};
 
-use super::connection::{self, Connection};
+use super::connection::Connection;
 use crate::exit::is_transient;
 use crate::output::{self, Format};
 
@@ -51,27 +51,20 @@ pub(crate) struct Rotate {
 }
 
 impl Key {
-    pub(super) fn run(self, connection: Connection) -> anyhow::Result<()> {
+    pub(super) fn run(self, connection: &Connection) -> anyhow::Result<()> {
         match self {
             #[cfg(feature = "server")]
             Self::File(command) => command.run(connection.format()),
-            Self::Status(Status {}) => connection::block_on(status(connection)),
-            Self::Rotate(rotate) => connection::block_on(rotate.run(connection)),
+            Self::Status(command) => connection.run(command, status),
+            Self::Rotate(rotate) => connection.run(rotate, Rotate::run),
         }
     }
 }
 
-async fn status(connection: Connection) -> anyhow::Result<()> {
-    let admin = connection.connect().await?;
-    let status = admin.client.key_status().await?;
-    match connection.format() {
-        Format::Json => output::json(&as_json(&status))?,
-        Format::Text => {
-            let head = ["KEY", "CURRENT", "CHECK VALUE", "SECRETS", "PINS", "HELD BY", "NEEDED"];
-            output::table(&head, status.keys.iter().map(|key| row(&status, key)));
-        }
-    }
-    admin.finish()
+async fn status(_: Status, client: &Client, format: Format) -> anyhow::Result<()> {
+    let status = client.key_status().await?;
+    let head = ["KEY", "CURRENT", "CHECK VALUE", "SECRETS", "PINS", "HELD BY", "NEEDED"];
+    output::list(format, &json!(status), &head, status.keys.iter().map(|key| row(&status, key)))
 }
 
 fn row(status: &KeyStatus, key: &KeyState) -> Vec<String> {
@@ -101,31 +94,10 @@ fn row(status: &KeyStatus, key: &KeyState) -> Vec<String> {
     ]
 }
 
-fn as_json(status: &KeyStatus) -> serde_json::Value {
-    let keys: Vec<_> = status
-        .keys
-        .iter()
-        .map(|key| {
-            json!({
-                "id": key.id, "check": key.check, "sealed": key.sealed, "pins": key.pins,
-                "pin_key_stored": key.pin_key_stored, "needed": key.needed,
-            })
-        })
-        .collect();
-    let nodes: Vec<_> = status
-        .nodes
-        .iter()
-        .map(|node| json!({ "id": node.id, "reachable": node.reachable, "keys": node.keys }))
-        .collect();
-    json!({ "current": status.current, "stale": status.stale, "keys": keys, "nodes": nodes })
-}
-
 impl Rotate {
-    async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let format = connection.format();
-        let admin = connection.connect().await?;
-        let before = status_after_reload(&admin.client, self.to).await?;
-        let rotation = admin.client.rotate_key(self.to).await?;
+    async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let before = status_after_reload(client, self.to).await?;
+        let rotation = client.rotate_key(self.to).await?;
         if rotation.from == rotation.to && before.stale == 0 {
             anyhow::bail!(
                 "key {} is already current and encrypts all secrets; first add a new key to every \
@@ -136,25 +108,16 @@ impl Rotate {
         if format == Format::Text && rotation.from != rotation.to {
             output::line(&format!("switched to key {} from key {}", rotation.to, rotation.from));
         }
-        let status = wait(&admin.client, format).await?;
+        let status = wait(client, format).await?;
         let is_loaded = |id: u64| status.nodes.iter().any(|node| node.keys.contains(&id));
         let old_keys =
             status.keys.iter().filter(|key| !key.needed && key.id < rotation.to && is_loaded(key.id));
         let removable_ids: Vec<u64> = old_keys.map(|key| key.id).collect();
-        match format {
-            Format::Json => {
-                output::json(&json!({ "current": rotation.to, "stale": 0, "removable": removable_ids }))?;
-            }
-            Format::Text => {
-                output::line(&format!("all secrets are encrypted with key {}", rotation.to));
-                for id in removable_ids {
-                    output::line(&format!(
-                        "key {id} is no longer needed; remove it from every node's key file"
-                    ));
-                }
-            }
-        }
-        admin.finish()
+        let mut lines = vec![format!("all secrets are encrypted with key {}", rotation.to)];
+        let advice = |id: &u64| format!("key {id} is no longer needed; remove it from every node's key file");
+        lines.extend(removable_ids.iter().map(advice));
+        let value = json!({ "current": rotation.to, "stale": 0, "removable": removable_ids });
+        output::print_results(format, lines, &value)
     }
 }
 
@@ -225,7 +188,7 @@ mod tests {
         assert_eq!(row(&status, &status.keys[1]), ["2", "yes", "-", "7", "2", "1", "yes"]);
         assert_eq!(row(&status, &status.keys[2])[5..], ["-", "no"], "a removed key with hashed PINs");
         assert_eq!(row(&status, &status.keys[3])[5..], ["1", "not yet"]);
-        let json = as_json(&status);
+        let json = json!(status);
         assert_eq!((json["current"].as_u64(), json["nodes"][1]["keys"][0].as_u64()), (Some(2), Some(1)));
     }
 }

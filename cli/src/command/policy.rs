@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
+use serde_json::json;
 use tessera_client::{
     Client, DraftChange, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyFilter, PolicyQuestion,
 };
@@ -211,17 +211,7 @@ impl Policy {
     }
 }
 
-fn value(policy: &PolicyEntry) -> Value {
-    json!({
-        "name": policy.name, "active": policy.active, "scope": policy.scope, "action": policy.action,
-        "realm": policy.realm, "user": policy.user, "client": policy.client, "time": policy.time,
-    })
-}
-
 fn table(policies: &[PolicyEntry], format: Format) -> anyhow::Result<()> {
-    if format == Format::Json {
-        return output::json(&policies.iter().map(value).collect::<Vec<_>>());
-    }
     let rows = policies.iter().map(|policy| {
         vec![
             policy.name.clone(),
@@ -233,8 +223,8 @@ fn table(policies: &[PolicyEntry], format: Format) -> anyhow::Result<()> {
             policy.client.clone(),
         ]
     });
-    output::table(&["NAME", "ACTIVE", "SCOPE", "ACTION", "REALM", "USER", "CLIENT"], rows);
-    Ok(())
+    let head = ["NAME", "ACTIVE", "SCOPE", "ACTION", "REALM", "USER", "CLIENT"];
+    output::list(format, &json!(policies), &head, rows)
 }
 
 impl List {
@@ -322,7 +312,7 @@ async fn show(client: &Client, format: Format, name: String) -> anyhow::Result<(
     let policy = policies.iter().find(|policy| policy.name == name);
     let policy = policy.with_context(|| format!("policy {name} not found"))?;
     if format == Format::Json {
-        return output::json(&value(policy));
+        return output::json(&json!(policy));
     }
     let active = if policy.active { "yes" } else { "no" };
     for (field, text) in [
@@ -349,17 +339,13 @@ impl Delete {
         let names: Vec<&str> = self.names.iter().map(String::as_str).collect();
         lost_rights::confirm(client, PolicyChange::Delete(&names), self.enforce).await?;
         let deleted = client.delete_policies(&names, self.enforce).await?;
-        let missing: Vec<&&str> =
-            names.iter().filter(|name| !deleted.iter().any(|known| known == *name)).collect();
+        let missing: Vec<&str> =
+            names.iter().copied().filter(|name| !deleted.iter().any(|known| known == name)).collect();
         if !deleted.is_empty() {
             let text = format!("policy {} deleted", deleted.join(", "));
             output::result(format, &text, &json!({ "deleted": deleted }))?;
         }
-        anyhow::ensure!(
-            missing.is_empty(),
-            "policy {} not found",
-            missing.iter().map(|name| **name).collect::<Vec<_>>().join(", ")
-        );
+        anyhow::ensure!(missing.is_empty(), "policy {} not found", missing.join(", "));
         Ok(())
     }
 }
@@ -387,20 +373,14 @@ impl Import {
         }
         lost_rights::confirm(client, PolicyChange::Import(&text), self.dry_run).await?;
         if self.dry_run {
-            let PoliciesPreview { created, changed, unchanged, impact, .. } =
-                client.preview_policies(&text).await?;
-            impact::note(impact.as_ref());
-            let format_group = |description: &str, names: &[String]| {
-                format!("{} {description}: {}", names.len(), names.join(", "))
-            };
-            let groups = [("created", &created), ("changed", &changed), ("unchanged", &unchanged)];
-            let lines = groups
-                .iter()
+            let preview = client.preview_policies(&text).await?;
+            impact::note(preview.impact.as_ref());
+            let PoliciesPreview { created, changed, unchanged, .. } = &preview;
+            let lines = [("created", created), ("changed", changed), ("unchanged", unchanged)]
+                .into_iter()
                 .filter(|(_, names)| !names.is_empty())
-                .map(|(description, names)| format_group(description, names));
-            let value =
-                json!({ "created": created, "changed": changed, "unchanged": unchanged, "impact": impact });
-            return output::print_results(format, lines, &value);
+                .map(|(outcome, names)| format!("{} {outcome}: {}", names.len(), names.join(", ")));
+            return output::print_results(format, lines, &json!(preview));
         }
         let count = what_changed::in_config(
             client,
@@ -427,10 +407,7 @@ impl Check {
         let query = self.into_query();
         let (explanations, logins) = client.explain_logins(&query).await?;
         if format == Format::Json {
-            let rows = explanations.iter().map(|entry| {
-                json!({ "policy": value(&entry.policy), "counts": entry.counts, "reason": entry.reason })
-            });
-            return output::json(&rows.collect::<Vec<_>>());
+            return output::json(&json!(explanations));
         }
         let rows = explanations
             .iter()
@@ -451,10 +428,7 @@ impl Check {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let answer = client.check_policy(&self.into_query()).await?;
         if format == Format::Json {
-            let policies: Vec<Value> = answer.policies.iter().map(value).collect();
-            return output::json(
-                &json!({ "allowed": answer.allowed, "policies": policies, "note": answer.note }),
-            );
+            return output::json(&json!(answer));
         }
         match (&answer.note, answer.policies.as_slice()) {
             (Some(note), _) => output::line(note),

@@ -113,6 +113,12 @@ pub(super) fn ask_yes_no(question: &str) -> anyhow::Result<bool> {
     ask_with_default(question, false)
 }
 
+/// Asks a yes/no question, and returns an error if the user declines.
+pub(super) fn confirm(question: &str) -> anyhow::Result<()> {
+    anyhow::ensure!(ask_yes_no(question)?, "cancelled; nothing was changed");
+    Ok(())
+}
+
 /// Asks a yes/no question. An empty answer selects `default`.
 pub(super) fn ask_with_default(question: &str, default: bool) -> anyhow::Result<bool> {
     output::print_prompt(&format!("{question} [{}] ", if default { "Y/n" } else { "y/N" }));
@@ -142,8 +148,7 @@ impl Confirmation {
 
     /// Asks for confirmation if necessary, and returns an error if the user declines.
     pub(super) fn confirm(self, question: &str) -> anyhow::Result<()> {
-        anyhow::ensure!(!self.needs_prompt() || ask_yes_no(question)?, "cancelled; nothing was changed");
-        Ok(())
+        if self.needs_prompt() { confirm(question) } else { Ok(()) }
     }
 }
 

@@ -40,10 +40,7 @@ impl Protection {
             }
             Self::Unblock { source } => {
                 ensure!(client.unblock_source(&source).await?, "{source} is not blocked");
-                match format {
-                    Format::Json => output::json(&json!({ "unblocked": source }))?,
-                    Format::Text => output::line(&format!("unblocked {source}")),
-                }
+                output::result(format, &format!("unblocked {source}"), &json!({ "unblocked": source }))?;
             }
         }
         Ok(())

@@ -194,39 +194,25 @@ fn as_json((kind, provider): &(ProviderType, ProviderEntry)) -> Value {
 
 async fn list(client: &Client, format: Format, kind: Option<ProviderType>) -> anyhow::Result<()> {
     let found = fetch_all(client, kind).await?;
-    match format {
-        Format::Json => output::json(&found.iter().map(as_json).collect::<Vec<_>>()),
-        Format::Text => {
-            let rows = found.into_iter().map(|(kind, provider)| {
-                let default = if provider.is_default { "yes" } else { "" };
-                vec![provider.name, kind.name().to_owned(), provider.class, default.to_owned()]
-            });
-            output::table(&["NAME", "TYPE", "CLASS", "DEFAULT"], rows);
-            Ok(())
-        }
-    }
+    let value = Value::from_iter(found.iter().map(as_json));
+    let rows = found.into_iter().map(|(kind, provider)| {
+        let default = if provider.is_default { "yes" } else { "" };
+        vec![provider.name, kind.name().to_owned(), provider.class, default.to_owned()]
+    });
+    output::list(format, &value, &["NAME", "TYPE", "CLASS", "DEFAULT"], rows)
 }
 
 fn show(format: Format, found: &(ProviderType, ProviderEntry)) -> anyhow::Result<()> {
     let (kind, provider) = found;
-    match format {
-        Format::Json => output::json(&as_json(found)),
-        Format::Text => {
-            let row = |name: &str, value: &str| vec![name.to_owned(), value.to_owned()];
-            let head = [
-                row("type", kind.name()),
-                row("class", &provider.class),
-                row("timeout", &provider.timeout),
-                row("default", if provider.is_default { "yes" } else { "no" }),
-            ];
-            let config: Value = serde_json::from_str(&provider.config).unwrap_or_default();
-            let settings = config
-                .as_object()
-                .into_iter()
-                .flatten()
-                .map(|(name, value)| row(name, &output::to_plain_text(value)));
-            output::table(&["SETTING", "VALUE"], head.into_iter().chain(settings));
-            Ok(())
-        }
-    }
+    let value = as_json(found);
+    let row = |name: &str, value: &str| vec![name.to_owned(), value.to_owned()];
+    let head = [
+        row("type", kind.name()),
+        row("class", &provider.class),
+        row("timeout", &provider.timeout),
+        row("default", if provider.is_default { "yes" } else { "no" }),
+    ];
+    let config = value.get("config").and_then(Value::as_object).into_iter().flatten();
+    let settings = config.map(|(name, value)| row(name, &output::to_plain_text(value)));
+    output::list(format, &value, &["SETTING", "VALUE"], head.into_iter().chain(settings))
 }

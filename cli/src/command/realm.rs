@@ -149,8 +149,8 @@ async fn deletion_prompt(client: &Client, name: &str) -> anyhow::Result<String> 
     let tokens = match count_tokens(client, name).await {
         // Omit the count, to avoid revealing tokens that the administrator may not see.
         Ok(TokenCount { number: 0, .. }) => String::new(),
-        Err(ClientError::Detailed { kind, .. }) if kind != Some(ErrorKind::Unavailable) => String::new(),
-        Err(ClientError::Detailed { .. }) => " Its tokens could not be counted.".to_owned(),
+        Err(ClientError::Api { kind, .. }) if kind != Some(ErrorKind::Unavailable) => String::new(),
+        Err(ClientError::Api { .. }) => " Its tokens could not be counted.".to_owned(),
         Ok(TokenCount { number, all: false }) => {
             format!(" At least {number} tokens will be removed from it.")
         }
@@ -187,37 +187,27 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     let realms = client.list_realms().await?;
     let aliases = client.realm_aliases().await?;
     let aliases_of = |name: &str| aliases.get(name).cloned().unwrap_or_default();
-    match format {
-        Format::Json => {
-            let realms: Vec<Value> = realms
-                .iter()
-                .map(|realm| {
-                    json!({
-                        "name": realm.name,
-                        "resolvers": realm.resolvers,
-                        "default": realm.is_default,
-                        "admin": realm.is_admin,
-                        "aliases": aliases_of(&realm.name),
-                    })
-                })
-                .collect();
-            output::json(&realms)
-        }
-        Format::Text => {
-            let mark = |yes: bool| if yes { "yes" } else { "" }.to_owned();
-            let rows = realms.iter().map(|realm| {
-                vec![
-                    realm.name.clone(),
-                    mark(realm.is_default),
-                    mark(realm.is_admin),
-                    format_resolvers(&realm.resolvers),
-                    aliases_of(&realm.name).join(", "),
-                ]
-            });
-            output::table(&["NAME", "DEFAULT", "ADMIN", "RESOLVERS", "ALIASES"], rows);
-            Ok(())
-        }
-    }
+    let value = realms.iter().map(|realm| {
+        json!({
+            "name": realm.name,
+            "resolvers": realm.resolvers,
+            "default": realm.is_default,
+            "admin": realm.is_admin,
+            "aliases": aliases_of(&realm.name),
+        })
+    });
+    let mark = |yes: bool| if yes { "yes" } else { "" }.to_owned();
+    let rows = realms.iter().map(|realm| {
+        vec![
+            realm.name.clone(),
+            mark(realm.is_default),
+            mark(realm.is_admin),
+            format_resolvers(&realm.resolvers),
+            aliases_of(&realm.name).join(", "),
+        ]
+    });
+    let head = ["NAME", "DEFAULT", "ADMIN", "RESOLVERS", "ALIASES"];
+    output::list(format, &Value::from_iter(value), &head, rows)
 }
 
 impl Set {
@@ -282,13 +272,8 @@ impl DefaultRealm {
     async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         const ITEM: &str = "settings.DefaultRealm";
         if self.dry_run && (self.clear || self.name.is_some()) {
-            return impact::dry_run(
-                client,
-                format,
-                DraftChange::SetDefaultRealm(self.name.as_deref()),
-                false,
-            )
-            .await;
+            let change = DraftChange::SetDefaultRealm(self.name.as_deref());
+            return impact::dry_run(client, format, change, false).await;
         }
         if self.clear {
             what_changed::in_config(client, &[ITEM], client.clear_default_realm()).await?;

@@ -248,48 +248,24 @@ const FAILURE_HINTS: &[(FailureCause, &str)] = &[
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     let resolvers = client.list_resolvers().await?;
-    match format {
-        Format::Json => {
-            let resolvers: Vec<Value> = resolvers
-                .iter()
-                .map(
-                    |resolver| json!({ "name": resolver.name, "type": resolver.kind, "spec": resolver.spec }),
-                )
-                .collect();
-            output::json(&resolvers)
-        }
-        Format::Text => {
-            // Omit the specification column on narrow terminals, since it only matters to API callers.
-            let columns = if output::is_wide() { 3 } else { 2 };
-            let rows = resolvers.iter().map(|one| [&one.name, &one.kind, &one.spec]);
-            let rows = rows.map(|row| row.into_iter().take(columns).cloned().collect());
-            output::table(["NAME", "TYPE", "SPECIFICATION"].get(..columns).unwrap_or_default(), rows);
-            Ok(())
-        }
-    }
+    let value = resolvers.iter().map(|one| json!({ "name": one.name, "type": one.kind, "spec": one.spec }));
+    // Omit the specification column on narrow terminals, since it only matters to API callers.
+    let columns = if output::is_wide() { 3 } else { 2 };
+    let head = ["NAME", "TYPE", "SPECIFICATION"];
+    let rows = resolvers.iter().map(|one| [&one.name, &one.kind, &one.spec]);
+    let rows = rows.map(|row| row.into_iter().take(columns).cloned().collect());
+    output::list(format, &Value::from_iter(value), head.get(..columns).unwrap_or_default(), rows)
 }
 
 async fn show(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
     let Some(resolver) = client.resolver(name).await? else { anyhow::bail!("resolver {name} not found") };
-    match format {
-        Format::Json => output::json(&json!({
-            "name": resolver.name,
-            "type": resolver.kind,
-            "spec": resolver.spec,
-            "parameters": resolver.parameters,
-        })),
-        Format::Text => {
-            let parameters = resolver.parameters.iter().map(|(key, value)| {
-                let value = output::to_plain_text(value);
-                vec![key.clone(), value]
-            });
-            let head = [
-                vec!["type".to_owned(), resolver.kind.clone()],
-                vec!["spec".to_owned(), resolver.spec.clone()],
-            ];
-            output::table(&["PARAMETER", "VALUE"], head.into_iter().chain(parameters));
-            note_links(client, name).await;
-            Ok(())
-        }
+    if format == Format::Json {
+        return output::json(&json!(resolver));
     }
+    let head = [vec!["type".to_owned(), resolver.kind], vec!["spec".to_owned(), resolver.spec]];
+    let parameters =
+        resolver.parameters.into_iter().map(|(key, value)| vec![key, output::to_plain_text(&value)]);
+    output::table(&["PARAMETER", "VALUE"], head.into_iter().chain(parameters));
+    note_links(client, name).await;
+    Ok(())
 }

@@ -164,23 +164,23 @@ impl Sink {
 
 impl SinkOptions {
     async fn store(self, client: &Client, format: Format, is_new: bool) -> anyhow::Result<()> {
-        let mut change = SinkChange::default();
-        change.secret = self.read(self.secret_file.as_deref(), Clearable::Secret)?;
-        change.authorization = self.read(self.authorization_file.as_deref(), Clearable::Authorization)?;
-        change.client_certificate =
-            self.read(self.client_certificate_file.as_deref(), Clearable::ClientCertificate)?;
-        change.ca_certificate =
-            self.read(self.sink_ca_file.as_deref(), Clearable::SinkCa)?.map(|pem| pem.expose().to_owned());
-        change.proxy = self.read(self.proxy_file.as_deref(), Clearable::Proxy)?;
-        change.is_new = Some(is_new);
-        change.url = self.to;
-        change.enabled = self.enabled;
-        change.format = self.format;
-        change.framing = self.framing;
-        change.strict_confirmation = self.strict_confirmation;
-        change.batch_size = self.batch_size;
-        change.types = self.types;
-        change.realms = self.realms;
+        let change = SinkChange {
+            secret: self.read(self.secret_file.as_deref(), Clearable::Secret)?,
+            authorization: self.read(self.authorization_file.as_deref(), Clearable::Authorization)?,
+            client_certificate: self
+                .read(self.client_certificate_file.as_deref(), Clearable::ClientCertificate)?,
+            ca_certificate: self.read(self.sink_ca_file.as_deref(), Clearable::SinkCa)?,
+            proxy: self.read(self.proxy_file.as_deref(), Clearable::Proxy)?,
+            is_new: Some(is_new),
+            url: self.to,
+            enabled: self.enabled,
+            format: self.format,
+            framing: self.framing,
+            strict_confirmation: self.strict_confirmation,
+            batch_size: self.batch_size,
+            types: self.types,
+            realms: self.realms,
+        };
         let name = self.name;
         let generated =
             what_changed::in_config(client, &[&format!("sinks.{name}")], client.set_sink(&name, &change))

@@ -177,7 +177,6 @@ impl Restore {
         }
         let (mut restored, mut skipped, mut after) = (Vec::new(), Vec::new(), None::<String>);
         let mut warnings = Vec::new();
-        let show_progress = output::stderr_is_terminal();
         let result = loop {
             let batch = match with_retries(|_| client.restore_tokens(&filter, after.as_deref(), self.dry_run))
                 .await
@@ -190,13 +189,11 @@ impl Restore {
             warnings.extend(batch.warnings);
             let Some(next) = batch.next else { break Ok(()) };
             after = Some(next);
-            if show_progress {
-                let done = u64::try_from(restored.len() + skipped.len())?;
-                output::print_progress(&output::progress_bar(done, list.changes));
-            }
+            let done = u64::try_from(restored.len() + skipped.len())?;
+            output::print_progress(&output::progress_bar(done, list.changes));
         };
-        if show_progress && after.is_some() {
-            output::note("");
+        if after.is_some() {
+            output::end_progress();
         }
         if result.is_err() && after.is_none() {
             return Ok(result?);
@@ -218,9 +215,7 @@ fn confirm(changes: u64) -> anyhow::Result<()> {
             format!("{changes} would be undone; confirm with --yes, or list the tokens with --dry-run");
         return Err(UsageError(text).into());
     }
-    let is_confirmed = prompt::ask_yes_no(&format!("{changes} will be undone. Continue?"))?;
-    anyhow::ensure!(is_confirmed, "cancelled; nothing was changed");
-    Ok(())
+    prompt::confirm(&format!("{changes} will be undone. Continue?"))
 }
 
 fn report(

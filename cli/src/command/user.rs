@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
-use tessera_client::{Client, ImportedUsers, Method, ShowRequest, UserQuery, UserRow, UsersPreview};
+use tessera_client::{Client, ImportedUsers, Method, ShowRequest, UserQuery, UserRow};
 use tessera_core::import::FILE_BYTES_MAX;
 
 use self::end_sessions::EndSessions;
@@ -171,59 +171,56 @@ impl Import {
         let mut parameters = vec![
             ("resolver", self.resolver.as_str()),
             ("format", if self.format == FileFormat::Csv { "csv" } else { "passwd" }),
-            ("dryrun", flag(self.dry_run)),
             ("passwords_in_plaintext", flag(self.plaintext_passwords)),
             ("skip_header", flag(self.skip_header)),
         ];
         parameters.extend(table.iter().map(|(name, value)| (*name, value.as_str())));
         let name = self.file.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let import = async |dry_run: bool| {
+            let parameters = [parameters.as_slice(), &[("dryrun", flag(dry_run))]].concat();
+            let description = if dry_run { "reading" } else { "importing" };
+            with_elapsed_time(description, client.import_users(&parameters, &name, &content)).await
+        };
         if self.dry_run {
-            let preview =
-                with_elapsed_time("reading", client.preview_users(&parameters, &name, &content)).await?;
+            let preview = import(true).await?;
             note_columns(&preview);
             return print_preview(format, &preview);
         }
         if self.confirmation.needs_prompt() {
-            let preview =
-                with_elapsed_time("reading", client.preview_users(&parameters, &name, &content)).await?;
-            let removed = format_removed_users(&preview.changes);
+            let removed = format_removed_users(&import(true).await?);
             if !removed.is_empty() {
                 self.confirmation.confirm(&format!("This removes {removed}. Continue?"))?;
             }
         }
-        let imported =
-            with_elapsed_time("importing", client.import_users_with_report(&parameters, &name, &content))
-                .await?;
+        let imported = import(false).await?;
         note_columns(&imported);
-        what_changed::summarize("changed", imported.changes.modified.values());
-        what_changed::summarize("removed", imported.changes.deleted.values());
-        output::result(format, &summary(&imported.changes), &changes_json(&imported.changes))
+        what_changed::summarize("changed", imported.modified.values());
+        what_changed::summarize("removed", imported.deleted.values());
+        output::result(format, &summary(&imported), &changes_json(&imported))
     }
 }
 
-fn note_columns(UsersPreview { ignored_columns, .. }: &UsersPreview) {
+fn note_columns(ImportedUsers { ignored_columns, .. }: &ImportedUsers) {
     if !ignored_columns.is_empty() {
         output::note(&format!("ignored: {}", ignored_columns.join(", ")));
     }
 }
 
-fn summary(ImportedUsers { created, unchanged, modified, deleted }: &ImportedUsers) -> String {
+fn summary(ImportedUsers { created, unchanged, modified, deleted, .. }: &ImportedUsers) -> String {
     let [created, changed, removed, unchanged] = [created, modified, deleted, unchanged].map(BTreeMap::len);
     format!("{created} users created, {changed} changed, {removed} removed, {unchanged} unchanged")
 }
 
-fn changes_json(ImportedUsers { created, unchanged, modified, deleted }: &ImportedUsers) -> Value {
+fn changes_json(ImportedUsers { created, unchanged, modified, deleted, .. }: &ImportedUsers) -> Value {
     json!({ "created": created, "unchanged": unchanged, "modified": modified, "deleted": deleted })
 }
 
 /// Prints what an import would change, and the first few users as parsed by the server.
-fn print_preview(format: Format, preview: &UsersPreview) -> anyhow::Result<()> {
-    let UsersPreview { changes, first, .. } = preview;
+fn print_preview(format: Format, changes: &ImportedUsers) -> anyhow::Result<()> {
+    let first = &changes.first;
     if format == Format::Json {
         let mut value = changes_json(changes);
-        if let Some(fields) = value.as_object_mut() {
-            fields.insert("first".to_owned(), first.iter().map(user_json).collect());
-        }
+        output::add_field(&mut value, "first", Value::from_iter(first.iter().map(user_json)));
         return output::json(&value);
     }
     if !first.is_empty() {
@@ -306,15 +303,12 @@ async fn with_elapsed_time<T>(description: &str, request: impl Future<Output = T
     loop {
         match tokio::time::timeout(Duration::from_secs(1), &mut request).await {
             Ok(result) => {
-                if output::stderr_is_terminal() && started.elapsed() >= Duration::from_secs(1) {
+                if started.elapsed() >= Duration::from_secs(1) {
                     output::print_progress("");
                 }
                 return result;
             }
-            Err(_) if output::stderr_is_terminal() => {
-                output::print_progress(&format!("{description}: {} s", started.elapsed().as_secs()));
-            }
-            Err(_) => {}
+            Err(_) => output::print_progress(&format!("{description}: {} s", started.elapsed().as_secs())),
         }
     }
 }
@@ -402,38 +396,14 @@ impl User {
 }
 
 fn print_users(users: &[UserRow], format: Format) -> anyhow::Result<()> {
-    match format {
-        Format::Json => {
-            let users: Vec<Value> = users.iter().map(listed_user_json).collect();
-            output::json(&users)?;
-        }
-        Format::Text => {
-            let rows = users.iter().map(|user| {
-                let name = format!("{} {}", user.givenname, user.surname).trim().to_owned();
-                vec![
-                    user.username.clone(),
-                    user.userid.clone(),
-                    name,
-                    user.email.clone(),
-                    format_resolvers(std::slice::from_ref(&user.resolver)),
-                ]
-            });
-            output::table(&["LOGIN", "ID", "NAME", "EMAIL", "RESOLVER"], rows);
-        }
+    if format == Format::Json {
+        return output::json(&json!(users));
     }
+    let rows = users.iter().map(|user| {
+        let name = format!("{} {}", user.givenname, user.surname).trim().to_owned();
+        let resolver = format_resolvers(std::slice::from_ref(&user.resolver));
+        vec![user.username.clone(), user.userid.clone(), name, user.email.clone(), resolver]
+    });
+    output::table(&["LOGIN", "ID", "NAME", "EMAIL", "RESOLVER"], rows);
     Ok(())
-}
-
-fn listed_user_json(user: &UserRow) -> Value {
-    json!({
-        "username": user.username,
-        "userid": user.userid,
-        "givenname": user.givenname,
-        "surname": user.surname,
-        "email": user.email,
-        "phone": user.phone,
-        "mobile": user.mobile,
-        "description": user.description,
-        "resolver": user.resolver,
-    })
 }

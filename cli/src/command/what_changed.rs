@@ -28,7 +28,7 @@ pub(super) async fn in_config<T>(
     items: &[&str],
     change: impl Future<Output = Result<T, ClientError>>,
 ) -> Result<T, ClientError> {
-    let before = or_warn(PURPOSE, client.config_history(None, None, 1).await);
+    let before = or_warn(PURPOSE, client.config_history(None, 1).await);
     let outcome = change.await?;
     if let Some(before) = before
         && let Some(mut diff) = or_warn(PURPOSE, client.config_diff(Some(before.current), None).await)

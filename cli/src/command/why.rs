@@ -4,7 +4,7 @@ use anyhow::Context as _;
 use clap::Args;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tessera_client::{Client, DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin, Method};
+use tessera_client::{Client, Diagnosis, ExpectedLogin, LastLogin, UserRef};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::assumption::TokenlessRule;
 use tessera_core::decide::login::diagnosis::DiagnosisReason as Reason;
@@ -32,13 +32,6 @@ pub(crate) struct WhyArgs {
     app: Option<String>,
 }
 
-/// What the reply says about the last login beyond [`LastLogin`], which cannot gain fields without breaking its users.
-#[derive(Clone, Copy, Default)]
-struct LoginNotes<'a> {
-    code: Option<&'a str>,
-    is_uncertain: bool,
-}
-
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Applications {
@@ -50,7 +43,7 @@ struct Applications {
 
 impl Applications {
     /// Returns the summary, followed by a line for each application.
-    fn lines(&self, diagnosis: &Diagnosis, notes: LoginNotes<'_>) -> Vec<String> {
+    fn lines(&self, diagnosis: &Diagnosis) -> Vec<String> {
         let is_forbidden = matches!(
             Reason::from_name(&diagnosis.reason),
             Some(Reason::UserForbidden | Reason::TokenForbidden)
@@ -62,7 +55,7 @@ impl Applications {
         });
         let exemption = describe_tokenless_login(diagnosis).filter(|_| self.failure.is_none());
         let is_admitted = is_ready || exemption.is_some();
-        let overall = exemption.unwrap_or_else(|| summary(diagnosis, notes));
+        let overall = exemption.unwrap_or_else(|| summary(diagnosis));
         let is_contradicted =
             self.applications.iter().any(|login| (login.result == "accepted") != is_admitted);
         let mut remark = None;
@@ -134,22 +127,10 @@ impl UnfamiliarFailures {
 
 impl WhyArgs {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let mut parameters = vec![("user", self.owner.as_str())];
-        parameters.extend(self.realm.as_deref().map(|realm| ("realm", realm)));
-        parameters.extend(self.client.as_deref().map(|address| ("client", address)));
-        parameters.extend(self.app.as_deref().map(|name| ("application", name)));
-        // Call the endpoint directly, because `Client::why` drops the last login's reason code.
-        let reply = client
-            .call(Method::Get, "/admin/why", &parameters)
-            .await
-            .inspect_err(super::audit::note_if_unavailable)?;
-        let result = reply.pointer("/result/value").unwrap_or(&Value::Null);
+        let user = UserRef { realm: self.realm, ..UserRef::new(self.owner) };
+        let reply = client.why(&user, self.client.as_deref(), self.app.as_deref()).await;
+        let result = &reply.inspect_err(super::audit::note_if_unavailable)?;
         let diagnosis = Diagnosis::deserialize(result).context("invalid reply to /admin/why")?;
-        let code = result.pointer("/last_login/reason").and_then(Value::as_str);
-        let notes = LoginNotes {
-            code,
-            is_uncertain: result.pointer("/last_login/uncertain") == Some(&Value::Bool(true)),
-        };
         let password_problem = result.get("password_problem").and_then(Value::as_str);
         let networks = Networks::deserialize(result).context("invalid reply to /admin/why")?;
         let applications = Applications::deserialize(result).context("invalid reply to /admin/why")?;
@@ -157,31 +138,34 @@ impl WhyArgs {
         let unknown = result.get("last_login_unknown");
         match format {
             Format::Json => {
-                let mut value = value(&diagnosis, notes, password_problem, &networks);
-                if let Some(fields) = value.as_object_mut() {
-                    fields.insert("former_factor".to_owned(), has_former_factor.into());
-                    for name in [
-                        "last_login_unknown",
-                        "linked_resolver",
-                        "person",
-                        "hash_problem",
-                        "recipient_problems",
-                        "failure",
-                        "application",
-                        "applications",
-                    ] {
-                        fields.extend(result.get(name).map(|field| (name.to_owned(), field.clone())));
+                let mut value = json!(diagnosis);
+                output::add_field(&mut value, "password_problem", password_problem);
+                output::add_field(&mut value, "familiar_networks", &networks.familiar_networks);
+                output::add_field(&mut value, "unfamiliar_failures", &networks.unfamiliar_failures);
+                output::add_field(&mut value, "former_factor", has_former_factor);
+                for name in [
+                    "last_login_unknown",
+                    "linked_resolver",
+                    "person",
+                    "hash_problem",
+                    "recipient_problems",
+                    "failure",
+                    "application",
+                    "applications",
+                ] {
+                    if let Some(field) = result.get(name) {
+                        output::add_field(&mut value, name, field);
                     }
                 }
                 output::json(&value)?;
             }
             Format::Text => {
-                applications.lines(&diagnosis, notes).iter().for_each(|line| output::line(line));
+                applications.lines(&diagnosis).iter().for_each(|line| output::line(line));
                 person::lines(result)
                     .iter()
                     .for_each(|(label, text)| output::line(&format!("{label}: {text}")));
                 print_problems(result);
-                print(&diagnosis, notes, password_problem, &networks, applications.application.is_some());
+                print(&diagnosis, password_problem, &networks, applications.application.is_some());
                 if let Some(cause) = unknown.and_then(|unknown| unknown.get("message")?.as_str()) {
                     output::line(&format!("the last login is unknown: {cause}"));
                 }
@@ -218,35 +202,8 @@ fn print_former_factor(linked_resolver: Option<&str>) {
     }
 }
 
-fn value(
-    diagnosis: &Diagnosis,
-    notes: LoginNotes<'_>,
-    password_problem: Option<&str>,
-    networks: &Networks,
-) -> Value {
-    let token = |token: &DiagnosedToken| {
-        json!({
-            "serial": token.serial, "type": token.token_type, "description": token.description,
-            "reason": token.reason, "locked_until": token.locked_until,
-        })
-    };
-    let login = |login: &LastLogin| {
-        json!({
-            "time": login.time, "result": login.result, "detail": login.detail, "serial": login.serial,
-            "client": login.client, "reason": notes.code, "uncertain": notes.is_uncertain,
-        })
-    };
-    json!({
-        "reason": diagnosis.reason, "user": diagnosis.user, "realm": diagnosis.realm, "rules": diagnosis.rules,
-        "tokens": diagnosis.tokens.iter().map(token).collect::<Vec<_>>(),
-        "last_login": diagnosis.last_login.as_ref().map(login), "password_problem": password_problem,
-        "familiar_networks": networks.familiar_networks, "unfamiliar_failures": networks.unfamiliar_failures,
-    })
-}
-
 fn print(
     diagnosis: &Diagnosis,
-    notes: LoginNotes<'_>,
     password_problem: Option<&str>,
     networks: &Networks,
     is_at_application: bool,
@@ -259,7 +216,7 @@ fn print(
         output::line(&format!("rules for logins without a token: {}", diagnosis.rules.join(", ")));
     }
     if let Some(login) = &diagnosis.last_login {
-        output::line(&describe_last_login(login, notes));
+        output::line(&describe_last_login(login));
     }
     if !networks.familiar_networks.is_empty() {
         output::line(&format!("familiar networks: {}", networks.familiar_networks.join(", ")));
@@ -307,13 +264,13 @@ fn describe_tokenless_login(diagnosis: &Diagnosis) -> Option<String> {
 }
 
 /// Summarises the diagnosis and the suggested fix in one sentence.
-fn summary(diagnosis: &Diagnosis, notes: LoginNotes<'_>) -> String {
+fn summary(diagnosis: &Diagnosis) -> String {
     let user_label = label_user(diagnosis);
     let Some(reason) = Reason::from_name(&diagnosis.reason) else {
         return format!("{user_label} cannot log in: {}", diagnosis.reason);
     };
     let why = match reason {
-        Reason::Ready => return describe_unblocked_user(&user_label, diagnosis.last_login.as_ref(), notes),
+        Reason::Ready => return describe_unblocked_user(&user_label, diagnosis.last_login.as_ref()),
         Reason::Locked => {
             "the token is locked after too many failed logins; `tessera token reset` unlocks it"
         }
@@ -361,10 +318,10 @@ fn summary(diagnosis: &Diagnosis, notes: LoginNotes<'_>) -> String {
 }
 
 /// Describes a user who is able to log in, taking the result of their last login into account.
-fn describe_unblocked_user(user_label: &str, last: Option<&LastLogin>, notes: LoginNotes<'_>) -> String {
+fn describe_unblocked_user(user_label: &str, last: Option<&LastLogin>) -> String {
     let Some(login) = last else { return format!("nothing prevents {user_label} from logging in") };
     match login.result.as_str() {
-        _ if notes.is_uncertain => {
+        _ if login.uncertain => {
             format!("{user_label} can log in; whether recent logins failed is unknown")
         }
         "accepted" => {
@@ -374,7 +331,10 @@ fn describe_unblocked_user(user_label: &str, last: Option<&LastLogin>, notes: Lo
             )
         }
         "challenged" => format!("{user_label} can log in; the last login triggered a challenge"),
-        _ => format!("{user_label} can log in, but the last login was rejected{}", failure_hint(notes.code)),
+        _ => format!(
+            "{user_label} can log in, but the last login was rejected{}",
+            failure_hint(login.reason.as_deref())
+        ),
     }
 }
 
@@ -408,11 +368,11 @@ fn failure_hint(code: Option<&str>) -> &'static str {
     }
 }
 
-fn describe_last_login(login: &LastLogin, notes: LoginNotes<'_>) -> String {
+fn describe_last_login(login: &LastLogin) -> String {
     let LastLogin { time, result, detail, client, .. } = login;
     let cause = if detail.is_empty() { "see `tessera audit search`" } else { detail.as_str() };
     let outcome = if result == "rejected" { format!("{result}: {cause}") } else { result.clone() };
-    let doubt = if notes.is_uncertain { " (not matched by user ID; may be someone else's)" } else { "" };
+    let doubt = if login.uncertain { " (not matched by user ID; may be someone else's)" } else { "" };
     format!("last login at {} UTC from {client}: {outcome}{doubt}", format_seconds(time))
 }
 

@@ -57,7 +57,10 @@ async fn one_command_returns_unassigned_tokens_to_their_owners() {
     assert_logins(&client, 1, true).await;
 
     client.in_operation("cleanup").disable_tokens(&TokenSelector::serial("HOTP0000*")).await.unwrap();
-    client.replace_lost_token("HOTP00001", "password").await.unwrap();
+    client
+        .replace_lost_token("HOTP00001", "password", &tessera_client::LostDeviceOptions::default())
+        .await
+        .unwrap();
     assert_eq!(run("token purge HOTP00002"), "1 token purged\n");
     let partial = output("undo restore cleanup");
     assert_eq!(

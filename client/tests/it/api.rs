@@ -76,7 +76,7 @@ async fn an_error_envelope_is_an_api_error_at_any_status() {
         let (_server, client) = mock_server(status(code, &error(1102, "ERR1102: no token"))).await;
         let error = client.remove_tokens(&TokenSelector::serial("X")).await.unwrap_err();
         assert!(
-            matches!(&error, ClientError::Api { code: 1102, message } if message == "ERR1102: no token"),
+            matches!(&error, ClientError::Api { code: 1102, message, .. } if message == "ERR1102: no token"),
             "{error}"
         );
         assert_eq!(error.to_string(), "the server reported error 1102: ERR1102: no token");

@@ -48,10 +48,6 @@ impl Recover {
         ));
         lines.push(format!("  tessera token init --type totp --owner {login} --realm linotp_admins"));
         let value = json!({ "login": login, "created": is_new, "disabled_tokens": disabled_tokens, "grace_ends": grace_ends });
-        if format == Format::Json {
-            return output::json(&value);
-        }
-        lines.iter().for_each(|line| output::line(line));
-        Ok(())
+        output::print_results(format, lines, &value)
     }
 }

@@ -143,9 +143,6 @@ async fn snapshot(client: &Client) -> Result<Snapshot, ClientError> {
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     let roles = client.list_roles().await?;
-    if format == Format::Json {
-        return output::json(&roles);
-    }
     let rows = roles.iter().map(|assigned| {
         let (role, realms) = role_and_realms(assigned);
         let status = match (&assigned.renamed_to, assigned.holder_status.as_str()) {
@@ -155,8 +152,7 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
         };
         vec![describe(&assigned.holder) + &status, role, realms, assigned.other_policies.join(",")]
     });
-    output::table(&["HOLDER", "ROLE", "REALMS", "OTHER POLICIES"], rows);
-    Ok(())
+    output::list(format, &roles, &["HOLDER", "ROLE", "REALMS", "OTHER POLICIES"], rows)
 }
 
 fn describe(RoleHolder { username, group, resolver, api_key }: &RoleHolder) -> String {

@@ -159,13 +159,8 @@ impl Search {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let mut filters = self.filters.columns();
         filters.extend(self.app.clone().map(|name| ("application".to_owned(), name)));
-        let query = AuditQuery {
-            filters,
-            sort_by: None,
-            ascending: self.oldest,
-            page: self.page,
-            page_size: self.limit.max(1),
-        };
+        let query =
+            AuditQuery { filters, ascending: self.oldest, page: self.page, page_size: self.limit.max(1) };
         let found = client.audit_log(&query).await.inspect_err(note_if_unavailable)?;
         if format == Format::Json {
             let records: Vec<Value> = found.page_records.iter().map(to_json_with_reason).collect();
@@ -203,11 +198,11 @@ fn to_json_with_reason(record: &AuditRecord) -> Value {
     let reason =
         GenericAuditRow { action, action_detail, success: record.success, ..GenericAuditRow::default() }
             .failure_reason();
-    if let (Some(object), Some(reason)) = (value.as_object_mut(), reason) {
-        object.insert("reason".to_owned(), reason.code().into());
+    if let Some(reason) = reason {
+        output::add_field(&mut value, "reason", reason.code());
     }
-    if let (Some(object), Some(method)) = (value.as_object_mut(), method(record)) {
-        object.insert("method".to_owned(), method.into());
+    if let Some(method) = method(record) {
+        output::add_field(&mut value, "method", method);
     }
     value
 }
@@ -316,14 +311,10 @@ async fn save(mut download: Download, file: File) -> anyhow::Result<usize> {
     while let Some(chunk) = download.next().await? {
         lines += chunk.iter().filter(|byte| **byte == b'\n').count();
         file.write_all(&chunk).context("cannot write the file")?;
-        if output::stderr_is_terminal() {
-            output::print_progress(&format!("{lines} lines"));
-        }
+        output::print_progress(&format!("{lines} lines"));
     }
     file.flush().context("cannot write the file")?;
-    if output::stderr_is_terminal() {
-        output::print_progress("");
-    }
+    output::print_progress("");
     Ok(lines)
 }
 

@@ -40,7 +40,7 @@ fn export(node: &StoppedNode<'_>, options: &Export, format: Format) -> anyhow::R
     let last_entry_at = format_rfc3339(node.last_entry_at());
     let text = format!(
         "{lines} lines written to {path}; the node's last entry is from {}",
-        display_time(&last_entry_at)
+        display_time(node.last_entry_at())
     );
     output::result(format, &text, &json!({ "lines": lines, "last_entry_at": last_entry_at }))?;
     if missing.is_empty() {

@@ -10,15 +10,7 @@ use super::{display_time, format_rfc3339};
 use crate::output::{self, Format};
 
 pub(super) fn show(format: Format, path: &Path, content: &BackupContents) -> anyhow::Result<()> {
-    match format {
-        Format::Json => output::json(&as_json(path, content)),
-        Format::Text => {
-            for line in as_text(path, content) {
-                output::line(&line);
-            }
-            Ok(())
-        }
-    }
+    output::print_results(format, as_text(path, content), &as_json(path, content))
 }
 
 fn as_json(path: &Path, content: &BackupContents) -> Value {
@@ -55,11 +47,7 @@ fn as_text(path: &Path, content: &BackupContents) -> Vec<String> {
     let mut lines = vec![
         format!("{}: complete and correct", path.display()),
         format!("cluster   {}, node {}", header.cluster, header.node),
-        format!(
-            "taken     {} at revision {}",
-            display_time(&format_rfc3339(header.taken_at)),
-            header.revision
-        ),
+        format!("taken     {} at revision {}", display_time(header.taken_at), header.revision),
         format!("format    level {}, version {}", header.level, header.version),
     ];
     let counts: Vec<String> = content.counts.iter().map(|(kind, count)| format!("{count} {kind}")).collect();

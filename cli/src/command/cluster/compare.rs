@@ -5,21 +5,19 @@ use tessera_client::{NodeStatus, StateComparison};
 
 use crate::command::connection::Connection;
 use crate::exit::{CheckFailed, CheckIncomplete};
-use crate::output::{self, DIGEST_CHARS, Format};
+use crate::output::{self, DIGEST_CHARS};
 
 #[derive(Args, Debug)]
 pub(crate) struct Compare {}
 
 impl Compare {
-    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
+    pub(super) async fn run(self, connection: &Connection) -> anyhow::Result<()> {
         let admin = connection.connect().await?;
         // The server must respond before the client's own timeout expires.
         let limit = connection.timeout.saturating_sub(2).max(1);
         let comparison = admin.client.compare_states(limit).await?;
-        match connection.format() {
-            Format::Json => output::json(&comparison)?,
-            Format::Text => output::table(&["ID", "LOG INDEX", "DIGEST", "STATE"], rows(&comparison)),
-        }
+        let head = ["ID", "LOG INDEX", "DIGEST", "STATE"];
+        output::list(connection.format(), &comparison, &head, rows(&comparison))?;
         admin.finish()?;
         ensure_equal(&comparison)
     }

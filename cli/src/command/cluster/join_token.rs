@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
 use tessera_client::{Client, JoinToken};
 
-use super::progress::{self, Poll, quorum_summary, status};
+use super::progress::{self, Poll, quorum_summary};
 use crate::command::backup_reminder;
-use crate::command::connection::Connection;
 use crate::output::{self, Format};
 
 /// Default join token lifetime for `replace`, in seconds. The command also waits this long for the new node.
@@ -34,23 +33,12 @@ pub(crate) struct Replace {
     no_wait: bool,
 }
 
-fn as_json(token: &JoinToken) -> Value {
-    json!({
-        "node": token.node,
-        "token": token.token.expose(),
-        "expires": token.expires,
-        "replaces": token.replaces,
-    })
-}
-
 fn show(token: &JoinToken, format: Format) -> anyhow::Result<()> {
-    match format {
-        Format::Json => return output::json(&as_json(token)),
-        Format::Text => {
-            output::line(&format!("node id: {}", token.node));
-            output::line(&format!("token:   {}", token.token.expose()));
-        }
+    if format == Format::Json {
+        return output::json(&json!(token));
     }
+    output::line(&format!("node id: {}", token.node));
+    output::line(&format!("token:   {}", token.token.expose()));
     next_steps(token.node).lines().for_each(output::note);
     Ok(())
 }
@@ -68,26 +56,23 @@ fn next_steps(node: u64) -> String {
 }
 
 impl Token {
-    pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let admin = connection.connect().await?;
-        let token = admin.client.cluster_token(None, self.lifetime).await?;
-        show(&token, connection.format())?;
-        admin.finish()
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let token = client.cluster_token(None, self.lifetime).await?;
+        show(&token, format)
     }
 }
 
 impl Replace {
-    pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let admin = connection.connect().await?;
-        let token = admin.client.cluster_token(Some(self.old), Some(self.lifetime)).await?;
-        show(&token, connection.format())?;
-        backup_reminder::remind(&admin.client, self.old).await;
-        if !self.no_wait && connection.format() == Format::Text {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let token = client.cluster_token(Some(self.old), Some(self.lifetime)).await?;
+        show(&token, format)?;
+        backup_reminder::remind(client, self.old).await;
+        if !self.no_wait && format == Format::Text {
             let limit = Duration::from_secs(self.lifetime);
-            let done = wait_for_replacement(&admin.client, self.old, token.node, limit).await?;
+            let done = wait_for_replacement(client, self.old, token.node, limit).await?;
             output::line(&done);
         }
-        admin.finish()
+        Ok(())
     }
 }
 
@@ -99,12 +84,9 @@ async fn wait_for_replacement(
     limit: Duration,
 ) -> anyhow::Result<String> {
     let (old_id, new_id) = (old.to_string(), new.to_string());
-    progress::wait(&format!("the replacement of node {old}"), limit, async || {
-        let Some(status) = status(client).await? else {
-            return Ok(Poll::Pending("waiting for a leader".to_owned()));
-        };
+    progress::wait_for_status(client, &format!("the replacement of node {old}"), limit, |status| {
         let old_is_member = status.nodes.iter().any(|node| node.id == old_id);
-        Ok(match status.nodes.iter().find(|node| node.id == new_id) {
+        match status.nodes.iter().find(|node| node.id == new_id) {
             Some(node) if node.voter && !old_is_member => {
                 Poll::Done(format!("node {new} replaced node {old}; {}", quorum_summary(&status)))
             }
@@ -115,7 +97,7 @@ async fn wait_for_replacement(
             )),
             None if !old_is_member => Poll::Pending(format!("node {old} removed, adding node {new}")),
             None => Poll::Pending(format!("waiting for node {new} to join")),
-        })
+        }
     })
     .await
 }

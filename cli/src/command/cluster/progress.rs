@@ -47,16 +47,20 @@ pub(super) async fn wait<T>(
     }
 }
 
-/// Fetches the cluster status. Returns `None` while no node can answer, for example during an election.
-///
-/// # Errors
-/// Fails only on errors that are not transient.
-pub(super) async fn status(client: &Client) -> anyhow::Result<Option<ClusterStatus>> {
-    match client.cluster_status().await {
-        Ok(status) => Ok(Some(status)),
-        Err(error) if is_transient(&error) => Ok(None),
+/// Like [`wait`], for a change that shows in the cluster status. Keeps waiting while no node can answer, for example
+/// during an election.
+pub(super) async fn wait_for_status<T>(
+    client: &Client,
+    change: &str,
+    limit: Duration,
+    check: impl Fn(ClusterStatus) -> Poll<T>,
+) -> anyhow::Result<T> {
+    let poll = async || match client.cluster_status().await {
+        Ok(status) => anyhow::Ok(check(status)),
+        Err(error) if is_transient(&error) => Ok(Poll::Pending("waiting for a leader".to_owned())),
         Err(error) => Err(error.into()),
-    }
+    };
+    wait(change, limit, poll).await
 }
 
 /// Describes how many voters are reachable and how many more failures the cluster tolerates.

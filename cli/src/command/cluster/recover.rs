@@ -67,7 +67,7 @@ impl Recover {
     }
 
     fn confirm(&self, node: &StoppedNode<'_>) -> anyhow::Result<()> {
-        let last_entry = display_time(&format_rfc3339(node.last_entry_at()));
+        let last_entry = display_time(node.last_entry_at());
         if now().seconds() < node.last_entry_at().seconds() {
             output::note(&format!(
                 "warning: this machine's clock is behind the last entry ({last_entry}), so used time-based OTPs may \
@@ -96,9 +96,7 @@ impl Recover {
                 "make sure that all other nodes are off and stay off, then pass --other-nodes-are-off";
             return Err(UsageError(problem.to_owned()).into());
         }
-        let is_confirmed = prompt::ask_yes_no("Are all other nodes off, and will they stay off?")?;
-        anyhow::ensure!(is_confirmed, "cancelled; nothing was changed");
-        Ok(())
+        prompt::confirm("Are all other nodes off, and will they stay off?")
     }
 
     /// Starts the packaged service. Returns whether the node is known to be ready, and a status line.
@@ -130,7 +128,7 @@ pub(super) fn describe(config: &NodeConfig, recovery: &Recovery, otps_skipped: u
     let mut lines =
         vec![format!("Node {} is recovered, and is the only member of its cluster.", config.node.id)];
     if let Some(kept) = &recovery.kept {
-        let time = display_time(&format_rfc3339(kept.last_entry_at));
+        let time = display_time(kept.last_entry_at);
         lines.push(format!("Its last entry was from {time}. Repeat later changes, above all revocations."));
         lines.push(LATER_SEEDS_WARNING.to_owned());
         lines.push(format!("The old data is kept in {}", kept.path.display()));

@@ -9,12 +9,12 @@ use serde_json::json;
 use tessera_client::{Client, ClientError, ClusterStatus};
 use tokio::time::{Instant, sleep};
 
-use super::progress::{self, Poll, quorum_summary, status};
+use super::progress::{self, Poll, quorum_summary};
 use crate::command::backup_reminder;
 use crate::command::connection::Connection;
 use crate::command::prompt::Confirmation;
 use crate::exit::UsageError;
-use crate::output;
+use crate::output::{self, Format};
 
 /// Default time to wait for a change, in seconds.
 pub(super) const WAIT_SECONDS: u64 = 120;
@@ -67,15 +67,12 @@ pub(super) async fn retry_until_leader<T>(
 }
 
 impl Remove {
-    pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let admin = connection.connect().await?;
-        let client = &admin.client;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         self.confirmation.confirm(&removal_prompt(self.node))?;
         retry_until_leader(async || client.cluster_remove(self.node).await).await?;
         let final_status = wait_for_removal(client, self.node, Duration::from_secs(self.wait)).await?;
         backup_reminder::remind(client, self.node).await;
-        report(connection, self.node, &final_status)?;
-        admin.finish()
+        report(format, self.node, &final_status)
     }
 }
 
@@ -100,7 +97,7 @@ impl Leave {
         let others = connection.with_session(&others, admin.client.session())?;
         let final_status = wait_for_removal(&others, node, Duration::from_secs(self.wait)).await?;
         backup_reminder::remind(&others, node).await;
-        report(connection, node, &final_status)?;
+        report(connection.format(), node, &final_status)?;
         admin.finish()
     }
 }
@@ -111,9 +108,9 @@ fn removal_prompt(node: impl Display) -> String {
     format!("Permanently remove node {node}? For maintenance, just stop it.")
 }
 
-fn report(connection: &Connection, node: u64, after: &ClusterStatus) -> anyhow::Result<()> {
+fn report(format: Format, node: u64, after: &ClusterStatus) -> anyhow::Result<()> {
     let text = format!("node {node} removed; {}", quorum_summary(after));
-    output::result(connection.format(), &text, &json!({ "removed": node, "tolerates": after.tolerates }))
+    output::result(format, &text, &json!({ "removed": node, "tolerates": after.tolerates }))
 }
 
 /// Waits until a node is no longer a member.
@@ -123,28 +120,23 @@ pub(super) async fn wait_for_removal(
     limit: Duration,
 ) -> anyhow::Result<ClusterStatus> {
     let id = node.to_string();
-    progress::wait(&format!("the removal of node {node}"), limit, async || {
-        let Some(status) = status(client).await? else {
-            return Ok(Poll::Pending("waiting for a leader".to_owned()));
-        };
+    progress::wait_for_status(client, &format!("the removal of node {node}"), limit, |status| {
         let Some(member) = status.nodes.iter().find(|other| other.id == id) else {
-            return Ok(Poll::Done(status));
+            return Poll::Done(status);
         };
-        Ok(Poll::Pending(if !member.hindrance.is_empty() {
+        Poll::Pending(if !member.hindrance.is_empty() {
             format!("node {node} cannot be removed yet: {}", member.hindrance)
         } else if member.role == "leader" {
             format!("node {node} is transferring leadership")
         } else {
             format!("removing node {node}")
-        }))
+        })
     })
     .await
 }
 
 impl TransferLeadership {
-    pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let admin = connection.connect().await?;
-        let client = &admin.client;
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let target = match self.node {
             Some(node) => node,
             None => best_successor(&client.cluster_status().await?)?,
@@ -153,8 +145,7 @@ impl TransferLeadership {
         let milliseconds = retry_until_leader(async || client.cluster_transfer(target).await).await?;
         let text = format!("node {target} became leader after {milliseconds} ms");
         let value = json!({ "leader": target, "milliseconds": milliseconds });
-        output::result(connection.format(), &text, &value)?;
-        admin.finish()
+        output::result(format, &text, &value)
     }
 }
 

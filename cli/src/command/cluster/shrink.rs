@@ -90,8 +90,8 @@ impl Shrink {
         }
         let text = describe_result(&removed, &deferred);
         let mut value = json!({ "removed": removed, "tolerates": status.tolerates });
-        if let (true, Some(fields)) = (self.on_stop, value.as_object_mut()) {
-            fields.insert("leaving_on_stop".to_owned(), json!(deferred));
+        if self.on_stop {
+            output::add_field(&mut value, "leaving_on_stop", &deferred);
         }
         output::result(connection.format(), &format!("{text}; {}", quorum_summary(&status)), &value)?;
         admin.finish()

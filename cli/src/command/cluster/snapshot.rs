@@ -7,7 +7,7 @@ use clap::Args;
 use serde_json::json;
 use tessera_client::ClusterStatus;
 
-use super::progress::{self, Poll, status};
+use super::progress::{self, Poll};
 use crate::command::connection::Connection;
 use crate::output;
 
@@ -36,18 +36,15 @@ impl Snapshot {
             .map(|requests| (requests.node.to_string(), applied_index(&before, requests.node)))
             .collect();
         let limit = Duration::from_secs(self.wait);
-        let finished = progress::wait("the snapshot", limit, async || {
-            let Some(now) = status(client).await? else {
-                return Ok(Poll::Pending("waiting for a leader".to_owned()));
-            };
+        let finished = progress::wait_for_status(client, "the snapshot", limit, |now| {
             let waiting = now.nodes.iter().filter(|node| {
                 targets.get(&node.id).is_some_and(|index| node.snapshot.unwrap_or_default() < *index)
             });
             let waiting: Vec<&str> = waiting.map(|node| node.id.as_str()).collect();
             if waiting.is_empty() {
-                return Ok(Poll::Done(now));
+                return Poll::Done(now);
             }
-            Ok(Poll::Pending(format!("waiting for the snapshot on node {}", waiting.join(", "))))
+            Poll::Pending(format!("waiting for the snapshot on node {}", waiting.join(", ")))
         })
         .await?;
         let nodes = finished.nodes.iter().filter(|node| targets.contains_key(&node.id));

@@ -1,12 +1,11 @@
 //! `tessera cluster status`.
 
 use clap::Args;
-use serde_json::{Value, json};
-use tessera_client::{ClusterStatus, NodeStatus};
+use serde_json::json;
+use tessera_client::{Client, ClusterStatus, NodeStatus};
 
 use super::compare;
 use super::progress::quorum_summary;
-use crate::command::connection::Connection;
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
@@ -46,45 +45,29 @@ fn compact_row<T>(cells: impl IntoIterator<Item = T>) -> Vec<T> {
 }
 
 impl Status {
-    pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let admin = connection.connect().await?;
-        let status = admin.client.cluster_status().await?;
-        match connection.format() {
-            Format::Json => output::json(&summary(&status))?,
-            Format::Text => {
-                let is_wide = self.wide || output::is_wide();
-                let head = COLUMNS.map(|(name, _)| name);
-                let mut head = if is_wide { head.to_vec() } else { compact_row(head) };
-                head.extend(status.nodes.iter().any(|node| node.zone.is_some()).then_some("ZONE"));
-                let rows = status.nodes.iter().map(|node| {
-                    let mut cells = if is_wide { row(node) } else { compact_row(row(node)) };
-                    cells.extend(node.zone.clone());
-                    cells.resize(head.len(), "-".to_owned());
-                    cells
-                });
-                output::table(&head, rows);
-                output::line(&quorum_summary(&status));
-                compare::alarms(&status.nodes).iter().for_each(|alarm| output::line(alarm));
-                for line in pending_changes(&status).iter().chain(&status.warnings) {
-                    output::line(line);
-                }
-            }
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let status = client.cluster_status().await?;
+        if format == Format::Json {
+            return output::json(&json!(status));
         }
-        admin.finish()
+        let is_wide = self.wide || output::is_wide();
+        let head = COLUMNS.map(|(name, _)| name);
+        let mut head = if is_wide { head.to_vec() } else { compact_row(head) };
+        head.extend(status.nodes.iter().any(|node| node.zone.is_some()).then_some("ZONE"));
+        let rows = status.nodes.iter().map(|node| {
+            let mut cells = if is_wide { row(node) } else { compact_row(row(node)) };
+            cells.extend(node.zone.clone());
+            cells.resize(head.len(), "-".to_owned());
+            cells
+        });
+        output::table(&head, rows);
+        output::line(&quorum_summary(&status));
+        compare::alarms(&status.nodes).iter().for_each(|alarm| output::line(alarm));
+        for line in pending_changes(&status).iter().chain(&status.warnings) {
+            output::line(line);
+        }
+        Ok(())
     }
-}
-
-fn summary(status: &ClusterStatus) -> Value {
-    let nodes: Vec<Value> = status.nodes.iter().map(as_json).collect();
-    json!({
-        "nodes": nodes,
-        "format_level": status.format_level,
-        "leader": status.leader,
-        "tolerates": status.tolerates,
-        "expected": status.expected,
-        "invited": status.invited,
-        "warnings": status.warnings,
-    })
 }
 
 /// Describes the membership changes in progress.
@@ -106,33 +89,6 @@ fn pending_changes(status: &ClusterStatus) -> Vec<String> {
     lines
         .extend(status.invited.iter().map(|id| format!("node {id} has a join token but has not joined yet")));
     lines
-}
-
-fn as_json(node: &NodeStatus) -> Value {
-    let id = node.id.parse::<u64>().map_or_else(|_| Value::from(node.id.as_str()), Value::from);
-    json!({
-        "id": id,
-        "name": node.name,
-        "role": node.role,
-        "voter": node.voter,
-        "condition": node.condition,
-        "hindrance": node.hindrance,
-        "raft_addr": node.raft_addr,
-        "api_url": node.api_url,
-        "zone": node.zone,
-        "term": node.term,
-        "last": node.last,
-        "applied": node.applied,
-        "snapshot": node.snapshot,
-        "lag": node.lag,
-        "version": node.version,
-        "level": node.supported_level,
-        "checkpoint": node.checkpoint,
-        "diverged_from": node.diverged_from,
-        "diverged": node.diverged,
-        "quarantined": node.quarantined,
-        "reachable": node.reachable,
-    })
 }
 
 fn row(node: &NodeStatus) -> Vec<String> {
@@ -176,7 +132,7 @@ mod tests {
             name: "otp-1".to_owned(),
             ..NodeStatus::default()
         };
-        let json = as_json(&node);
+        let json = json!(node);
         let keys: Vec<&str> = json.as_object().unwrap().keys().map(String::as_str).collect();
         let mut expected = [
             "id",
@@ -240,6 +196,6 @@ mod tests {
         assert_eq!(lines.len(), 5, "{lines:?}");
         assert!(lines[0].starts_with("node 2 is joining") && lines[1] == "node 3 is being removed");
         assert_eq!(lines[2], "node 4 cannot be removed yet: no majority");
-        assert_eq!(summary(&status)["invited"], json!([6]));
+        assert_eq!(json!(status)["invited"], json!([6]));
     }
 }

@@ -30,12 +30,8 @@ pub(super) struct ChangeFlags {
 
 impl ChangeFlags {
     pub(super) fn options(self) -> ConfigChangeOptions {
-        let mut options = ConfigChangeOptions::default();
-        options.dry_run = self.dry_run;
-        options.enforce = self.enforce;
-        options.orphan_tokens = self.orphan_tokens;
-        options.expected_version = self.expected_version;
-        options
+        let Self { dry_run, enforce, orphan_tokens, expected_version } = self;
+        ConfigChangeOptions { dry_run, enforce, orphan_tokens, expected_version }
     }
 }
 

@@ -85,9 +85,8 @@ fn report(
     let is_secret = old.iter().chain(&new).any(|value| is_ciphertext(value));
     let placeholder = if is_secret { Some(MASK) } else { (stored_key(key) == LOGO_KEY).then_some("(image)") };
     let [old, new] = [old, new].map(|value| value.map(|value| placeholder.map_or(value, str::to_owned)));
-    if let Some(fields) = result.as_object_mut() {
-        fields.extend([("old".to_owned(), json!(old)), ("new".to_owned(), json!(new))]);
-    }
+    output::add_field(&mut result, "old", &old);
+    output::add_field(&mut result, "new", &new);
     output::result(format, text, &result)?;
     if matches!(format, Format::Text) {
         let hint = if new.is_none() { unset_hint(key) } else { String::new() };

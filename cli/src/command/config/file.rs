@@ -99,7 +99,7 @@ impl Apply {
             let report = client.apply_config(&document, self.prune, preview).await?;
             if report.warnings.iter().any(|warning| warning == SIGN_IN_WARNING) {
                 output::server_warning(SIGN_IN_WARNING);
-                ensure!(prompt::ask_yes_no("Continue?")?, "cancelled; nothing was changed");
+                prompt::confirm("Continue?")?;
             }
         }
         print_report(format, &client.apply_config(&document, self.prune, self.flags.options()).await?)

@@ -21,7 +21,7 @@ pub(crate) struct History {
 
 impl History {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let history = client.config_history(self.item.as_deref(), None, self.limit).await?;
+        let history = client.config_history(self.item.as_deref(), self.limit).await?;
         if matches!(format, Format::Json) {
             return output::json(&history);
         }

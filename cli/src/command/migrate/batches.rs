@@ -20,7 +20,7 @@ pub(super) async fn send_all<T>(
 ) -> anyhow::Result<Vec<T>> {
     let mut results = Vec::with_capacity(tokens.len());
     for batch in tokens.chunks(BATCH_LEN) {
-        show_progress(&format!(
+        output::print_progress(&format!(
             "{label} {}",
             output::progress_bar(results.len().try_into()?, tokens.len().try_into()?)
         ));
@@ -32,16 +32,10 @@ pub(super) async fn send_all<T>(
             tokio::time::sleep(Duration::from_secs(1)).await;
             reply = send(batch).await;
         }
-        show_progress("");
+        output::print_progress("");
         results.extend(reply?);
     }
     Ok(results)
-}
-
-fn show_progress(text: &str) {
-    if output::stderr_is_terminal() {
-        output::print_progress(text);
-    }
 }
 
 /// Calls `visit` for every token that exists in the cluster or has been deleted from it.

@@ -41,7 +41,7 @@ pub(super) async fn write_resolvers(client: &Client, plan: &Plan) -> anyhow::Res
 /// Separates the server's rejection of an item, the inner error, from a failure to get an answer.
 pub(super) fn split_rejection<T>(result: Result<T, ClientError>) -> Result<Result<T, String>, ClientError> {
     match result {
-        Err(ClientError::Detailed { message, kind, .. }) if kind != Some(ErrorKind::Unavailable) => {
+        Err(ClientError::Api { message, kind, .. }) if kind != Some(ErrorKind::Unavailable) => {
             Ok(Err(message))
         }
         other => other.map(Ok),

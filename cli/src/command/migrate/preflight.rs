@@ -175,8 +175,7 @@ async fn find_rejected<'a>(
     client: &Client,
     items: &'a [Item],
 ) -> Result<Vec<(&'a Item, String)>, ClientError> {
-    let mut options = ConfigChangeOptions::default();
-    (options.dry_run, options.enforce) = (true, true);
+    let options = ConfigChangeOptions { dry_run: true, enforce: true, ..ConfigChangeOptions::default() };
     let (mut accepted, mut rejected, mut groups) = (Vec::<&Item>::new(), Vec::new(), vec![items]);
     while let Some(group) = groups.pop().filter(|group| !group.is_empty()) {
         let file = document(&accepted, group);

@@ -40,7 +40,5 @@ pub(super) async fn confirm(
 }
 
 fn ask_to_continue(is_confirmed: bool) -> anyhow::Result<()> {
-    let proceeds = is_confirmed || !prompt::is_interactive() || prompt::ask_yes_no("Continue?")?;
-    anyhow::ensure!(proceeds, "cancelled; nothing was changed");
-    Ok(())
+    if is_confirmed || !prompt::is_interactive() { Ok(()) } else { prompt::confirm("Continue?") }
 }

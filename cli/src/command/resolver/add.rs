@@ -441,7 +441,7 @@ fn kept_parameters(chosen: ResolverType, stored: &ResolverDetail) -> anyhow::Res
 fn explain_missing_secret(kind: ResolverKind, error: anyhow::Error) -> anyhow::Error {
     let password = by_role(resolver::fields(kind), Role::Password).map(|field| field.key);
     match error.downcast_ref() {
-        Some(ClientError::Detailed { parameter: Some(name), .. }) if password == Some(name.as_str()) => {
+        Some(ClientError::Api { parameter: Some(name), .. }) if password == Some(name.as_str()) => {
             error.context("the connection settings changed, so pass the secret again with --secret-file")
         }
         _ => error,

@@ -39,11 +39,7 @@ impl Replace {
             (false, false) => ReplaceMode::Checked,
         };
         let result = client.replace_resolver(&self.old, &self.new, mode).await?;
-        if format == Format::Json {
-            return output::json(&result);
-        }
-        self.describe(&result).iter().for_each(|line| output::line(line));
-        Ok(())
+        output::print_results(format, self.describe(&result), &result)
     }
 
     fn describe(&self, result: &ResolverReplacement) -> Vec<String> {

@@ -47,7 +47,6 @@ where
     F: Future<Output = Result<(), ClientError>> + Send + 'static,
 {
     let total = u64::try_from(items.len()).unwrap_or(u64::MAX);
-    let show_progress = output::stderr_is_terminal();
     let mut waiting = items.into_iter();
     let mut running = JoinSet::new();
     let mut failed = Failures::new();
@@ -66,13 +65,9 @@ where
             Ok((serial, Err(problem))) => failed.push((serial, problem.to_string())),
             Err(problem) => failed.push((String::new(), problem.to_string())),
         }
-        if show_progress {
-            output::print_progress(&output::progress_bar(done, total));
-        }
+        output::print_progress(&output::progress_bar(done, total));
     }
-    if show_progress {
-        output::note("");
-    }
+    output::end_progress();
     failed.sort();
     failed
 }

@@ -88,11 +88,11 @@ impl Export {
                 let owner_cells = self.user_fields.iter().map(|field| attribute(token, field));
                 write_line(&line(&cells(token).into_iter().chain(owner_cells).collect::<Vec<_>>()))?;
             }
-            if output::stderr_is_terminal() && self.output.is_some() && found.pages > 1 {
+            if self.output.is_some() && found.pages > 1 {
                 output::print_progress(&format!("page {page} of {}", found.pages));
             }
             if found.pages <= i64::try_from(page).unwrap_or(i64::MAX) {
-                if output::stderr_is_terminal() && self.output.is_some() {
+                if self.output.is_some() {
                     output::print_progress("");
                 }
                 break;

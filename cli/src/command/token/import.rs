@@ -8,9 +8,8 @@ use anyhow::Context as _;
 use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
 use serde_json::json;
-use tessera_client::{Client, ClientError, ImportLine, ImportRow, PreviewedToken};
+use tessera_client::{Client, ClientError, ImportLine, ImportRow, PreviewedToken, UnlistedRows};
 use tessera_core::import::FILE_BYTES_MAX;
-use tessera_core::import::notes::UnlistedRows;
 
 use self::file_format::FileFormat;
 use super::export::line;
@@ -164,25 +163,19 @@ struct Progress {
 
 impl Progress {
     fn record(&mut self, line: ImportLine) {
-        match line {
-            ImportLine::Read { total, skipped, failed } => {
-                self.total = total;
-                let skipped =
-                    skipped.into_iter().map(|row| ImportRow { outcome: "skipped".to_owned(), ..row });
-                let failed = failed.into_iter().map(|row| ImportRow { outcome: "failed".to_owned(), ..row });
-                self.rows.extend(skipped.chain(failed));
+        if let Some(total) = line.total {
+            (self.total, self.unlisted) = (total, line.unlisted.unwrap_or_default());
+            (self.preview, self.ignored, self.warnings) = (line.first, line.ignored, line.warnings);
+            for (outcome, rows) in [("skipped", line.skipped), ("failed", line.failed)] {
+                self.rows
+                    .extend(rows.into_iter().map(|row| ImportRow { outcome: outcome.to_owned(), ..row }));
             }
-            ImportLine::Rows(rows) => {
-                self.done = self.done.saturating_add(u64::try_from(rows.len()).unwrap_or(u64::MAX));
-                self.rows.extend(rows);
-            }
-            ImportLine::First(first) => self.preview = first,
-            ImportLine::Done { error } => self.stop_reason = error,
-            ImportLine::Notes { ignored, warnings } => (self.ignored, self.warnings) = (ignored, warnings),
-            ImportLine::Unlisted { skipped, failed } => self.unlisted = UnlistedRows { skipped, failed },
-            ImportLine::Retryable => self.is_retryable = true,
-            // `ImportLine` is non-exhaustive; ignore unknown variants.
-            _ => {}
+        } else if let Some(rows) = line.rows {
+            self.done = self.done.saturating_add(u64::try_from(rows.len()).unwrap_or(u64::MAX));
+            self.rows.extend(rows);
+        } else if line.done == Some(false) {
+            self.stop_reason = Some(line.error.unwrap_or_else(|| "unknown".to_owned()));
+            self.is_retryable = line.stop_code.is_some();
         }
     }
 
@@ -310,21 +303,21 @@ impl Import {
         for warning in &progress.warnings {
             output::note(&format!("warning: {warning}"));
         }
-        let unlisted = progress.unlisted.total();
+        let unlisted = progress.unlisted.skipped.saturating_add(progress.unlisted.failed);
         if unlisted > 0 {
             output::note(&format!("warning: too many invalid rows to list; {unlisted} are only counted"));
         }
         let outcomes = ["created", "replaced", "unchanged", "failed", "skipped"];
         let counts = outcomes.map(|outcome| (outcome, progress.count(outcome)));
         if format == Format::Json {
-            let mut value = json!({ "dry_run": self.dry_run, "rows": progress.rows });
-            if let Some(fields) = value.as_object_mut() {
-                fields.insert("ignored".to_owned(), json!(progress.ignored));
-                fields.insert("warnings".to_owned(), json!(progress.warnings));
-                fields.extend(counts.map(|(outcome, count)| (outcome.to_owned(), count.into())));
-                if self.dry_run {
-                    fields.insert("first".to_owned(), json!(progress.preview));
-                }
+            let Progress { rows, ignored, warnings, .. } = progress;
+            let mut value =
+                json!({ "dry_run": self.dry_run, "rows": rows, "ignored": ignored, "warnings": warnings });
+            for (outcome, count) in counts {
+                output::add_field(&mut value, outcome, count);
+            }
+            if self.dry_run {
+                output::add_field(&mut value, "first", &progress.preview);
             }
             return output::json(&value);
         }
@@ -372,20 +365,15 @@ async fn send(
 ) -> anyhow::Result<Progress> {
     let parameters: Vec<(&str, &str)> =
         parameters.iter().map(|(name, value)| (*name, value.as_str())).collect();
-    let show_progress = output::stderr_is_terminal();
     let mut attempt = 1;
     loop {
         let mut progress = Progress::default();
         let mut on_line = |line| {
             progress.record(line);
-            if show_progress {
-                output::print_progress(&output::progress_bar(progress.done, progress.total));
-            }
+            output::print_progress(&output::progress_bar(progress.done, progress.total));
         };
         let result = client.import_tokens(&parameters, name, content, &mut on_line).await;
-        if show_progress {
-            output::note("");
-        }
+        output::end_progress();
         let problem = match result {
             Ok(()) => match &progress.stop_reason {
                 Some(reason) if progress.is_retryable && attempt < MAX_ATTEMPTS => reason.clone(),
@@ -445,8 +433,16 @@ mod tests {
     #[test]
     fn progress_counts_processed_rows() {
         let mut progress = Progress::default();
-        progress.record(ImportLine::Read { total: 4, skipped: vec![row(1, "")], failed: vec![row(2, "")] });
-        progress.record(ImportLine::Rows(vec![row(3, "created"), row(4, "failed")]));
+        progress.record(ImportLine {
+            total: Some(4),
+            skipped: vec![row(1, "")],
+            failed: vec![row(2, "")],
+            ..ImportLine::default()
+        });
+        progress.record(ImportLine {
+            rows: Some(vec![row(3, "created"), row(4, "failed")]),
+            ..ImportLine::default()
+        });
         assert_eq!((progress.done, progress.total), (2, 4));
         let counts = ["created", "failed", "skipped", "unchanged"].map(|outcome| progress.count(outcome));
         assert_eq!(counts, [1, 2, 1, 0]);
@@ -468,8 +464,19 @@ mod tests {
         assert_eq!(ensure_complete(&["created", "failed"], None).unwrap_err(), "1 row was not imported");
         let refused = ensure_complete(&[], Some("unknown realm nosuch")).unwrap_err();
         assert_eq!(refused, "the import was rejected: unknown realm nosuch");
-        let mut progress = Progress { stop_reason: Some("busy".to_owned()), ..Progress::default() };
-        progress.record(ImportLine::Retryable);
-        assert!(progress.ensure_complete().unwrap_err().to_string().ends_with("run it again"));
+    }
+
+    #[test]
+    fn only_transient_errors_are_retryable() {
+        for (line, expected) in [
+            (r#"{"done": false, "error": "any text", "stop_code": "busy"}"#, true),
+            (r#"{"done": false, "error": "the node is busy"}"#, false),
+            (r#"{"done": false, "error": "unknown realm x"}"#, false),
+        ] {
+            let mut progress = Progress::default();
+            progress.record(serde_json::from_str(line).unwrap());
+            let error = progress.ensure_complete().unwrap_err().to_string();
+            assert_eq!(error.ends_with("run it again"), expected, "{line}");
+        }
     }
 }

@@ -7,7 +7,7 @@ use std::io::IsTerminal as _;
 use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::{
-    Client, ClientError, Method, ShowRequest, TokenAction, TokenRow, TokenSelector, UserChange, UserRef,
+    Client, ClientError, ShowRequest, TokenAction, TokenRow, TokenSelector, UserChange, UserRef,
 };
 
 use super::batch_runner::{self, LISTED_ITEMS_MAX, format_count, print_changed};
@@ -80,9 +80,7 @@ impl Change {
         let selection = &TokenSelector::serial(serial);
         batch_runner::with_retries(|attempt| async move {
             match self.request(client, selection).await {
-                Err(ClientError::Detailed { code: UNKNOWN_SERIAL, .. })
-                    if self == Self::Remove && attempt > 1 =>
-                {
+                Err(ClientError::Api { code: UNKNOWN_SERIAL, .. }) if self == Self::Remove && attempt > 1 => {
                     Ok(())
                 }
                 result => result.map(drop),
@@ -204,8 +202,8 @@ impl Selection {
                 }
             };
         }
-        if !self.yes && !confirm_change(&serials, change)? {
-            anyhow::bail!("cancelled; nothing was changed");
+        if !self.yes {
+            confirm_change(&serials, change)?;
         }
         match &blocked_user {
             Some(user) if change == Change::Unassign => end_sessions(client, user).await,
@@ -288,16 +286,13 @@ const fn describe(change: UserChange) -> &'static str {
         UserChange::Blocked => "the user's forwarded logins are blocked",
         UserChange::Unblocked => "the user's forwarded logins are no longer blocked",
         UserChange::RequirementLifted => "a former token of the user no longer counts in this realm",
-        UserChange::Other | _ => "the user's status has changed; see `tessera why`",
+        UserChange::Other => "the user's status has changed; see `tessera why`",
     }
 }
 
 /// Returns `None` if the server cannot tell, as LinOTP cannot.
 async fn diagnose(client: &Client, user: &UserRef) -> Option<Value> {
-    let mut parameters = vec![("user", user.login.as_str())];
-    parameters.extend(user.realm.as_deref().map(|realm| ("realm", realm)));
-    let reply = client.call(Method::Get, "/admin/why", &parameters).await;
-    side_request::or_warn("check the user's login status", reply)?.pointer("/result/value").cloned()
+    side_request::or_warn("check the user's login status", client.why(user, None, None).await)
 }
 
 /// Only a disabled token keeps a user out, and a revoked invitation leaves none.
@@ -335,7 +330,7 @@ async fn end_sessions(client: &Client, user: &UserRef) {
 }
 
 /// Prompts for confirmation. Without a terminal, returns an error that tells the user to pass `--yes`.
-fn confirm_change(serials: &BTreeSet<String>, change: Change) -> anyhow::Result<bool> {
+fn confirm_change(serials: &BTreeSet<String>, change: Change) -> anyhow::Result<()> {
     let number = format_count(serials.len());
     if !std::io::stdin().is_terminal() {
         let text = format!(
@@ -349,7 +344,7 @@ fn confirm_change(serials: &BTreeSet<String>, change: Change) -> anyhow::Result<
         preview.push("…");
     }
     output::note(&format!("{number}: {}", preview.join(" ")));
-    prompt::ask_yes_no(&format!("{number} will be {}. Continue?", change.past_participle()))
+    prompt::confirm(&format!("{number} will be {}. Continue?", change.past_participle()))
 }
 
 #[cfg(test)]

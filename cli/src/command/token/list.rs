@@ -79,20 +79,15 @@ impl List {
                 user::warn_if_unknown(client, login, realm).await;
             }
         }
-        match format {
-            Format::Json => {
-                let rows: Vec<Value> = page.rows.iter().map(as_json).collect();
-                output::json(&rows)
-            }
-            Format::Text => {
-                let (head, rows) = columns(&page.rows);
-                output::table(&head, rows);
-                if page.pages > 1 {
-                    output::note(&format!("page {} of {}, {} tokens", page.page, page.pages, page.tokens));
-                }
-                Ok(())
-            }
+        if format == Format::Json {
+            return output::json(&Value::from_iter(page.rows.iter().map(as_json)));
         }
+        let (head, rows) = columns(&page.rows);
+        output::table(&head, rows);
+        if page.pages > 1 {
+            output::note(&format!("page {} of {}, {} tokens", page.page, page.pages, page.tokens));
+        }
+        Ok(())
     }
 }
 
@@ -196,11 +191,11 @@ fn as_json(token: &TokenRow) -> Value {
         "last_match_at": token.last_match_at,
         "info": token.info,
     });
-    if let (Some(fields), Some(end)) = (value.as_object_mut(), token.locked_until()) {
-        fields.insert("locked_until".to_owned(), end.into());
+    if let Some(end) = token.locked_until() {
+        output::add_field(&mut value, "locked_until", end);
     }
-    if let (Some(fields), Some(name)) = (value.as_object_mut(), former_owner(token)) {
-        fields.insert("former_owner".to_owned(), name.into());
+    if let Some(name) = former_owner(token) {
+        output::add_field(&mut value, "former_owner", name);
     }
     value
 }

@@ -58,14 +58,8 @@ impl OtpTimeArgs {
 pub(super) async fn owner(client: &Client, format: Format, serial: &str) -> anyhow::Result<()> {
     let attributes = client.token_owner(serial).await?;
     anyhow::ensure!(!attributes.is_empty(), "{serial} is not assigned to a user");
-    match format {
-        Format::Json => output::json(&attributes),
-        Format::Text => {
-            let rows = attributes.into_iter().filter(|(_, value)| !value.is_empty());
-            output::table(&["FIELD", "VALUE"], rows.map(|(name, value)| vec![name, value]));
-            Ok(())
-        }
-    }
+    let rows = attributes.clone().into_iter().filter(|(_, value)| !value.is_empty());
+    output::list(format, &attributes, &["FIELD", "VALUE"], rows.map(|(name, value)| vec![name, value]))
 }
 
 #[derive(Args, Debug)]
@@ -88,38 +82,28 @@ impl Challenges {
         }
         let status =
             |session: &Value| session.get("status").and_then(Value::as_str).unwrap_or_default().to_owned();
-        match format {
-            Format::Json => {
-                let rows: Vec<Value> = challenges
-                    .iter()
-                    .map(|challenge| {
-                        json!({
-                            "transaction_id": challenge.transaction_id,
-                            "time": challenge.timestamp,
-                            "status": status(&challenge.session),
-                            "answered": challenge.received,
-                            "valid": challenge.valid,
-                            "message": challenge.message,
-                        })
-                    })
-                    .collect();
-                output::json(&rows)
-            }
-            Format::Text => {
-                let yes_no = |flag: bool| if flag { "yes" } else { "no" }.to_owned();
-                let rows = challenges.iter().map(|challenge| {
-                    vec![
-                        challenge.transaction_id.clone(),
-                        format_for_output(&challenge.timestamp, format_seconds),
-                        status(&challenge.session),
-                        yes_no(challenge.received),
-                        yes_no(challenge.valid),
-                        challenge.message.clone(),
-                    ]
-                });
-                output::table(&["TRANSACTION", "TIME", "STATUS", "ANSWERED", "VALID", "MESSAGE"], rows);
-                Ok(())
-            }
-        }
+        let value = challenges.iter().map(|challenge| {
+            json!({
+                "transaction_id": challenge.transaction_id,
+                "time": challenge.timestamp,
+                "status": status(&challenge.session),
+                "answered": challenge.received,
+                "valid": challenge.valid,
+                "message": challenge.message,
+            })
+        });
+        let yes_no = |flag: bool| if flag { "yes" } else { "no" }.to_owned();
+        let rows = challenges.iter().map(|challenge| {
+            vec![
+                challenge.transaction_id.clone(),
+                format_for_output(&challenge.timestamp, format_seconds),
+                status(&challenge.session),
+                yes_no(challenge.received),
+                yes_no(challenge.valid),
+                challenge.message.clone(),
+            ]
+        });
+        let head = ["TRANSACTION", "TIME", "STATUS", "ANSWERED", "VALID", "MESSAGE"];
+        output::list(format, &Value::from_iter(value), &head, rows)
     }
 }

@@ -2,7 +2,7 @@
 
 use clap::{Args, value_parser};
 use serde_json::json;
-use tessera_client::{Client, LostDevice, LostDeviceOptions, ShowRequest};
+use tessera_client::{Client, LostDeviceOptions, ShowRequest};
 use tessera_core::decide::tokens::losttoken::{DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS};
 use tessera_core::record::TokenType;
 
@@ -41,12 +41,10 @@ impl Lost {
             Some(serial) => serial.clone(),
             None => self.only_device(client).await?,
         };
-        let mut options = LostDeviceOptions::default();
-        (options.also, options.valid_hours, options.max_logins) =
-            (self.also, Some(self.valid_hours), Some(self.max_logins));
-        let LostDevice { replacement: lost, options_applied, .. } =
-            client.replace_lost_device(&serial, &self.by, &options).await?;
-        if !options_applied {
+        let (valid_hours, max_logins) = (Some(self.valid_hours), Some(self.max_logins));
+        let options = LostDeviceOptions { also: self.also, valid_hours, max_logins };
+        let lost = client.replace_lost_token(&serial, &self.by, &options).await?;
+        if !lost.options_applied {
             let problem = format!(
                 "the server does not support --also, --valid-hours or --max-logins: it disabled only {serial}, and \
                  created {} without these limits",

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use serde_json::{Value, json};
-use tessera_client::{Client, ClientError};
+use tessera_client::{Client, ClientError, DueOtp};
 
 use crate::output::{self, Format};
 
@@ -28,18 +28,9 @@ impl NextOtpsArgs {
             !values.is_empty(),
             "no policy in the gettoken scope allows you to retrieve OTPs for this token"
         );
-        match format {
-            Format::Json => {
-                let row = |value: &tessera_client::DueOtp| json!({ "due": value.due, "time": value.time, "otp": value.otp.expose() });
-                output::json(&values.iter().map(row).collect::<Vec<Value>>())
-            }
-            Format::Text => {
-                let rows = values
-                    .iter()
-                    .map(|value| vec![value.due.clone(), value.time.clone(), value.otp.expose().to_owned()]);
-                output::table(&["DUE", "FROM (UTC)", "OTP"], rows);
-                Ok(())
-            }
-        }
+        let as_json = |next: &DueOtp| json!({ "due": next.due, "time": next.time, "otp": next.otp.expose() });
+        let row = |next: &DueOtp| vec![next.due.clone(), next.time.clone(), next.otp.expose().to_owned()];
+        let value = Value::from_iter(values.iter().map(as_json));
+        output::list(format, &value, &["DUE", "FROM (UTC)", "OTP"], values.iter().map(row))
     }
 }

@@ -46,7 +46,7 @@ async fn purge(client: &Client, serial: &str) -> Result<(), ClientError> {
     batch_runner::with_retries(|attempt| async move {
         match client.purge_token(serial).await {
             // The reply to an earlier attempt was lost.
-            Err(ClientError::Detailed { code: UNKNOWN_SERIAL, .. }) if attempt > 1 => Ok(()),
+            Err(ClientError::Api { code: UNKNOWN_SERIAL, .. }) if attempt > 1 => Ok(()),
             result => result,
         }
     })

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use serde_json::json;
-use tessera_client::{Client, EndedSessions, UserRef};
+use tessera_client::{Client, UserRef};
 
 use crate::output::{self, Format};
 
@@ -19,16 +19,12 @@ pub(crate) struct EndSessions {
 impl EndSessions {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let user = UserRef { login: self.owner, realm: self.realm, resolver: None };
-        let EndedSessions { sessions, links, administrator, .. } = client.end_sessions(&user).await?;
-        let suffix = if administrator { ", including admin sessions" } else { "" };
+        let ended = client.end_sessions(&user).await?;
+        let suffix = if ended.administrator { ", including admin sessions" } else { "" };
         let text = format!(
-            "signed out {}{suffix}; portal and OpenID Connect sessions ended: {sessions}",
-            user.login
+            "signed out {}{suffix}; portal and OpenID Connect sessions ended: {}",
+            user.login, ended.sessions
         );
-        output::result(
-            format,
-            &text,
-            &json!({ "sessions": sessions, "links": links, "administrator": administrator }),
-        )
+        output::result(format, &text, &json!(ended))
     }
 }

@@ -15,15 +15,9 @@ pub(crate) struct Groups {
 impl Groups {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let list = client.groups(self.realm.as_deref()).await?;
-        if format == Format::Json {
-            output::json(&list)?;
-        } else {
-            let rows = list
-                .groups
-                .into_iter()
-                .map(|group| vec![group.name, group.members.to_string(), group.resolver, group.id]);
-            output::table(&["NAME", "MEMBERS", "RESOLVER", "ID"], rows);
-        }
+        let groups = list.groups.iter().cloned();
+        let rows = groups.map(|group| vec![group.name, group.members.to_string(), group.resolver, group.id]);
+        output::list(format, &list, &["NAME", "MEMBERS", "RESOLVER", "ID"], rows)?;
         if let Some(name) = list.unavailable_resolvers.first() {
             anyhow::bail!("failed to list the groups of resolver {name}");
         }

@@ -177,17 +177,12 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
 }
 
 async fn show(client: &Client, format: Format, id: u32, wait: bool) -> anyhow::Result<InvitationJob> {
-    let progress = |text: &str| {
-        if output::stderr_is_terminal() {
-            output::print_progress(text);
-        }
-    };
     let mut reported_error = None;
     let details = loop {
         let details = client.invitation_job(id).await?;
         let job = &details.job;
         if let Some(error) = job.error.as_ref().filter(|_| job.error != reported_error) {
-            progress("");
+            output::print_progress("");
             output::note(&format!("The job is delayed and will retry: {error}"));
         }
         reported_error.clone_from(&job.error);
@@ -199,10 +194,10 @@ async fn show(client: &Client, format: Format, id: u32, wait: bool) -> anyhow::R
         {
             break details;
         }
-        progress(&summary(job));
+        output::print_progress(&summary(job));
         tokio::time::sleep(POLL_INTERVAL).await;
     };
-    progress("");
+    output::print_progress("");
     print_details(format, &details)?;
     Ok(details.job)
 }

@@ -1,8 +1,8 @@
 //! `tessera user show`: one user's details, state and tokens.
 
 use clap::Args;
-use serde_json::Value;
-use tessera_client::{Client, Method, TokenSelector, UserQuery, UserRef};
+use serde_json::json;
+use tessera_client::{Client, TokenSelector, UserQuery, UserRef};
 
 use crate::command::{person, side_request};
 use crate::output::{self, Format};
@@ -31,24 +31,16 @@ impl Show {
             anyhow::bail!("no resolver returned user {login}; check --realm, or run `tessera why {login}`");
         };
         let owner = UserRef { realm, ..UserRef::new(&user.username) };
-        let parameters: Vec<_> = [("user", owner.login.as_str())]
-            .into_iter()
-            .chain(owner.realm.as_deref().map(|realm| ("realm", realm)))
-            .collect();
-        let why = side_request::or_warn(
-            "read the user's state",
-            client.call(Method::Get, "/admin/why", &parameters).await,
-        )
-        .unwrap_or_default();
-        let diagnosis = why.pointer("/result/value").unwrap_or(&Value::Null);
+        let diagnosis = side_request::or_warn("read the user's state", client.why(&owner, None, None).await)
+            .unwrap_or_default();
         let tokens = client.selected_tokens(&TokenSelector { serial: None, user: Some(owner) }).await?;
-        let mut fields = super::listed_user_json(user).as_object().cloned().unwrap_or_default();
+        let mut fields = json!(user).as_object().cloned().unwrap_or_default();
         fields.insert("tokens".to_owned(), tokens.into_iter().map(|token| token.serial).collect());
         if format == Format::Json {
             fields.extend(diagnosis.get("person").map(|person| ("person".to_owned(), person.clone())));
             return output::json(&fields);
         }
-        let state = person::lines(diagnosis).into_iter().map(|(label, text)| vec![label.to_owned(), text]);
+        let state = person::lines(&diagnosis).into_iter().map(|(label, text)| vec![label.to_owned(), text]);
         let rows = fields.into_iter().map(|(name, value)| vec![name, output::to_plain_text(&value)]);
         output::table(&["FIELD", "VALUE"], rows.chain(state));
         Ok(())

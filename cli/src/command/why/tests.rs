@@ -3,10 +3,9 @@ use super::*;
 #[test]
 fn an_uncertain_login_is_not_reported_as_the_users() {
     for uncertain in [false, true] {
-        let login = LastLogin { result: "accepted".into(), ..LastLogin::default() };
-        let notes = LoginNotes { code: None, is_uncertain: uncertain };
-        assert_eq!(describe_unblocked_user("alice", Some(&login), notes).contains("succeeded"), !uncertain);
-        assert_eq!(describe_last_login(&login, notes).contains("someone else"), uncertain);
+        let login = LastLogin { result: "accepted".into(), uncertain, ..LastLogin::default() };
+        assert_eq!(describe_unblocked_user("alice", Some(&login)).contains("succeeded"), !uncertain);
+        assert_eq!(describe_last_login(&login).contains("someone else"), uncertain);
     }
 }
 
@@ -23,8 +22,7 @@ fn the_summary_does_not_contradict_the_applications() {
     ] {
         let reply = json!({ "application": application, "applications": [{ "application": "vpn", "result": result }] });
         let diagnosis = Diagnosis { reason: reason.into(), user: "alice".into(), ..Diagnosis::default() };
-        let text =
-            Applications::deserialize(reply).unwrap().lines(&diagnosis, LoginNotes::default()).concat();
+        let text = Applications::deserialize(reply).unwrap().lines(&diagnosis).concat();
         assert!(text.starts_with(expected), "{text}");
     }
 }
@@ -41,7 +39,9 @@ fn the_summary_suggests_a_remedy() {
         ("locked", "rejected", "Failcounter exceeded", "token reset"),
         ("one_of_a_later_version", "", "", "cannot log in: one_of_a_later_version"),
     ] {
-        let login = LastLogin { result: result.into(), detail: detail.into(), ..LastLogin::default() };
+        let code = FailureReason::from_detail(detail).map(|reason| reason.code().to_owned());
+        let login =
+            LastLogin { result: result.into(), detail: detail.into(), reason: code, ..LastLogin::default() };
         let diagnosis = Diagnosis {
             reason: reason.into(),
             user: "alice".into(),
@@ -49,13 +49,7 @@ fn the_summary_suggests_a_remedy() {
             last_login: (!result.is_empty()).then_some(login),
             ..Diagnosis::default()
         };
-        let text = summary(
-            &diagnosis,
-            LoginNotes {
-                code: FailureReason::from_detail(detail).map(FailureReason::code),
-                is_uncertain: false,
-            },
-        );
+        let text = summary(&diagnosis);
         assert!(text.contains(expected), "{text}");
     }
 }
@@ -78,7 +72,7 @@ fn the_summary_names_the_rule_that_admits_a_user_without_a_token() {
             ..Diagnosis::default()
         };
         let reply = Applications { failure: failure.map(str::to_owned), ..Applications::default() };
-        let text = reply.lines(&diagnosis, LoginNotes::default()).concat();
+        let text = reply.lines(&diagnosis).concat();
         assert!(text.starts_with(expected), "{text}");
     }
 }
