@@ -82,6 +82,11 @@ pub struct NewProvider {
 }
 
 impl NewProvider {
+    /// Returns the type and name, such as `sms/gateway`.
+    pub fn full_name(&self) -> String {
+        format!("{}/{}", self.sends.name(), self.name)
+    }
+
     fn parameters(&self) -> Vec<(&str, &str)> {
         let mut parameters = vec![
             ("type", self.sends.name()),

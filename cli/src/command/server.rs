@@ -8,7 +8,7 @@ mod systemd;
 
 use std::io::{self, Read as _};
 use std::net::{SocketAddr, UdpSocket};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -123,14 +123,15 @@ fn raise_open_file_limit() -> anyhow::Result<()> {
     Ok(())
 }
 
-fn check(path: &std::path::Path, config: &NodeConfig) -> anyhow::Result<()> {
-    let problems = config.check_files();
-    anyhow::ensure!(
-        problems.is_empty(),
-        "invalid configuration in {}:\n  {}",
-        path.display(),
-        problems.join("\n  ")
-    );
+/// Fails if a file that the configuration at `path` names is unusable.
+pub(super) fn check_files(path: &Path, config: &NodeConfig) -> anyhow::Result<()> {
+    let (problems, path) = (config.check_files(), path.display());
+    anyhow::ensure!(problems.is_empty(), "invalid configuration in {path}:\n  {}", problems.join("\n  "));
+    Ok(())
+}
+
+fn check(path: &Path, config: &NodeConfig) -> anyhow::Result<()> {
+    check_files(path, config)?;
     output::line(&format!("{}: node {} of cluster {}", path.display(), config.node.id, config.cluster.id));
     output::line(&format!("clients: {} ({})", config.http.url, config.http.listen));
     for address in config.radius.describe_listeners() {

@@ -13,7 +13,7 @@ use tessera_node::membership::start_request::{self, StartRequest};
 
 use super::progress::{self, Poll};
 use crate::command::connection::Connection;
-use crate::command::prompt;
+use crate::command::{prompt, server};
 use crate::exit::UsageError;
 use crate::output;
 
@@ -49,13 +49,7 @@ pub(crate) struct Join {
 /// Loads and validates the configuration of a node that is not yet a cluster member.
 fn load_new_node_config(path: &Path) -> anyhow::Result<NodeConfig> {
     let config = NodeConfig::load(path, std::env::vars())?;
-    let problems = config.check_files();
-    anyhow::ensure!(
-        problems.is_empty(),
-        "invalid configuration in {}:\n  {}",
-        path.display(),
-        problems.join("\n  ")
-    );
+    server::check_files(path, &config)?;
     anyhow::ensure!(
         !start_request::is_admitted(&config.node.data_dir),
         "{} already belongs to a cluster; a new node needs an empty data directory",

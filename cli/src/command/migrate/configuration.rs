@@ -71,14 +71,11 @@ async fn resolver_specs(client: &Client, names: &[String]) -> anyhow::Result<Vec
     names.iter().map(spec).collect()
 }
 
-async fn set_realm(client: &Client, name: &str, specs: &[String]) -> anyhow::Result<()> {
-    let specs: Vec<&str> = specs.iter().map(String::as_str).collect();
-    client.set_realm(name, &specs).await.with_context(|| format!("failed to write the realm {name}"))
-}
-
 pub(super) async fn write_realms(client: &Client, plan: &Plan) -> anyhow::Result<()> {
     for (name, resolvers) in plan.realms.iter().filter(|(name, _)| *name != ADMIN_REALM) {
-        set_realm(client, name, &resolver_specs(client, resolvers).await?).await?;
+        let specs = resolver_specs(client, resolvers).await?;
+        let specs: Vec<&str> = specs.iter().map(String::as_str).collect();
+        client.set_realm(name, &specs).await.with_context(|| format!("failed to write the realm {name}"))?;
     }
     if let Some(name) = &plan.default_realm {
         anyhow::ensure!(client.set_default_realm(name).await?, "failed to make {name} the default realm");
@@ -110,11 +107,7 @@ pub(super) async fn write_providers_and_settings(client: &Client, plan: &mut Pla
         })
     };
     for provider in &plan.providers {
-        record(
-            Kind::Provider,
-            &format!("{}/{}", provider.sends.name(), provider.name),
-            client.set_provider(provider).await,
-        )?;
+        record(Kind::Provider, &provider.full_name(), client.set_provider(provider).await)?;
     }
     for (key, setting) in &plan.settings {
         let value_type = setting.is_secret.then_some("password");

@@ -71,7 +71,7 @@ pub(super) async fn skip_existing(
                 .providers
                 .extract_if(.., |planned| planned.sends == sends && planned.name == existing.name)
             {
-                let name = format!("{}/{}", sends.name(), planned.name);
+                let name = planned.full_name();
                 if is_same_provider(&planned, &existing) {
                     plan.report.entry(Kind::Provider, &name).note(SECRETS_NOT_COMPARED);
                 } else {

@@ -59,7 +59,7 @@ impl EarlierRuns {
             !members.is_empty()
         });
         plan.providers.retain(|provider| {
-            let name = format!("{}/{}", provider.sends.name(), provider.name);
+            let name = provider.full_name();
             keep(item(Kind::Provider, &name), Kind::Provider, &name)
         });
         plan.settings.retain(|key, _| keep(item(Kind::Setting, key), Kind::Setting, key));

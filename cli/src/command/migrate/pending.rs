@@ -36,9 +36,7 @@ impl Pending {
         items.extend(
             plan.realms.keys().filter(|name| *name != ADMIN_REALM).map(|name| (Kind::Realm, name.clone())),
         );
-        items.extend(
-            plan.providers.iter().map(|new| (Kind::Provider, format!("{}/{}", new.sends.name(), new.name))),
-        );
+        items.extend(plan.providers.iter().map(|new| (Kind::Provider, new.full_name())));
         items.extend(plan.settings.keys().map(|key| (Kind::Setting, key.clone())));
         items.retain(|(kind, name)| plan.report.entry(*kind, name).outcome != Outcome::LeftOut);
         items.extend(plan.default_realm.iter().map(|_| (Kind::Setting, "DefaultRealm".to_owned())));

@@ -156,7 +156,7 @@ fn items(plan: &Plan, failed_resolvers: &[String]) -> Vec<Item> {
         let channel = provider.sends.name();
         let fields = json!({ "class": provider.class, "timeout": provider.timeout, "config": provider.config.expose() });
         let item = Item::new(Kind::Provider, &format!("{channel}_providers"), &provider.name, fields);
-        items.push(Item { report_name: format!("{channel}/{}", provider.name), ..item });
+        items.push(Item { report_name: provider.full_name(), ..item });
     }
     // A file cannot hold key pairs, and the server has no rules for settings that it does not know.
     for (key, setting) in &plan.settings {

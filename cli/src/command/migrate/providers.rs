@@ -11,7 +11,7 @@ use super::configuration::split_rejection;
 pub(super) async fn test_all(client: &Client, plan: &mut Plan) -> Result<(), ClientError> {
     for provider in &plan.providers {
         let channel = provider.sends.name();
-        let entry = plan.report.entry(Kind::Provider, &format!("{channel}/{}", provider.name));
+        let entry = plan.report.entry(Kind::Provider, &provider.full_name());
         if matches!(
             ProviderClass::find(Channel::Sms, &provider.class),
             Some(ProviderClass::DeviceSms | ProviderClass::FileSms)
