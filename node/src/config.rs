@@ -31,85 +31,13 @@ pub use self::sections::{
     MemberConfig, NodeSection, SessionSection, TimingProfile,
 };
 use self::sections::{DEFAULT_DISABLED_CONTROLLER, PRIVATE_NETWORKS};
-use self::values::{BaseUrl, HostPort, LocatedValue, Reader, Value, ValueType};
+use self::values::{BaseUrl, HostPort, Reader};
 pub use self::values::{Origin, Problem, env_var_name};
 use crate::certificates::TlsFiles;
 use crate::keys::key_wrap::KeyWrap;
 use crate::keys::secret_file;
 
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
-
-/// Every configuration key, with the type used to parse its environment variable.
-const KEYS: &[(&str, ValueType)] = &[
-    ("node.id", ValueType::Number),
-    ("node.id_file", ValueType::Text),
-    ("node.name", ValueType::Text),
-    ("node.zone", ValueType::Text),
-    ("node.data_dir", ValueType::Text),
-    ("node.mail_template_dir", ValueType::Text),
-    ("cluster.id", ValueType::Text),
-    ("cluster.listen", ValueType::Text),
-    ("cluster.advertise", ValueType::Text),
-    ("cluster.bootstrap", ValueType::Bool),
-    ("cluster.join", ValueType::List),
-    ("cluster.join_token", ValueType::Text),
-    ("cluster.join_token_file", ValueType::Text),
-    ("cluster.voters_file", ValueType::Text),
-    ("cluster.key_file", ValueType::Text),
-    ("cluster.ca_file", ValueType::Text),
-    ("cluster.certificate_file", ValueType::Text),
-    ("cluster.private_key_file", ValueType::Text),
-    ("cluster.ca_key_file", ValueType::Text),
-    ("cluster.certificate_aliases", ValueType::List),
-    ("cluster.certificate_hosts", ValueType::List),
-    ("cluster.certificate_lifetime_seconds", ValueType::Number),
-    ("cluster.timing", ValueType::Text),
-    ("cluster.commit_timeout_ms", ValueType::Number),
-    ("cluster.snapshot_transactions", ValueType::Number),
-    ("cluster.snapshot_log_mib", ValueType::Number),
-    ("cluster.threads", ValueType::Number),
-    ("cluster.checkpoint_seconds", ValueType::Number),
-    ("key_wrap.pkcs11_module", ValueType::Text),
-    ("key_wrap.pkcs11_token", ValueType::Text),
-    ("key_wrap.pkcs11_key", ValueType::Text),
-    ("key_wrap.pkcs11_pin_file", ValueType::Text),
-    ("key_wrap.pkcs11_state_dir", ValueType::Text),
-    ("key_wrap.wrap_command", ValueType::Toml),
-    ("key_wrap.unwrap_command", ValueType::Toml),
-    ("key_wrap.timeout_seconds", ValueType::Number),
-    ("http.listen", ValueType::Text),
-    ("http.url", ValueType::Text),
-    ("http.plain", ValueType::Bool),
-    ("http.certificate_file", ValueType::Text),
-    ("http.private_key_file", ValueType::Text),
-    ("http.trusted_proxies", ValueType::List),
-    ("http.proxy_protocol", ValueType::Bool),
-    ("http.threads", ValueType::Number),
-    ("http.drain_seconds", ValueType::Number),
-    ("http.disabled_controllers", ValueType::List),
-    ("http.compatibility", ValueType::List),
-    ("http.selfservice_dir", ValueType::Text),
-    ("http.metrics_clients", ValueType::List),
-    ("radius.listen", ValueType::Text),
-    ("radius.accounting_listen", ValueType::Text),
-    ("radius.tls_listen", ValueType::Text),
-    ("radius.client_ca_file", ValueType::Text),
-    ("session.lifetime_seconds", ValueType::Number),
-    ("session.max_lifetime_seconds", ValueType::Number),
-    ("session.refresh_seconds", ValueType::Number),
-    ("session.cookie_secure", ValueType::Bool),
-    ("limits.client_refusals", ValueType::Number),
-    ("limits.user_refusals", ValueType::Number),
-    ("limits.trusted_clients", ValueType::List),
-    ("admin.user", ValueType::Text),
-    ("admin.password", ValueType::Text),
-    ("admin.password_file", ValueType::Text),
-    ("admin.api_key", ValueType::Text),
-    ("admin.api_key_scopes", ValueType::List),
-    ("log.level", ValueType::Text),
-    ("log.format", ValueType::Text),
-    ("members", ValueType::Toml),
-];
 
 /// The parts of the web interface that can be disabled.
 const CONTROLLERS: [&str; 16] = [
@@ -206,32 +134,35 @@ impl NodeConfig {
         dir: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, Vec<Problem>> {
-        let mut reader = Reader::new(text, dir);
+        // Kubernetes sets the variable to an empty string if the pod has no zone label.
+        let is_set = |(name, value): &(String, String)| name != "TESSERA_NODE_ZONE" || !value.is_empty();
+        let environment: Vec<_> = environment.into_iter().filter(is_set).collect();
+        let mut reader = Reader::new(text, dir, &environment);
         if !reader.problems.is_empty() {
             return Err(reader.finish());
         }
-        // Kubernetes sets the variable to an empty string if the pod has no zone label.
-        let is_set = |(name, value): &(String, String)| name != "TESSERA_NODE_ZONE" || !value.is_empty();
-        reader.overlay_environment(KEYS, environment.into_iter().filter(is_set));
-        let node = read_node(&mut reader);
-        let cluster = read_cluster(&mut reader);
-        let http = read_http(&mut reader, &cluster.advertised_address);
-        let mut config = Self {
-            key_wrap: key_wrap::read(&mut reader),
-            key_wrap_source: None,
-            radius: RadiusSection::read(&mut reader),
-            session: read_session(&mut reader),
-            limits: read_limits(&mut reader),
-            admin: read_admin(&mut reader),
-            log: read_log(&mut reader),
-            members: read_members(&mut reader),
-            node,
-            cluster,
-            http,
-        };
-        config.fill_in_members(&mut reader);
+        let config = Self::read(&mut reader);
         let problems = reader.finish();
         if problems.is_empty() { Ok(config) } else { Err(problems) }
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Self {
+        let cluster = read_cluster(reader);
+        let mut config = Self {
+            node: read_node(reader),
+            http: read_http(reader, &cluster.advertised_address),
+            cluster,
+            key_wrap: key_wrap::read(reader),
+            key_wrap_source: None,
+            radius: RadiusSection::read(reader),
+            session: read_session(reader),
+            limits: read_limits(reader),
+            admin: read_admin(reader),
+            log: read_log(reader),
+            members: read_members(reader),
+        };
+        config.fill_in_members(reader);
+        config
     }
 
     /// Reads only `cluster.join` from a configuration file, or returns an empty list if the file does not exist.
@@ -248,7 +179,8 @@ impl NodeConfig {
             }
             content => content?,
         };
-        let mut reader = Reader::new(&String::from_utf8_lossy(&content), Path::new("."));
+        let text = String::from_utf8_lossy(&content);
+        let mut reader = Reader::new(&text, Path::new("."), &[]);
         let join = read_join_addresses(&mut reader);
         if reader.problems.is_empty() {
             return Ok(join);
@@ -363,7 +295,7 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
         timing,
         commit_timeout: Duration::from_millis(commit_timeout_ms.unwrap_or(5000)),
         snapshot_transactions: snapshot_transactions.unwrap_or(200_000),
-        snapshot_log_bytes: reader.take_in_range("cluster.snapshot_log_mib", 1..=65_536_u64).unwrap_or(64)
+        snapshot_log_bytes: reader.take_in_range("cluster.snapshot_log_mib", 1..=65_536).unwrap_or(64_u64)
             * MIB,
         threads: reader.take_in_range("cluster.threads", 1..=64).unwrap_or(1),
         checkpoint_interval: Duration::from_secs(checkpoint_seconds.unwrap_or(300)),
@@ -408,24 +340,17 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
     let plain = reader.take("http.plain").unwrap_or(false);
     let certificate = reader.take_path("http.certificate_file");
     let private_key = reader.take_path("http.private_key_file");
-    let tls = match (certificate, private_key) {
-        (Some(certificate), Some(private_key)) => Some(HttpTls { certificate, private_key }),
-        (Some(_), None) => {
-            reader.reject("http.certificate_file", "http.private_key_file is missing");
-            None
-        }
-        (None, Some(_)) => {
-            reader.reject("http.private_key_file", "http.certificate_file is missing");
-            None
-        }
-        (None, None) if plain => None,
-        (None, None) => {
-            let choice =
-                "is missing: set it and http.private_key_file, or set http.plain = true behind a proxy";
-            reader.reject("http.certificate_file", choice);
-            None
-        }
-    };
+    match (&certificate, &private_key) {
+        (Some(_), None) => reader.reject("http.certificate_file", "http.private_key_file is missing"),
+        (None, Some(_)) => reader.reject("http.private_key_file", "http.certificate_file is missing"),
+        (None, None) if !plain => reader.reject(
+            "http.certificate_file",
+            "is missing: set it and http.private_key_file, or set http.plain = true behind a proxy",
+        ),
+        _ => {}
+    }
+    let tls =
+        certificate.zip(private_key).map(|(certificate, private_key)| HttpTls { certificate, private_key });
     let host = advertise.rsplit_once(':').map_or("localhost", |(host, _)| host);
     let scheme = if tls.is_some() { "https" } else { "http" };
     let url = reader.take::<BaseUrl>("http.url").map(|url| url.0);
@@ -435,13 +360,8 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
         reader.reject("http.proxy_protocol", "requires http.trusted_proxies to list the proxies that use it");
     }
     // `gettoken` is disabled by default, because it reveals future OTPs.
-    let disabled_controllers = reader
-        .take("http.disabled_controllers")
+    let disabled_controllers = read_names(reader, "http.disabled_controllers", &CONTROLLERS)
         .unwrap_or_else(|| vec![DEFAULT_DISABLED_CONTROLLER.to_owned()]);
-    if !disabled_controllers.iter().all(|name| CONTROLLERS.contains(&name.as_str())) {
-        let known = format!("expected a list with values from: {}", CONTROLLERS.join(", "));
-        reader.reject("http.disabled_controllers", &known);
-    }
     HttpSection {
         url: url.unwrap_or_else(|| format!("{scheme}://{host}:{}", listen.port())),
         listen,
@@ -451,27 +371,24 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
         threads: reader.take_in_range("http.threads", 0..=1024).unwrap_or(0),
         drain_duration: Duration::from_secs(reader.take_in_range("http.drain_seconds", 0..=600).unwrap_or(3)),
         disabled_controllers,
-        compatibility: read_compatibility(reader),
+        compatibility: read_names(reader, "http.compatibility", &["getsession", "privacyidea"])
+            .unwrap_or_default(),
         selfservice_dir: reader.take_path("http.selfservice_dir"),
         metrics_clients: read_networks(reader, "http.metrics_clients")
             .unwrap_or_else(|| PRIVATE_NETWORKS.iter().map(|text| (*text).to_owned()).collect()),
     }
 }
 
-fn read_compatibility(reader: &mut Reader<'_>) -> Vec<String> {
-    let requested: Vec<String> = reader.take("http.compatibility").unwrap_or_default();
-    if !requested.iter().all(|name| matches!(name.as_str(), "getsession" | "privacyidea")) {
-        reader.reject("http.compatibility", "expected a list with values from: getsession, privacyidea");
-    }
-    requested
+fn read_names(reader: &mut Reader<'_>, key: &str, known: &[&str]) -> Option<Vec<String>> {
+    reader.take_list(
+        key,
+        |name| known.contains(&name),
+        &format!("a list with values from: {}", known.join(", ")),
+    )
 }
 
 fn read_networks(reader: &mut Reader<'_>, key: &str) -> Option<Vec<String>> {
-    let networks: Vec<String> = reader.take(key)?;
-    if !networks.iter().all(|text| is_network(text)) {
-        reader.reject(key, "expected addresses and networks, such as [\"127.0.0.1\", \"10.0.0.0/8\"]");
-    }
-    Some(networks)
+    reader.take_list(key, is_network, "addresses and networks, such as [\"127.0.0.1\", \"10.0.0.0/8\"]")
 }
 
 fn is_network(text: &str) -> bool {
@@ -520,7 +437,7 @@ fn read_admin(reader: &mut Reader<'_>) -> AdminSection {
     let scopes = reader.take("admin.api_key_scopes").unwrap_or_else(|| vec!["cluster".to_owned()]);
     let api_key = reader.take("admin.api_key").and_then(|key| {
         DeclareApiKey::new(&key, &scopes)
-            .inspect_err(|error| reader.reject("admin.api_key", &error.to_string()))
+            .inspect_err(|error| reader.reject("admin.api_key", error.to_string()))
             .ok()
     });
     AdminSection { first: read_first_admin(reader), api_key, is_development: false }
@@ -534,15 +451,12 @@ fn read_first_admin(reader: &mut Reader<'_>) -> Option<(String, SecretText)> {
         reader.reject("admin.password_file", "conflicts with admin.password");
     }
     let password = match (password, from_file) {
-        (Some(password), _) => Some(password),
-        (None, Some(path)) => match check_files::password(&path) {
-            Ok(password) => Some(password),
-            Err(problem) => {
-                reader.reject("admin.password_file", problem);
-                return None;
-            }
-        },
-        (None, None) => None,
+        (None, Some(path)) => Some(
+            check_files::password(&path)
+                .map_err(|problem| reader.reject("admin.password_file", problem))
+                .ok()?,
+        ),
+        (password, _) => password,
     };
     if user.is_some() && password.is_none() {
         reader.reject("admin.user", "admin.password or admin.password_file is missing");
@@ -580,51 +494,14 @@ fn read_log(reader: &mut Reader<'_>) -> LogSection {
 }
 
 fn read_members(reader: &mut Reader<'_>) -> Vec<MemberConfig> {
-    let Some(list) = reader.take_raw("members") else { return Vec::new() };
-    let Value::List(items) = list.value else {
-        reader.reject("members", "expected [[members]] sections with id, cluster and http");
-        return Vec::new();
+    let tables = reader.take_tables("members", "id, cluster and http");
+    let read_member = |table: String| {
+        let id = reader.require(&format!("{table}.id"));
+        let cluster = reader.require::<HostPort>(&format!("{table}.cluster"));
+        let http = reader.require::<BaseUrl>(&format!("{table}.http"));
+        Some(MemberConfig { id: id?, cluster: cluster?.0, http: http?.0 })
     };
-    let mut members = Vec::new();
-    for (position, item) in items.into_iter().enumerate() {
-        members.extend(read_member(reader, position, item));
-    }
-    members
-}
-
-fn read_member(reader: &mut Reader<'_>, position: usize, item: LocatedValue) -> Option<MemberConfig> {
-    let Value::Table(mut keys) = item.value else {
-        reader.report(
-            item.origin,
-            &format!("members[{position}]"),
-            "expected id, cluster and http".to_owned(),
-        );
-        return None;
-    };
-    let (id, cluster, http) = (keys.remove("id"), keys.remove("cluster"), keys.remove("http"));
-    for (key, entry) in keys {
-        reader.report(entry.origin, &format!("members[{position}].{key}"), "unknown key".to_owned());
-    }
-    let origin = item.origin;
-    let id = member_key::<u64>(reader, position, "id", &origin, id);
-    let cluster = member_key::<HostPort>(reader, position, "cluster", &origin, cluster);
-    let http = member_key::<BaseUrl>(reader, position, "http", &origin, http);
-    Some(MemberConfig { id: id?, cluster: cluster?.0, http: http?.0 })
-}
-
-fn member_key<T: values::FromValue>(
-    reader: &mut Reader<'_>,
-    position: usize,
-    key: &str,
-    section: &Origin,
-    entry: Option<LocatedValue>,
-) -> Option<T> {
-    let path = format!("members[{position}].{key}");
-    let Some(entry) = entry else {
-        reader.report(section.clone(), &path, format!("is missing: expected {}", T::EXPECTED));
-        return None;
-    };
-    reader.parse(&path, entry)
+    tables.into_iter().filter_map(read_member).collect()
 }
 
 #[cfg(test)]

@@ -6,11 +6,13 @@ use std::time::Duration;
 
 use toml::{Table, Value};
 
-use super::values::Reader;
-use super::{ConfigError, KEYS, NodeConfig, read_text};
+use super::values::{FromValue, Reader};
+use super::{ConfigError, NodeConfig, read_text};
 use crate::keys::key_wrap::{Backend, CommandLine, KeyWrap, Pkcs11Key};
 
 const SECTION: &str = "key_wrap.";
+const PKCS11_KEYS: [&str; 5] =
+    ["pkcs11_module", "pkcs11_token", "pkcs11_key", "pkcs11_pin_file", "pkcs11_state_dir"];
 const DEFAULT_TIMEOUT_SECONDS: u64 = 30;
 
 /// A configuration file and the environment variables that override its `[key_wrap]` section.
@@ -28,8 +30,8 @@ impl KeyWrapSource {
 
     /// Reads only `[key_wrap]`, so the file need not have any other section.
     pub fn load(&self) -> Result<Option<KeyWrap>, ConfigError> {
-        let mut reader = Reader::new(&read_text(&self.path)?, self.path.parent().unwrap_or(Path::new(".")));
-        reader.overlay_environment(KEYS, self.environment.iter().cloned());
+        let text = read_text(&self.path)?;
+        let mut reader = Reader::new(&text, self.path.parent().unwrap_or(Path::new(".")), &self.environment);
         let wrap = read(&mut reader);
         let mut problems = reader.finish();
         // Syntax errors have no key.
@@ -56,13 +58,14 @@ impl NodeConfig {
 }
 
 pub(super) fn read(reader: &mut Reader<'_>) -> Option<KeyWrap> {
-    let keys = KEYS.iter().map(|(key, _)| *key);
-    let given: Vec<&str> = keys.filter(|key| key.starts_with(SECTION) && reader.is_given(key)).collect();
-    if given.is_empty() {
+    let is_given = |key: &str| reader.is_given(&format!("{SECTION}{key}"));
+    let has_token = PKCS11_KEYS.into_iter().any(is_given);
+    let has_unwrap_command = is_given("unwrap_command");
+    if !(has_token || has_unwrap_command || is_given("wrap_command") || is_given("timeout_seconds")) {
         return None;
     }
     let seconds = reader.take_in_range("key_wrap.timeout_seconds", 1..=240);
-    let token = given.iter().any(|key| key.starts_with("key_wrap.pkcs11_")).then(|| read_pkcs11(reader));
+    let token = has_token.then(|| read_pkcs11(reader));
     let wrap = read_command(reader, "key_wrap.wrap_command");
     let backend = match (token, wrap, read_command(reader, "key_wrap.unwrap_command")) {
         (Some(token), None, None) => Backend::Pkcs11(token),
@@ -75,7 +78,7 @@ pub(super) fn read(reader: &mut Reader<'_>) -> Option<KeyWrap> {
             return None;
         }
         (None, _, None) => {
-            if !given.contains(&"key_wrap.unwrap_command") {
+            if !has_unwrap_command {
                 reader.reject("key_wrap.unwrap_command", "is missing: set it or key_wrap.pkcs11_module");
             }
             return None;
@@ -97,7 +100,8 @@ fn read_pkcs11(reader: &mut Reader<'_>) -> Pkcs11Key {
 }
 
 fn read_command(reader: &mut Reader<'_>, key: &str) -> Option<CommandLine> {
-    let mut words = reader.take::<Vec<String>>(key)?.into_iter();
+    let words = reader.take_toml(key, String::EXPECTED_LIST, |value| Vec::<String>::from_toml(&value));
+    let mut words = words?.into_iter();
     let Some(program) = words.next().filter(|program| Path::new(program).is_absolute()) else {
         reader.reject(key, "expected a program's absolute path, followed by its arguments");
         return None;

@@ -29,11 +29,7 @@ impl Renewal {
 
     pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
         let [aliases, own_hosts] = ["cluster.certificate_aliases", "cluster.certificate_hosts"].map(|key| {
-            let hosts: Vec<String> = reader.take(key).unwrap_or_default();
-            if !hosts.iter().all(|host| certificates::is_host(host)) {
-                reader.reject(key, "expected host names and IP addresses");
-            }
-            hosts
+            reader.take_list(key, certificates::is_host, "host names and IP addresses").unwrap_or_default()
         });
         let seconds = reader.take_in_range("cluster.certificate_lifetime_seconds", Self::LIFETIME_SECONDS);
         let lifetime = Duration::from_secs(seconds.unwrap_or(Self::DEFAULT_LIFETIME_SECONDS));

@@ -282,14 +282,15 @@ fn rejects_unroutable_advertise_address() {
 #[test]
 fn example_config_documents_exactly_the_supported_keys() {
     let text = full_example();
-    let mut reader = Reader::new(&text, Path::new("/etc/tessera"));
+    let mut reader = Reader::new(&text, Path::new("/etc/tessera"), &[]);
     assert_eq!(reader.problems, []);
-    for (key, _) in KEYS {
-        assert!(reader.take_raw(key).is_some(), "{key} is not in deploy/node.example.toml");
-        let variable = env_var_name(key);
-        assert!(variable.starts_with("TESSERA_"));
+    NodeConfig::read(&mut reader);
+    for (key, origin) in &reader.origins {
+        assert_ne!(*origin, Origin::Absent, "{key} is not in deploy/node.example.toml");
     }
-    assert_eq!(reader.finish(), [], "keys in deploy/node.example.toml that do not exist");
+    for problem in reader.finish() {
+        assert_ne!(problem.problem, "unknown key", "{} in deploy/node.example.toml", problem.key);
+    }
 }
 
 #[test]
@@ -299,12 +300,11 @@ fn example_config_is_valid() {
 }
 
 #[test]
-fn every_key_is_read() {
-    // A key that is listed in `KEYS` but never read by the parser would be reported as unknown.
-    for (key, _) in KEYS {
-        let problems = parse(MINIMAL_CONFIG, &[(&env_var_name(key), "?")]).err().unwrap_or_default();
-        assert!(!problems.iter().any(|problem| problem.contains("unknown key")), "{key}: {problems:?}");
-    }
+fn a_command_in_the_environment_is_a_toml_array() {
+    let command = |value| parse(MINIMAL_CONFIG, &[("TESSERA_KEY_WRAP_UNWRAP_COMMAND", value)]);
+    let wrap = command("['/bin/x', 'a,b']").unwrap().key_wrap.unwrap();
+    assert!(key_wrap_section(&wrap).contains(r#"unwrap_command = ["/bin/x", "a,b"]"#));
+    assert!(command("/bin/x,a").unwrap_err()[0].ends_with("expected a list of strings"));
 }
 
 #[test]

@@ -6,27 +6,15 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::SocketAddr;
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use tessera_core::secret::SecretText;
-use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 use toml_parser::lexer::TokenKind::{LeftCurlyBracket, RightCurlyBracket};
 
 /// No key needs more. The parser limits brackets and dotted keys separately, which allows thousands of levels.
 const DEPTH_MAX: usize = 8;
-
-/// The type used to parse a key's environment variable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ValueType {
-    Text,
-    Number,
-    Bool,
-    /// Comma-separated values.
-    List,
-    /// A TOML value.
-    Toml,
-}
 
 /// The source of a value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -63,81 +51,68 @@ impl fmt::Display for Problem {
     }
 }
 
-#[derive(Clone)]
-pub(super) enum Value {
-    Text(String),
-    Number(i64),
-    Bool(bool),
-    List(Vec<LocatedValue>),
-    Table(BTreeMap<String, LocatedValue>),
-    Other,
-}
-
-#[derive(Clone)]
-pub(super) struct LocatedValue {
-    pub(super) value: Value,
-    pub(super) origin: Origin,
-}
-
-/// Conversion from a raw configuration value.
+/// The type of a key's value.
 pub(super) trait FromValue: Sized {
     /// A description of the expected value, for use in error messages.
     const EXPECTED: &'static str;
-    fn from_value(value: &Value) -> Option<Self>;
+    const EXPECTED_LIST: &'static str = "a list of strings";
+    /// Parses an environment variable, or a string in the file.
+    fn from_text(text: &str) -> Option<Self>;
+    fn from_toml(value: &DeValue<'_>) -> Option<Self> {
+        Self::from_text(value.as_str()?)
+    }
 }
 
 impl FromValue for String {
     const EXPECTED: &'static str = "a non-empty string";
-    fn from_value(value: &Value) -> Option<Self> {
-        let Value::Text(text) = value else { return None };
+    fn from_text(text: &str) -> Option<Self> {
         let text = text.trim();
         (!text.is_empty()).then(|| text.to_owned())
     }
 }
 
 impl FromValue for SecretText {
-    const EXPECTED: &'static str = "a non-empty string";
-    fn from_value(value: &Value) -> Option<Self> {
-        let Value::Text(text) = value else { return None };
-        (!text.is_empty()).then(|| Self::new(text.clone()))
+    const EXPECTED: &'static str = String::EXPECTED;
+    fn from_text(text: &str) -> Option<Self> {
+        (!text.is_empty()).then(|| text.into())
     }
 }
 
 impl FromValue for bool {
     const EXPECTED: &'static str = "true or false";
-    fn from_value(value: &Value) -> Option<Self> {
-        let Value::Bool(switch) = value else { return None };
-        Some(*switch)
+    fn from_text(text: &str) -> Option<Self> {
+        text.trim().parse().ok()
+    }
+    fn from_toml(value: &DeValue<'_>) -> Option<Self> {
+        value.as_bool()
     }
 }
 
 impl FromValue for u64 {
     const EXPECTED: &'static str = "a non-negative number";
-    fn from_value(value: &Value) -> Option<Self> {
-        let Value::Number(number) = value else { return None };
-        Self::try_from(*number).ok()
+    fn from_text(text: &str) -> Option<Self> {
+        text.trim().parse::<i64>().ok()?.try_into().ok()
     }
-}
-
-impl FromValue for usize {
-    const EXPECTED: &'static str = u64::EXPECTED;
-    fn from_value(value: &Value) -> Option<Self> {
-        u64::from_value(value).and_then(|number| Self::try_from(number).ok())
+    fn from_toml(value: &DeValue<'_>) -> Option<Self> {
+        let integer = value.as_integer()?;
+        i64::from_str_radix(integer.as_str(), integer.radix()).ok()?.try_into().ok()
     }
 }
 
 impl FromValue for SocketAddr {
     const EXPECTED: &'static str = "an IP address and a port, such as \"0.0.0.0:7480\" or \"[::]:7480\"";
-    fn from_value(value: &Value) -> Option<Self> {
-        String::from_value(value)?.parse().ok()
+    fn from_text(text: &str) -> Option<Self> {
+        text.trim().parse().ok()
     }
 }
 
-impl FromValue for Vec<String> {
-    const EXPECTED: &'static str = "a list of strings";
-    fn from_value(value: &Value) -> Option<Self> {
-        let Value::List(items) = value else { return None };
-        items.iter().map(|item| String::from_value(&item.value)).collect()
+impl<T: FromValue> FromValue for Vec<T> {
+    const EXPECTED: &'static str = T::EXPECTED_LIST;
+    fn from_text(text: &str) -> Option<Self> {
+        text.split(',').filter(|part| !part.trim().is_empty()).map(T::from_text).collect()
+    }
+    fn from_toml(value: &DeValue<'_>) -> Option<Self> {
+        value.as_array()?.iter().map(|item| T::from_toml(item.get_ref())).collect()
     }
 }
 
@@ -147,8 +122,10 @@ pub(super) struct HostPort(pub(super) String);
 
 impl FromValue for HostPort {
     const EXPECTED: &'static str = "a host name or address and a port, such as \"otp1.example.com:7580\"";
-    fn from_value(value: &Value) -> Option<Self> {
-        let text = String::from_value(value)?;
+    const EXPECTED_LIST: &'static str =
+        "a list of host names or addresses with ports, such as [\"otp1.example.com:7580\"]";
+    fn from_text(text: &str) -> Option<Self> {
+        let text = String::from_text(text)?;
         let (host, port) = text.rsplit_once(':')?;
         let port: u16 = port.parse().ok()?;
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
@@ -163,23 +140,14 @@ impl FromValue for HostPort {
     }
 }
 
-impl FromValue for Vec<HostPort> {
-    const EXPECTED: &'static str =
-        "a list of host names or addresses with ports, such as [\"otp1.example.com:7580\"]";
-    fn from_value(value: &Value) -> Option<Self> {
-        let Value::List(items) = value else { return None };
-        items.iter().map(|item| HostPort::from_value(&item.value)).collect()
-    }
-}
-
 /// An absolute http or https URL.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct BaseUrl(pub(super) String);
 
 impl FromValue for BaseUrl {
     const EXPECTED: &'static str = "a URL such as \"https://otp1.example.com:7480\"";
-    fn from_value(value: &Value) -> Option<Self> {
-        let text = String::from_value(value)?;
+    fn from_text(text: &str) -> Option<Self> {
+        let text = text.trim();
         let rest = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"))?;
         let is_allowed =
             |c: char| c.is_ascii_graphic() && !matches!(c, '@' | '?' | '#' | '"' | '<' | '>' | '\\');
@@ -190,120 +158,180 @@ impl FromValue for BaseUrl {
 
 /// Tracks the unread values and the problems found so far.
 pub(super) struct Reader<'a> {
+    text: &'a str,
     base_dir: &'a Path,
-    entries: BTreeMap<String, LocatedValue>,
-    origins: BTreeMap<String, Origin>,
+    environment: &'a [(String, String)],
+    unread: BTreeMap<String, (Origin, DeValue<'a>)>,
+    /// Every key that has been read.
+    pub(super) origins: BTreeMap<String, Origin>,
     pub(super) problems: Vec<Problem>,
 }
 
 impl<'a> Reader<'a> {
-    /// Parses TOML. Relative paths are resolved against the given directory.
-    pub(super) fn new(text: &str, dir: &'a Path) -> Self {
-        let mut reader =
-            Self { base_dir: dir, entries: BTreeMap::new(), origins: BTreeMap::new(), problems: Vec::new() };
+    /// Parses TOML. Relative paths are resolved against `base_dir`.
+    ///
+    /// Environment variables override the file, e.g. `TESSERA_HTTP_LISTEN` for `http.listen`. Unknown ones are ignored.
+    pub(super) fn new(text: &'a str, base_dir: &'a Path, environment: &'a [(String, String)]) -> Self {
+        let (unread, origins, problems) = Default::default();
+        let mut reader = Self { text, base_dir, environment, unread, origins, problems };
         if let Some(offset) = find_deep_nesting(text) {
-            reader.report(Origin::Line(line_of(text, offset)), "", "nested too deeply".to_owned());
+            reader.report(reader.line_at(offset), "", "nested too deeply");
             return reader;
         }
         let (document, errors) = DeTable::parse_recoverable(text);
         for error in errors {
-            let line = error.span().map_or(1, |span| line_of(text, span.start));
-            reader.report(Origin::Line(line), "", "not valid TOML".to_owned());
+            reader.report(reader.line_at(error.span().map_or(0, |span| span.start)), "", "not valid TOML");
         }
         // Stop after a syntax error, because cascading errors would hide the real problem.
-        if reader.problems.is_empty() {
-            reader.add_document(text, document.get_ref());
+        if !reader.problems.is_empty() {
+            return reader;
+        }
+        for (name, value) in document.into_inner() {
+            let (name, origin) = (name.into_inner(), reader.line_at(value.span().start));
+            if let Err(value) = reader.add_table(&name, &origin, value.into_inner()) {
+                reader.unread.insert(name.into_owned(), (origin, value));
+            }
         }
         reader
     }
 
-    fn add_document(&mut self, text: &str, document: &DeTable<'_>) {
-        for (name, value) in document {
-            let section = name.get_ref().as_ref();
-            match convert(value, &|offset| Origin::Line(line_of(text, offset)), 0) {
-                LocatedValue { value: Value::Table(keys), .. } => {
-                    self.entries
-                        .extend(keys.into_iter().map(|(key, value)| (format!("{section}.{key}"), value)));
-                }
-                other => drop(self.entries.insert(section.to_owned(), other)),
-            }
+    /// Makes the keys of a table readable as `section.key`. Any other value is handed back.
+    fn add_table(&mut self, section: &str, origin: &Origin, value: DeValue<'a>) -> Result<(), DeValue<'a>> {
+        let DeValue::Table(table) = value else { return Err(value) };
+        for (key, value) in table {
+            let entry = (self.origin_within(origin, value.span().start), value.into_inner());
+            self.unread.insert(format!("{section}.{}", key.get_ref()), entry);
         }
+        Ok(())
     }
 
-    /// Overrides the file with environment variables, e.g. `TESSERA_HTTP_LISTEN` for `http.listen`. Unknown variables
-    /// are ignored.
-    pub(super) fn overlay_environment(
-        &mut self,
-        keys: &[(&str, ValueType)],
-        environment: impl IntoIterator<Item = (String, String)>,
-    ) {
-        let names: BTreeMap<String, (&str, ValueType)> =
-            keys.iter().map(|(key, kind)| (env_var_name(key), (*key, *kind))).collect();
-        for (name, text) in environment {
-            let Some((key, kind)) = names.get(&name).copied() else { continue };
-            let origin = Origin::Environment(name);
-            let value = from_environment(kind, text, &origin);
-            self.entries.insert(key.to_owned(), LocatedValue { value, origin });
-        }
+    fn line_at(&self, offset: usize) -> Origin {
+        Origin::Line(1 + self.text.bytes().take(offset).filter(|byte| *byte == b'\n').count())
     }
 
-    pub(super) fn report(&mut self, origin: Origin, key: &str, problem: String) {
-        self.problems.push(Problem { origin, key: key.to_owned(), problem });
+    fn origin_within(&self, parent: &Origin, offset: usize) -> Origin {
+        if matches!(parent, Origin::Line(_)) { self.line_at(offset) } else { parent.clone() }
+    }
+
+    fn origin_of(&self, key: &str) -> Origin {
+        self.origins.get(key).cloned().unwrap_or(Origin::Absent)
+    }
+
+    fn variable(&self, key: &str) -> Option<&'a (String, String)> {
+        let name = env_var_name(key);
+        self.environment.iter().rfind(|variable| variable.0 == name)
+    }
+
+    fn report(&mut self, origin: Origin, key: &str, problem: impl Into<String>) {
+        self.problems.push(Problem { origin, key: key.to_owned(), problem: problem.into() });
     }
 
     /// Reports a problem with a key that has already been read.
     pub(super) fn reject(&mut self, key: &str, problem: impl Into<String>) {
-        let origin = self.origins.get(key).cloned().unwrap_or(Origin::Absent);
-        self.report(origin, key, problem.into());
+        self.report(self.origin_of(key), key, problem);
     }
 
-    /// Returns whether a key was given and has not been read yet.
+    /// Returns whether a key that has not been read yet is set.
     pub(super) fn is_given(&self, key: &str) -> bool {
-        self.entries.contains_key(key)
+        self.unread.contains_key(key) || self.variable(key).is_some()
     }
 
     /// Takes a key's value if it is set and valid.
     pub(super) fn take<T: FromValue>(&mut self, key: &str) -> Option<T> {
-        let entry = self.take_raw(key)?;
-        self.parse(key, entry)
+        self.take_with(key, T::EXPECTED, T::from_text, |value| T::from_toml(&value))
     }
 
-    /// Converts a value, and reports a problem if it is invalid.
-    pub(super) fn parse<T: FromValue>(&mut self, key: &str, entry: LocatedValue) -> Option<T> {
-        let value = T::from_value(&entry.value);
+    /// Like [`Self::take`], for a key whose environment variable is written in TOML.
+    pub(super) fn take_toml<T>(
+        &mut self,
+        key: &str,
+        expected: &str,
+        convert: fn(DeValue<'a>) -> Option<T>,
+    ) -> Option<T> {
+        let from_text = |text: &'a str| match find_deep_nesting(text) {
+            Some(_) => None,
+            None => convert(DeValue::parse(text).ok()?.into_inner()),
+        };
+        self.take_with(key, expected, from_text, convert)
+    }
+
+    fn take_with<T>(
+        &mut self,
+        key: &str,
+        expected: &str,
+        from_text: impl FnOnce(&'a str) -> Option<T>,
+        from_toml: impl FnOnce(DeValue<'a>) -> Option<T>,
+    ) -> Option<T> {
+        let (origin, value) = match (self.variable(key), self.unread.remove(key)) {
+            (Some((name, text)), _) => (Origin::Environment(name.clone()), from_text(text)),
+            (None, Some((origin, value))) => (origin, from_toml(value)),
+            (None, None) => {
+                // A key that is missing from an array's table is reported at that table.
+                let table = key.split_once('.').map_or(key, |(table, _)| table);
+                self.origins.insert(key.to_owned(), self.origin_of(table));
+                return None;
+            }
+        };
+        self.origins.insert(key.to_owned(), origin);
         if value.is_none() {
-            self.report(entry.origin, key, format!("expected {}", T::EXPECTED));
+            self.reject(key, format!("expected {expected}"));
         }
         value
     }
 
-    /// Takes a key's value without converting it.
-    pub(super) fn take_raw(&mut self, key: &str) -> Option<LocatedValue> {
-        let entry = self.entries.remove(key)?;
-        self.origins.insert(key.to_owned(), entry.origin.clone());
-        Some(entry)
+    /// Takes an array of tables with the given `keys`. Returns their names, such as `members[0]`, for reading those.
+    pub(super) fn take_tables(&mut self, key: &str, keys: &str) -> Vec<String> {
+        let as_array = |value| if let DeValue::Array(items) = value { Some(items) } else { None };
+        let items = self.take_toml(key, &format!("[[{key}]] sections with {keys}"), as_array);
+        let mut names = Vec::new();
+        for (position, item) in items.into_iter().flatten().enumerate() {
+            let name = format!("{key}[{position}]");
+            let origin = self.origin_within(&self.origin_of(key), item.span().start);
+            if self.add_table(&name, &origin, item.into_inner()).is_ok() {
+                self.origins.insert(name.clone(), origin);
+                names.push(name);
+            } else {
+                self.report(origin, &name, format!("expected {keys}"));
+            }
+        }
+        names
     }
 
     /// Takes a number if it is set and within the limits.
-    pub(super) fn take_in_range<T: FromValue + PartialOrd + fmt::Display>(
+    pub(super) fn take_in_range<T: TryFrom<u64>>(
         &mut self,
         key: &str,
-        limits: std::ops::RangeInclusive<T>,
+        limits: RangeInclusive<u64>,
     ) -> Option<T> {
-        let value = self.take(key)?;
+        let value: u64 = self.take(key)?;
         if !limits.contains(&value) {
             self.reject(key, format!("must be between {} and {}", limits.start(), limits.end()));
             return None;
         }
-        Some(value)
+        value.try_into().ok()
+    }
+
+    /// Takes a list, and reports a problem unless all items are valid.
+    pub(super) fn take_list(
+        &mut self,
+        key: &str,
+        is_valid: impl Fn(&str) -> bool,
+        expected: &str,
+    ) -> Option<Vec<String>> {
+        let items: Vec<String> = self.take(key)?;
+        if !items.iter().all(|item| is_valid(item)) {
+            self.reject(key, format!("expected {expected}"));
+        }
+        Some(items)
     }
 
     /// Takes a required value, and reports a problem if it is missing.
     pub(super) fn require<T: FromValue>(&mut self, key: &str) -> Option<T> {
-        if !self.entries.contains_key(key) {
-            self.report(Origin::Absent, key, format!("is missing: expected {}", T::EXPECTED));
+        let (is_given, value) = (self.is_given(key), self.take(key));
+        if !is_given {
+            self.reject(key, format!("is missing: expected {}", T::EXPECTED));
         }
-        self.take(key)
+        value
     }
 
     /// Takes a path, resolving it relative to the configuration file's directory.
@@ -318,8 +346,8 @@ impl<'a> Reader<'a> {
 
     /// Returns all problems in file order. Keys that were never read are reported as unknown.
     pub(super) fn finish(mut self) -> Vec<Problem> {
-        for (key, entry) in std::mem::take(&mut self.entries) {
-            self.report(entry.origin, &key, "unknown key".to_owned());
+        for (key, (origin, _)) in std::mem::take(&mut self.unread) {
+            self.report(origin, &key, "unknown key");
         }
         self.problems.sort();
         self.problems
@@ -332,24 +360,6 @@ pub fn env_var_name(key: &str) -> String {
     format!("TESSERA_{}", key.replace('.', "_").to_ascii_uppercase())
 }
 
-fn from_environment(kind: ValueType, text: String, origin: &Origin) -> Value {
-    match kind {
-        ValueType::Text => Value::Text(text),
-        ValueType::Number => text.trim().parse().map_or(Value::Other, Value::Number),
-        ValueType::Bool => text.trim().parse().map_or(Value::Other, Value::Bool),
-        ValueType::List => {
-            let parts = text.split(',').map(str::trim).filter(|part| !part.is_empty());
-            let item =
-                |part: &str| LocatedValue { value: Value::Text(part.to_owned()), origin: origin.clone() };
-            Value::List(parts.map(item).collect())
-        }
-        ValueType::Toml if find_deep_nesting(&text).is_some() => Value::Other,
-        ValueType::Toml => {
-            DeValue::parse(&text).map_or(Value::Other, |value| convert(&value, &|_| origin.clone(), 0).value)
-        }
-    }
-}
-
 /// Runs before the parser, because even dropping a deep tree overflows the stack.
 fn find_deep_nesting(text: &str) -> Option<usize> {
     let mut open = 0_usize;
@@ -359,27 +369,4 @@ fn find_deep_nesting(text: &str) -> Option<usize> {
         open > DEPTH_MAX
     });
     Some(token?.span().start())
-}
-
-/// `locate` returns the origin of the value at a byte offset.
-fn convert(spanned: &Spanned<DeValue<'_>>, locate: &dyn Fn(usize) -> Origin, depth: usize) -> LocatedValue {
-    let nested = |inner| convert(inner, locate, depth + 1);
-    let value = match spanned.get_ref() {
-        _ if depth > DEPTH_MAX => Value::Other,
-        DeValue::String(string) => Value::Text(string.as_ref().to_owned()),
-        DeValue::Integer(integer) => {
-            i64::from_str_radix(integer.as_str(), integer.radix()).map_or(Value::Other, Value::Number)
-        }
-        DeValue::Boolean(switch) => Value::Bool(*switch),
-        DeValue::Array(items) => Value::List(items.iter().map(nested).collect()),
-        DeValue::Table(keys) => Value::Table(
-            keys.iter().map(|(key, value)| (key.get_ref().as_ref().to_owned(), nested(value))).collect(),
-        ),
-        DeValue::Float(_) | DeValue::Datetime(_) => Value::Other,
-    };
-    LocatedValue { value, origin: locate(spanned.span().start) }
-}
-
-fn line_of(text: &str, offset: usize) -> usize {
-    1 + text.bytes().take(offset).filter(|byte| *byte == b'\n').count()
 }
