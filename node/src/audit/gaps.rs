@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use tessera_core::decide::cluster::audit_gaps::RecordGap;
 use tessera_core::record::AuditGapV1;
 use tessera_raft::audit_log::RowReader;
@@ -18,7 +17,6 @@ use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 use crate::request::RunError;
 
-const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const READ_BATCH_ROWS: u64 = 1000;
 
 #[derive(Default)]
@@ -27,25 +25,21 @@ pub(crate) struct GapRecorder {
 }
 
 impl LeaderJob for GapRecorder {
-    fn interval(&self) -> Duration {
-        CHECK_INTERVAL
-    }
+    const INTERVAL: Duration = Duration::from_secs(1);
 
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            const FAILED: &str = "failed to record a gap in the audit log";
-            if !node.store().audit_log().has_unavailable_rows() {
-                return Ok(Progress::Idle);
-            }
-            let previous = self.last_error.take();
-            self.last_error =
-                record_first_gap(node).await.err().map(|error| tessera_connectors::error_chain(&error));
-            match &self.last_error {
-                None => Ok(Progress::Idle),
-                Some(error) if self.last_error == previous => Err(Failure::debug(FAILED, error)),
-                Some(error) => Err(Failure::warning(FAILED, error)),
-            }
-        })
+    async fn step(&mut self, node: &Node) -> StepResult {
+        const FAILED: &str = "failed to record a gap in the audit log";
+        if !node.store().audit_log().has_unavailable_rows() {
+            return Ok(Progress::Idle);
+        }
+        let previous = self.last_error.take();
+        self.last_error =
+            record_first_gap(node).await.err().map(|error| tessera_connectors::error_chain(&error));
+        match &self.last_error {
+            None => Ok(Progress::Idle),
+            Some(error) if self.last_error == previous => Err(Failure::debug(FAILED, error)),
+            Some(error) => Err(Failure::warning(FAILED, error)),
+        }
     }
 }
 

@@ -10,7 +10,6 @@
 
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use tessera_core::decide::system::maintenance::TrimAuditLog;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, Record};
@@ -24,7 +23,6 @@ use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 use crate::request::RunError;
 
-const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// Minimum time between age-based removals, since each removal adds an audit row itself.
 const AGE_TRIM_INTERVAL_MS: u64 = 3_600_000;
 /// Maximum number of rows to remove per transaction.
@@ -57,21 +55,17 @@ pub(crate) struct Retention {
 }
 
 impl LeaderJob for Retention {
-    fn interval(&self) -> Duration {
-        CHECK_INTERVAL
-    }
+    const INTERVAL: Duration = Duration::from_secs(60);
 
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            self.low_disk_limit = low_disk_row_limit(node, self.low_disk_limit);
-            match trim(node, self.low_disk_limit).await {
-                Ok(_) => Ok(Progress::Idle),
-                Err(error @ RetentionError::Corrupt(_)) => {
-                    Err(Failure::error("the audit log cannot be trimmed and will keep growing", &error))
-                }
-                Err(error) => Err(Failure::warning("failed to trim the audit log", &error)),
+    async fn step(&mut self, node: &Node) -> StepResult {
+        self.low_disk_limit = low_disk_row_limit(node, self.low_disk_limit);
+        match trim(node, self.low_disk_limit).await {
+            Ok(_) => Ok(Progress::Idle),
+            Err(error @ RetentionError::Corrupt(_)) => {
+                Err(Failure::error("the audit log cannot be trimmed and will keep growing", &error))
             }
-        })
+            Err(error) => Err(Failure::warning("failed to trim the audit log", &error)),
+        }
     }
 
     fn stand_by(&mut self) {

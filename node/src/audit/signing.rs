@@ -7,7 +7,6 @@
 use std::time::Duration;
 
 use data_encoding::BASE64;
-use futures::future::BoxFuture;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
 use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::signature::SealV1;
@@ -24,8 +23,6 @@ use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 use crate::request::RunError;
 
-/// How often the leader checks for unsigned rows.
-const HEAD_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum time that new rows stay unsigned.
 const SIGN_AFTER_MS: u64 = 60_000;
 /// The leader signs after this many new rows, because verifying a row means scanning forward to the next signature.
@@ -146,27 +143,24 @@ pub(crate) struct Signer {
 }
 
 impl LeaderJob for Signer {
-    fn interval(&self) -> Duration {
-        HEAD_CHECK_INTERVAL
-    }
+    /// How often the leader checks for unsigned rows.
+    const INTERVAL: Duration = Duration::from_secs(1);
 
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            let (head, now, audit_log) =
-                (node.store().view().audit_head().number, node.store().now(), node.store().audit_log());
-            if self.last.is_none() && node.store().wait_for_audit_log().await.is_ok() {
-                // Continue the count of the previous leader.
-                self.last = spawn_blocking(move || last_signature(&audit_log, head)).await.ok().flatten();
-            }
-            let (signed, at) = self.last.unwrap_or_default();
-            if head >= signed + SIGN_AFTER_ROWS || (head > signed && now.0.abs_diff(at.0) >= SIGN_AFTER_MS) {
-                node.sign_audit_head()
-                    .await
-                    .map_err(|error| Failure::warning("failed to sign the audit log", &error))?;
-                self.last = Some((head, now));
-            }
-            Ok(Progress::Idle)
-        })
+    async fn step(&mut self, node: &Node) -> StepResult {
+        let (head, now, audit_log) =
+            (node.store().view().audit_head().number, node.store().now(), node.store().audit_log());
+        if self.last.is_none() && node.store().wait_for_audit_log().await.is_ok() {
+            // Continue the count of the previous leader.
+            self.last = spawn_blocking(move || last_signature(&audit_log, head)).await.ok().flatten();
+        }
+        let (signed, at) = self.last.unwrap_or_default();
+        if head >= signed + SIGN_AFTER_ROWS || (head > signed && now.0.abs_diff(at.0) >= SIGN_AFTER_MS) {
+            node.sign_audit_head()
+                .await
+                .map_err(|error| Failure::warning("failed to sign the audit log", &error))?;
+            self.last = Some((head, now));
+        }
+        Ok(Progress::Idle)
     }
 
     fn stand_by(&mut self) {

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use tessera_connectors::sink::{SinkClient, SinkError};
 use tessera_core::audit::event::Event;
 use tessera_core::decide::system::sinks::cursor;
@@ -21,7 +20,6 @@ use self::delivery::Delivery;
 use crate::jobs::leader_loop::{LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
-const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// Shorter than a request's timeout, so that the caller learns the cause.
 const TEST_TIMEOUT: Duration = Duration::from_secs(8);
 
@@ -34,21 +32,17 @@ pub(crate) struct SinkTasks {
 }
 
 impl LeaderJob for SinkTasks {
-    fn interval(&self) -> Duration {
-        CHECK_INTERVAL
-    }
+    const INTERVAL: Duration = Duration::from_millis(200);
 
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            let Self { tasks, running } = self;
-            while tasks.try_join_next().is_some() {}
-            running.retain(|_, task| !task.is_finished());
-            for (name, sink) in node.configuration().sinks.iter().filter(|(_, sink)| sink.is_enabled) {
-                let start = || tasks.spawn(Delivery::new(node.clone(), name.clone(), sink.clone()).run());
-                running.entry(name.clone()).or_insert_with(start);
-            }
-            Ok(Progress::Idle)
-        })
+    async fn step(&mut self, node: &Node) -> StepResult {
+        let Self { tasks, running } = self;
+        while tasks.try_join_next().is_some() {}
+        running.retain(|_, task| !task.is_finished());
+        for (name, sink) in node.configuration().sinks.iter().filter(|(_, sink)| sink.is_enabled) {
+            let start = || tasks.spawn(Delivery::new(node.clone(), name.clone(), sink.clone()).run());
+            running.entry(name.clone()).or_insert_with(start);
+        }
+        Ok(Progress::Idle)
     }
 
     fn stand_by(&mut self) {

@@ -6,7 +6,6 @@ use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use tessera_core::decide::directory::absences::{BATCH_SIZE, FindOutdatedNames, LookUpNames};
 use tessera_core::record::ResolverV1;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
@@ -18,7 +17,6 @@ use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 const ACTION: &str = "users/absences";
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Each run lists the directories, so none is repeated quickly unless they have changed.
 const RUN_INTERVAL: Duration = Duration::from_secs(3600);
 const RETRY_DELAY: Duration = Duration::from_secs(300);
@@ -34,25 +32,21 @@ pub(crate) struct Absences {
 }
 
 impl LeaderJob for Absences {
-    fn interval(&self) -> Duration {
-        POLL_INTERVAL
-    }
+    const INTERVAL: Duration = Duration::from_secs(2);
 
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            let covered = shared_realms(node);
-            if node.readiness().is_err()
-                || !is_level_current(&*node.store().view())
-                || self.last_run.as_ref().is_some_and(|(last, due)| *last == covered && Instant::now() < *due)
-            {
-                return Ok(Progress::Idle);
-            }
-            let result = look_up(node, &covered.0).await;
-            let delay = if matches!(result, Ok(true)) { RUN_INTERVAL } else { RETRY_DELAY };
-            self.last_run = Some((covered, Instant::now() + delay));
-            result.map(|_| Progress::Idle).map_err(|error| {
-                Failure::warning("failed to look up token owners in their realm's other resolvers", &error)
-            })
+    async fn step(&mut self, node: &Node) -> StepResult {
+        let covered = shared_realms(node);
+        if node.readiness().is_err()
+            || !is_level_current(&*node.store().view())
+            || self.last_run.as_ref().is_some_and(|(last, due)| *last == covered && Instant::now() < *due)
+        {
+            return Ok(Progress::Idle);
+        }
+        let result = look_up(node, &covered.0).await;
+        let delay = if matches!(result, Ok(true)) { RUN_INTERVAL } else { RETRY_DELAY };
+        self.last_run = Some((covered, Instant::now() + delay));
+        result.map(|_| Progress::Idle).map_err(|error| {
+            Failure::warning("failed to look up token owners in their realm's other resolvers", &error)
         })
     }
 }

@@ -7,7 +7,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use futures::future::{BoxFuture, join_all};
+use futures::future::join_all;
 use tessera_core::decide::rollout::sending::{Delivery, PrepareBatch, RecordDeliveries, due_jobs};
 use tessera_core::message::Urgency;
 use tokio::time::{Instant, sleep};
@@ -17,8 +17,6 @@ use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::{MAX_BACKGROUND_EMAILS, Node};
 
 const AUDIT_ACTION: &str = "admin/invite";
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
-const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Limit on attempts to commit a batch's results. If all attempts fail, the batch is sent again.
 const COMMIT_ATTEMPTS_MAX: usize = 10;
 
@@ -29,26 +27,19 @@ pub(crate) struct InvitationMailer {
 }
 
 impl LeaderJob for InvitationMailer {
-    fn interval(&self) -> Duration {
-        POLL_INTERVAL
-    }
+    const INTERVAL: Duration = Duration::from_millis(200);
+    const RETRY_DELAY: Duration = Duration::from_secs(1);
 
-    fn retry_delay(&self) -> Duration {
-        RETRY_DELAY
-    }
-
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            if self.waiting.is_empty() {
-                self.waiting = due_jobs(&*node.store().view(), node.store().now()).into();
-            }
-            let Some(job) = self.waiting.pop_front() else { return Ok(Progress::Idle) };
-            advance(node, job).await.map_err(|error| {
-                tracing::warn!(job, %error, "failed to advance an invitation job, will retry");
-                Failure::Logged
-            })?;
-            Ok(Progress::More)
-        })
+    async fn step(&mut self, node: &Node) -> StepResult {
+        if self.waiting.is_empty() {
+            self.waiting = due_jobs(&*node.store().view(), node.store().now()).into();
+        }
+        let Some(job) = self.waiting.pop_front() else { return Ok(Progress::Idle) };
+        advance(node, job).await.map_err(|error| {
+            tracing::warn!(job, %error, "failed to advance an invitation job, will retry");
+            Failure::Logged
+        })?;
+        Ok(Progress::More)
     }
 
     fn stand_by(&mut self) {
@@ -72,7 +63,7 @@ async fn advance(node: &Node, job: u32) -> Result<(), Box<dyn std::error::Error 
         if let Ok(reply) = node.run_internal(AUDIT_ACTION, request.clone()).await {
             return Ok(reply?);
         }
-        sleep(RETRY_DELAY).await;
+        sleep(InvitationMailer::RETRY_DELAY).await;
     }
     Ok(node.run_internal(AUDIT_ACTION, request).await??)
 }

@@ -5,7 +5,6 @@ pub(crate) mod status;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use tessera_core::decide::cluster::key_rotation::{Reseal, current_key, stale_records};
 use tessera_core::record::Key;
 use tessera_core::secret::KeyId;
@@ -16,10 +15,6 @@ use tokio::task::spawn_blocking;
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
-/// How often the leader checks for secrets to re-encrypt.
-const RESEAL_INTERVAL: Duration = Duration::from_millis(500);
-/// Retry delay after a pass that could not re-encrypt every secret.
-const RESEAL_RETRY_DELAY: Duration = Duration::from_secs(30);
 /// Number of records to re-encrypt at once. Keeps each transaction to a few tens of kilobytes.
 const BATCH_SIZE: usize = 64;
 /// Limit on records collected per scan of the state.
@@ -33,36 +28,31 @@ pub(crate) struct KeyRotation {
 }
 
 impl LeaderJob for KeyRotation {
-    fn interval(&self) -> Duration {
-        RESEAL_INTERVAL
-    }
+    /// How often the leader checks for secrets to re-encrypt.
+    const INTERVAL: Duration = Duration::from_millis(500);
+    /// Retry delay after a pass that could not re-encrypt every secret.
+    const RETRY_DELAY: Duration = Self::INTERVAL.saturating_add(Duration::from_secs(30));
 
-    fn retry_delay(&self) -> Duration {
-        RESEAL_INTERVAL + RESEAL_RETRY_DELAY
-    }
-
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            let Some((current, revision)) = current_key(&*node.store().view()) else {
-                return Ok(Progress::Idle);
-            };
-            if self.done_revision == Some(revision) {
-                return Ok(Progress::Idle);
+    async fn step(&mut self, node: &Node) -> StepResult {
+        let Some((current, revision)) = current_key(&*node.store().view()) else {
+            return Ok(Progress::Idle);
+        };
+        if self.done_revision == Some(revision) {
+            return Ok(Progress::Idle);
+        }
+        match reseal_pass(node, current).await {
+            Some(0) => self.done_revision = Some(revision),
+            Some(left) => {
+                tracing::warn!(
+                    secrets = left,
+                    "failed to re-encrypt some secrets that use an old cluster key"
+                );
+                return Err(Failure::Logged);
             }
-            match reseal_pass(node, current).await {
-                Some(0) => self.done_revision = Some(revision),
-                Some(left) => {
-                    tracing::warn!(
-                        secrets = left,
-                        "failed to re-encrypt some secrets that use an old cluster key"
-                    );
-                    return Err(Failure::Logged);
-                }
-                // Leadership was lost or the cluster is unavailable. Retry in the next round.
-                None => {}
-            }
-            Ok(Progress::Idle)
-        })
+            // Leadership was lost or the cluster is unavailable. Retry in the next round.
+            None => {}
+        }
+        Ok(Progress::Idle)
     }
 }
 

@@ -16,15 +16,12 @@ use crate::node::Node;
 /// Work that only the leader does. `N` lets the loop be tested without a cluster.
 pub(crate) trait LeaderJob<N = Node>: Send {
     /// The pause before the first step, after [`Progress::Idle`], and between checks for leadership.
-    fn interval(&self) -> Duration;
-
+    const INTERVAL: Duration;
     /// The pause after a failed step.
-    fn retry_delay(&self) -> Duration {
-        self.interval()
-    }
+    const RETRY_DELAY: Duration = Self::INTERVAL;
 
     /// Does the work that is due. Losing leadership does not cancel a step, so that it can record what it has done.
-    fn step<'a>(&'a mut self, node: &'a N) -> BoxFuture<'a, StepResult>;
+    fn step(&mut self, node: &N) -> impl Future<Output = StepResult> + Send;
 
     /// Runs instead of the step on the other nodes. Drops whatever another leader would make stale.
     fn stand_by(&mut self) {}
@@ -79,12 +76,11 @@ impl Failure {
 /// Runs a job, starting from its default state. It waits while the stored data is being converted.
 pub(crate) fn run<Job: LeaderJob + Default + 'static>(node: Node) -> BoxFuture<'static, ()> {
     let is_leader = |node: &Node| node.is_leader() && !upgrade::is_pending(&*node.store().view());
-    Box::pin(repeat(node, is_leader, Box::new(Job::default())))
+    Box::pin(repeat(node, is_leader, Job::default()))
 }
 
-/// The job is boxed so that the loop is compiled once for all jobs.
-async fn repeat<N: 'static>(node: N, is_leader: fn(&N) -> bool, mut job: Box<dyn LeaderJob<N>>) {
-    sleep(job.interval()).await;
+async fn repeat<N, Job: LeaderJob<N>>(node: N, is_leader: fn(&N) -> bool, mut job: Job) {
+    sleep(Job::INTERVAL).await;
     loop {
         job.observe(&node);
         let result = if is_leader(&node) {
@@ -94,12 +90,12 @@ async fn repeat<N: 'static>(node: N, is_leader: fn(&N) -> bool, mut job: Box<dyn
             Ok(Progress::Idle)
         };
         match result {
-            Ok(Progress::Idle) => sleep(job.interval()).await,
+            Ok(Progress::Idle) => sleep(Job::INTERVAL).await,
             // A job whose steps never wait must still be stoppable.
             Ok(Progress::More) => yield_now().await,
             Err(failure) => {
                 failure.log();
-                sleep(job.retry_delay()).await;
+                sleep(Job::RETRY_DELAY).await;
             }
         }
     }

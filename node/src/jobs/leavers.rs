@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use tessera_core::decide::leavers::apply::ApplyChanges;
 use tessera_core::decide::leavers::plan::{ConfirmCandidates, FindCandidates, Plan};
 use tessera_core::decide::leavers::rules::{BATCH_SIZE, Step};
@@ -16,30 +15,21 @@ use crate::node::Node;
 use crate::request::RunError;
 
 const PLAN_ACTION: &str = "leavers/plan";
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// Each attempt lists all directories, so it is not repeated quickly.
-const RETRY_DELAY: Duration = Duration::from_secs(30);
 
 #[derive(Default)]
 pub(crate) struct Leavers;
 
 impl LeaderJob for Leavers {
-    fn interval(&self) -> Duration {
-        POLL_INTERVAL
-    }
+    const INTERVAL: Duration = Duration::from_millis(500);
+    /// Each attempt lists all directories, so it is not repeated quickly.
+    const RETRY_DELAY: Duration = Self::INTERVAL.saturating_add(Duration::from_secs(30));
 
-    fn retry_delay(&self) -> Duration {
-        POLL_INTERVAL + RETRY_DELAY
-    }
-
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            let job = job_state(&*node.store().view());
-            advance(node, &job)
-                .await
-                .map_err(|error| Failure::warning("failed to run the leavers job, will retry", &error))?;
-            Ok(Progress::Idle)
-        })
+    async fn step(&mut self, node: &Node) -> StepResult {
+        let job = job_state(&*node.store().view());
+        advance(node, &job)
+            .await
+            .map_err(|error| Failure::warning("failed to run the leavers job, will retry", &error))?;
+        Ok(Progress::Idle)
     }
 
     fn observe(&mut self, node: &Node) {

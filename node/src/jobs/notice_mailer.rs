@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use tessera_core::decide::messages::notice_queue::{
     FinishNotices, NoticeResult, PrepareNotices, due_notices, queue_len,
 };
@@ -14,32 +13,23 @@ use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 const AUDIT_ACTION: &str = "notice/send";
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
-const RETRY_DELAY: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
 pub(crate) struct NoticeMailer;
 
 impl LeaderJob for NoticeMailer {
-    fn interval(&self) -> Duration {
-        POLL_INTERVAL
-    }
+    const INTERVAL: Duration = Duration::from_millis(200);
+    const RETRY_DELAY: Duration = Duration::from_secs(5);
 
-    fn retry_delay(&self) -> Duration {
-        RETRY_DELAY
-    }
-
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            let store = node.store();
-            if queue_len(&*store.view()) == 0 || due_notices(&*store.view(), store.now()).is_empty() {
-                return Ok(Progress::Idle);
-            }
-            send_batch(node)
-                .await
-                .map_err(|error| Failure::warning("failed to process queued notices, will retry", &error))?;
-            Ok(Progress::More)
-        })
+    async fn step(&mut self, node: &Node) -> StepResult {
+        let store = node.store();
+        if queue_len(&*store.view()) == 0 || due_notices(&*store.view(), store.now()).is_empty() {
+            return Ok(Progress::Idle);
+        }
+        send_batch(node)
+            .await
+            .map_err(|error| Failure::warning("failed to process queued notices, will retry", &error))?;
+        Ok(Progress::More)
     }
 
     fn observe(&mut self, node: &Node) {
@@ -83,7 +73,7 @@ async fn send_batch(node: &Node) -> Result<(), Box<dyn std::error::Error + Send 
         if !node.is_leader() {
             return Err(error.into());
         }
-        sleep(RETRY_DELAY).await;
+        sleep(NoticeMailer::RETRY_DELAY).await;
     }
     sleep_until(next_batch_at).await;
     Ok(())

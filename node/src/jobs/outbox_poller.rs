@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use tessera_core::decide::messages::outbox::{ClaimMessage, unclaimed_messages};
 use tessera_core::user::TransactionId;
 use tokio::task::JoinSet;
@@ -11,7 +10,6 @@ use tokio::task::JoinSet;
 use crate::jobs::leader_loop::{LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Deliveries run concurrently, so that one unresponsive provider does not block the others.
 const MAX_CONCURRENT_DELIVERIES: usize = 32;
 
@@ -21,19 +19,15 @@ pub(crate) struct OutboxPoller {
 }
 
 impl LeaderJob for OutboxPoller {
-    fn interval(&self) -> Duration {
-        POLL_INTERVAL
-    }
+    const INTERVAL: Duration = Duration::from_millis(500);
 
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            while self.in_flight.try_join_next().is_some() {}
-            let free = MAX_CONCURRENT_DELIVERIES.saturating_sub(self.in_flight.len());
-            for id in unclaimed_messages(&*node.store().view(), node.store().now()).into_iter().take(free) {
-                self.in_flight.spawn(claim_and_deliver(node.clone(), id));
-            }
-            Ok(Progress::Idle)
-        })
+    async fn step(&mut self, node: &Node) -> StepResult {
+        while self.in_flight.try_join_next().is_some() {}
+        let free = MAX_CONCURRENT_DELIVERIES.saturating_sub(self.in_flight.len());
+        for id in unclaimed_messages(&*node.store().view(), node.store().now()).into_iter().take(free) {
+            self.in_flight.spawn(claim_and_deliver(node.clone(), id));
+        }
+        Ok(Progress::Idle)
     }
 }
 

@@ -4,41 +4,31 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use tessera_core::decide::tokens::ownership::owner_logins::{RecordLogins, tokens_without_login};
 use tokio::task::spawn_blocking;
 
 use super::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
-const INTERVAL: Duration = Duration::from_secs(2);
-const RETRY_DELAY: Duration = Duration::from_secs(60);
 const BATCH_SIZE: usize = 200;
 
 #[derive(Default)]
 pub(crate) struct OwnerLogins;
 
 impl LeaderJob for OwnerLogins {
-    fn interval(&self) -> Duration {
-        INTERVAL
-    }
+    const INTERVAL: Duration = Duration::from_secs(2);
+    const RETRY_DELAY: Duration = Self::INTERVAL.saturating_add(Duration::from_secs(60));
 
-    fn retry_delay(&self) -> Duration {
-        INTERVAL + RETRY_DELAY
-    }
-
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            const FAILED: &str = "failed to look up token owners, will retry";
-            if node.readiness().is_err() {
-                return Ok(Progress::Idle);
-            }
-            match record_logins(node).await {
-                Ok(true) => Ok(Progress::Idle),
-                Ok(false) => Err(Failure::debug(FAILED, &"a resolver is unavailable")),
-                Err(error) => Err(Failure::warning(FAILED, &error)),
-            }
-        })
+    async fn step(&mut self, node: &Node) -> StepResult {
+        const FAILED: &str = "failed to look up token owners, will retry";
+        if node.readiness().is_err() {
+            return Ok(Progress::Idle);
+        }
+        match record_logins(node).await {
+            Ok(true) => Ok(Progress::Idle),
+            Ok(false) => Err(Failure::debug(FAILED, &"a resolver is unavailable")),
+            Err(error) => Err(Failure::warning(FAILED, &error)),
+        }
     }
 }
 

@@ -3,45 +3,32 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use tessera_core::decide::admins::roles::{BindRole, unbound_roles};
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
-const INTERVAL: Duration = Duration::from_secs(1);
-const RETRY_DELAY: Duration = Duration::from_secs(10);
-
 #[derive(Default)]
 pub(crate) struct RoleBinding;
 
 impl LeaderJob for RoleBinding {
-    fn interval(&self) -> Duration {
-        INTERVAL
-    }
+    const INTERVAL: Duration = Duration::from_secs(1);
+    const RETRY_DELAY: Duration = Self::INTERVAL.saturating_add(Duration::from_secs(10));
 
-    fn retry_delay(&self) -> Duration {
-        INTERVAL + RETRY_DELAY
-    }
-
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(bind_roles(node))
-    }
-}
-
-async fn bind_roles(node: &Node) -> StepResult {
-    // The doctor reports these resolvers.
-    let mut unavailable = BTreeSet::new();
-    for role in unbound_roles(&node.configuration().policies) {
-        let resolver = role.holder.resolver().to_owned();
-        if unavailable.contains(&resolver) {
-            continue;
+    async fn step(&mut self, node: &Node) -> StepResult {
+        // The doctor reports these resolvers.
+        let mut unavailable = BTreeSet::new();
+        for role in unbound_roles(&node.configuration().policies) {
+            let resolver = role.holder.resolver().to_owned();
+            if unavailable.contains(&resolver) {
+                continue;
+            }
+            let result = node.run_internal("admins/roles/set", BindRole(role)).await;
+            if !matches!(result, Ok(Ok(true))) {
+                tracing::debug!(resolver, ?result, "failed to bind a role to a user ID, will retry");
+                unavailable.insert(resolver);
+            }
         }
-        let result = node.run_internal("admins/roles/set", BindRole(role)).await;
-        if !matches!(result, Ok(Ok(true))) {
-            tracing::debug!(resolver, ?result, "failed to bind a role to a user ID, will retry");
-            unavailable.insert(resolver);
-        }
+        if unavailable.is_empty() { Ok(Progress::Idle) } else { Err(Failure::Logged) }
     }
-    if unavailable.is_empty() { Ok(Progress::Idle) } else { Err(Failure::Logged) }
 }

@@ -13,7 +13,6 @@ mod zone_warnings;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use tessera_core::decide::cluster::node_registry::{RetireNode, format_id_list, nodes};
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::record::{NodeEntry, NodesV1};
@@ -29,8 +28,6 @@ pub use self::zone_warnings::ZoneWarning;
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
-/// How often to compare the actual and desired membership. The comparison is cheap.
-const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Interval for polling the members' status.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -43,25 +40,11 @@ pub(crate) struct Autopilot {
 }
 
 impl LeaderJob for Autopilot {
-    fn interval(&self) -> Duration {
-        CHECK_INTERVAL
-    }
+    /// How often to compare the actual and desired membership. The comparison is cheap.
+    const INTERVAL: Duration = Duration::from_millis(100);
+    const RETRY_DELAY: Duration = Self::INTERVAL.saturating_add(POLL_INTERVAL);
 
-    fn retry_delay(&self) -> Duration {
-        CHECK_INTERVAL + POLL_INTERVAL
-    }
-
-    fn step<'a>(&'a mut self, node: &'a Node) -> BoxFuture<'a, StepResult> {
-        Box::pin(self.reconcile(node))
-    }
-
-    fn stand_by(&mut self) {
-        self.tracker = HealthTracker::default();
-    }
-}
-
-impl Autopilot {
-    async fn reconcile(&mut self, node: &Node) -> StepResult {
+    async fn step(&mut self, node: &Node) -> StepResult {
         let status = node.store().status();
         if status.role != Role::Leader || !status.has_quorum {
             self.stand_by();
@@ -103,6 +86,10 @@ impl Autopilot {
                 .map_err(|error| Failure::warning("failed to change cluster membership, retrying", &error))?;
         }
         Ok(Progress::Idle)
+    }
+
+    fn stand_by(&mut self) {
+        self.tracker = HealthTracker::default();
     }
 }
 

@@ -16,23 +16,16 @@ struct Script {
 }
 
 impl LeaderJob<Instant> for Script {
-    fn interval(&self) -> Duration {
-        Duration::from_secs(10)
-    }
+    const INTERVAL: Duration = Duration::from_secs(10);
+    const RETRY_DELAY: Duration = Duration::from_secs(25);
 
-    fn retry_delay(&self) -> Duration {
-        Duration::from_secs(25)
-    }
-
-    fn step<'a>(&'a mut self, _: &'a Instant) -> BoxFuture<'a, StepResult> {
-        Box::pin(async move {
-            if !self.step_time.is_zero() {
-                sleep(self.step_time).await;
-            }
-            let Some(result) = self.results.pop_front() else { return std::future::pending().await };
-            self.calls.send((self.observed_at, "step")).unwrap();
-            result
-        })
+    async fn step(&mut self, _: &Instant) -> StepResult {
+        if !self.step_time.is_zero() {
+            sleep(self.step_time).await;
+        }
+        let Some(result) = self.results.pop_front() else { return std::future::pending().await };
+        self.calls.send((self.observed_at, "step")).unwrap();
+        result
     }
 
     fn stand_by(&mut self) {
@@ -52,7 +45,7 @@ async fn calls(
     let (calls, received) = channel();
     let step_time = Duration::from_secs(step_seconds);
     let job = Script { results: results.into(), step_time, observed_at: 0, calls };
-    timeout(Duration::from_secs(1000), repeat(Instant::now(), is_leader, Box::new(job))).await.unwrap_err();
+    timeout(Duration::from_secs(1000), repeat(Instant::now(), is_leader, job)).await.unwrap_err();
     received.try_iter().collect()
 }
 
