@@ -4,14 +4,14 @@ use tessera_api_http::call::Call;
 use tessera_core::decide::admins::session::signing_key;
 use tessera_core::secret::hmac_sha256;
 
-use super::store::{MetricType, write_family_header, write_sample, write_scalar};
+use super::store::{MetricType, gauge, write_family_header, write_sample};
 
 /// Writes the metrics. Resolver names are hashed unless `show_names` is set.
 pub(crate) fn write(text: &mut String, call: &Call, show_names: bool) {
     let node = &call.shared.node;
     let status = node.connector_status();
     let help = "External servers that have failed recently, and that this node tries last.";
-    write_scalar(text, "connector_blocked_servers", MetricType::Gauge, help, status.blocked_servers);
+    gauge(text, "connector_blocked_servers", help, status.blocked_servers);
     let name = "passwd_file_hash";
     write_family_header(
         text,

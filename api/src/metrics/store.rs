@@ -11,255 +11,202 @@ use tessera_node::store::{Distribution, LocalStatus, StoreMetrics};
 pub(crate) enum MetricType {
     Counter,
     Gauge,
-    /// A gauge in microseconds, shown in seconds.
-    Micros,
+    Histogram,
 }
-
-impl MetricType {
-    const fn label(self) -> &'static str {
-        match self {
-            Self::Counter => "counter",
-            Self::Gauge | Self::Micros => "gauge",
-        }
-    }
-}
-
-/// The unit of a histogram's values.
-#[derive(Clone, Copy)]
-enum Unit {
-    /// Microseconds, shown in seconds.
-    Micros,
-    Plain,
-}
-
-impl Unit {
-    fn format(self, value: u64) -> String {
-        match self {
-            Self::Micros => seconds(value),
-            Self::Plain => value.to_string(),
-        }
-    }
-}
-
-type MetricLine = (&'static str, MetricType, &'static str, u64);
 
 pub(crate) fn write(text: &mut String, call: &Call) {
-    let node = &call.shared.node;
-    let store = node.store();
+    let store = call.shared.node.store();
     let (metrics, status) = (store.metrics(), store.status());
-    let groups = [
-        raft_metrics(&metrics, &status),
-        log_metrics(&metrics),
-        audit_log_metrics(&metrics),
-        audit_log_problems(call),
-        consistency_metrics(&metrics, &status),
-    ];
-    for (name, kind, help, value) in groups.into_iter().flatten() {
-        write_scalar(text, name, kind, help, value);
-    }
-    let distributions = store.distributions();
-    for (name, help, unit, values) in [
-        (
-            "raft_commit_seconds",
-            "Commit latency for requests on this node.",
-            Unit::Micros,
-            &distributions.commit_micros,
-        ),
-        (
-            "raft_batch_seconds",
-            "Proposal-to-result latency of log entries, on the leader.",
-            Unit::Micros,
-            &distributions.batch_micros,
-        ),
-        (
-            "raft_batch_size_commands",
-            "Commands per log entry proposed as leader.",
-            Unit::Plain,
-            &distributions.batch_commands,
-        ),
-        ("raft_sync_seconds", "Log write and fsync latency.", Unit::Micros, &distributions.sync_micros),
-    ] {
-        write_histogram(text, name, help, unit, values);
-    }
+    write_raft_metrics(text, &metrics, &status);
+    write_log_metrics(text, &metrics);
+    write_audit_log_metrics(text, &metrics, call);
+    write_consistency_metrics(text, &metrics, &status);
+    write_latencies_and_batch_sizes(text, call);
     write_forwarding_metrics(text, &metrics);
     write_follower_lag(text, &status, |id| store.lag(id));
     write_key_usage(text, call);
-    write_last_backup(text, last_backup(&*store.view()).map_or(0, |at| at.seconds()));
+    let help = "Unix time of the cluster's last verified backup; 0 if there is none.";
+    let verified_at = last_backup(&*store.view()).map_or(0, |at| at.seconds());
+    gauge(text, "backup_verified_timestamp_seconds", help, verified_at);
     write_family_header(text, "build_info", MetricType::Gauge, "Always 1; the labels give the version.");
     write_sample(text, "build_info", &[("version", &env!("CARGO_PKG_VERSION"))], 1);
 }
 
-fn raft_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<MetricLine> {
-    use MetricType::{Counter, Gauge, Micros};
-    vec![
-        ("raft_term", Gauge, "The current term.", status.term),
-        (
-            "raft_leader",
-            Gauge,
-            "1 if this node is the leader.",
-            u64::from(status.leader == Some(status.node_id)),
-        ),
-        ("raft_quorum", Gauge, "1 while this node can reach a quorum.", u64::from(status.has_quorum)),
-        ("raft_lag_entries", Gauge, "Log entries not yet applied on this node.", status.lag),
-        ("raft_applied_index", Gauge, "Index of the last entry applied.", metrics.applied_index),
-        ("raft_batches_total", Counter, "Log entries proposed as leader.", metrics.batches),
-        ("raft_batch_commands_total", Counter, "Commands in proposed entries.", metrics.batch_commands),
-        ("raft_batch_bytes_total", Counter, "Bytes in proposed entries.", metrics.batch_bytes),
-        ("raft_queued_commands", Gauge, "Commands waiting to be proposed.", metrics.queued),
-        ("raft_refused_total", Counter, "Commands rejected because the queue was full.", metrics.refused),
-        (
-            "raft_unknown_total",
-            Counter,
-            "Commands proposed as leader whose outcome is unknown.",
-            metrics.unknown_outcomes,
-        ),
-        (
-            "raft_batch_last_seconds",
-            Micros,
-            "Proposal-to-result latency of the last log entry.",
-            metrics.last_batch_micros,
-        ),
-        (
-            "raft_batch_max_seconds",
-            Micros,
-            "Maximum proposal-to-result latency since the last scrape.",
-            metrics.batch_max_micros,
-        ),
-        ("raft_commits_total", Counter, "Commits requested on this node.", metrics.commits),
-        ("raft_conflicts_total", Counter, "Commits rejected due to a write conflict.", metrics.conflicts),
-        (
-            "raft_duplicates_total",
-            Counter,
-            "Retried commits that had already been applied.",
-            metrics.duplicates,
-        ),
-        (
-            "raft_commit_failures_total",
-            Counter,
-            "Commits that ended without a result.",
-            metrics.commit_failures,
-        ),
-        ("raft_records", Gauge, "Records in the state machine.", metrics.records),
-    ]
+fn write_raft_metrics(text: &mut String, metrics: &StoreMetrics, status: &LocalStatus) {
+    gauge(text, "raft_term", "The current term.", status.term);
+    gauge(
+        text,
+        "raft_leader",
+        "1 if this node is the leader.",
+        u64::from(status.leader == Some(status.node_id)),
+    );
+    gauge(text, "raft_quorum", "1 while this node can reach a quorum.", u64::from(status.has_quorum));
+    gauge(text, "raft_lag_entries", "Log entries not yet applied on this node.", status.lag);
+    gauge(text, "raft_applied_index", "Index of the last entry applied.", metrics.applied_index);
+    counter(text, "raft_batches_total", "Log entries proposed as leader.", metrics.batches);
+    counter(text, "raft_batch_commands_total", "Commands in proposed entries.", metrics.batch_commands);
+    counter(text, "raft_batch_bytes_total", "Bytes in proposed entries.", metrics.batch_bytes);
+    gauge(text, "raft_queued_commands", "Commands waiting to be proposed.", metrics.queued);
+    counter(text, "raft_refused_total", "Commands rejected because the queue was full.", metrics.refused);
+    counter(
+        text,
+        "raft_unknown_total",
+        "Commands proposed as leader whose outcome is unknown.",
+        metrics.unknown_outcomes,
+    );
+    gauge(
+        text,
+        "raft_batch_last_seconds",
+        "Proposal-to-result latency of the last log entry.",
+        seconds(metrics.last_batch_micros),
+    );
+    gauge(
+        text,
+        "raft_batch_max_seconds",
+        "Maximum proposal-to-result latency since the last scrape.",
+        seconds(metrics.batch_max_micros),
+    );
+    counter(text, "raft_commits_total", "Commits requested on this node.", metrics.commits);
+    counter(text, "raft_conflicts_total", "Commits rejected due to a write conflict.", metrics.conflicts);
+    counter(
+        text,
+        "raft_duplicates_total",
+        "Retried commits that had already been applied.",
+        metrics.duplicates,
+    );
+    counter(
+        text,
+        "raft_commit_failures_total",
+        "Commits that ended without a result.",
+        metrics.commit_failures,
+    );
+    gauge(text, "raft_records", "Records in the state machine.", metrics.records);
 }
 
-fn log_metrics(metrics: &StoreMetrics) -> Vec<MetricLine> {
-    use MetricType::{Counter, Gauge, Micros};
-    vec![
-        ("raft_sync_last_seconds", Micros, "Duration of the last log sync.", metrics.last_sync_micros),
-        ("raft_sync_max_seconds", Micros, "Longest log sync since the last scrape.", metrics.sync_max_micros),
-        ("raft_syncs_total", Counter, "Log syncs.", metrics.syncs),
-        ("raft_log_written_bytes_total", Counter, "Bytes written to the log.", metrics.log_bytes_written),
-        ("raft_log_entries", Gauge, "Live log entries.", metrics.log_entries),
-        ("raft_log_bytes", Gauge, "Size of the live log entries.", metrics.log_bytes),
-        (
-            "raft_snapshot_index",
-            Gauge,
-            "Index of the last entry in the newest snapshot.",
-            metrics.snapshot_index,
-        ),
-        ("raft_snapshots_total", Counter, "Snapshots taken on this node.", metrics.snapshots_built),
-        (
-            "raft_snapshots_received_total",
-            Counter,
-            "Snapshots received from the leader.",
-            metrics.snapshots_received,
-        ),
-        (
-            "raft_snapshot_last_seconds",
-            Micros,
-            "Duration of this node's last snapshot.",
-            metrics.snapshot_micros,
-        ),
-        ("raft_snapshot_bytes", Gauge, "Size of this node's last snapshot.", metrics.snapshot_bytes),
-    ]
+fn write_log_metrics(text: &mut String, metrics: &StoreMetrics) {
+    gauge(
+        text,
+        "raft_sync_last_seconds",
+        "Duration of the last log sync.",
+        seconds(metrics.last_sync_micros),
+    );
+    gauge(
+        text,
+        "raft_sync_max_seconds",
+        "Longest log sync since the last scrape.",
+        seconds(metrics.sync_max_micros),
+    );
+    counter(text, "raft_syncs_total", "Log syncs.", metrics.syncs);
+    counter(text, "raft_log_written_bytes_total", "Bytes written to the log.", metrics.log_bytes_written);
+    gauge(text, "raft_log_entries", "Live log entries.", metrics.log_entries);
+    gauge(text, "raft_log_bytes", "Size of the live log entries.", metrics.log_bytes);
+    gauge(
+        text,
+        "raft_snapshot_index",
+        "Index of the last entry in the newest snapshot.",
+        metrics.snapshot_index,
+    );
+    counter(text, "raft_snapshots_total", "Snapshots taken on this node.", metrics.snapshots_built);
+    counter(
+        text,
+        "raft_snapshots_received_total",
+        "Snapshots received from the leader.",
+        metrics.snapshots_received,
+    );
+    gauge(
+        text,
+        "raft_snapshot_last_seconds",
+        "Duration of this node's last snapshot.",
+        seconds(metrics.snapshot_micros),
+    );
+    gauge(text, "raft_snapshot_bytes", "Size of this node's last snapshot.", metrics.snapshot_bytes);
 }
 
-fn audit_log_metrics(metrics: &StoreMetrics) -> Vec<MetricLine> {
-    use MetricType::{Counter, Gauge};
-    vec![
-        ("raft_history_rows", Gauge, "Highest audit log row number.", metrics.audit_rows),
-        ("raft_history_removed_rows", Gauge, "Audit log rows removed by retention.", metrics.audit_anchor),
-        (
-            "raft_history_complete_rows",
-            Gauge,
-            "Row number up to which this node's audit log has no gaps other than recorded ones.",
-            metrics.audit_contiguous_up_to,
-        ),
-        (
-            "raft_history_contradictions_total",
-            Counter,
-            "Audit log rows that were unreadable or did not match the hash chain. Alert if nonzero.",
-            metrics.audit_chain_mismatches,
-        ),
-        (
-            "raft_history_failures_total",
-            Counter,
-            "Failed audit log writes; the node retries them.",
-            metrics.audit_failures,
-        ),
-    ]
-}
-
-fn audit_log_problems(call: &Call) -> Vec<MetricLine> {
+fn write_audit_log_metrics(text: &mut String, metrics: &StoreMetrics, call: &Call) {
+    gauge(text, "raft_history_rows", "Highest audit log row number.", metrics.audit_rows);
+    gauge(text, "raft_history_removed_rows", "Audit log rows removed by retention.", metrics.audit_anchor);
+    gauge(
+        text,
+        "raft_history_complete_rows",
+        "Row number up to which this node's audit log has no gaps other than recorded ones.",
+        metrics.audit_contiguous_up_to,
+    );
+    counter(
+        text,
+        "raft_history_contradictions_total",
+        "Audit log rows that were unreadable or did not match the hash chain. Alert if nonzero.",
+        metrics.audit_chain_mismatches,
+    );
+    counter(
+        text,
+        "raft_history_failures_total",
+        "Failed audit log writes; the node retries them.",
+        metrics.audit_failures,
+    );
     let store = call.shared.node.store();
     let state = store.view();
-    vec![
-        (
-            "raft_history_failing",
-            MetricType::Gauge,
-            "1 while this node cannot write, read or complete its audit log.",
-            store.audit_log().problem().is_some().into(),
-        ),
-        (
-            "raft_history_lost_rows",
-            MetricType::Gauge,
-            "Audit log rows that are recorded as lost and have not expired.",
-            state.audit_gaps().after(state.audit_anchor().number).iter().map(AuditGapV1::rows).sum(),
-        ),
-    ]
+    gauge(
+        text,
+        "raft_history_failing",
+        "1 while this node cannot write, read or complete its audit log.",
+        u64::from(store.audit_log().problem().is_some()),
+    );
+    gauge(
+        text,
+        "raft_history_lost_rows",
+        "Audit log rows that are recorded as lost and have not expired.",
+        state.audit_gaps().after(state.audit_anchor().number).iter().map(AuditGapV1::rows).sum::<u64>(),
+    );
 }
 
-fn consistency_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<MetricLine> {
-    use MetricType::{Counter, Gauge, Micros};
-    vec![
-        (
-            "raft_checkpoint_index",
-            Gauge,
-            "Index of the newest checkpoint with a digest on this node.",
-            metrics.checkpoint_index,
-        ),
-        (
-            "raft_checkpoint_digest_seconds",
-            Micros,
-            "Time to compute the latest checkpoint digest, including pauses.",
-            metrics.digest_micros,
-        ),
-        (
-            "raft_diverged_nodes",
-            Gauge,
-            "Nodes whose state differed from this node's when last compared. Alert if nonzero.",
-            metrics.diverged_nodes,
-        ),
-        (
-            "raft_divergences_total",
-            Counter,
-            "State comparisons that found a difference between nodes.",
-            metrics.divergences,
-        ),
-        (
-            "raft_format_level",
-            Gauge,
-            "The cluster's active format level, as seen by this node.",
-            u64::from(status.format_level),
-        ),
-        (
-            "raft_supported_format_level",
-            Gauge,
-            "The highest format level this node supports.",
-            u64::from(status.supported_level),
-        ),
-    ]
+fn write_consistency_metrics(text: &mut String, metrics: &StoreMetrics, status: &LocalStatus) {
+    gauge(
+        text,
+        "raft_checkpoint_index",
+        "Index of the newest checkpoint with a digest on this node.",
+        metrics.checkpoint_index,
+    );
+    gauge(
+        text,
+        "raft_checkpoint_digest_seconds",
+        "Time to compute the latest checkpoint digest, including pauses.",
+        seconds(metrics.digest_micros),
+    );
+    gauge(
+        text,
+        "raft_diverged_nodes",
+        "Nodes whose state differed from this node's when last compared. Alert if nonzero.",
+        metrics.diverged_nodes,
+    );
+    counter(
+        text,
+        "raft_divergences_total",
+        "State comparisons that found a difference between nodes.",
+        metrics.divergences,
+    );
+    gauge(
+        text,
+        "raft_format_level",
+        "The cluster's active format level, as seen by this node.",
+        status.format_level,
+    );
+    gauge(
+        text,
+        "raft_supported_format_level",
+        "The highest format level this node supports.",
+        status.supported_level,
+    );
+}
+
+fn write_latencies_and_batch_sizes(text: &mut String, call: &Call) {
+    let values = call.shared.node.store().distributions();
+    let help = "Commit latency for requests on this node.";
+    histogram(text, "raft_commit_seconds", help, seconds, &values.commit_micros);
+    let help = "Proposal-to-result latency of log entries, on the leader.";
+    histogram(text, "raft_batch_seconds", help, seconds, &values.batch_micros);
+    let help = "Commands per log entry proposed as leader.";
+    histogram(text, "raft_batch_size_commands", help, |count| count.to_string(), &values.batch_commands);
+    histogram(text, "raft_sync_seconds", "Log write and fsync latency.", seconds, &values.sync_micros);
 }
 
 fn write_forwarding_metrics(text: &mut String, metrics: &StoreMetrics) {
@@ -310,23 +257,13 @@ fn write_key_usage(text: &mut String, call: &Call) {
     }
 }
 
-fn write_last_backup(text: &mut String, seconds: u64) {
-    let name = "backup_verified_timestamp_seconds";
-    write_family_header(
-        text,
-        name,
-        MetricType::Gauge,
-        "Unix time of the cluster's last verified backup; 0 if there is none.",
-    );
-    write_sample(text, name, &[], seconds);
-}
-
-pub(crate) fn write_family_header(text: &mut String, name: &str, kind: MetricType, help: &str) {
-    write_header(text, name, kind.label(), help);
-}
-
 // Write errors are ignored here and below, because writing to a `String` cannot fail.
-fn write_header(text: &mut String, name: &str, kind: &str, help: &str) {
+pub(crate) fn write_family_header(text: &mut String, name: &str, kind: MetricType, help: &str) {
+    let kind = match kind {
+        MetricType::Counter => "counter",
+        MetricType::Gauge => "gauge",
+        MetricType::Histogram => "histogram",
+    };
     let _ = writeln!(text, "# HELP tessera_{name} {help}\n# TYPE tessera_{name} {kind}");
 }
 
@@ -344,22 +281,24 @@ pub(crate) fn write_sample(
     };
 }
 
-pub(crate) fn write_scalar(text: &mut String, name: &str, kind: MetricType, help: &str, value: u64) {
-    write_family_header(text, name, kind, help);
-    match kind {
-        MetricType::Micros => write_sample(text, name, &[], seconds(value)),
-        MetricType::Counter | MetricType::Gauge => write_sample(text, name, &[], value),
-    }
+pub(crate) fn gauge(text: &mut String, name: &str, help: &str, value: impl Display) {
+    write_family_header(text, name, MetricType::Gauge, help);
+    write_sample(text, name, &[], value);
 }
 
-fn write_histogram(text: &mut String, name: &str, help: &str, unit: Unit, values: &Distribution) {
-    write_header(text, name, "histogram", help);
+fn counter(text: &mut String, name: &str, help: &str, value: u64) {
+    write_family_header(text, name, MetricType::Counter, help);
+    write_sample(text, name, &[], value);
+}
+
+fn histogram(text: &mut String, name: &str, help: &str, unit: fn(u64) -> String, values: &Distribution) {
+    write_family_header(text, name, MetricType::Histogram, help);
     let bucket = format!("{name}_bucket");
     for (limit, count) in &values.buckets {
-        write_sample(text, &bucket, &[("le", &unit.format(*limit))], count);
+        write_sample(text, &bucket, &[("le", &unit(*limit))], count);
     }
     write_sample(text, &bucket, &[("le", &"+Inf")], values.count);
-    write_sample(text, &format!("{name}_sum"), &[], unit.format(values.sum));
+    write_sample(text, &format!("{name}_sum"), &[], unit(values.sum));
     write_sample(text, &format!("{name}_count"), &[], values.count);
 }
 
@@ -374,7 +313,7 @@ mod tests {
     #[test]
     fn microseconds_are_exported_as_seconds() {
         let mut text = String::new();
-        write_scalar(&mut text, "raft_sync_last_seconds", MetricType::Micros, "Help.", 1_002_003);
+        gauge(&mut text, "raft_sync_last_seconds", "Help.", seconds(1_002_003));
         assert_eq!(
             text,
             "# HELP tessera_raft_sync_last_seconds Help.\n# TYPE tessera_raft_sync_last_seconds gauge\n\
@@ -387,7 +326,7 @@ mod tests {
     fn distributions_are_cumulative_and_end_with_infinity() {
         let values = Distribution { buckets: vec![(500, 1), (2_000_000, 3)], count: 4, sum: 9_000_000 };
         let mut text = String::new();
-        write_histogram(&mut text, "x_seconds", "Help.", Unit::Micros, &values);
+        histogram(&mut text, "x_seconds", "Help.", seconds, &values);
         assert_eq!(
             text,
             "# HELP tessera_x_seconds Help.\n# TYPE tessera_x_seconds histogram\n\
