@@ -266,14 +266,8 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
         reader.reject("cluster.id", "expected a UUID, e.g. from `uuidgen`");
     }
     let advertise = reader.require::<HostPort>("cluster.advertise").map(|address| address.0);
-    let timing = match reader.take::<String>("cluster.timing").as_deref() {
-        None | Some("lan") => TimingProfile::Lan,
-        Some("wan") => TimingProfile::Wan,
-        Some(_) => {
-            reader.reject("cluster.timing", "expected \"lan\" or \"wan\"");
-            TimingProfile::Lan
-        }
-    };
+    let timing =
+        reader.take_choice("cluster.timing", [("lan", TimingProfile::Lan), ("wan", TimingProfile::Wan)]);
     let commit_timeout_ms = reader.take_in_range("cluster.commit_timeout_ms", COMMIT_TIMEOUT_MS);
     let snapshot_transactions = reader.take_in_range("cluster.snapshot_transactions", 1_000..=1_000_000_000);
     let checkpoint_seconds = reader.take_in_range("cluster.checkpoint_seconds", 1..=86_400);
@@ -292,7 +286,7 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
             private_key: reader.require_path("cluster.private_key_file"),
         },
         renewal: Renewal::read(reader),
-        timing,
+        timing: timing.unwrap_or(TimingProfile::Lan),
         commit_timeout: Duration::from_millis(commit_timeout_ms.unwrap_or(5000)),
         snapshot_transactions: snapshot_transactions.unwrap_or(200_000),
         snapshot_log_bytes: reader.take_in_range("cluster.snapshot_log_mib", 1..=65_536).unwrap_or(64_u64)
@@ -405,17 +399,13 @@ fn is_network(text: &str) -> bool {
 
 fn read_session(reader: &mut Reader<'_>) -> SessionSection {
     const SECONDS_PER_YEAR: u64 = 31_536_000;
-    let default = SessionSection::default();
-    let mut seconds = |key, limits, default: u64| reader.take_in_range(key, limits).unwrap_or(default);
+    let mut seconds = |key, limits| reader.take_in_range(key, limits);
     let session = SessionSection {
-        lifetime_seconds: seconds("session.lifetime_seconds", 0..=SECONDS_PER_YEAR, default.lifetime_seconds),
-        max_lifetime_seconds: seconds(
-            "session.max_lifetime_seconds",
-            1..=SESSION_SECONDS_MAX,
-            default.max_lifetime_seconds,
-        ),
-        refresh_seconds: seconds("session.refresh_seconds", 0..=SECONDS_PER_YEAR, default.refresh_seconds),
-        cookie_secure: reader.take("session.cookie_secure").unwrap_or(default.cookie_secure),
+        lifetime_seconds: seconds("session.lifetime_seconds", 0..=SECONDS_PER_YEAR).unwrap_or(1800),
+        max_lifetime_seconds: seconds("session.max_lifetime_seconds", 1..=SESSION_SECONDS_MAX)
+            .unwrap_or(43_200),
+        refresh_seconds: seconds("session.refresh_seconds", 0..=SECONDS_PER_YEAR).unwrap_or(300),
+        cookie_secure: reader.take("session.cookie_secure").unwrap_or(true),
     };
     if session.lifetime_seconds != 0 && session.refresh_seconds >= session.lifetime_seconds {
         reader.reject("session.refresh_seconds", "must be less than session.lifetime_seconds");
@@ -424,12 +414,12 @@ fn read_session(reader: &mut Reader<'_>) -> SessionSection {
 }
 
 fn read_limits(reader: &mut Reader<'_>) -> LimitsSection {
-    let default = LimitsSection::default();
     let mut rate = |key| reader.take_in_range(key, 0..=1_000_000);
     LimitsSection {
-        client_refusals: rate("limits.client_refusals").unwrap_or(default.client_refusals),
-        user_refusals: rate("limits.user_refusals").unwrap_or(default.user_refusals),
-        trusted_clients: read_networks(reader, "limits.trusted_clients").unwrap_or(default.trusted_clients),
+        client_refusals: rate("limits.client_refusals").unwrap_or(600),
+        user_refusals: rate("limits.user_refusals").unwrap_or(60),
+        trusted_clients: read_networks(reader, "limits.trusted_clients")
+            .unwrap_or_else(|| vec!["127.0.0.0/8".to_owned(), "::1".to_owned()]),
     }
 }
 
@@ -475,22 +465,13 @@ pub(crate) fn is_log_level(text: &str) -> bool {
 }
 
 fn read_log(reader: &mut Reader<'_>) -> LogSection {
-    let mut log = LogSection::default();
-    if let Some(level) = reader.take::<String>("log.level") {
-        if is_log_level(&level) {
-            log.level = level;
-        } else {
-            reader.reject("log.level", "expected error, warn, info, debug, trace, or a list of target=level");
-        }
+    // openraft logs every vote and heartbeat at `info`.
+    let level = reader.take("log.level").unwrap_or_else(|| "info,openraft=warn".to_owned());
+    if !is_log_level(&level) {
+        reader.reject("log.level", "expected error, warn, info, debug, trace, or a list of target=level");
     }
-    if let Some(format) = reader.take::<String>("log.format") {
-        match format.as_str() {
-            "text" => log.format = LogFormat::Text,
-            "json" => log.format = LogFormat::Json,
-            _ => reader.reject("log.format", "expected \"text\" or \"json\""),
-        }
-    }
-    log
+    let format = reader.take_choice("log.format", [("text", LogFormat::Text), ("json", LogFormat::Json)]);
+    LogSection { level, format: format.unwrap_or(LogFormat::Text) }
 }
 
 fn read_members(reader: &mut Reader<'_>) -> Vec<MemberConfig> {

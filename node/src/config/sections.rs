@@ -182,17 +182,6 @@ pub struct SessionSection {
     pub cookie_secure: bool,
 }
 
-impl Default for SessionSection {
-    fn default() -> Self {
-        Self {
-            lifetime_seconds: 1800,
-            max_lifetime_seconds: 43_200,
-            refresh_seconds: 300,
-            cookie_secure: true,
-        }
-    }
-}
-
 /// `[limits]`: rate limits for failed logins.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LimitsSection {
@@ -202,13 +191,6 @@ pub struct LimitsSection {
     pub user_refusals: u64,
     /// Client addresses and networks that are exempt from the limits.
     pub trusted_clients: Vec<String>,
-}
-
-impl Default for LimitsSection {
-    fn default() -> Self {
-        let trusted_clients = vec!["127.0.0.0/8".to_owned(), "::1".to_owned()];
-        Self { client_refusals: 600, user_refusals: 60, trusted_clients }
-    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -225,13 +207,6 @@ pub struct LogSection {
     /// A level, or a list of `target=level`.
     pub level: String,
     pub format: LogFormat,
-}
-
-impl Default for LogSection {
-    fn default() -> Self {
-        // openraft logs every vote and heartbeat at `info`.
-        Self { level: "info,openraft=warn".to_owned(), format: LogFormat::Text }
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -311,6 +311,15 @@ impl<'a> Reader<'a> {
         value.try_into().ok()
     }
 
+    /// Takes one of two words, and returns its meaning.
+    pub(super) fn take_choice<T>(&mut self, key: &str, choices: [(&str, T); 2]) -> Option<T> {
+        let (text, [(first, _), (second, _)]) = (self.take::<String>(key)?, &choices);
+        if text != *first && text != *second {
+            self.reject(key, format!("expected {first:?} or {second:?}"));
+        }
+        choices.into_iter().find_map(|(word, meaning)| (word == text).then_some(meaning))
+    }
+
     /// Takes a list, and reports a problem unless all items are valid.
     pub(super) fn take_list(
         &mut self,
