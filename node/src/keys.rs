@@ -247,9 +247,7 @@ impl ClusterKeys {
         let _ = writeln!(text, "\nactive {}", self.active.0);
         for (id, key) in &self.keys {
             let _ = write!(text, "key {} ", id.0);
-            for byte in key.iter() {
-                let _ = write!(text, "{byte:02x}");
-            }
+            data_encoding::HEXLOWER.encode_append(key.as_slice(), &mut text);
             text.push('\n');
         }
         text

@@ -224,12 +224,7 @@ impl Node {
 
     pub(crate) async fn acquire_list_permit(&self, list: LongList) -> Result<ListPermits, RunError> {
         let mut permits = ListPermits::default();
-        self.inner
-            .runner
-            .list_limiter
-            .acquire(list, &mut permits)
-            .await
-            .map_err(|_| RunError::Busy(Cause::Contention))?;
+        self.inner.runner.list_limiter.acquire(list, &mut permits).await?;
         Ok(permits)
     }
 

@@ -85,7 +85,7 @@ fn warnings(expiry: CertificateExpiry, now_seconds: i64) -> impl Iterator<Item =
 
 /// Parses the certificate expiry times that a peer reports.
 pub(crate) fn parse_announcement(text: &str) -> CertificateExpiry {
-    let word = text.split_whitespace().find_map(|word| word.strip_prefix("certificates="));
+    let word = super::value(text, "certificates");
     let mut times = word.unwrap_or_default().split('/');
     let mut next = || times.next()?.parse().ok().map(UnixMillis::from_seconds);
     CertificateExpiry { ca: next(), node: next(), https: next() }

@@ -15,25 +15,30 @@ pub fn warnings(member: &NodeStatus) -> Vec<String> {
 }
 
 /// A non-fatal problem on a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HealthWarning {
-    /// The disk is almost full. Contains the free bytes.
+    /// Contains the free bytes.
+    #[error("the disk is almost full: {} MiB free", .0 / (1024 * 1024))]
     Disk(u64),
     /// How far this node's clock is behind cluster time, in milliseconds. Negative if the clock is ahead.
+    #[error("the clock is {} s {}", .0.unsigned_abs() / 1000, if .0.is_positive() { "behind" } else { "ahead" })]
     ClockOffset(i64),
+    #[error("the audit log {}", describe(*.0))]
     AuditLog(AuditProblem),
+}
+
+const fn describe(problem: AuditProblem) -> &'static str {
+    match problem {
+        AuditProblem::Unwritable => "cannot be written; the node keeps the rows and retries",
+        AuditProblem::Unreadable => "is corrupt: some rows cannot be read",
+        AuditProblem::Incomplete => "lacks rows that no reachable node provides",
+    }
 }
 
 /// Like [`warnings`], but returns structured values for callers that format their own messages.
 #[must_use]
 pub fn health_warnings(member: &NodeStatus) -> Vec<HealthWarning> {
-    let health = NodeHealth::from_announcement(&member.announcement);
-    let (disk, clock) = health.disk_and_clock_alarms();
-    let disk = health.disk.filter(|_| disk).map(|disk| HealthWarning::Disk(disk.free_bytes));
-    disk.into_iter()
-        .chain(clock.then_some(HealthWarning::ClockOffset(health.clock_offset_ms)))
-        .chain(health.audit.map(HealthWarning::AuditLog))
-        .collect()
+    NodeHealth::from_announcement(&member.announcement).problems().collect()
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -66,13 +71,13 @@ impl NodeHealth {
 
     /// Parses the disk space and clock offset that a peer reports. Values that it has not measured yet count as healthy.
     pub(crate) fn from_announcement(text: &str) -> Self {
-        let word = |name| text.split_whitespace().find_map(|word: &str| word.strip_prefix(name));
-        let disk = word("disk=").and_then(|disk| {
+        let word = |name| super::value(text, name);
+        let disk = word("disk").and_then(|disk| {
             let (free, total) = disk.split_once('/')?;
             Some(DiskSpace { free_bytes: free.parse().ok()?, total: total.parse().ok()? })
         });
-        let clock_offset_ms = word("clock=").and_then(|clock| clock.parse().ok()).unwrap_or_default();
-        let audit = AuditProblem::ALL.into_iter().find(|problem| word("audit=") == Some(problem.code()));
+        let clock_offset_ms = word("clock").and_then(|clock| clock.parse().ok()).unwrap_or_default();
+        let audit = AuditProblem::ALL.into_iter().find(|problem| word("audit") == Some(problem.code()));
         Self { disk, clock_offset_ms, audit }
     }
 
@@ -81,28 +86,16 @@ impl NodeHealth {
         (self.disk.is_some_and(|disk| disk.is_low()), self.clock_offset_ms.unsigned_abs() > CLOCK_ALARM_MS)
     }
 
+    fn problems(self) -> impl Iterator<Item = HealthWarning> {
+        let (is_disk_low, is_clock_off) = self.disk_and_clock_alarms();
+        let disk = self.disk.filter(|_| is_disk_low).map(|disk| HealthWarning::Disk(disk.free_bytes));
+        let clock = is_clock_off.then_some(HealthWarning::ClockOffset(self.clock_offset_ms));
+        [disk, clock, self.audit.map(HealthWarning::AuditLog)].into_iter().flatten()
+    }
+
     /// Returns one message per problem.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let (disk, clock) = self.disk_and_clock_alarms();
-        let mut warnings = Vec::new();
-        if let Some(disk) = self.disk.filter(|_| disk) {
-            let free = disk.free_bytes / (1024 * 1024);
-            warnings.push(format!("the disk is almost full: {free} MiB free"));
-        }
-        if clock {
-            let seconds = self.clock_offset_ms.unsigned_abs() / 1000;
-            let direction = if self.clock_offset_ms > 0 { "behind" } else { "ahead" };
-            warnings.push(format!("the clock is {seconds} s {direction}"));
-        }
-        let audit = self.audit.map(|problem| match problem {
-            AuditProblem::Unwritable => {
-                "the audit log cannot be written; the node keeps the rows and retries"
-            }
-            AuditProblem::Unreadable => "the audit log is corrupt: some rows cannot be read",
-            AuditProblem::Incomplete => "the audit log lacks rows that no reachable node provides",
-        });
-        warnings.extend(audit.map(str::to_owned));
-        warnings
+        self.problems().map(|problem| problem.to_string()).collect()
     }
 }
 

@@ -14,7 +14,7 @@ pub(crate) fn announcement(name: &str) -> String {
 }
 
 fn parse_announcement(text: &str) -> Option<String> {
-    let encoded = text.split_whitespace().find_map(|word| word.strip_prefix("name="))?;
+    let encoded = super::value(text, "name")?;
     String::from_utf8(BASE64URL_NOPAD.decode(encoded.as_bytes()).ok()?).ok()
 }
 

@@ -72,6 +72,13 @@ impl FileError {
     }
 }
 
+pub(crate) fn remove_if_present(path: &Path) -> io::Result<()> {
+    match std::fs::remove_file(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
+}
+
 fn io_error<'a>(action: &'static str, path: &'a Path) -> impl Fn(io::Error) -> FileError + use<'a> {
     move |source| FileError::Io { action, path: path.to_owned(), source }
 }
@@ -110,11 +117,7 @@ fn read_limited(file: File, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>
 
 /// Creates a file with mode 0600 for writing, replacing any existing one.
 pub fn create_private_file(path: &Path) -> io::Result<File> {
-    match std::fs::remove_file(path) {
-        Ok(()) => {}
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => return Err(error),
-    }
+    remove_if_present(path)?;
     OpenOptions::new().write(true).create_new(true).mode(SECRET_FILE_MODE).open(path)
 }
 

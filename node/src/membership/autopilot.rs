@@ -64,11 +64,17 @@ impl LeaderJob for Autopilot {
         self.tracker.record(&answers, Instant::now(), |id| node.store().lag(id));
         let zone = leader_zone(node);
         let preferred = answers.iter().filter(|member| zone.is_some() && member.zone == zone);
-        let preferred = preferred.map(|member| member.id).collect();
-        // If the voters file cannot be read, no member is removed, and the cluster status reports the problem.
-        let surplus = DeclaredVoters::read(node).await.unwrap_or_default().surplus_nodes(&answers);
-        let unconfirmed = self.probe.unconfirmed(node, &record, &status.members, &answers).await;
-        let view = cluster_view(&status, &self.tracker, preferred, surplus, unconfirmed);
+        let preferred_leaders = preferred.map(|member| member.id).collect();
+        let view = ClusterView {
+            leader: status.node_id,
+            voters: status.voters.iter().copied().collect(),
+            preferred_leaders,
+            // If the voters file cannot be read, no member is removed, and the cluster status reports the problem.
+            surplus_nodes: DeclaredVoters::read(node).await.unwrap_or_default().surplus_nodes(&answers),
+            unconfirmed_addresses: self.probe.unconfirmed(node, &record, &status.members, &answers).await,
+            health: self.tracker.health(Instant::now()),
+            members: status.members,
+        };
         if let Some(step) = plan::next_step(&record, &view, &read_settings(node)) {
             // A leadership transfer pauses logins, so do not retry a failed one every second.
             if let Step::TransferLeadership(target) = step {
@@ -102,24 +108,6 @@ fn needs_reconciling(record: &NodesV1, status: &LocalStatus) -> bool {
         .map(|(id, _)| *id)
         .collect();
     !desired.iter().eq(status.members.keys()) || !desired.iter().eq(status.voters.iter())
-}
-
-fn cluster_view(
-    status: &LocalStatus,
-    tracker: &HealthTracker,
-    preferred_leaders: BTreeSet<u64>,
-    surplus: BTreeSet<u64>,
-    unconfirmed_addresses: BTreeSet<u64>,
-) -> ClusterView {
-    ClusterView {
-        leader: status.node_id,
-        voters: status.voters.iter().copied().collect(),
-        members: status.members.clone(),
-        health: tracker.health(Instant::now()),
-        preferred_leaders,
-        surplus_nodes: surplus,
-        unconfirmed_addresses,
-    }
 }
 
 fn leader_zone(node: &Node) -> Option<String> {

@@ -81,14 +81,12 @@ impl StartRequest {
 
     /// Removes a completed request.
     pub fn remove(data_dir: &Path) -> Result<(), FileError> {
-        let path = path(data_dir);
-        match std::fs::remove_file(&path) {
-            Err(source) if source.kind() != io::ErrorKind::NotFound => {
-                Err(FileError::Io { action: "remove", path, source })
-            }
-            _ => Ok(()),
-        }
+        remove_if_present(path(data_dir))
     }
+}
+
+fn remove_if_present(path: PathBuf) -> Result<(), FileError> {
+    secret_file::remove_if_present(&path).map_err(|source| FileError::Io { action: "remove", path, source })
 }
 
 /// Returns true if the data directory already belongs to a cluster.
@@ -109,14 +107,7 @@ pub fn read_refusal(data_dir: &Path) -> Option<String> {
 /// Saves or clears the rejection reason.
 pub(crate) fn record_refusal(data_dir: &Path, reason: Option<&str>) -> Result<(), FileError> {
     let path = refusal_path(data_dir);
-    let Some(reason) = reason else {
-        return match std::fs::remove_file(&path) {
-            Err(source) if source.kind() != io::ErrorKind::NotFound => {
-                Err(FileError::Io { action: "remove", path, source })
-            }
-            _ => Ok(()),
-        };
-    };
+    let Some(reason) = reason else { return remove_if_present(path) };
     secret_file::replace_secret(&path, reason.as_bytes())
 }
 

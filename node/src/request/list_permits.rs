@@ -8,6 +8,9 @@ use tessera_core::decision::facts::LongList;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
+use super::cause::Cause;
+use super::error::RunError;
+
 /// Maximum number of large token lists that may be built at the same time.
 const CONCURRENT_TOKEN_LISTS_MAX: usize = 1;
 /// Limit on concurrent searches that may return all users of a resolver. The limit is two so that a user search is not
@@ -19,10 +22,6 @@ const MAX_AUDIT_LOG_LISTS: usize = 1;
 /// because the help desk does not depend on them.
 const USER_LIST_TIMEOUT: Duration = Duration::from_secs(300);
 const ACQUIRE_TIMEOUT: Duration = Duration::from_secs(8);
-
-/// No permit became free within [`ACQUIRE_TIMEOUT`].
-#[derive(Debug)]
-pub(crate) struct NoPermit;
 
 #[derive(Debug)]
 pub(crate) struct ListLimiter {
@@ -81,7 +80,7 @@ impl ListPermits {
 
 impl ListLimiter {
     /// Waits for a permit, unless the request already holds one for this kind of list.
-    pub(crate) async fn acquire(&self, list: LongList, permits: &mut ListPermits) -> Result<(), NoPermit> {
+    pub(crate) async fn acquire(&self, list: LongList, permits: &mut ListPermits) -> Result<(), RunError> {
         let (slot, semaphore) = match list {
             LongList::Tokens => (&mut permits.tokens, &self.tokens),
             LongList::Users => (&mut permits.users, &self.users),
@@ -91,7 +90,7 @@ impl ListLimiter {
             let Ok(Ok(permit)) = timeout(self.acquire_timeout, Arc::clone(semaphore).acquire_owned()).await
             else {
                 tracing::warn!(?list, "rejected a large list request because another is in progress");
-                return Err(NoPermit);
+                return Err(RunError::Busy(Cause::Contention));
             };
             *slot = Some(permit);
             if list == LongList::Users {
@@ -114,7 +113,10 @@ mod tests {
         limiter.acquire(LongList::Tokens, &mut first).await.unwrap();
         limiter.acquire(LongList::Tokens, &mut first).await.unwrap();
         limiter.acquire(LongList::Users, &mut second).await.unwrap();
-        assert!(matches!(limiter.acquire(LongList::Tokens, &mut second).await, Err(NoPermit)));
+        assert!(matches!(
+            limiter.acquire(LongList::Tokens, &mut second).await,
+            Err(RunError::Busy(Cause::Contention))
+        ));
         limiter.acquire_timeout = ACQUIRE_TIMEOUT;
         let (permit, ()) =
             tokio::join!(limiter.acquire(LongList::Tokens, &mut second), async { drop(first) });

@@ -22,7 +22,7 @@ use tokio::time::{Instant, timeout};
 use super::job::{Evaluation, Job};
 use super::progress::{Asked, RequestState};
 use super::slow_questions::extra_time;
-use super::{Cause, ExternalServices, Replica, RunDefect, RunError, Runner, lazy_timeout_at};
+use super::{ExternalServices, Replica, RunDefect, RunError, Runner, lazy_timeout_at};
 use crate::keys::entropy;
 
 /// If fewer than this many questions are pending, an answer that could decide the login causes the request to be
@@ -184,8 +184,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
     /// Waiting for a permit does not count towards the deadline.
     async fn acquire_permit(&self, list: LongList, progress: &mut RequestState) -> Result<(), RunError> {
         let started = Instant::now();
-        let acquired = self.list_limiter.acquire(list, &mut progress.permits).await;
-        acquired.map_err(|_| RunError::Busy(Cause::Contention))?;
+        self.list_limiter.acquire(list, &mut progress.permits).await?;
         progress.deadline += started.elapsed();
         Ok(())
     }

@@ -180,24 +180,7 @@ impl NodeMetrics {
         let result = match answer {
             None => "no_time",
             Some(Answer::Unavailable(_) | Answer::ResolverFailed(_)) => "unavailable",
-            Some(
-                Answer::User(_)
-                | Answer::Users(_)
-                | Answer::TruncatedUsers(_)
-                | Answer::Roster(_)
-                | Answer::Verdict(_)
-                | Answer::PasswordRefused(_)
-                | Answer::PasswordCheckRefused(_)
-                | Answer::Loaded
-                | Answer::Hash(_)
-                | Answer::HashInspected(_)
-                | Answer::SigningKey(_)
-                | Answer::Yubico { .. }
-                | Answer::Remote(_)
-                | Answer::Groups(_)
-                | Answer::ResolverTested(_)
-                | Answer::ProviderTested(_),
-            ) => "answered",
+            Some(_) => "answered",
         };
         self.questions.with_label_values(&[kind, result]).inc();
         self.question_seconds.with_label_values(&[kind]).observe(elapsed.as_secs_f64());
