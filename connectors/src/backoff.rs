@@ -4,7 +4,7 @@
 //! A provider may be reachable from one node but not from another, so this state is not replicated.
 
 use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use tessera_core::time::UnixMillis;
 use tessera_core::time::backoff::Backoff as Rule;
@@ -31,9 +31,8 @@ impl Backoff {
         f(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner), now)
     }
 
-    /// Returns how much longer the server is blocked, or `None` if it may be used.
-    pub(crate) fn remaining_block_time(&self, server: &str, now: Instant) -> Option<Duration> {
-        self.with_state(now, |state, now| Some(duration_between(now, state.blocked_until(server, now)?)))
+    pub(crate) fn is_blocked(&self, server: &str, now: Instant) -> bool {
+        self.with_state(now, |state, now| state.blocked_until(server, now).is_some())
     }
 
     /// Returns the number of blocked servers.
@@ -46,17 +45,17 @@ impl Backoff {
     }
 }
 
-const fn duration_between(now: UnixMillis, until: UnixMillis) -> Duration {
-    Duration::from_millis(until.0.saturating_sub(now.0))
-}
-
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     impl Backoff {
         fn record_failure(&self, server: &str, now: Instant) -> Duration {
-            self.with_state(now, |state, now| duration_between(now, state.record_failure(server, now)))
+            self.with_state(now, |state, now| {
+                Duration::from_millis(state.record_failure(server, now).0 - now.0)
+            })
         }
     }
 
@@ -65,10 +64,10 @@ mod tests {
         let (backoff, mut now) = (Backoff::default(), Instant::now());
         for seconds in [60, 90, 150, 270, 510, 990, 1950, 3870, 7710, 7710] {
             let time = Duration::from_secs(seconds);
-            assert_eq!(backoff.remaining_block_time("a", now), None);
+            assert!(!backoff.is_blocked("a", now));
             assert_eq!(backoff.record_failure("a", now), time);
-            assert_eq!(backoff.remaining_block_time("a", now), Some(time));
-            assert_eq!((backoff.remaining_block_time("b", now), backoff.count(now)), (None, 1));
+            assert!(backoff.is_blocked("a", now + time - Duration::from_millis(1)));
+            assert_eq!((backoff.is_blocked("b", now), backoff.count(now)), (false, 1));
             now += time;
             assert_eq!(backoff.count(now), 0);
         }
@@ -81,7 +80,7 @@ mod tests {
         let later = now + Duration::from_secs(20);
         assert_eq!(backoff.record_failure("a", later), Duration::from_secs(40));
         backoff.record_success("a");
-        assert_eq!(backoff.remaining_block_time("a", later), None);
+        assert!(!backoff.is_blocked("a", later));
         assert_eq!(backoff.record_failure("a", later), Duration::from_secs(60));
     }
 }

@@ -127,5 +127,5 @@ fn outcome_of(failure: &ProviderFailure) -> SendOutcome {
 }
 
 fn is_usable(provider: &ProviderName, backoff: &Backoff) -> bool {
-    backoff.remaining_block_time(provider.as_str(), Instant::now()).is_none()
+    !backoff.is_blocked(provider.as_str(), Instant::now())
 }

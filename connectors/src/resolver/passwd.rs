@@ -288,17 +288,8 @@ struct CheckTimer {
 impl CheckTimer {
     /// Returns true for exactly one caller once the interval has elapsed.
     fn is_due(&self, now_ms: u64) -> bool {
-        let due_ms = self.next_check_ms.load(Ordering::Relaxed);
-        now_ms >= due_ms
-            && self
-                .next_check_ms
-                .compare_exchange(
-                    due_ms,
-                    now_ms.saturating_add(INTERVAL_MS),
-                    Ordering::Relaxed,
-                    Ordering::Relaxed,
-                )
-                .is_ok()
+        let postpone = |due_ms| (now_ms >= due_ms).then(|| now_ms.saturating_add(INTERVAL_MS));
+        self.next_check_ms.fetch_update(Ordering::Relaxed, Ordering::Relaxed, postpone).is_ok()
     }
 }
 
