@@ -263,6 +263,11 @@ impl Record {
         if let Self::Session(session) = self { Some((UserSession::SelfService(session), None)) } else { None }
     }
 
+    #[must_use]
+    pub fn into_token(self) -> Option<Arc<TokenV1>> {
+        if let Self::Token(token) = self { Some(token) } else { None }
+    }
+
     /// Returns the indexes the record belongs to while it is stored under `key`.
     #[must_use]
     pub fn indexes(&self, key: &Key) -> Vec<IndexKey> {

@@ -3,7 +3,7 @@
 pub mod txn;
 
 use self::txn::Revision;
-use crate::record::{FORMAT_LEVEL, IndexKey, Key, Record, TokenHead, UsageV1};
+use crate::record::{FORMAT_LEVEL, IndexKey, Key, Record, TokenHead, TokenV1, UsageV1};
 use crate::time::UnixMillis;
 use crate::user::Serial;
 use std::ops::ControlFlow;
@@ -52,13 +52,35 @@ pub trait StateRead {
         self.record(key).map_or(Revision(0), |slot| slot.revision)
     }
 
+    /// Returns a record without its metadata.
+    fn stored(&self, key: &Key) -> Option<Record> {
+        self.record(key).map(|slot| slot.record)
+    }
+
+    fn stored_token(&self, serial: &Serial) -> Option<Arc<TokenV1>> {
+        self.stored(&Key::Token(serial.clone()))?.into_token()
+    }
+
     /// Returns a token's usage, or the default if it has never been used.
     fn usage(&self, serial: &Serial) -> Arc<UsageV1> {
-        match self.record(&Key::Usage(serial.clone())).map(|slot| slot.record) {
+        match self.stored(&Key::Usage(serial.clone())) {
             Some(Record::Usage(usage)) => usage,
             _ => Arc::default(),
         }
     }
+}
+
+/// Returns the serials among an index's members.
+pub(crate) fn serials(keys: Vec<Key>) -> impl Iterator<Item = Serial> {
+    keys.into_iter().filter_map(|key| if let Key::Token(serial) = key { Some(serial) } else { None })
+}
+
+/// Loads the tokens among an index's members, one at a time.
+pub(crate) fn stored_tokens(
+    state: &dyn StateRead,
+    keys: Vec<Key>,
+) -> impl Iterator<Item = (Serial, Arc<TokenV1>)> {
+    serials(keys).filter_map(move |serial| state.stored_token(&serial).map(|token| (serial, token)))
 }
 
 /// Returns false during a rolling upgrade, in which a request that writes a new kind of record is refused.
@@ -70,7 +92,7 @@ pub fn is_level_current(state: &dyn StateRead) -> bool {
 /// Returns the level that all members support.
 #[must_use]
 pub fn level_of(state: &dyn StateRead) -> u32 {
-    match state.record(&Key::FormatLevel).map(|slot| slot.record) {
+    match state.stored(&Key::FormatLevel) {
         Some(Record::FormatLevel(level)) => level,
         _ => 1,
     }

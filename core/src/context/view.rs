@@ -14,8 +14,8 @@ use crate::policy::PolicySet;
 use crate::record::token_info::{self, FORWARD_SERIAL};
 use crate::record::{IndexKey, Key, Record, TokenTrustV1, TokenType, TokenV1, UsageV1};
 use crate::state::txn::{Dependency, Expectation, LARGE_TXN_BYTES_MAX, Revision, TXN_BYTES_MAX};
-use crate::state::{Slot, StateRead};
-use crate::user::Serial;
+use crate::state::{Slot, StateRead, serials};
+use crate::user::{Owner, Serial};
 
 /// A token's definition before and after a decision.
 #[derive(Clone, Debug)]
@@ -128,10 +128,18 @@ impl<'a> View<'a> {
     }
 
     pub fn token(&mut self, serial: &Serial) -> Option<Arc<TokenV1>> {
-        match self.get(&Key::Token(serial.clone())) {
-            Some(Record::Token(token)) => Some(token),
-            _ => None,
-        }
+        self.get(&Key::Token(serial.clone()))?.into_token()
+    }
+
+    /// Like [`Self::token`], ignoring pending writes.
+    pub(crate) fn committed_token(&mut self, serial: &Serial) -> Option<Arc<TokenV1>> {
+        self.read(&Key::Token(serial.clone()))?.record.into_token()
+    }
+
+    /// Returns the tokens that an account had before this request, with their pending writes.
+    pub(crate) fn owned_tokens(&mut self, owner: &Owner) -> impl Iterator<Item = (Serial, Arc<TokenV1>)> {
+        let keys = self.index(&IndexKey::TokensOfOwner(owner.clone()));
+        serials(keys).filter_map(move |serial| self.token(&serial).map(|token| (serial, token)))
     }
 
     /// Returns the token to which a `forward` token refers, whatever its state.
@@ -167,6 +175,17 @@ impl<'a> View<'a> {
         self.writes.insert(key, None);
     }
 
+    /// Deletes a record, but writes nothing if there is none.
+    pub(crate) fn delete_existing(&mut self, key: Key) {
+        if self.get(&key).is_some() {
+            self.delete(key);
+        }
+    }
+
+    pub(crate) fn delete_members(&mut self, index: &IndexKey) {
+        self.index(index).into_iter().for_each(|key| self.delete(key));
+    }
+
     /// Returns the underlying state, for lists and estimates. Reads are **not recorded**, so they never cause a
     /// conflict and must not affect correctness.
     #[must_use]
@@ -182,22 +201,13 @@ impl<'a> View<'a> {
     }
 
     pub(crate) fn token_changes(&self) -> Vec<TokenChange> {
-        let token = |record: Option<Record>| match record {
-            Some(Record::Token(token)) => Some(token),
-            _ => None,
-        };
         // Token keys sort first, so stop at the first key of another kind.
-        let written = self.writes.iter().map_while(|(key, record)| {
+        let changes = self.writes.iter().map_while(|(key, record)| {
             let Key::Token(serial) = key else { return None };
-            Some((key, serial, record))
+            let after = record.clone().and_then(Record::into_token);
+            Some(TokenChange { serial: serial.clone(), before: self.state.stored_token(serial), after })
         });
-        written
-            .map(|(key, serial, record)| TokenChange {
-                serial: serial.clone(),
-                before: token(self.state.record(key).map(|slot| slot.record)),
-                after: token(record.clone()),
-            })
-            .collect()
+        changes.collect()
     }
 
     /// Returns the keys of all pending writes and deletions.

@@ -10,9 +10,7 @@ use crate::upgrade::is_misread;
 /// Also refuses a change after which members would disagree on a record's meaning.
 pub(super) fn check_writes(view: &View<'_>) -> Result<(), Stop> {
     let state = view.untracked_state();
-    let becomes_misread = |key: &Key| {
-        is_misread(key, view.peek(key)) && !is_misread(key, state.record(key).map(|slot| slot.record))
-    };
+    let becomes_misread = |key: &Key| is_misread(key, view.peek(key)) && !is_misread(key, state.stored(key));
     if !is_level_current(state)
         && (view.written_keys().any(|key| key.is_new() || becomes_misread(key))
             || view.pending_records().any(|(_, record)| record.is_new()))

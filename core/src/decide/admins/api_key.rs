@@ -138,7 +138,7 @@ impl DeclareApiKey {
 
     #[must_use]
     pub fn is_stored(&self, state: &dyn StateRead) -> bool {
-        let stored = state.record(&Key::ApiKey(self.name.as_str().into())).map(|slot| slot.record);
+        let stored = state.stored(&Key::ApiKey(self.name.as_str().into()));
         matches!(stored, Some(Record::ApiKey(key)) if key.secret_hash == self.secret_hash
             && key.scopes.iter().map(|scope| &**scope).eq(&self.scopes))
     }
@@ -251,7 +251,7 @@ impl VerifiedApiKey {
     #[must_use]
     pub fn verify(state: &dyn StateRead, presented: &str, now: UnixMillis) -> Option<Self> {
         let (name, secret) = split(presented)?;
-        let Record::ApiKey(record) = state.record(&Key::ApiKey(AdminLogin::from(name)))?.record else {
+        let Record::ApiKey(record) = state.stored(&Key::ApiKey(AdminLogin::from(name)))? else {
             return None;
         };
         let valid = constant_time_eq(&hash(secret), &record.secret_hash)

@@ -56,7 +56,7 @@ fn has_ended(read: RecordReader<'_>, session: &AdminSession) -> bool {
 /// Returns true if the administrator was signed out after this session began.
 #[must_use]
 pub fn is_signed_out(state: &dyn StateRead, session: &AdminSession) -> bool {
-    has_ended(&mut |key| state.record(key).map(|slot| slot.record), session)
+    has_ended(&mut |key| state.stored(key), session)
 }
 
 /// Returns the timestamp for a sign-in or sign-out: normally the current time, but always later than the last sign-out,

@@ -13,6 +13,7 @@ use crate::policy::role::Holder;
 use crate::record::{AdminV1, IndexKey, Key, Record};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::secret::{Purpose, SecretText};
+use crate::state::serials;
 use crate::user::AdminLogin;
 use std::sync::Arc;
 
@@ -97,15 +98,12 @@ pub(crate) fn reject_common_password(parameter: &'static str, password: &SecretT
 pub(super) fn release_credentials(cx: &mut Context<'_>, login: &str) {
     let owner = local_account(login);
     cx.intent = TokenIntent::Removal;
-    for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
-        let Key::Token(serial) = key else { continue };
+    for serial in serials(cx.view.index(&IndexKey::TokensOfOwner(owner.clone()))) {
         change_token(cx, &serial, |token| (token.owner, token.active) = (None, false));
         cx.note(&format!("token {serial} disabled and unassigned"));
     }
     end_exceptions(cx, login);
-    for session in cx.view.index(&IndexKey::SessionsOfOwner(owner)) {
-        cx.view.delete(session);
-    }
+    cx.view.delete_members(&IndexKey::SessionsOfOwner(owner));
 }
 
 pub(super) fn set_audit_user(cx: &mut Context<'_>, login: &str) {

@@ -95,10 +95,7 @@ fn make_owner(cx: &mut Context<'_>, login: &str) -> Result<(), Stop> {
 
 /// Needs no precondition, because the period starts with a change to the account, which every sign-in reads.
 pub(crate) fn is_in_grace_period(cx: &Context<'_>, account: &Owner) -> bool {
-    let stored = || cx.view.untracked_state().record(&Key::AdminRecovery(account.user_id.as_str().into()));
+    let stored = || cx.view.untracked_state().stored(&Key::AdminRecovery(account.user_id.as_str().into()));
     is_local_admin_resolver(&account.resolver)
-        && awaits_first_token(
-            stored().map(|slot| slot.record).filter(|end| *end != FIRST_OWNER),
-            cx.facts.now,
-        )
+        && awaits_first_token(stored().filter(|end| *end != FIRST_OWNER), cx.facts.now)
 }

@@ -343,7 +343,7 @@ pub fn session_fingerprint(
         return Some(String::new());
     }
     let login = administrator.login.as_str();
-    let Record::Admin(admin) = state.record(&Key::Admin(Login::from(login)))?.record else { return None };
+    let Record::Admin(admin) = state.stored(&Key::Admin(Login::from(login)))? else { return None };
     let hash = keyring.open(Purpose::Administrator, login, &admin.password).ok()?;
     let fingerprint = hmac_sha256(key, &[b"standing", &hash]);
     Some(HEXLOWER.encode(fingerprint.first_chunk::<8>()?))

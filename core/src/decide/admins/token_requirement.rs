@@ -22,6 +22,7 @@ use crate::policy::role::Holder;
 use crate::policy::{Directory, Identity, PolicySet, Subject};
 use crate::record::{GroupV1, IndexKey, Key, PolicyV1, Record, TokenV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use crate::state::stored_tokens;
 use crate::time::UnixMillis;
 use crate::user::group::MatchEffect;
 use crate::user::{Owner, PolicyName, Serial, UserEntry};
@@ -99,9 +100,7 @@ pub(crate) fn exempt(cx: &mut Context<'_>, login: &str) {
 
 /// Ends both exceptions for a local account. A policy that also does something else stays.
 pub(super) fn end_exceptions(cx: &mut Context<'_>, login: &str) {
-    if cx.view.get(&Key::AdminRecovery(login.into())).is_some() {
-        cx.view.delete(Key::AdminRecovery(login.into()));
-    }
+    cx.view.delete_existing(Key::AdminRecovery(login.into()));
     let names = [login.to_owned(), format!("{login}@{ADMIN_REALM}"), condition(login)];
     for policy in cx.view.configuration().policies.iter() {
         if value(policy, &MFA_LOGIN) == Some(false)
@@ -124,8 +123,7 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
     let state = cx.view.untracked_state();
     accounts.retain(|account| {
         let stored = state.index(&IndexKey::TokensOfOwner(account.clone())).1;
-        let mut records = stored.iter().filter_map(|key| state.record(key));
-        !records.any(|slot| matches!(&slot.record, Record::Token(token) if is_admin_token(token)))
+        !stored_tokens(state, stored).any(|(_, token)| is_admin_token(&token))
     });
     for account in &accounts {
         end_exceptions(cx, account.user_id.as_str());

@@ -12,6 +12,7 @@ use crate::decide::messages::outbox::Trigger;
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
 use crate::record::{IndexKey, Key, Record, TokenV1, transaction_root};
+use crate::state::serials;
 use crate::token::challenge::store;
 use crate::token::{Attribute, Cooldown, NewChallenge};
 use crate::user::{Serial, TransactionId};
@@ -150,8 +151,7 @@ fn evict_excess(cx: &mut Context<'_>, target: &TokenToChallenge, auth: AuthConte
         None => vec![Key::Token(target.serial.clone())],
     };
     let mut open: BTreeMap<TransactionId, Vec<StoredChallenge>> = BTreeMap::new();
-    for key in tokens {
-        let Key::Token(serial) = key else { continue };
+    for serial in serials(tokens) {
         for stored in all_for_token(cx, &serial).into_iter().filter(|stored| stored.record.open) {
             open.entry(transaction_root(&stored.id)).or_default().push(stored);
         }

@@ -37,7 +37,7 @@ impl Request for ConfirmBackup {
 /// Returns when a backup of this cluster was last verified.
 #[must_use]
 pub fn last_backup(state: &dyn StateRead) -> Option<UnixMillis> {
-    if let Record::LastBackup(at) = state.record(&Key::LastBackup)?.record { Some(at) } else { None }
+    if let Record::LastBackup(at) = state.stored(&Key::LastBackup)? { Some(at) } else { None }
 }
 
 #[cfg(test)]

@@ -49,7 +49,7 @@ pub fn backup_nodes(
     let registry = super::node_registry::nodes(state);
     let was_outlived = |node: &u64| matches!(registry.nodes.get(node), Some(NodeEntry::Retired(at)) if Some(*at) < last_backup);
     let node_of = |key: &Key| {
-        let (Key::ApiKey(name), Record::ApiKey(record)) = (key, state.record(key)?.record) else {
+        let (Key::ApiKey(name), Record::ApiKey(record)) = (key, state.stored(key)?) else {
             return None;
         };
         let is_valid = !record.is_invalidated() && record.expires_at.is_none_or(|end| now < end);

@@ -81,7 +81,7 @@ pub struct AuditClusterCommand {
 /// Returns the node registry, which is empty until bootstrap has completed.
 #[must_use]
 pub fn nodes(state: &dyn StateRead) -> Arc<NodesV1> {
-    match state.record(&Key::Nodes).map(|slot| slot.record) {
+    match state.stored(&Key::Nodes) {
         Some(Record::Nodes(nodes)) => nodes,
         _ => Arc::default(),
     }

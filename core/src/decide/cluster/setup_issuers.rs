@@ -35,7 +35,7 @@ pub(super) enum IssuerStatus {
 /// Reports the setup tokens that were exchanged for the current keys, but whose nodes have not joined.
 #[must_use]
 pub fn keys_without_node(state: &dyn StateRead, now: UnixMillis) -> Vec<Finding> {
-    let Some(Record::SetupTokens(tokens)) = state.record(&Key::SetupTokens).map(|slot| slot.record) else {
+    let Some(Record::SetupTokens(tokens)) = state.stored(&Key::SetupTokens) else {
         return Vec::new();
     };
     let registry = node_registry::nodes(state);

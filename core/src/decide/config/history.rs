@@ -88,7 +88,7 @@ pub(super) fn extent(cx: &mut Context<'_>) -> ConfigHistoryV1 {
 
 /// The read needs no precondition: a change's content is fixed, and it is removed together with a write to the extent.
 pub(super) fn load(cx: &Context<'_>, version: u64) -> Result<Arc<ConfigChangeV1>, Refusal> {
-    match cx.view.untracked_state().record(&key(version)).map(|slot| slot.record) {
+    match cx.view.untracked_state().stored(&key(version)) {
         Some(Record::ConfigChange(change)) => Ok(change),
         _ => Err(Refusal::NotFound(format!("change {version} is not in the configuration history"))
             .about("version")),

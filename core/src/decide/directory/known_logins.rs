@@ -34,7 +34,7 @@ pub(crate) fn all_accounts_named(cx: &Context<'_>, login: &str) -> Vec<KnownAcco
     let read = |key: Key| {
         let source =
             if let Key::TokenTrust(serial) = &key { Key::Token(serial.clone()) } else { key.clone() };
-        let record = state.record(&source)?.record;
+        let record = state.stored(&source)?;
         if let Record::Token(token) = record {
             return Some(KnownAccount { owner: token.owner.clone()?, key, realms: token.realms.clone() });
         }

@@ -79,7 +79,7 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
     realms.remove(&RealmName::from(ADMIN_REALM));
     update(cx, |cx, history| {
         for key in cx.view.written_keys() {
-            match (key, cx.view.untracked_state().record(key).map(|slot| slot.record), cx.view.peek(key)) {
+            match (key, cx.view.untracked_state().stored(key), cx.view.peek(key)) {
                 // Roles add and remove the admin realm's resolvers, which do not replace each other.
                 (Key::Realm(name), Some(Record::Realm(before)), Some(Record::Realm(after)))
                     if realms.contains(name) =>

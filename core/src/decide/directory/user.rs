@@ -18,7 +18,7 @@ use crate::context::Context;
 use crate::decision::availability::Outage;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Identity;
-use crate::record::{IndexKey, Key, TokenV1};
+use crate::record::TokenV1;
 use crate::resolver::resolver_name::{ADMIN_REALM, is_active_directory, name_of};
 use crate::user::user_input::to_nfc;
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
@@ -371,9 +371,7 @@ pub fn realms_of(cx: &mut Context<'_>, owner: &Owner) -> Vec<RealmName> {
 pub fn tokens_of(cx: &mut Context<'_>, user: &KnownUser) -> Vec<Serial> {
     let mut serials = Vec::new();
     for owner in user.owners() {
-        for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
-            let Key::Token(serial) = key else { continue };
-            let Some(token) = cx.view.token(&serial) else { continue };
+        for (serial, token) in cx.view.owned_tokens(owner) {
             if token.is_valid_in(&user.realm) {
                 serials.push(serial);
             }

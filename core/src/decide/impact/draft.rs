@@ -43,8 +43,7 @@ impl<R: Request> Request for DraftChange<R> {
         };
         let reply = decision.reply?;
         let stored = state.index(&IndexKey::Configuration).1.into_iter();
-        let mut records: BTreeMap<_, _> =
-            stored.map(|key| (key.clone(), state.record(&key).map(|slot| slot.record))).collect();
+        let mut records: BTreeMap<_, _> = stored.map(|key| (key.clone(), state.stored(&key))).collect();
         records.extend(decision.txn.writes);
         let records = records.into_iter().filter_map(|(key, record)| Some((key, record?)));
         let after = Arc::new(Configuration::compile(state, before.revision, records, None));

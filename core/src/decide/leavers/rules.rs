@@ -10,7 +10,7 @@ use crate::decide::tokens::revocation::is_enrolled;
 use crate::decide::usage::idle::{IdlePeriod, stored_mark};
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
-use crate::record::{IndexKey, Key, LeaverMarkV1, LeaverReason, TokenHead, TokenType, TokenV1, UsageV1};
+use crate::record::{LeaverMarkV1, LeaverReason, TokenHead, TokenType, TokenV1, UsageV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::time::UnixMillis;
 use crate::user::{Owner, ResolverSpec, Serial, UserId};
@@ -181,9 +181,7 @@ fn change_for(
 ///
 /// A user without a lasting token in the same realms keeps the disabled one, which the help desk can enable again.
 fn is_dispensable(cx: &mut Context<'_>, owner: &Owner, token: &TokenV1) -> bool {
-    let keys = cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
-    let read = |key: &Key| if let Key::Token(serial) = key { cx.view.token(serial) } else { None };
-    let tokens: Vec<_> = keys.iter().filter_map(read).collect();
+    let tokens: Vec<_> = cx.view.owned_tokens(owner).map(|(_, token)| token).collect();
     let is_lasting = |other: &TokenV1| {
         other.active
             && is_enrolled(other)

@@ -32,9 +32,10 @@ use crate::policy::catalogue::enrollment::{
     IGNORE_AUTOASSIGNMENT_PIN,
 };
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, IndexKey, Key, Pin, Record, TokenType, TokenV1, UsageV1};
+use crate::record::{EntryPoint, IndexKey, Pin, TokenType, TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::settings::Settings;
+use crate::state::stored_tokens;
 use crate::token::{Attempt, Proof, Verification, autoassignment_query, is_accepted};
 use crate::user::{RealmName, Serial};
 
@@ -165,13 +166,9 @@ fn unassigned_tokens(
 ) -> Vec<(Serial, Arc<TokenV1>)> {
     let requested = check.local_token_type().map(TokenType::find);
     let mut found = Vec::new();
-    for key in cx.view.index(&IndexKey::TokensInRealm(realm.clone())) {
-        let Some(Record::Token(token)) = cx.view.untracked_state().record(&key).map(|slot| slot.record)
-        else {
-            continue;
-        };
+    let keys = cx.view.index(&IndexKey::TokensInRealm(realm.clone()));
+    for (serial, token) in stored_tokens(cx.view.untracked_state(), keys) {
         let is_match = requested.is_none_or(|requested| requested == Some(token.token_type));
-        let Key::Token(serial) = key else { continue };
         if token.owner.is_some() || !is_match || !is_eligible(token.token_type) {
             continue;
         }

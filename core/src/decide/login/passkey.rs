@@ -118,8 +118,8 @@ impl Ticket {
     }
 
     fn is_revoked(&self, cx: &Context<'_>) -> bool {
-        let slot = cx.view.untracked_state().record(&Key::Revocation(REVOCATION_NAME.into()));
-        let Some(Record::Revocation(revocation)) = slot.map(|slot| slot.record) else { return false };
+        let stored = cx.view.untracked_state().stored(&Key::Revocation(REVOCATION_NAME.into()));
+        let Some(Record::Revocation(revocation)) = stored else { return false };
         self.issued_at.plus_seconds(REVOCATION_SECONDS) < revocation.expires_at
     }
 

@@ -7,7 +7,8 @@ use crate::decide::stored::tokens::remove_token;
 use crate::decide::usage::limits::scope_paths;
 use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::PURGE_ROLLOUT_TOKEN;
-use crate::record::{IndexKey, InfoValue, Key, TokenV1};
+use crate::record::{IndexKey, InfoValue, TokenV1};
+use crate::state::serials;
 use crate::user::Serial;
 
 /// Deletes the owner's rollout tokens after a login with a regular token, if a policy requires it.
@@ -15,8 +16,7 @@ pub(crate) fn purge(cx: &mut Context<'_>, user: Option<&KnownUser>, used: &Token
     let Some(owner) = used.owner.as_ref().filter(|_| !is_rollout_token(used)) else { return Ok(()) };
     let mut token_count = 0_usize;
     let mut rollout_tokens = Vec::new();
-    for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
-        let Key::Token(serial) = key else { continue };
+    for serial in serials(cx.view.index(&IndexKey::TokensOfOwner(owner.clone()))) {
         token_count += 1;
         if cx.view.token(&serial).is_some_and(|token| is_rollout_token(&token)) {
             rollout_tokens.push(serial);

@@ -128,7 +128,7 @@ impl Request for PrepareNotices {
         let mut emails_left = cx.view.configuration().settings.notices_per_minute().div_ceil(60);
         let (mut batch, mut unavailable) = (Vec::new(), BTreeSet::new());
         for id in due_notices(state, cx.facts.now) {
-            let Some(Record::Notice(notice)) = state.record(&id.0).map(|slot| slot.record) else { continue };
+            let Some(Record::Notice(notice)) = state.stored(&id.0) else { continue };
             let email = match prepare(cx, &notice, &mut unavailable) {
                 Err(Stop::Refuse(refusal)) => Err(NoticeResult::Deferred(refusal.to_string())),
                 email => email?.ok_or(NoticeResult::Skipped),

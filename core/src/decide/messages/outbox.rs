@@ -297,7 +297,7 @@ pub fn unclaimed_messages(
         return Vec::new();
     }
     let (_, keys) = state.index(&IndexKey::Outbox);
-    let is_free = |key: &Key| match state.record(key).map(|slot| slot.record) {
+    let is_free = |key: &Key| match state.stored(key) {
         Some(Record::Message(message)) => message.claimed_until <= now,
         Some(_) | None => false,
     };

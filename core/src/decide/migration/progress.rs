@@ -141,10 +141,7 @@ impl Request for ListChanges {
 
 fn token_change(cx: &Context<'_>, serial: Serial) -> Result<TokenChange, Stop> {
     let state = cx.view.untracked_state();
-    let record = |key: Key| state.record(&key).map(|slot| slot.record);
-    let token =
-        if let Some(Record::Token(token)) = record(Key::Token(serial.clone())) { Some(token) } else { None };
-    let baseline = record(Key::MigratedToken(serial.clone()));
+    let (token, baseline) = (state.stored_token(&serial), state.stored(&Key::MigratedToken(serial.clone())));
     let changed = match (&token, &baseline) {
         (Some(token), Some(Record::MigratedToken(baseline))) => {
             FieldReader { keyring: cx.facts.keyring, serial: &serial }.local_changes(baseline, token)?

@@ -49,7 +49,7 @@ pub struct KeySchedule {
 impl SigningKeys {
     #[must_use]
     pub fn of(state: &dyn StateRead) -> Self {
-        Self::from_record(state.record(&Key::SigningKeys).map(|slot| slot.record))
+        Self::from_record(state.stored(&Key::SigningKeys))
     }
 
     fn read(cx: &mut Context<'_>) -> Self {

@@ -13,7 +13,7 @@ use crate::decide::directory::subject::{self, hash_name};
 use crate::decide::directory::user::realms_of;
 use crate::decide::tokens::ownership;
 use crate::record::{DepartureV1, IndexKey, Key, Recognition, Record};
-use crate::state::StateRead;
+use crate::state::{StateRead, serials};
 use crate::user::{Owner, RealmName, Serial, UserEntry};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub struct Suspension {
 }
 
 pub(crate) fn stored(state: &dyn StateRead, serial: &Serial) -> Option<Arc<DepartureV1>> {
-    let record = state.record(&Key::Departure(serial.clone()))?.record;
+    let record = state.stored(&Key::Departure(serial.clone()))?;
     if let Record::Departure(departure) = record { Some(departure) } else { None }
 }
 
@@ -34,8 +34,7 @@ pub(crate) fn stored(state: &dyn StateRead, serial: &Serial) -> Option<Arc<Depar
 pub(crate) fn record(cx: &mut Context<'_>, owner: &Owner, last: Option<&UserEntry>) -> usize {
     subject::follow_departure(cx, owner);
     let (state, mut count) = (cx.view.untracked_state(), 0);
-    for key in state.index(&IndexKey::TokensOfOwner(owner.clone())).1 {
-        let Key::Token(serial) = key else { continue };
+    for serial in serials(state.index(&IndexKey::TokensOfOwner(owner.clone())).1) {
         // An earlier record is that of the token's real owner.
         if stored(state, &serial).is_some() {
             continue;
@@ -94,15 +93,14 @@ fn other_login(cx: &Context<'_>, serial: &Serial, holder: &UserEntry) -> Option<
     // A record that expires is that of a previous owner.
     let record = cx.view.stored_trust(serial).filter(|record| record.expires_at.is_none())?;
     let login = record.login.as_deref().filter(|login| !holder.has_login(login))?;
-    let Record::Token(token) = cx.view.peek(&Key::Token(serial.clone()))? else { return None };
+    let token = cx.view.peek(&Key::Token(serial.clone()))?.into_token()?;
     has_changed_hands(cx, token.owner.as_ref()?, login, holder).then(|| login.into())
 }
 
 /// Keeps the tokens of an account that is about to move as they are, whether or not its new ID is permanent.
 pub(crate) fn prepare_move(cx: &mut Context<'_>, account: &Owner, holder: &UserEntry) {
     let state = cx.view.untracked_state();
-    for key in state.index(&IndexKey::TokensOfOwner(account.clone())).1 {
-        let Key::Token(serial) = key else { continue };
+    for serial in serials(state.index(&IndexKey::TokensOfOwner(account.clone())).1) {
         if stored(state, &serial).is_some_and(|left| !is_back(&left, holder)) {
             continue;
         }

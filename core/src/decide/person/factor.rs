@@ -6,10 +6,9 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::record::{
-    IndexKey, Key, PAIRING_STATE_KEY, Record, TokenHead, TokenType, TokenV1, UNVERIFIED_KEY, WAS_PAIRED_KEY,
-    token_info,
+    IndexKey, PAIRING_STATE_KEY, TokenHead, TokenType, TokenV1, UNVERIFIED_KEY, WAS_PAIRED_KEY, token_info,
 };
-use crate::state::StateRead;
+use crate::state::{StateRead, stored_tokens};
 use crate::user::{Owner, Serial};
 
 /// Pairing state in which a token cannot be paired until it is enabled or unpaired. Types without pairing states get an
@@ -43,8 +42,7 @@ pub(crate) fn awaits_setup(token: &TokenV1) -> bool {
 /// [`awaits_setup`] for a scan of the stored tokens.
 pub(crate) fn stored_awaits_setup(state: &dyn StateRead, serial: &str, token: &TokenHead<'_>) -> bool {
     head_awaits_setup(token, || {
-        let record = state.record(&Key::Token(serial.into())).map(|slot| slot.record);
-        matches!(record, Some(Record::Token(token)) if !has_completed_enrollment(&token))
+        state.stored_token(&serial.into()).is_some_and(|token| !has_completed_enrollment(&token))
     })
 }
 
@@ -60,27 +58,12 @@ pub(crate) fn is_factor(token: &TokenV1) -> bool {
 
 /// Returns an account's tokens in all realms, except those whose enrollment awaits verification.
 pub(crate) fn confirmed_tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Serial, Arc<TokenV1>)> {
-    let keys = cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
-    let read = |key| {
-        let Key::Token(serial) = key else { return None };
-        cx.view
-            .token(&serial)
-            .filter(|token| !token.info.contains_key(UNVERIFIED_KEY))
-            .map(|token| (serial, token))
-    };
-    keys.into_iter().filter_map(read).collect()
+    cx.view.owned_tokens(owner).filter(|(_, token)| !token.info.contains_key(UNVERIFIED_KEY)).collect()
 }
 
 /// Returns the second factors that these accounts had before this request. Records no precondition.
 pub(crate) fn stored_factors(cx: &Context<'_>, accounts: Vec<Owner>) -> BTreeMap<Serial, Arc<TokenV1>> {
     let state = cx.view.untracked_state();
-    let read = |key| match (state.record(&key)?.record, key) {
-        (Record::Token(token), Key::Token(serial)) if is_factor(&token) => Some((serial, token)),
-        _ => None,
-    };
-    accounts
-        .into_iter()
-        .flat_map(|account| state.index(&IndexKey::TokensOfOwner(account)).1)
-        .filter_map(read)
-        .collect()
+    let owned = |account| stored_tokens(state, state.index(&IndexKey::TokensOfOwner(account)).1);
+    accounts.into_iter().flat_map(owned).filter(|(_, token)| is_factor(token)).collect()
 }

@@ -87,10 +87,7 @@ pub(crate) fn move_accounts(
     moving.truncate(limit);
     // Clear all first, because one user's new ID can be another's old one.
     for (found, _) in &moving {
-        let key = Key::RequiredFactor(found.owner.key_text());
-        if cx.view.get(&key).is_some() {
-            cx.view.delete(key);
-        }
+        cx.view.delete_existing(Key::RequiredFactor(found.owner.key_text()));
     }
     for (found, account) in moving {
         merge(cx, &account, &found, &found.login);

@@ -30,7 +30,7 @@ fn unexpired(record: Option<Record>, now: UnixMillis) -> Vec<(LoginNetwork, Unix
 /// Returns a user's familiar networks with their expiry times, earliest first.
 #[must_use]
 pub fn networks(state: &dyn StateRead, owner: &Owner, now: UnixMillis) -> Vec<(LoginNetwork, UnixMillis)> {
-    unexpired(state.record(&key(owner)).map(|slot| slot.record), now)
+    unexpired(state.stored(&key(owner)), now)
 }
 
 /// Classifies the login's network for `owner`. Returns `None` if the login has no origin.

@@ -140,7 +140,7 @@ impl Bucket {
     fn load(cx: &Context<'_>, source: Source) -> Self {
         let number = u32::from_be_bytes(short_hash(&source.to_string())) % BUCKETS;
         let key = Key::SourceFailures(number.to_string().into());
-        let mut others = match cx.view.untracked_state().record(&key).map(|slot| slot.record) {
+        let mut others = match cx.view.untracked_state().stored(&key) {
             Some(Record::SourceFailures(stored)) => Arc::unwrap_or_clone(stored).sources,
             _ => Vec::new(),
         };

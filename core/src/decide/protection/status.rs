@@ -61,9 +61,8 @@ impl UnfamiliarAttempts {
         let failures = unfamiliar::load(cx, serial).filter(|failures| failures.total > 0)?;
         let is_locked = failures.is_locked(cx.view.token(serial)?.fail_count_max, cx.facts.now);
         // Untracked, because the counter changes constantly during an attack.
-        let counter = cx.view.untracked_state().record(&Key::LockedAttempts(serial.clone()));
-        let unchecked =
-            if let Some(Record::Counter(count)) = counter.map(|slot| slot.record) { count } else { 0 };
+        let counter = cx.view.untracked_state().stored(&Key::LockedAttempts(serial.clone()));
+        let unchecked = if let Some(Record::Counter(count)) = counter { count } else { 0 };
         Some(Self {
             serial: serial.clone(),
             attempts: unchecked.saturating_add(failures.total.into()),

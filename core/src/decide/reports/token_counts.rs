@@ -4,8 +4,8 @@ use crate::policy::NO_REALM;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
-use crate::record::{IndexKey, Key, OwnerHead, Record, TokenHead};
-use crate::state::StateRead;
+use crate::record::{IndexKey, OwnerHead, TokenHead};
+use crate::state::{StateRead, stored_tokens};
 use crate::user::{Owner, RealmName};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -151,11 +151,8 @@ pub(crate) fn for_each_token_in_realm(state: &dyn StateRead, realm: &RealmName, 
             }
         });
     }
-    for key in state.index(&IndexKey::TokensInRealm(realm.clone())).1 {
-        let record = state.record(&key).map(|slot| slot.record);
-        if let (Key::Token(serial), Some(Record::Token(token))) = (&key, record) {
-            visit(serial.as_str(), &TokenHead::from(&*token));
-        }
+    for (serial, token) in stored_tokens(state, state.index(&IndexKey::TokensInRealm(realm.clone())).1) {
+        visit(serial.as_str(), &TokenHead::from(&*token));
     }
 }
 

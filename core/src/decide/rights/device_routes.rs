@@ -7,7 +7,8 @@ use std::sync::Arc;
 use crate::context::Context;
 use crate::decide::otp_key::OtpKeys;
 use crate::record::token_info::{self, FORWARD_SERIAL};
-use crate::record::{IndexKey, Key, Record, TokenType, TokenV1};
+use crate::record::{IndexKey, Key, TokenType, TokenV1};
+use crate::state::{serials, stored_tokens};
 use crate::user::{Owner, Serial};
 
 /// An account with more tokens is not searched for duplicates, because enrolling them would take quadratic time.
@@ -28,11 +29,9 @@ impl ForwardTokens {
 
     fn load(cx: &mut Context<'_>) -> BTreeMap<Serial, Vec<Serial>> {
         let mut by_target: BTreeMap<Serial, Vec<Serial>> = BTreeMap::new();
-        for key in cx.view.index(&IndexKey::TokensOfType(TokenType::Forward)) {
-            if let Some(Record::Token(token)) = cx.view.untracked_state().record(&key).map(|slot| slot.record)
-                && let Some(target) = token_info::text(&token.info, FORWARD_SERIAL)
-                && let Key::Token(serial) = key
-            {
+        let keys = cx.view.index(&IndexKey::TokensOfType(TokenType::Forward));
+        for (serial, token) in stored_tokens(cx.view.untracked_state(), keys) {
+            if let Some(target) = token_info::text(&token.info, FORWARD_SERIAL) {
                 by_target.entry(target.into()).or_default().push(serial);
             }
         }
@@ -71,11 +70,10 @@ fn may_be_login(cx: &Context<'_>) -> bool {
 }
 
 fn peek_token(cx: &mut Context<'_>, serial: &Serial) -> Option<Arc<TokenV1>> {
-    let key = Key::Token(serial.clone());
-    if may_be_login(cx) || cx.view.is_written(&key) {
+    if may_be_login(cx) || cx.view.is_written(&Key::Token(serial.clone())) {
         return cx.view.token(serial);
     }
-    if let Record::Token(token) = cx.view.untracked_state().record(&key)?.record { Some(token) } else { None }
+    cx.view.untracked_state().stored_token(serial)
 }
 
 /// Returns a person's committed tokens. A globally unique ID identifies the person in all resolvers.
@@ -95,7 +93,5 @@ pub(crate) fn owned_serials(cx: &mut Context<'_>, owner: &Owner) -> Vec<Serial> 
             }
         }
     }
-    keys.into_iter()
-        .filter_map(|key| if let Key::Token(serial) = key { Some(serial) } else { None })
-        .collect()
+    serials(keys).collect()
 }

@@ -14,8 +14,9 @@ use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Holder, Role};
 use crate::policy::{Scope, Subject};
 use crate::record::token_info::{self, FORWARD_SERIAL};
-use crate::record::{IndexKey, Key, Record, TokenType};
+use crate::record::{IndexKey, TokenType};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::state::stored_tokens;
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry, UserId};
 
 /// Maximum number of individual user lookups per request. Each takes up to two of its `Question`s.
@@ -226,17 +227,12 @@ pub(crate) fn require_unprotected_tokens(cx: &mut Context<'_>, serials: &[Serial
     let mut owners = BTreeSet::new();
     for serial in serials {
         // Check both the stored owner and the owner that this request assigns.
-        if let Some(Record::Token(stored)) = cx.view.read(&Key::Token(serial.clone())).map(|slot| slot.record)
-        {
-            owners.extend(stored.owner.clone());
-        }
+        owners.extend(cx.view.committed_token(serial).and_then(|token| token.owner.clone()));
         owners.extend(cx.view.token(serial).and_then(|token| token.owner.clone()));
     }
     let targets: BTreeSet<&str> = serials.iter().map(Serial::as_str).collect();
-    for key in cx.view.index(&IndexKey::TokensOfType(TokenType::Forward)) {
-        if let Some(Record::Token(token)) = state.record(&key).map(|slot| slot.record)
-            && token_info::text(&token.info, FORWARD_SERIAL).is_some_and(|target| targets.contains(target))
-        {
+    for (_, token) in stored_tokens(state, cx.view.index(&IndexKey::TokensOfType(TokenType::Forward))) {
+        if token_info::text(&token.info, FORWARD_SERIAL).is_some_and(|target| targets.contains(target)) {
             owners.extend(token.owner.clone());
         }
     }

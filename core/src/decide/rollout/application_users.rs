@@ -10,8 +10,9 @@ use crate::context::Context;
 use crate::decide::directory::groups::is_listed_member;
 use crate::decide::login::application::has_pin;
 use crate::decision::Stop;
-use crate::record::{FirstFactor, GroupV1, IndexKey, Key, Record, TokenHead, UsageV1};
+use crate::record::{FirstFactor, GroupV1, TokenHead, TokenV1, UsageV1};
 use crate::resolver::roster::Freshness;
+use crate::user::Serial;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Enrollment {
@@ -51,12 +52,7 @@ pub(crate) fn count_enrolled(
 
 fn count(cx: &Context<'_>, users: &RealmUsers, application: &Application) -> Enrollment {
     let (state, now, groups) = (cx.view.untracked_state(), cx.facts.now, &application.record.groups);
-    let is_usable = |key: Key| {
-        let (Some(Record::Token(token)), Key::Token(serial)) =
-            (state.record(&key).map(|slot| slot.record), key)
-        else {
-            return false;
-        };
+    let is_usable = |(serial, token): (Serial, Arc<TokenV1>)| {
         let head = TokenHead::from(&*token);
         let mut usage = || UsageV1::clone(&state.usage(&serial));
         application.allows_method(token.token_type)
@@ -76,7 +72,7 @@ fn count(cx: &Context<'_>, users: &RealmUsers, application: &Application) -> Enr
         if !groups.is_empty() && !is_in(groups) {
             continue;
         }
-        let mut tokens = users.owners(user).flat_map(|owner| state.index(&IndexKey::TokensOfOwner(owner)).1);
+        let mut tokens = users.tokens_of(state, user);
         counts.members += 1;
         match status {
             UserStatus::NotEnrolled if user.email.trim().is_empty() => counts.without_email += 1,

@@ -252,9 +252,7 @@ impl Request for ShowInvitationJob {
             failures.extend(recipients.filter_map(|recipient| Some((recipient.login, recipient.failure?))));
         }
         let has_open_links = (0..job.chunk_count()).any(|index| {
-            let Some(Record::InvitationRecipients(chunk)) =
-                state.record(&chunk_key(job.id, index)).map(|slot| slot.record)
-            else {
+            let Some(Record::InvitationRecipients(chunk)) = state.stored(&chunk_key(job.id, index)) else {
                 return false;
             };
             chunk

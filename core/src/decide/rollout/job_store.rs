@@ -68,8 +68,8 @@ pub(super) fn save_progress(cx: &mut Context<'_>, mut job: InvitationJobV1, chun
             break;
         }
         // Chunks change only together with their job, which is already a precondition.
-        let other = cx.view.untracked_state().record(&chunk_key(job.id, index));
-        if let Some(Record::InvitationRecipients(other)) = other.map(|slot| slot.record) {
+        let other = cx.view.untracked_state().stored(&chunk_key(job.id, index));
+        if let Some(Record::InvitationRecipients(other)) = other {
             next = next.into_iter().chain(job.first_round(&other).map(|round| (round, index))).min();
         }
     }

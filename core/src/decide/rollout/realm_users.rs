@@ -13,11 +13,12 @@ use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::decision::facts::LongList;
 use crate::policy::catalogue::admin;
-use crate::record::{DepartureV1, Key, OwnerHead, Record, SessionStage, TokenHead};
+use crate::record::{DepartureV1, IndexKey, Key, OwnerHead, Record, SessionStage, TokenHead, TokenV1};
 use crate::resolver::resolver_name::name_of;
 use crate::resolver::roster::{Freshness, Roster, RosterUser};
+use crate::state::{StateRead, stored_tokens};
 use crate::time::UnixMillis;
-use crate::user::{Owner, RealmName, ResolverSpec};
+use crate::user::{Owner, RealmName, ResolverSpec, Serial};
 
 /// The users of one resolver in a realm.
 struct Source {
@@ -190,6 +191,16 @@ impl RealmUsers {
     pub(super) fn owners(&self, user: &RosterUser) -> impl Iterator<Item = Owner> {
         let sources = self.sources.iter().filter(|source| source.position_of(user).is_some());
         sources.map(|source| Owner { resolver: source.spec.clone(), user_id: user.user_id.clone() })
+    }
+
+    /// Returns the tokens of all these accounts, in any realm.
+    pub(super) fn tokens_of(
+        &self,
+        state: &dyn StateRead,
+        user: &RosterUser,
+    ) -> impl Iterator<Item = (Serial, Arc<TokenV1>)> {
+        self.owners(user)
+            .flat_map(move |owner| stored_tokens(state, state.index(&IndexKey::TokensOfOwner(owner)).1))
     }
 
     /// Returns the users that match the search and, unless `group` is empty, belong to that group.

@@ -10,7 +10,7 @@ use crate::decide::directory::roster_search::check_length;
 use crate::decide::rights::{granted_realms, permission_denied, require_realm};
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{IndexKey, Key, Record, TokenHead, TokenType, UsageV1};
+use crate::record::{TokenHead, TokenType, UsageV1};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::resolver::roster::{Freshness, RosterUser};
 use crate::settings::LastAccess;
@@ -154,12 +154,7 @@ fn row(cx: &Context<'_>, users: &RealmUsers, user: &RosterUser, status: Option<U
         return row;
     }
     let state = cx.view.untracked_state();
-    for key in users.owners(user).flat_map(|owner| state.index(&IndexKey::TokensOfOwner(owner)).1) {
-        let (Some(Record::Token(token)), Key::Token(serial)) =
-            (state.record(&key).map(|slot| slot.record), key)
-        else {
-            continue;
-        };
+    for (serial, token) in users.tokens_of(state, user) {
         let (head, usage) = (TokenHead::from(&*token), state.usage(&serial));
         let status = UserStatus::from_token(
             state,

@@ -30,10 +30,7 @@ pub(crate) fn set_secret(cx: &mut Context<'_>, key: &str, value: &str) -> Result
 }
 
 pub(crate) fn remove_setting(cx: &mut Context<'_>, key: &str) {
-    let key = Key::Setting(SettingKey::from(key));
-    if cx.view.get(&key).is_some() {
-        cx.view.delete(key);
-    }
+    cx.view.delete_existing(Key::Setting(SettingKey::from(key)));
 }
 
 /// Updates the configuration's last-modified timestamp, which monitoring reports.

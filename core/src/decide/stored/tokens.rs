@@ -8,12 +8,8 @@ use crate::user::Serial;
 
 /// Removes a token, its usage record and its challenges.
 pub(crate) fn remove_token(cx: &mut Context<'_>, serial: &Serial) {
-    for challenge in cx.view.index(&IndexKey::ChallengesOfToken(serial.clone())) {
-        cx.view.delete(challenge);
-    }
-    if cx.view.get(&Key::Usage(serial.clone())).is_some() {
-        cx.view.delete(Key::Usage(serial.clone()));
-    }
+    cx.view.delete_members(&IndexKey::ChallengesOfToken(serial.clone()));
+    cx.view.delete_existing(Key::Usage(serial.clone()));
     unfamiliar::clear(cx, serial);
     cx.view.delete(Key::Token(serial.clone()));
 }

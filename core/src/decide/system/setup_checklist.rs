@@ -4,9 +4,9 @@ use super::doctor::policies::active_policies;
 use super::doctor::tokens::is_second_factor;
 use super::self_enrollment::allows_enrollment;
 use crate::configuration::Configuration;
-use crate::record::{Channel, IndexKey, Key, Record};
+use crate::record::{Channel, IndexKey, Key};
 use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::state::StateRead;
+use crate::state::{StateRead, stored_tokens};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SetupProgress {
@@ -24,17 +24,15 @@ impl SetupProgress {
     #[must_use]
     pub fn load(state: &dyn StateRead, configuration: &Configuration) -> Self {
         let Configuration { realms, settings, policies, providers, .. } = configuration;
-        let is_usable_token = |key: &Key| {
-            let record = state.record(key).map(|slot| slot.record);
-            matches!(record, Some(Record::Token(token)) if token.owner.is_some() && is_second_factor(&token))
-        };
+
         let (_, admin_tokens) = state.index(&IndexKey::TokensInRealm(ADMIN_REALM.into()));
         Self {
             has_user_realm: realms.keys().any(|realm| realm.as_str() != ADMIN_REALM),
             has_public_url: settings.selfservice_base_url().is_some(),
             has_mail_provider: providers.keys().any(|(channel, _)| *channel == Channel::Email),
             has_self_service: active_policies(policies).any(allows_enrollment),
-            has_admin_token: admin_tokens.iter().any(is_usable_token),
+            has_admin_token: stored_tokens(state, admin_tokens)
+                .any(|(_, token)| token.owner.is_some() && is_second_factor(&token)),
             has_application: configuration.all_applications().next().is_some(),
             has_backup: state.record(&Key::LastBackup).is_some(),
         }

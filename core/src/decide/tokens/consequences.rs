@@ -8,7 +8,8 @@ use crate::context::{Context, Request};
 use crate::decide::directory::known_logins::last_known_login;
 use crate::decide::rights::granted_realms;
 use crate::decision::Stop;
-use crate::record::{IndexKey, Key, Record, TokenV1};
+use crate::record::{IndexKey, TokenV1};
+use crate::state::serials;
 use crate::user::{Owner, Serial};
 
 /// Ignores tokens outside the caller's realms. Asks no resolver, so that it works for thousands of owners.
@@ -31,22 +32,21 @@ impl Request for FindConsequences {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Consequences, Stop> {
         let (granted, state) = (granted_realms(cx, &[])?, cx.view.untracked_state());
-        let read = |key: &Key| {
-            let Record::Token(token) = state.record(key)?.record else { return None };
-            granted.covers_token(&token).then_some(token)
-        };
+        let read = |serial: &Serial| state.stored_token(serial).filter(|token| granted.covers_token(token));
         let (mut found, mut remaining) = (Consequences::default(), BTreeMap::new());
         for serial in &self.0 {
-            let Some(token) = read(&Key::Token(serial.clone())) else { continue };
+            let Some(token) = read(serial) else { continue };
             found.open_invitations += usize::from(open_invitation(cx, serial).is_some());
             if is_lost(&token) || is_pending(&token) {
                 found.kept_disabled.insert(serial.clone());
             }
             let Some(owner) = token.owner.as_ref().filter(|_| token.active) else { continue };
             let others: &Vec<_> = remaining.entry(owner.clone()).or_insert_with(|| {
-                let (_, mut keys) = state.index(&IndexKey::TokensOfOwner(owner.clone()));
-                keys.retain(|key| !matches!(key, Key::Token(other) if self.0.contains(other)));
-                keys.iter().filter_map(read).collect::<Vec<_>>()
+                let owned = serials(state.index(&IndexKey::TokensOfOwner(owner.clone())).1);
+                owned
+                    .filter(|other| !self.0.contains(other))
+                    .filter_map(|other| read(&other))
+                    .collect::<Vec<_>>()
             });
             if !others.iter().any(|other| can_replace(other, &token)) {
                 found.dependent_users.insert(owner.clone(), last_known_login(cx, serial));

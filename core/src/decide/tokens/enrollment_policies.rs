@@ -15,10 +15,10 @@ use crate::policy::catalogue::enrollment::{
     max_token_action_for_type,
 };
 use crate::policy::value::ActionValue;
-use crate::record::{IndexKey, Key, Pin, Record, TokenType, TokenV1};
+use crate::record::{IndexKey, Pin, TokenType, TokenV1};
 use crate::resolver::resolver_name::name_of;
 use crate::secret::{SecretText, random};
-use crate::state::StateRead;
+use crate::state::serials;
 use crate::user::{RealmName, Serial};
 
 /// In realms with up to this many tokens, every counted token is recorded as a transaction precondition.
@@ -114,12 +114,8 @@ pub(crate) fn check_owner_limits(
         return Ok(());
     }
     let mut all = incoming.clone();
-    for key in cx.view.index(&IndexKey::TokensOfOwner(user.owner.clone())) {
-        let Key::Token(serial) = key else { continue };
-        if let Some(token) = cx.view.token(&serial).filter(|token| token.owner.is_some()) {
-            all.insert(serial, token.token_type);
-        }
-    }
+    let owned = cx.view.owned_tokens(&user.owner).filter(|(_, token)| token.owner.is_some());
+    all.extend(owned.map(|(serial, token)| (serial, token.token_type)));
     let type_count = |token_type: &TokenType| all.values().filter(|other| *other == token_type).count();
     let types: BTreeMap<TokenType, usize> =
         incoming.values().map(|token_type| (*token_type, type_count(token_type))).collect();
@@ -195,24 +191,12 @@ pub(crate) fn count_active_tokens(
 ) -> usize {
     let members = cx.view.index(&IndexKey::TokensInRealm(realm.clone()));
     let exact = members.len() <= EXACT_COUNT_MAX;
-    let mut count = 0;
-    for key in members {
-        let Key::Token(serial) = &key else { continue };
-        if excluded.contains(serial) {
-            continue;
-        }
-        let active = if exact {
-            cx.view.token(serial).is_some_and(|token| token.active)
-        } else {
-            is_active(cx.view.untracked_state(), &key)
-        };
-        count += usize::from(active);
-    }
-    count
-}
-
-fn is_active(state: &dyn StateRead, key: &Key) -> bool {
-    matches!(state.record(key).map(|slot| slot.record), Some(Record::Token(token)) if token.active)
+    let is_active = |serial: &Serial| {
+        let token =
+            if exact { cx.view.token(serial) } else { cx.view.untracked_state().stored_token(serial) };
+        token.is_some_and(|token| token.active)
+    };
+    serials(members).filter(|serial| !excluded.contains(serial)).filter(is_active).count()
 }
 
 /// Returns a random PIN if a policy requires one. It overrides any PIN in the request.

@@ -14,7 +14,7 @@ use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::rights::{has_all_rights, protected_owners, require_permission_for_tokens, require_realm};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
-use crate::record::{Key, Record, TokenType, TokenV1, UsageV1};
+use crate::record::{TokenType, TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::settings::parse_duration;
 use crate::token::{Attempt, TokenError, Verification};
@@ -125,8 +125,7 @@ impl SerialByOtp {
                 return ControlFlow::Continue(());
             }
             let serial = Serial::from(serial);
-            let stored = state.record(&Key::Token(serial.clone())).map(|slot| slot.record);
-            if let Some(Record::Token(token)) = stored {
+            if let Some(token) = state.stored_token(&serial) {
                 // Ignore any auto-resync in progress. Otherwise the second OTP that the resync is waiting for would
                 // also match.
                 let usage = UsageV1 { auto_resync: None, ..usage() };

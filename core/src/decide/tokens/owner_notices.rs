@@ -149,7 +149,7 @@ fn new_lock(cx: &Context<'_>, (key, record): (&Key, &Record)) -> Option<Occurren
         _ => return None,
     };
     let (state, now) = (cx.view.untracked_state(), cx.facts.now);
-    let Record::Token(token) = state.record(&Key::Token(serial.clone()))?.record else { return None };
+    let token = state.stored_token(serial)?;
     let limit = token.fail_count_max;
     let is_locked = |record: &Record| {
         matches!(record, Record::Usage(usage) if Lock::from_usage(limit, usage, now) != Lock::Unlocked)

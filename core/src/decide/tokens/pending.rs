@@ -15,7 +15,7 @@ use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, app_labels, check_realm_limits};
 use crate::decision::{Refusal, Stop};
-use crate::record::{IndexKey, InfoValue, Key, Record, SessionStage, TokenType, TokenV1, token_info};
+use crate::record::{IndexKey, InfoValue, Record, SessionStage, TokenType, TokenV1, token_info};
 use crate::time::UnixMillis;
 use crate::token::init::Init;
 use crate::token::seed_text;
@@ -72,11 +72,11 @@ pub(super) fn open_invitation_with_expiry(
     serial: &Serial,
 ) -> Option<(Arc<TokenV1>, UnixMillis)> {
     let state = cx.view.untracked_state();
-    let Record::Token(token) = state.record(&Key::Token(serial.clone()))?.record else { return None };
+    let token = state.stored_token(serial)?;
     let owner = token.owner.as_ref().filter(|_| EnrollmentOrigin::Administrator.is_origin_of(&token))?;
     let (_, keys) = state.index(&IndexKey::SessionsOfOwner(owner.clone()));
     let expiry = keys.iter().find_map(|key| {
-        let Record::Session(link) = state.record(key)?.record else { return None };
+        let Record::Session(link) = state.stored(key)? else { return None };
         (link.enrolling_token.as_ref() == Some(serial) && cx.facts.now < link.expires_at)
             .then_some(link.expires_at)
     })?;

@@ -12,7 +12,7 @@ use crate::decide::rights::{granted_realms, require_permission_for_tokens};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{IndexKey, Key, Pin, TokenType};
+use crate::record::{Pin, TokenType};
 use crate::resolver::resolver_name::name_of;
 use crate::token::init::Init;
 use crate::user::{Serial, TransactionId};
@@ -59,14 +59,11 @@ impl Request for ReplaceByLink {
             ..Init::default()
         };
         // Lost tokens, including those of earlier losses, must not count towards the owner's token limit.
-        let mut uncounted = Vec::new();
-        for key in cx.view.index(&IndexKey::TokensOfOwner(owner.owner.clone())) {
-            if let Key::Token(other) = key
-                && cx.view.token(&other).is_some_and(|token| lost_device::is_lost(&token))
-            {
-                change_token(cx, &other, |token| token.owner = None);
-                uncounted.push(other);
-            }
+        let owned = cx.view.owned_tokens(&owner.owner);
+        let uncounted: Vec<_> =
+            owned.filter(|(_, token)| lost_device::is_lost(token)).map(|(other, _)| other).collect();
+        for other in &uncounted {
+            change_token(cx, other, |token| token.owner = None);
         }
         let invitation = Invite { token, send_email: true }.decide(cx)?;
         for other in &uncounted {

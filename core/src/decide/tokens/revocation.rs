@@ -23,6 +23,7 @@ use crate::decide::person::factor::PAIRING_WITHDRAWN;
 use crate::decision::Stop;
 use crate::record::token_info::FORWARD_SERIAL;
 use crate::record::{IndexKey, InfoValue, Key, PAIRING_STATE_KEY, Record, TokenType, TokenV1, token_info};
+use crate::state::stored_tokens;
 use crate::user::{Owner, Serial};
 
 #[derive(Default)]
@@ -84,9 +85,7 @@ pub(crate) fn is_enrolled(token: &TokenV1) -> bool {
 
 /// Prevents the owner from completing a token's enrollment.
 fn cancel_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
-    for challenge in cx.view.index(&IndexKey::ChallengesOfToken(serial.clone())) {
-        cx.view.delete(challenge);
-    }
+    cx.view.delete_members(&IndexKey::ChallengesOfToken(serial.clone()));
     let rules = token.token_type.rules();
     let mut stopped = token.clone();
     if rules.pending_state(&token.info).is_some() {
@@ -136,15 +135,6 @@ impl RevokedTokens {
     }
 }
 
-/// Reads a token without recording a precondition.
-fn stored_token(cx: &Context<'_>, key: Key) -> Option<(Serial, Arc<TokenV1>)> {
-    let (Record::Token(token), Key::Token(serial)) = (cx.view.untracked_state().record(&key)?.record, key)
-    else {
-        return None;
-    };
-    Some((serial, token))
-}
-
 /// Returns the active tokens that forward to any of `targets`. This read does not have to be recorded as a precondition
 /// of the transaction, because a token created concurrently has no sessions yet.
 fn forwarding_tokens(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Serial, Arc<TokenV1>)> {
@@ -156,7 +146,7 @@ fn forwarding_tokens(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Seria
             .is_some_and(|target| targets.contains(&Serial::from(target)))
     };
     let (_, keys) = cx.view.untracked_state().index(&IndexKey::TokensOfType(TokenType::Forward));
-    let tokens = keys.into_iter().filter_map(|key| stored_token(cx, key));
+    let tokens = stored_tokens(cx.view.untracked_state(), keys);
     tokens.filter(|(_, token)| token.active && forwards_to_target(token)).collect()
 }
 

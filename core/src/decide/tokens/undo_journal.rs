@@ -132,8 +132,8 @@ pub(crate) fn block_former_tokens(cx: &mut Context<'_>, owner: &Owner) {
     let operation = current_operation(cx);
     for key in cx.view.index(&IndexKey::UndoOfOwner(owner.clone())) {
         let Some(Record::Undo(entry)) = cx.view.get(&key) else { continue };
-        let stored = cx.view.read(&Key::Token(entry.serial.clone())).map(|slot| slot.record);
-        let is_owned = matches!(stored, Some(Record::Token(token)) if token.owner.as_ref() == Some(owner));
+        let stored = cx.view.committed_token(&entry.serial);
+        let is_owned = stored.is_some_and(|token| token.owner.as_ref() == Some(owner));
         if !is_owned && entry.status == UndoStatus::Restorable && entry.operation != operation {
             put(cx, UndoEntryV1 { status: UndoStatus::OwnerBlocked, ..Arc::unwrap_or_clone(entry) });
         }
@@ -274,7 +274,7 @@ pub(crate) fn move_accounts(
 ) {
     let state = cx.view.untracked_state();
     let moving = state.index(&IndexKey::Undo).1.into_iter().filter_map(|key| {
-        let Record::Undo(entry) = state.record(&key)?.record else { return None };
+        let Record::Undo(entry) = state.stored(&key)? else { return None };
         Some((key, new_owner(&entry.token)?))
     });
     for (key, owner) in moving.take(limit) {

@@ -13,8 +13,9 @@ use crate::decide::rights::{has_all_rights, protected_owners};
 use crate::decide::tokens::undo_journal::entries_of;
 use crate::decision::Stop;
 use crate::record::token_info::{self, FORWARD_SERIAL};
-use crate::record::{IndexKey, Record, TokenType, TokenV1, UndoEntryV1};
+use crate::record::{IndexKey, TokenType, TokenV1, UndoEntryV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
+use crate::state::stored_tokens;
 use crate::user::{Owner, Serial};
 
 pub(super) struct Eligibility<'a> {
@@ -109,9 +110,10 @@ pub(super) fn protected_serials(
             );
         }
     }
-    for key in cx.view.index(&IndexKey::TokensOfType(TokenType::Forward)) {
-        if let Some(Record::Token(token)) = cx.view.untracked_state().record(&key).map(|slot| slot.record)
-            && let Some(target) = token_info::text(&token.info, FORWARD_SERIAL).map(Serial::from)
+    for (_, token) in
+        stored_tokens(cx.view.untracked_state(), cx.view.index(&IndexKey::TokensOfType(TokenType::Forward)))
+    {
+        if let Some(target) = token_info::text(&token.info, FORWARD_SERIAL).map(Serial::from)
             && batch.contains(&target)
         {
             users.push((target, token.owner.clone()));

@@ -46,7 +46,7 @@ pub(crate) fn supersede_entries(cx: &mut Context<'_>) {
 fn journaled_serials(cx: &mut Context<'_>) -> BTreeSet<Serial> {
     let keys: Vec<Key> = cx.view.written_keys().filter(|key| matches!(key, Key::Undo(_))).cloned().collect();
     let state = cx.view.untracked_state();
-    let serial_of = |key: &Key| match (state.record(key).map(|slot| slot.record), cx.view.get(key)) {
+    let serial_of = |key: &Key| match (state.stored(key), cx.view.get(key)) {
         (None, Some(Record::Undo(entry))) | (Some(Record::Undo(entry)), None) => Some(entry.serial.clone()),
         _ => None,
     };

@@ -13,8 +13,9 @@ use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::TOKENCOUNT;
-use crate::record::{IndexKey, Key, TokenV1};
+use crate::record::{IndexKey, TokenV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
+use crate::state::serials;
 use crate::user::{Owner, RealmName, Serial};
 
 const CONCURRENT_LOOKUPS: usize = 16;
@@ -87,11 +88,9 @@ impl<'a> Limits<'a> {
         owner: &Owner,
         restored: &TokenV1,
     ) -> Result<bool, Stop> {
-        let keys = cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
-        let stored =
-            keys.iter().filter_map(|key| if let Key::Token(serial) = key { Some(serial) } else { None });
+        let stored: Vec<_> = serials(cx.view.index(&IndexKey::TokensOfOwner(owner.clone()))).collect();
         let (mut total, mut same_type) = (1, 1);
-        for serial in stored.filter(|serial| !self.batch.contains(*serial)).chain(self.batch) {
+        for serial in stored.iter().filter(|serial| !self.batch.contains(*serial)).chain(self.batch) {
             if let Some(token) = cx.view.token(serial).filter(|token| token.owner.as_ref() == Some(owner)) {
                 total += 1;
                 same_type += usize::from(token.token_type == restored.token_type);

@@ -10,14 +10,14 @@ use crate::time::UnixMillis;
 
 #[must_use]
 pub fn job_state(state: &dyn StateRead) -> Arc<LeaversV1> {
-    match state.record(&Key::Leavers).map(|slot| slot.record) {
+    match state.stored(&Key::Leavers) {
         Some(Record::Leavers(job)) => job,
         _ => Arc::default(),
     }
 }
 
 pub(crate) fn stored_mark(state: &dyn StateRead, serial: &str) -> Option<LeaverMarkV1> {
-    let Record::LeaverMark(mark) = state.record(&Key::LeaverMark(serial.into()))?.record else { return None };
+    let Record::LeaverMark(mark) = state.stored(&Key::LeaverMark(serial.into()))? else { return None };
     Some(mark)
 }
 

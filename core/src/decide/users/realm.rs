@@ -19,6 +19,7 @@ use crate::policy::catalogue::admin::MANAGE_TOKEN;
 use crate::record::{IndexKey, Key, RealmV1, Record};
 use crate::settings::DEFAULT_REALM;
 use crate::settings::user_lookup::first_resolver_key;
+use crate::state::serials;
 use crate::user::{RealmName, ResolverSpec};
 
 /// Deleting a realm holds a copy of all its tokens in memory, so larger realms are deleted one at a time.
@@ -212,8 +213,7 @@ impl Request for DelRealm {
         // A notice for each owner would not fit into the transaction.
         cx.notifies_owners = false;
         let (placeholder, mut disabled) = (placeholder_for(&name), 0_usize);
-        for key in cx.view.index(&members) {
-            let Key::Token(serial) = key else { continue };
+        for serial in serials(cx.view.index(&members)) {
             let Some(mut token) = cx.view.token(&serial).map(Arc::unwrap_or_clone) else { continue };
             token.realms.retain(|realm| *realm != name);
             granted.check_empty_realm_list(MANAGE_TOKEN.name, &token.realms)?;

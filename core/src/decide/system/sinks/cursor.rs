@@ -13,7 +13,7 @@ const MESSAGE_CHARS_MAX: usize = 500;
 /// Returns a sink's cursor. A restored cluster has none, so its sinks start at the first row of the new audit log.
 #[must_use]
 pub fn read(state: &dyn StateRead, name: &SinkName) -> Arc<SinkCursorV1> {
-    match state.record(&Key::SinkCursor(name.clone())).map(|slot| slot.record) {
+    match state.stored(&Key::SinkCursor(name.clone())) {
         Some(Record::SinkCursor(cursor)) => cursor,
         _ => Arc::default(),
     }
@@ -22,7 +22,7 @@ pub fn read(state: &dyn StateRead, name: &SinkName) -> Arc<SinkCursorV1> {
 /// Returns the framing to use, which is `Auto` only until a delivery has settled it.
 #[must_use]
 pub fn framing(state: &dyn StateRead, name: &SinkName, sink: &SinkV1) -> SinkFraming {
-    match state.record(&Key::SinkFraming(name.clone())).map(|slot| slot.record) {
+    match state.stored(&Key::SinkFraming(name.clone())) {
         Some(Record::SinkFraming(detected)) if sink.syslog.framing == SinkFraming::Auto => detected,
         _ => sink.syslog.framing,
     }

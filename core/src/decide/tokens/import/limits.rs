@@ -10,7 +10,7 @@ use crate::decide::tokens::enrollment_policies::{
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::TOKENCOUNT;
-use crate::record::{IndexKey, Key, TokenType};
+use crate::record::TokenType;
 use crate::user::{Owner, RealmName, Serial};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -134,12 +134,7 @@ impl<'a> Limits<'a> {
     ) -> Result<(), Stop> {
         if !self.tokens_by_owner.contains_key(owner) {
             let mut owned = OwnerTokens::default();
-            for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
-                let Key::Token(serial) = key else { continue };
-                if let Some(token) = cx.view.token(&serial) {
-                    owned.add(serial, token.token_type);
-                }
-            }
+            cx.view.owned_tokens(owner).for_each(|(serial, token)| owned.add(serial, token.token_type));
             for (serial, token_type) in
                 self.added_by_earlier_batches.tokens_by_owner.get(owner).into_iter().flatten()
             {

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::stored_token;
 use crate::context::Context;
 use crate::decide::admins::end_all_sessions::sign_out;
 use crate::decide::stored::sessions::{get_unexpired, list_by_owner, proof, update};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::tokens::pending::{EnrollmentOrigin, is_pending};
 use crate::record::{IndexKey, Key, SessionStage, SessionV1, TokenV1};
+use crate::state::stored_tokens;
 use crate::user::{Owner, Serial};
 
 /// Maximum number of "this user has no sessions" preconditions per transaction. The limit keeps the transaction small
@@ -100,10 +100,9 @@ fn sessions_of(cx: &mut Context<'_>, owner: &Owner, track_reads: bool) -> Vec<(K
 /// session record, so a concurrent enrollment already causes a conflict.
 fn discard_user_initiated_enrollments(cx: &mut Context<'_>, owner: &Owner, except: Option<&Serial>) {
     let is_own = |token: &TokenV1| is_pending(token) && !EnrollmentOrigin::Administrator.is_origin_of(token);
-    let (_, keys) = cx.view.untracked_state().index(&IndexKey::TokensOfOwner(owner.clone()));
-    for key in keys {
-        if let Some((serial, stored)) = stored_token(cx, key)
-            && is_own(&stored)
+    let state = cx.view.untracked_state();
+    for (serial, stored) in stored_tokens(state, state.index(&IndexKey::TokensOfOwner(owner.clone())).1) {
+        if is_own(&stored)
             && except != Some(&serial)
             && cx.view.token(&serial).is_some_and(|token| is_own(&token))
         {

@@ -18,6 +18,7 @@ use crate::decide::tokens::undo_journal;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{IndexKey, Key};
+use crate::state::serials;
 use crate::user::Owner;
 
 /// `admin/endsessions`: ends all of a user's sessions, including admin sessions. Tokens and helpdesk links keep
@@ -87,10 +88,7 @@ pub(crate) fn revoke_access(cx: &mut Context<'_>, user: &KnownUser) -> Result<()
         undo_journal::block_former_tokens(cx, owner);
         // `setrealm` may have opened them in another realm.
         for (serial, _) in confirmed_tokens(cx, owner) {
-            cx.view
-                .index(&IndexKey::ChallengesOfToken(serial))
-                .into_iter()
-                .for_each(|key| cx.view.delete(key));
+            cx.view.delete_members(&IndexKey::ChallengesOfToken(serial));
         }
     }
     discard(cx, user, &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login])
@@ -103,9 +101,8 @@ fn end_all_user_sessions(
 ) -> Result<SignOutSummary, Stop> {
     let owners: BTreeSet<Owner> = user.owners().cloned().collect();
     let owners = user_aliases::add_aliases(cx, owners)?;
-    let keys = owners.iter().flat_map(|owner| cx.view.index(&IndexKey::TokensOfOwner(owner.clone())));
-    let serials =
-        keys.filter_map(|key| if let Key::Token(serial) = key { Some(serial) } else { None }).collect();
-    clear_cached_logins(cx, &serials);
+    let owned = |owner: &Owner| serials(cx.view.index(&IndexKey::TokensOfOwner(owner.clone())));
+    let tokens = owners.iter().flat_map(owned).collect();
+    clear_cached_logins(cx, &tokens);
     Ok(end_sessions_of_users(cx, &owners, links))
 }
