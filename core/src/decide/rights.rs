@@ -15,6 +15,7 @@ pub(crate) mod token_effects;
 pub mod token_selection;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use self::token_selection::Selection;
 use super::policy_lookup::{PolicyTarget, subject};
@@ -259,6 +260,18 @@ pub(crate) fn require_permission_for_tokens(
         require_unprotected_tokens(cx, serials)?;
     }
     Ok(())
+}
+
+/// Returns a token on which the caller may perform `action`, and records it in the audit row.
+pub(crate) fn permitted_token(
+    cx: &mut Context<'_>,
+    action: &Action<bool>,
+    serial: &Serial,
+) -> Result<Arc<TokenV1>, Stop> {
+    require_permission_for_tokens(cx, action, std::slice::from_ref(serial))?;
+    let token = cx.existing_token(serial)?;
+    token_selection::audit_tokens(cx, std::slice::from_ref(serial))?;
+    Ok(token)
 }
 
 /// Requires permission on the target of a forwarding token, because wrong OTPs count against the target.

@@ -315,7 +315,7 @@ pub fn held_reservation(answers: &[(Question, Answer)]) -> Option<&Reservation> 
 }
 
 /// A page of the token list whose owner names have not been resolved yet.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SerialPage {
     pub serials: Vec<Serial>,
     /// The 1-based page number.

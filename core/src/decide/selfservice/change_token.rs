@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, TokenIntent};
 use crate::decide::directory::user::UserParams;
-use crate::decide::pin::store_device_pin;
+use crate::decide::pin::{store_device_pin, store_pin};
 use crate::decide::protection::{self, unfamiliar};
 use crate::decide::rights::token_selection::audit_serials;
 use crate::decide::selfservice::pin_rule::set_pin;
@@ -13,7 +13,6 @@ use crate::decide::selfservice::session::{SelfServiceAction, Session};
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
 use crate::decide::tokens::enroll::truncate_description;
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_realm_limits};
-use crate::decide::tokens::lifecycle::hashed_pin;
 use crate::decide::tokens::lost_device;
 use crate::decide::tokens::resync::Resync;
 use crate::decide::tokens::undo_journal;
@@ -167,7 +166,7 @@ impl ChangeToken {
                 clear_failures(cx, serial);
             }
             Change::Unassign(pin) => {
-                let pin = pin.as_ref().map(|pin| hashed_pin(cx, pin)).transpose()?;
+                let pin = pin.as_ref().map(|pin| store_pin(cx, serial, pin.expose(), false)).transpose()?;
                 change_token(cx, serial, |token| (token.owner, token.pin) = (None, pin.unwrap_or_default()));
                 clear_failures(cx, serial);
             }

@@ -10,7 +10,7 @@ use crate::decide::tokens::enroll::truncate_description;
 use crate::decide::tokens::enrollment_policies::EnrollmentScope;
 use crate::decide::tokens::find_by_otp::SerialByOtp;
 use crate::decide::tokens::lifecycle::check_assignment_limits;
-use crate::decide::tokens::pending::EnrollmentOrigin;
+use crate::decide::tokens::pending::{EnrollmentOrigin, discard};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::selfservice::{ASSIGN, GET_SERIAL};
 use crate::secret::SecretText;
@@ -41,11 +41,7 @@ impl SelfServiceAction for ClaimToken {
             return Err(Refusal::TokenAlreadyAssigned.into());
         }
         cx.audit.token_type = token.token_type.stored_name().into();
-        crate::decide::tokens::pending::discard(
-            cx,
-            user,
-            &[EnrollmentOrigin::Portal, EnrollmentOrigin::Login],
-        )?;
+        discard(cx, user, &[EnrollmentOrigin::Portal, EnrollmentOrigin::Login]);
         let (scope, realms) =
             (EnrollmentScope::new(cx, Some(user), &UserParams::default()), vec![user.realm.clone()]);
         check_assignment_limits(cx, &scope, std::slice::from_ref(&serial), &realms)?;

@@ -244,7 +244,7 @@ fn sanitize_params(cx: &mut Context<'_>, session: &Session, params: &Init) -> Re
     cx.audit.token_type = token_type.stored_name().into();
     session.require_permission(cx, &rights::enroll_action(token_type))?;
     session.require_recent_mfa(cx)?;
-    pending::discard(cx, &session.user, &[EnrollmentOrigin::Portal, EnrollmentOrigin::Login])?;
+    pending::discard(cx, &session.user, &[EnrollmentOrigin::Portal, EnrollmentOrigin::Login]);
     let mut init = Init {
         token_type: params.token_type,
         prefix: params.prefix,

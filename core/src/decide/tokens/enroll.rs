@@ -285,11 +285,7 @@ pub(crate) fn new_draft(
     settings: &Settings,
     now: UnixMillis,
 ) -> TokenDraft {
-    build_draft(serial, new_token(token_type, settings, now), UsageV1::default())
-}
-
-fn new_token(token_type: TokenType, settings: &Settings, now: UnixMillis) -> TokenV1 {
-    TokenV1 {
+    let token = TokenV1 {
         token_type,
         seed: None,
         pin: Pin::Unset,
@@ -304,7 +300,8 @@ fn new_token(token_type: TokenType, settings: &Settings, now: UnixMillis) -> Tok
         active: true,
         created_at: UnixMillis::from_seconds(now.seconds()),
         info: TokenInfo::new(),
-    }
+    };
+    build_draft(serial, token, UsageV1::default())
 }
 
 fn build_draft(serial: &Serial, token: TokenV1, usage: UsageV1) -> TokenDraft {

@@ -89,11 +89,7 @@ impl Request for Invite {
 
 /// Creates a pending token, which replaces the user's unfinished enrollments.
 pub(crate) fn prepare_token(cx: &mut Context<'_>, token: &Init, user: &KnownUser) -> Result<Serial, Stop> {
-    pending::discard(
-        cx,
-        user,
-        &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login],
-    )?;
+    pending::discard(cx, user, &EnrollmentOrigin::ALL);
     let serial = token.enroll_for_user(cx, user)?.serial;
     pending::mark_pending(cx, &serial, EnrollmentOrigin::Administrator, &[]);
     Ok(serial)

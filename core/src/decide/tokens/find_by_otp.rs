@@ -11,7 +11,7 @@ use crate::context::{Context, Request};
 use crate::decide::directory::is_deleted;
 use crate::decide::directory::{UserLookup, user_by_id};
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decide::rights::{has_all_rights, protected_owners, require_permission_for_tokens, require_realm};
+use crate::decide::rights::{has_all_rights, permitted_token, protected_owners, require_realm};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::record::{TokenType, TokenV1, UsageV1};
@@ -182,9 +182,7 @@ impl Request for TotpLookup {
         if window > LOOKUP_WINDOW_MAX {
             return Err(invalid("the search is limited to 31 days").into());
         }
-        require_permission_for_tokens(cx, &admin::TOTP_LOOKUP, std::slice::from_ref(&serial))?;
-        let token = cx.existing_token(&serial)?;
-        audit_tokens(cx, std::slice::from_ref(&serial))?;
+        let token = permitted_token(cx, &admin::TOTP_LOOKUP, &serial)?;
         let configuration = cx.view.configuration();
         let usage = cx.view.usage(&serial);
         let otp = token.token_type.rules().normalize_otp(otp.expose());

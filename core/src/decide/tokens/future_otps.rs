@@ -11,10 +11,8 @@ use std::sync::Arc;
 
 use crate::context::{Context, Request};
 use crate::decide::policy_lookup::{PolicyTarget, value};
-use crate::decide::rights::token_selection::{Selection, audit_tokens};
-use crate::decide::rights::{
-    require_permission_for_selection, require_permission_for_tokens, require_unprotected_tokens,
-};
+use crate::decide::rights::token_selection::Selection;
+use crate::decide::rights::{permitted_token, require_permission_for_selection, require_unprotected_tokens};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::record::{Pin, TokenV1};
@@ -114,9 +112,7 @@ impl Request for GetOtps {
         let requested = self.count.filter(|count| *count > 0);
         let requested =
             requested.ok_or_else(|| Refusal::Invalid("No count specified".to_owned()).about("count"))?;
-        require_permission_for_tokens(cx, &admin::GETOTP, std::slice::from_ref(&serial))?;
-        let token = cx.existing_token(&serial)?;
-        audit_tokens(cx, std::slice::from_ref(&serial))?;
+        let token = permitted_token(cx, &admin::GETOTP, &serial)?;
         let allowed = u32::try_from(otp_limit(cx, &token)?.max(0)).unwrap_or(u32::MAX);
         let values = future_otps(cx, &serial, &token, requested.min(allowed))?;
         cx.audit.success = true;

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use super::show::NO_USER_INFO;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
-use crate::decide::rights::require_permission_for_tokens;
-use crate::decide::rights::token_selection::audit_tokens;
+use crate::decide::rights::permitted_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::user::Serial;
@@ -25,9 +24,7 @@ impl Request for TokenOwner {
         let serial = Serial::from(
             serial.ok_or_else(|| Refusal::Invalid("the serial is missing".to_owned()).about("serial"))?,
         );
-        require_permission_for_tokens(cx, &admin::TOKEN_OWNER, std::slice::from_ref(&serial))?;
-        let token = cx.existing_token(&serial)?;
-        audit_tokens(cx, std::slice::from_ref(&serial))?;
+        let token = permitted_token(cx, &admin::TOKEN_OWNER, &serial)?;
         let attributes = match &token.owner {
             None => BTreeMap::new(),
             Some(owner) => match user_by_id(cx, owner)? {

@@ -4,6 +4,7 @@ use crate::decide::stored::message_quota::Quota;
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
 use crate::decision::{Refusal, Stop, required};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use super::enrollment_policies::{
     EnrollmentScope, PinStorage, check_enable_limits, check_owner_limits, check_realm_limits, random_pin,
@@ -19,15 +20,16 @@ use crate::context::{Context, Request, TokenIntent};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
 use crate::decide::person::{departure, required};
-use crate::decide::pin::store_device_pin;
+use crate::decide::pin::{store_device_pin, store_pin};
 use crate::decide::rights::token_selection::{
     ChangeCount, ChangesTokens, Selection, UserChange, audit_serials, audit_tokens,
 };
 use crate::decide::rights::{
-    require_permission_for_selection, require_permission_for_tokens, require_smart_card_access, require_user,
+    permitted_token, require_permission_for_selection, require_permission_for_tokens,
+    require_smart_card_access, require_user,
 };
 use crate::policy::catalogue::{Action, admin};
-use crate::record::{Pin, TokenType, TokenV1, UndoAction};
+use crate::record::{TokenType, TokenV1, UndoAction};
 use crate::secret::SecretText;
 use crate::token::init::CardPins;
 use crate::user::{RealmName, Serial};
@@ -138,17 +140,7 @@ fn to_serials(serials: &[String]) -> Vec<Serial> {
 }
 
 fn existing_serials(cx: &mut Context<'_>, serials: &[String]) -> Result<Vec<Serial>, Refusal> {
-    serials.iter().map(|serial| existing_token(cx, serial).map(|_| Serial::from(serial.as_str()))).collect()
-}
-
-fn existing_token(cx: &mut Context<'_>, serial: &str) -> Result<TokenV1, Refusal> {
-    match cx.view.token(&Serial::from(serial)) {
-        Some(token) => Ok(TokenV1::clone(&token)),
-        None => {
-            cx.audit.serial = serial.into();
-            Err(Refusal::UnknownSerial(serial.to_owned()))
-        }
-    }
+    to_serials(serials).into_iter().map(|serial| cx.existing_token(&serial).map(|_| serial)).collect()
 }
 
 impl ChangesTokens for SetActive {
@@ -179,7 +171,7 @@ impl Request for SetActive {
         if let Some(serial) = self.selection.exact_serial()
             && self.active
         {
-            existing_token(cx, serial)?;
+            cx.existing_token(&serial.into())?;
         }
         let mut serials = selected.serials;
         if self.active {
@@ -231,11 +223,6 @@ fn disable(token: &mut TokenV1) {
     token.active = false;
 }
 
-pub(crate) fn hashed_pin(cx: &mut Context<'_>, pin: &SecretText) -> Result<Pin, Stop> {
-    let salt = cx.random.bytes();
-    Ok(Pin::Hashed(cx.facts.keyring.hash_pin(pin.expose(), salt)?))
-}
-
 impl Request for Assign {
     /// The number of serials in the request.
     type Reply = u32;
@@ -263,10 +250,7 @@ impl Request for Assign {
         for serial in &serials {
             let given = random_pin(cx, &policy_scope)?.or_else(|| self.pin.clone());
             let storage = PinStorage { reversible: false, realms: &realms };
-            let pin = match given {
-                Some(pin) => Some(stored_pin(cx, &policy_scope, serial, &pin, storage)?),
-                None => None,
-            };
+            let pin = given.map(|pin| stored_pin(cx, &policy_scope, serial, &pin, storage)).transpose()?;
             change_token(cx, serial, |token| {
                 token.owner = owner.as_ref().map(|user| user.owner.clone());
                 token.realms.clone_from(&realms);
@@ -313,12 +297,9 @@ impl Request for Unassign {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let serial = required(self.serial.as_deref(), "serial")?;
-        require_permission_for_tokens(cx, &admin::UNASSIGN, &[Serial::from(serial)])?;
-        existing_token(cx, serial)?;
-        let serial = Serial::from(serial);
-        audit_tokens(cx, std::slice::from_ref(&serial))?;
-        let pin = self.pin.as_ref().map(|pin| hashed_pin(cx, pin)).transpose()?;
+        let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
+        permitted_token(cx, &admin::UNASSIGN, &serial)?;
+        let pin = self.pin.as_ref().map(|pin| store_pin(cx, &serial, pin.expose(), false)).transpose()?;
         change_token(cx, &serial, |token| {
             token.owner = None;
             token.pin = pin.unwrap_or_else(|| token.pin.clone());
@@ -356,29 +337,9 @@ impl Request for Reset {
 }
 
 /// Returns the permission specific to a token type's device PIN, if there is one.
-const fn device_pin_right(token_type: TokenType) -> Option<&'static Action<bool>> {
-    match token_type {
-        TokenType::Motp => Some(&admin::SET_MOTP_PIN),
-        TokenType::Ocra2 => Some(&admin::SET_OCRA_PIN),
-        TokenType::Hmac
-        | TokenType::Totp
-        | TokenType::Pw
-        | TokenType::Spass
-        | TokenType::Dpw
-        | TokenType::Yubikey
-        | TokenType::Forward
-        | TokenType::Yubico
-        | TokenType::Sms
-        | TokenType::Email
-        | TokenType::Voice
-        | TokenType::Remote
-        | TokenType::Radius
-        | TokenType::Fido2
-        | TokenType::U2f
-        | TokenType::Qr
-        | TokenType::Push
-        | TokenType::Tan => None,
-    }
+fn device_pin_right(token_type: TokenType) -> Option<&'static Action<bool>> {
+    let rights = [(TokenType::Motp, &admin::SET_MOTP_PIN), (TokenType::Ocra2, &admin::SET_OCRA_PIN)];
+    rights.into_iter().find_map(|(known, right)| (known == token_type).then_some(right))
 }
 
 fn has_smart_card_pins(token: &TokenV1) -> bool {
@@ -400,7 +361,7 @@ impl Request for SetPin {
                 None => require_smart_card_access(cx, &serial, &token)?,
             }
         }
-        let mut token = existing_token(cx, serial.as_str())?;
+        let mut token = Arc::unwrap_or_clone(cx.existing_token(&serial)?);
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         let user_pin = self.pins.user.as_ref();
         token.user_pin = Some(if token.token_type.rules().profile().has_device_pin {

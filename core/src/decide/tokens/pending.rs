@@ -44,6 +44,8 @@ pub(crate) enum EnrollmentOrigin {
 }
 
 impl EnrollmentOrigin {
+    pub(crate) const ALL: [Self; 3] = [Self::Portal, Self::Login, Self::Administrator];
+
     const fn name(self) -> &'static str {
         match self {
             Self::Portal => "portal",
@@ -84,23 +86,14 @@ pub(super) fn open_invitation_with_expiry(
 }
 
 /// Removes a user's unfinished enrollments with the given origins, along with their enrollment links.
-pub(crate) fn discard(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-    origins: &[EnrollmentOrigin],
-) -> Result<(), Stop> {
+pub(crate) fn discard(cx: &mut Context<'_>, user: &KnownUser, origins: &[EnrollmentOrigin]) {
+    let is_affected = |token: Arc<TokenV1>| origins.iter().any(|origin| origin.is_origin_of(&token));
     for serial in tokens_of(cx, user) {
-        if !cx
-            .view
-            .token(&serial)
-            .is_some_and(|token| origins.iter().any(|origin| origin.is_origin_of(&token)))
-        {
-            continue;
+        if cx.view.token(&serial).is_some_and(is_affected) {
+            remove_token(cx, &serial);
+            sessions::end_other_links(cx, &user.owner, &serial);
         }
-        remove_token(cx, &serial);
-        sessions::end_other_links(cx, &user.owner, &serial);
     }
-    Ok(())
 }
 
 /// Keeps a pending token's links valid when it moves to the same user ID in another resolver. With a different ID, the

@@ -244,9 +244,7 @@ impl SetProperties {
             return Err(Refusal::AmbiguousSerial(requested.to_owned()).into());
         }
         let serial = Serial::from(requested);
-        let Some(token) = cx.view.token(&serial) else {
-            return Err(Refusal::UnknownSerial(requested.to_owned()).into());
-        };
+        let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(requested.to_owned()))?;
         let (mut token, mut usage) = (TokenV1::clone(&token), UsageV1::clone(&cx.view.usage(&serial)));
         token
             .token_type
@@ -260,6 +258,10 @@ impl SetProperties {
 }
 
 fn apply(cx: &mut Context<'_>, serial: &Serial, change: &TokenProperty) -> Result<(), Stop> {
+    let mut set_info =
+        |key: &str, value| change_token(cx, serial, |token| drop(token.info.insert(key.into(), value)));
+    let (text, number) =
+        (|text: &str| InfoValue::Text(text.into()), |number: u32| InfoValue::Integer(number.into()));
     match change {
         TokenProperty::Pin(pin) => {
             let Some(token) = cx.view.token(serial) else { return Ok(()) };
@@ -275,64 +277,22 @@ fn apply(cx: &mut Context<'_>, serial: &Serial, change: &TokenProperty) -> Resul
         }
         // The caller handles this case, because it also has to rescale the counter.
         TokenProperty::TimeStep(_) => {}
-        TokenProperty::MaxFailCount(_)
-        | TokenProperty::SyncWindow(_)
-        | TokenProperty::Description(_)
-        | TokenProperty::CounterWindow(_)
-        | TokenProperty::OtpLen(_)
-        | TokenProperty::Hashlib(_)
-        | TokenProperty::TimeWindow(_)
-        | TokenProperty::CountAuthMax(_)
-        | TokenProperty::CountAuthSuccessMax(_)
-        | TokenProperty::ValidityPeriodStart(_)
-        | TokenProperty::ValidityPeriodEnd(_)
-        | TokenProperty::Phone(_) => change_token(cx, serial, |token| apply_property(token, change)),
+        TokenProperty::MaxFailCount(max) => change_token(cx, serial, |token| token.fail_count_max = *max),
+        TokenProperty::SyncWindow(size) => change_token(cx, serial, |token| token.sync_window = *size),
+        TokenProperty::CounterWindow(size) => change_token(cx, serial, |token| token.count_window = *size),
+        TokenProperty::OtpLen(digits) => change_token(cx, serial, |token| token.digits = *digits),
+        TokenProperty::Description(new) => {
+            change_token(cx, serial, |token| token.description = new.as_str().into());
+        }
+        TokenProperty::Hashlib(name) => set_info("hashlib", text(name)),
+        TokenProperty::TimeWindow(seconds) => set_info("timeWindow", number(*seconds)),
+        TokenProperty::CountAuthMax(max) => set_info("count_auth_max", number(*max)),
+        TokenProperty::CountAuthSuccessMax(max) => set_info("count_auth_success_max", number(*max)),
+        TokenProperty::ValidityPeriodStart(date) => set_info("validity_period_start", text(date)),
+        TokenProperty::ValidityPeriodEnd(date) => set_info("validity_period_end", text(date)),
+        TokenProperty::Phone(phone) => set_info("phone", text(phone)),
     }
     Ok(())
-}
-
-fn apply_property(token: &mut TokenV1, change: &TokenProperty) {
-    let (key, value) = match change {
-        TokenProperty::MaxFailCount(number) => {
-            token.fail_count_max = *number;
-            return;
-        }
-        TokenProperty::SyncWindow(number) => {
-            token.sync_window = *number;
-            return;
-        }
-        TokenProperty::CounterWindow(number) => {
-            token.count_window = *number;
-            return;
-        }
-        TokenProperty::OtpLen(number) => {
-            token.digits = *number;
-            return;
-        }
-        TokenProperty::Description(text) => {
-            token.description = text.as_str().into();
-            return;
-        }
-        TokenProperty::Hashlib(text) => ("hashlib", InfoValue::Text(text.as_str().into())),
-        TokenProperty::TimeWindow(number) => ("timeWindow", InfoValue::Integer(i64::from(*number))),
-        TokenProperty::CountAuthMax(number) => ("count_auth_max", InfoValue::Integer(i64::from(*number))),
-        TokenProperty::CountAuthSuccessMax(number) => {
-            ("count_auth_success_max", InfoValue::Integer(i64::from(*number)))
-        }
-        TokenProperty::ValidityPeriodStart(text) => {
-            ("validity_period_start", InfoValue::Text(text.as_str().into()))
-        }
-        TokenProperty::ValidityPeriodEnd(text) => {
-            ("validity_period_end", InfoValue::Text(text.as_str().into()))
-        }
-        TokenProperty::Phone(text) => ("phone", InfoValue::Text(text.as_str().into())),
-        TokenProperty::Pin(_)
-        | TokenProperty::TimeStep(_)
-        | TokenProperty::TimeShift(_)
-        | TokenProperty::CountAuth(_)
-        | TokenProperty::CountAuthSuccess(_) => return,
-    };
-    token.info.insert(key.into(), value);
 }
 
 fn update_usage(cx: &mut Context<'_>, serial: &Serial, change: impl FnOnce(&mut UsageV1)) {

@@ -158,60 +158,50 @@ impl ShowTokens {
         let realm = existing_realm.as_ref().map(RealmName::as_str).or(realm);
         let realms = self.restrict_realms(RealmFilter::parse(realm), &configuration, &granted)?;
         let owners = OwnerFilter::parse(cx, &self.user, &granted)?;
-        let page = match cached_page(cx) {
-            Some(page) => {
-                cx.outages.clone_from(&page.outages);
-                page
-            }
-            None => {
-                let (leavers, state) = (LeaverFilter::parse(cx, text)?, cx.view.untracked_state());
-                let text = TextFilter::parse(text.filter(|_| leavers.is_none()), &configuration);
-                let owner_hits: BTreeSet<OwnerHead<'_>> =
-                    self.matching_owners.iter().map(OwnerHead::from).collect();
-                let passes = |serial: &str, token: &TokenHead<'_>| {
-                    realms.matches_token(token)
-                        && owners.may_match(token)
-                        && self.matches_owner(token)
-                        && self.token_type.is_none_or(|requested| requested == token.token_type)
-                        && (text.matches_token(serial, token)
-                            || token.owner.is_some_and(|owner| owner_hits.contains(&owner)))
-                        && granted.covers_token_head(token)
-                        && leavers.is_none_or(|filter| filter.may_match(state, serial, token))
-                };
-                let orphans = match leavers {
-                    Some(filter @ (LeaverFilter::Orphaned | LeaverFilter::Suspended)) => {
-                        let owned = self.candidates(
-                            cx,
-                            &owners,
-                            (sort_by, usize::MAX),
-                            &passes,
-                            &mut GroupCounts::default(),
-                        );
-                        Some(leaver_filter::confirm(cx, filter, owned)?)
-                    }
-                    Some(LeaverFilter::Unused(_)) | None => None,
-                };
-                let passes = |serial: &str, token: &TokenHead<'_>| {
-                    orphans.as_ref().map_or_else(|| passes(serial, token), |orphans| orphans.contains(serial))
-                };
-                let needs_permit = use_permits && self.may_be_large(cx) && !cx.has_permit(LongList::Tokens);
-                let limit = if needs_permit { ROWS_MAX } else { usize::MAX };
-                let mut groups = GroupCounts::default();
-                let mut found = self.candidates(cx, &owners, (sort_by, limit), &passes, &mut groups);
-                if found.len() > limit {
-                    return Err(Stop::Ask(Question::ListPermit { list: LongList::Tokens, page: None }));
-                }
-                owners.retain_matching(cx, &mut found)?;
-                let page = self.page(cx, found.len())?;
-                let range = page.range(found.len());
-                let order = (sort_by, self.descending);
-                sorting::sort_page(&configuration, &mut found, order, range.clone());
-                let page = page.with_tokens(found.get(range).unwrap_or_default(), groups);
-                Arc::new(SerialPage { outages: cx.outages.clone(), ..page })
-            }
+        if let Some(page) = cached_page(cx) {
+            cx.outages.clone_from(&page.outages);
+            cx.audit.success = true;
+            return Ok(page);
+        }
+        let (leavers, state) = (LeaverFilter::parse(cx, text)?, cx.view.untracked_state());
+        let text = TextFilter::parse(text.filter(|_| leavers.is_none()), &configuration);
+        let owner_hits: BTreeSet<OwnerHead<'_>> = self.matching_owners.iter().map(OwnerHead::from).collect();
+        let passes = |serial: &str, token: &TokenHead<'_>| {
+            realms.matches_token(token)
+                && owners.may_match(token)
+                && self.matches_owner(token)
+                && self.token_type.is_none_or(|requested| requested == token.token_type)
+                && (text.matches_token(serial, token)
+                    || token.owner.is_some_and(|owner| owner_hits.contains(&owner)))
+                && granted.covers_token_head(token)
+                && leavers.is_none_or(|filter| filter.may_match(state, serial, token))
         };
+        let orphans = match leavers {
+            Some(filter @ (LeaverFilter::Orphaned | LeaverFilter::Suspended)) => {
+                let owned =
+                    self.candidates(cx, &owners, (sort_by, usize::MAX), &passes, &mut GroupCounts::default());
+                Some(leaver_filter::confirm(cx, filter, owned)?)
+            }
+            Some(LeaverFilter::Unused(_)) | None => None,
+        };
+        let passes = |serial: &str, token: &TokenHead<'_>| {
+            orphans.as_ref().map_or_else(|| passes(serial, token), |orphans| orphans.contains(serial))
+        };
+        let needs_permit = use_permits && self.may_be_large(cx) && !cx.has_permit(LongList::Tokens);
+        let limit = if needs_permit { ROWS_MAX } else { usize::MAX };
+        let mut groups = GroupCounts::default();
+        let mut found = self.candidates(cx, &owners, (sort_by, limit), &passes, &mut groups);
+        if found.len() > limit {
+            return Err(Stop::Ask(Question::ListPermit { list: LongList::Tokens, page: None }));
+        }
+        owners.retain_matching(cx, &mut found)?;
+        let page = self.page(cx, found.len())?;
+        let range = pagination::range(&page, found.len());
+        let order = (sort_by, self.descending);
+        sorting::sort_page(&configuration, &mut found, order, range.clone());
+        let serials = found.get(range).unwrap_or_default().iter().map(|token| token.serial.into()).collect();
         cx.audit.success = true;
-        Ok(page)
+        Ok(Arc::new(SerialPage { serials, counts_by_state: groups.0, outages: cx.outages.clone(), ..page }))
     }
 }
 

@@ -1,8 +1,7 @@
 //! Tests an OTP without logging in, so that the helpdesk can find out why a user is being rejected.
 
 use crate::context::{Context, Request};
-use crate::decide::rights::require_permission_for_tokens;
-use crate::decide::rights::token_selection::audit_tokens;
+use crate::decide::rights::permitted_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{TokenV1, UsageV1};
@@ -42,9 +41,7 @@ impl Request for TestOtp {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<OtpTestResult, Stop> {
         let serial = &self.serial;
-        require_permission_for_tokens(cx, &admin::GET_SERIAL, std::slice::from_ref(serial))?;
-        let token = cx.existing_token(serial)?;
-        audit_tokens(cx, std::slice::from_ref(serial))?;
+        let token = permitted_token(cx, &admin::GET_SERIAL, serial)?;
         if !token.token_type.rules().profile().supports_otp_lookup {
             return Err(Refusal::Invalid(format!(
                 "token {serial} does not generate codes that can be tested"

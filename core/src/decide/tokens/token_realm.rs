@@ -6,8 +6,7 @@ use super::enrollment_policies::{EnrollmentScope, check_realm_limits};
 use super::undo_journal;
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::directory::user::{UserParams, queue_key};
-use crate::decide::rights::require_permission_for_tokens;
-use crate::decide::rights::token_selection::audit_tokens;
+use crate::decide::rights::permitted_token;
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::NO_REALM;
@@ -40,11 +39,9 @@ impl Request for SetTokenRealms {
         realms.retain(|realm| configuration.realms.contains_key(realm));
         realms.sort_unstable();
         realms.dedup();
-        require_permission_for_tokens(cx, &admin::MANAGE_TOKEN, std::slice::from_ref(&serial))?;
-        let token = cx.existing_token(&serial)?;
+        let token = permitted_token(cx, &admin::MANAGE_TOKEN, &serial)?;
         // A misspelled realm must not mean all realms.
         cx.may_clear_realms = requested.split(',').all(|name| matches!(name.trim(), "" | "*" | NO_REALM));
-        audit_tokens(cx, std::slice::from_ref(&serial))?;
         let names: Vec<&str> = realms.iter().map(RealmName::as_str).collect();
         cx.audit.realm = names.join(",").into();
         if token.active {

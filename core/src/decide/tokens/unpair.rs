@@ -24,9 +24,7 @@ impl Request for Unpair {
             let text = format!("expected exactly one token, but {} matched", selected.serials.len());
             return Err(Refusal::Invalid(text).into());
         };
-        let Some(token) = cx.view.token(serial) else {
-            return Err(Refusal::UnknownSerial(serial.to_string()).into());
-        };
+        let token = cx.view.token(serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
         let rules = token.token_type.rules();
         let token_type = rules.profile().name;
         let Some(unpaired) = rules.unpair(&token) else {

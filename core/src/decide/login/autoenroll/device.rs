@@ -49,7 +49,7 @@ pub(super) fn begin(
     if use_link && let Some(sent) = token_with_valid_link(cx, user)? {
         return issue_challenge(cx, auth, sent, LINK_SENT_PROMPT, Vec::new());
     }
-    pending::discard(cx, user, &[EnrollmentOrigin::Login, EnrollmentOrigin::Portal])?;
+    pending::discard(cx, user, &[EnrollmentOrigin::Login, EnrollmentOrigin::Portal]);
     let serial = super::enroll(cx, user, init, password)?.serial;
     pending::mark_pending(cx, &serial, EnrollmentOrigin::Login, &[]);
     if !use_link {

@@ -74,12 +74,11 @@ impl<'a> Limits<'a> {
     /// Creates a tracker. `before` holds tokens from earlier batches that count toward the limits but are not stored.
     pub(super) fn new(cx: &mut Context<'_>, before: &'a AddedTokens) -> Self {
         let has_policies = cx.view.configuration().policies.has_active_policy(Scope::Enrollment);
-        let (existing, owned) = (BTreeMap::new(), BTreeMap::new());
         Self {
             added_by_earlier_batches: before,
             added: AddedTokens::default(),
-            existing_counts: existing,
-            tokens_by_owner: owned,
+            existing_counts: BTreeMap::new(),
+            tokens_by_owner: BTreeMap::new(),
             has_policies,
         }
     }

@@ -53,11 +53,11 @@ impl<'r> ResolvedOwners<'r> {
 
     /// Returns the owner for a row. Fails if the user is unknown or the caller may not manage them.
     pub(super) fn for_row(&self, row: &Row) -> Result<Option<&KnownUser>, Refusal> {
-        match owner_login(row).and_then(|login| self.0.get(login)) {
-            None => Ok(None),
-            Some(Ok(user)) => Ok(Some(user)),
-            Some(Err(refusal)) => Err(refusal.clone()),
-        }
+        owner_login(row)
+            .and_then(|login| self.0.get(login))
+            .map(Result::as_ref)
+            .transpose()
+            .map_err(Refusal::clone)
     }
 }
 

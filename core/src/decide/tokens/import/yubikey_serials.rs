@@ -40,9 +40,6 @@ fn is_different_yubikey(
     if !has_public_id && identity.collision == SerialCollision::Unique {
         return Ok(false);
     }
-    let seed = clean_hex(&row.token.seed).ok();
-    Ok(match seed {
-        Some(seed) => !has_seed(cx, serial, stored, &seed)?,
-        None => true,
-    })
+    let Ok(seed) = clean_hex(&row.token.seed) else { return Ok(true) };
+    Ok(!has_seed(cx, serial, stored, &seed)?)
 }

@@ -4,7 +4,7 @@ use crate::decide::fixtures::{
 };
 use crate::decide::rights::token_selection::UnmatchedSelector;
 use crate::decide::test_state::TestState;
-use crate::record::Key;
+use crate::record::{Key, Pin};
 use crate::user::{RealmName, TransactionId};
 
 /// H1 and H2 belong to alice, H3 belongs to bob and X1 is unassigned. All have three failures.

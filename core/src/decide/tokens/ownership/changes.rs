@@ -18,7 +18,6 @@ use crate::decision::Stop;
 use crate::policy::NO_REALM;
 use crate::record::{Key, Record, TokenIssuer, TokenTrustV1, TokenV1};
 use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::time::UnixMillis;
 use crate::user::user_input::to_nfc;
 use crate::user::{Owner, RealmName, Serial};
 
@@ -206,17 +205,12 @@ fn record_losses(
 
 /// Keeps the record of a removed or unassigned token for as long as the change can be undone.
 fn retire_records(cx: &mut Context<'_>, changes: &[TokenChange]) {
-    let undoable: BTreeMap<Serial, UnixMillis> = cx
-        .view
-        .pending_records()
-        .filter_map(|(_, record)| {
-            if let Record::Undo(entry) = record {
-                Some((entry.serial.clone(), entry.expires_at))
-            } else {
-                None
-            }
-        })
-        .collect();
+    let mut undoable = BTreeMap::new();
+    for (_, record) in cx.view.pending_records() {
+        if let Record::Undo(entry) = record {
+            undoable.insert(entry.serial.clone(), entry.expires_at);
+        }
+    }
     let has_owner = |token: &Option<Arc<TokenV1>>| token.as_ref().is_some_and(|token| token.owner.is_some());
     for TokenChange { serial, .. } in
         changes.iter().filter(|change| has_owner(&change.before) && !has_owner(&change.after))

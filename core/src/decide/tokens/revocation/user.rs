@@ -91,7 +91,8 @@ pub(crate) fn revoke_access(cx: &mut Context<'_>, user: &KnownUser) -> Result<()
             cx.view.delete_members(&IndexKey::ChallengesOfToken(serial));
         }
     }
-    discard(cx, user, &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login])
+    discard(cx, user, &EnrollmentOrigin::ALL);
+    Ok(())
 }
 
 fn end_all_user_sessions(

@@ -37,11 +37,8 @@ impl LeaverFilter {
     /// Returns `None` if `filter` is not one of these keywords.
     pub(super) fn parse(cx: &mut Context<'_>, filter: Option<&str>) -> Result<Option<Self>, Refusal> {
         let Some(period) = filter.and_then(|text| text.strip_prefix(UNUSED)?.strip_suffix(":/")) else {
-            return Ok(needs_rosters(filter).then_some(if filter == Some(ORPHANED) {
-                Self::Orphaned
-            } else {
-                Self::Suspended
-            }));
+            let kind = if filter == Some(ORPHANED) { Self::Orphaned } else { Self::Suspended };
+            return Ok(needs_rosters(filter).then_some(kind));
         };
         let seconds = parse_period(period).ok_or_else(|| {
             Refusal::invalid("unused", "expected a duration of at least one day, such as 180d")

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::{Candidate, GroupCounts, ROWS_MAX, ShowTokens};
+use super::{ROWS_MAX, ShowTokens};
 use crate::context::Context;
 use crate::decision::Refusal;
 use crate::decision::facts::SerialPage;
@@ -10,34 +10,13 @@ use crate::decision::facts::SerialPage;
 /// Rows per page if `pagesize` was sent but is not a positive number.
 const PAGE_SIZE_FALLBACK: u64 = 20;
 
-pub(super) struct Page {
-    pub(super) number: u64,
-    pub(super) size: u64,
-    pub(super) pages: u64,
-    pub(super) tokens: u64,
-}
-
-impl Page {
-    pub(super) fn with_tokens(&self, candidates: &[Candidate<'_>], groups: GroupCounts) -> SerialPage {
-        SerialPage {
-            serials: candidates.iter().map(|candidate| candidate.serial.into()).collect(),
-            number: self.number,
-            size: self.size,
-            pages: self.pages,
-            tokens: self.tokens,
-            outages: Vec::new(),
-            counts_by_state: groups.0,
-        }
-    }
-
-    /// Returns the page's index range within all matches.
-    pub(super) fn range(&self, found: usize) -> Range<usize> {
-        let first =
-            usize::try_from(self.number.saturating_sub(1).saturating_mul(self.size)).unwrap_or(usize::MAX);
-        let size = usize::try_from(self.size).unwrap_or(usize::MAX);
-        let end = first.saturating_add(size).min(found);
-        first.min(end)..end
-    }
+/// Returns the page's index range within all matches.
+pub(super) fn range(page: &SerialPage, found: usize) -> Range<usize> {
+    let first =
+        usize::try_from(page.number.saturating_sub(1).saturating_mul(page.size)).unwrap_or(usize::MAX);
+    let size = usize::try_from(page.size).unwrap_or(usize::MAX);
+    let end = first.saturating_add(size).min(found);
+    first.min(end)..end
 }
 
 fn parse_positive(text: &str) -> Option<u64> {
@@ -62,10 +41,10 @@ impl ShowTokens {
     }
 
     /// Computes the pagination for `found` matches. Without `page`, all matches are returned on a single page.
-    pub(super) fn page(&self, cx: &mut Context<'_>, found: usize) -> Result<Page, Refusal> {
+    pub(super) fn page(&self, cx: &mut Context<'_>, found: usize) -> Result<SerialPage, Refusal> {
         let tokens = u64::try_from(found).unwrap_or(u64::MAX);
         let (Some(number), Some(size)) = (self.page.as_deref(), self.effective_page_size(cx)) else {
-            return Ok(Page { number: 1, size: tokens, pages: 1, tokens });
+            return Ok(SerialPage { number: 1, size: tokens, pages: 1, tokens, ..SerialPage::default() });
         };
         let number = parse_positive(number).unwrap_or(1);
         let pages = tokens.div_ceil(size);
@@ -73,6 +52,6 @@ impl ShowTokens {
             let problem = format!("page {number} is out of range; the last page is {pages}");
             return Err(Refusal::invalid("page", problem));
         }
-        Ok(Page { number, size, pages, tokens })
+        Ok(SerialPage { number, size, pages, tokens, ..SerialPage::default() })
     }
 }

@@ -14,7 +14,7 @@ use crate::decide::usage::lockout::Lock;
 use crate::decision::Stop;
 use crate::decision::facts::SerialPage;
 use crate::record::token_info::LOST;
-use crate::record::{InfoValue, Key, Record, TokenHead, TokenInfo, TokenType, TokenV1, UsageV1};
+use crate::record::{InfoValue, Key, TokenHead, TokenInfo, TokenType, TokenV1, UsageV1};
 use crate::resolver::resolver_name::resolver_id;
 use crate::state::Slot;
 use crate::text::ascii_json::quoted;
@@ -184,8 +184,7 @@ pub(super) struct PageToken {
 impl PageToken {
     /// Returns `None` if the record in `slot` does not hold a token.
     pub(super) fn new(serial: &Serial, slot: Slot) -> Option<Self> {
-        let Record::Token(token) = slot.record else { return None };
-        Some(Self { serial: serial.clone(), created: slot.created, token })
+        Some(Self { serial: serial.clone(), created: slot.created, token: slot.record.into_token()? })
     }
 }
 
@@ -262,28 +261,25 @@ fn row_user(cx: &Context<'_>, listed: &PageToken, name: OwnerName<'_>, user_fiel
         (Some(owner), OwnerName::Unknown(_)) => RowUser {
             username: OWNER_UNAVAILABLE.to_owned(),
             user_id: owner.user_id.to_string(),
-            description: String::new(),
             fields,
             is_unavailable: true,
-            former_username: None,
+            ..RowUser::default()
         },
         (Some(_), OwnerName::Gone) => RowUser {
-            is_unavailable: false,
             // The last login under a damaged ID may have been another user's.
             former_username: last_known_login(cx, &listed.serial)
                 .filter(|_| !has_unknown_owner(cx.view.untracked_state(), &listed.serial)),
             username: NO_USER_INFO.to_owned(),
             user_id: NO_USER_INFO.to_owned(),
-            description: String::new(),
             fields,
+            ..RowUser::default()
         },
         (Some(owner), OwnerName::Found(name)) => RowUser {
-            is_unavailable: false,
-            former_username: None,
             username: name.login.to_string(),
             user_id: owner.user_id.to_string(),
             description: name.description.to_string(),
             fields,
+            ..RowUser::default()
         },
     }
 }

@@ -94,20 +94,14 @@ pub struct GroupCounts(pub [u64; 7]);
 
 impl GroupCounts {
     pub(super) fn add(&mut self, group: TokenGroup) {
-        for (known, count) in TokenGroup::ALL.into_iter().zip(&mut self.0) {
-            if known == group {
-                *count += 1;
-            }
+        if let Some(count) = self.0.get_mut(group as usize) {
+            *count += 1;
         }
     }
 
     #[must_use]
     pub fn get(&self, group: TokenGroup) -> u64 {
-        TokenGroup::ALL
-            .into_iter()
-            .zip(self.0)
-            .find(|(known, _)| *known == group)
-            .map_or(0, |(_, count)| count)
+        self.0.get(group as usize).copied().unwrap_or_default()
     }
 
     #[must_use]
