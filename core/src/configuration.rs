@@ -270,7 +270,16 @@ impl Configuration {
 
     /// Returns the resolvers of the admin realm.
     pub(crate) fn admin_resolvers(&self) -> &[ResolverSpec] {
-        self.realms.get(&RealmName::from(ADMIN_REALM)).map_or(&[], |realm| &realm.resolvers)
+        self.resolvers_of(&ADMIN_REALM.into())
+    }
+
+    /// Returns a realm's resolvers in their order, or none if the realm does not exist.
+    pub(crate) fn resolvers_of(&self, realm: &RealmName) -> &[ResolverSpec] {
+        self.realms.get(realm).map_or(&[], |realm| &realm.resolvers)
+    }
+
+    pub(crate) fn realms_with(&self, resolver: &ResolverSpec) -> impl Iterator<Item = &RealmName> {
+        self.realms.iter().filter(move |(_, realm)| realm.resolvers.contains(resolver)).map(|(name, _)| name)
     }
 
     /// Returns a realm's aliases in alphabetical order.

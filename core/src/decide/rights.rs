@@ -24,16 +24,16 @@ use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::{Action, admin};
-use crate::policy::query::{Lookup, Precedence};
+use crate::policy::query::Lookup;
 use crate::policy::{NO_REALM, Scope};
 use crate::record::{TokenHead, TokenType, TokenV1};
 use crate::resolver::resolver_name::name_of;
 use crate::user::{RealmName, Serial};
 
-pub(crate) use event_sinks::require_sink_rights;
-pub(crate) use protected_accounts::require_unprotected_users;
+pub(crate) use event_sinks::{lacks_audit_scope, require_sink_rights};
 pub(crate) use protected_accounts::{
     has_all_rights, limiting_grants, protected_owners, require_all_rights, require_unprotected_tokens,
+    require_unprotected_users,
 };
 pub use system_wide::{Permission, Right};
 pub(crate) use system_wide::{has_cluster_right, require};
@@ -54,6 +54,14 @@ const GUARDED_ACTIONS: [&str; 9] = [
 
 pub(crate) fn require_system_right(cx: &mut Context<'_>, right: SystemRight) -> Result<(), Stop> {
     require(cx, right.action())
+}
+
+/// Turns the refusal of a permission check into `false`.
+pub(crate) fn is_permitted(check: Result<(), Stop>) -> Result<bool, Stop> {
+    match check {
+        Err(Stop::Refuse(_)) => Ok(false),
+        result => result.map(|()| true),
+    }
 }
 
 /// Returns the requested realms whose counts the administrator may see.
@@ -126,13 +134,7 @@ pub(crate) fn granted_realms(cx: &mut Context<'_>, actions: &[&str]) -> Result<G
     let facts = cx.facts;
     if let Some(administrator) = &facts.caller.administrator {
         let subject = subject(cx, PolicyTarget::administrator(administrator))?;
-        let lookup = Lookup {
-            scope: Scope::Admin,
-            action: None,
-            skip_false_actions: true,
-            precedence: Precedence::Strict,
-            check_all_conditions: false,
-        };
+        let lookup = Lookup { skip_false_actions: true, ..Lookup::whole_scope(Scope::Admin) };
         let lookups = actions.iter().map(|action| Lookup { action: Some(action), ..lookup });
         let lookups: Vec<Lookup<'_>> = if actions.is_empty() { vec![lookup] } else { lookups.collect() };
         for lookup in lookups {
@@ -202,7 +204,6 @@ impl GrantedRealms {
     ) -> bool {
         let Self::Limited { resolvers, .. } = self else { return true };
         let configuration = cx.view.configuration();
-        let settings = &configuration.settings;
         let named_realm = params.named_realm(&configuration);
         if named_realm.is_none()
             && !matches!(user, UserResolution::Known(_))
@@ -210,12 +211,9 @@ impl GrantedRealms {
         {
             return resolvers.contains(resolver);
         }
-        let realm = match user {
-            UserResolution::Known(user) => Some(user.realm.clone()),
-            UserResolution::Unknown(user)
-            | UserResolution::Ambiguous(user)
-            | UserResolution::Unavailable(user, _) => user.realm.clone(),
-            UserResolution::NoUser => named_realm.or_else(|| settings.default_realm()),
+        let realm = match user.login_and_realm() {
+            Some((_, realm)) => realm.cloned(),
+            None => named_realm.or_else(|| configuration.settings.default_realm()),
         };
         realm.is_some_and(|realm| self.has_realm(&realm))
     }

@@ -137,6 +137,11 @@ impl<'a> Lookup<'a> {
             check_all_conditions: false,
         }
     }
+
+    /// Like [`Self::strict`], whatever their actions.
+    pub(crate) const fn whole_scope(scope: Scope) -> Self {
+        Self { action: None, ..Self::strict(scope, "") }
+    }
 }
 
 /// Applies prohibitions and the lookup's precedence.

@@ -10,7 +10,7 @@ use crate::audit::search::{Column, Filter, Pattern};
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution};
 use crate::decide::rights::{
-    GrantedRealms, granted_realms, require, require_permission_for_tokens, require_user,
+    GrantedRealms, granted_realms, is_permitted, require, require_permission_for_tokens, require_user,
 };
 use crate::decision::facts::is_api_key;
 use crate::decision::{Refusal, Stop};
@@ -107,13 +107,8 @@ pub(crate) fn visible_logins(
     (params, user): (&UserParams, &UserResolution),
     serials: &[&Serial],
 ) -> Result<Option<Filter>, Stop> {
-    let (login, realm, known) = match user {
-        UserResolution::Known(user) => (&user.login, Some(&user.realm), Some(user)),
-        UserResolution::Unknown(user)
-        | UserResolution::Ambiguous(user)
-        | UserResolution::Unavailable(user, _) => (&user.login, user.realm.as_ref(), None),
-        UserResolution::NoUser => return Ok(None),
-    };
+    let Some((login, realm)) = user.login_and_realm() else { return Ok(None) };
+    let known = if let UserResolution::Known(user) = user { Some(user) } else { None };
     let realm = realm.map_or("", |realm| realm.as_str());
     // Without the account, there is no telling whether an administrator outranks the caller.
     let may_be_managed = known.is_some() || realm != ADMIN_REALM;
@@ -139,8 +134,7 @@ pub(crate) fn rows_of_user(
     let by_token = lists_any(Column::Serial, serials.iter().map(|serial| serial.as_str()));
     let guess = Filter::Any(vec![named(&user.login, pattern), by_token]);
     let configuration = cx.view.configuration();
-    let resolvers = configuration.realms.get(&user.realm).map(|realm| realm.resolvers.as_slice());
-    Accounts::new(user.owners()).filter(resolvers.unwrap_or_default(), guess, reader)
+    Accounts::new(user.owners()).filter(configuration.resolvers_of(&user.realm), guess, reader)
 }
 
 fn named(login: &str, pattern: fn(&str) -> Pattern) -> Filter {
@@ -163,12 +157,4 @@ fn logins() -> Filter {
 
 fn lists_any(column: Column, words: impl IntoIterator<Item = impl AsRef<str>>) -> Filter {
     Filter::matching(column, words.into_iter().map(|word| Pattern::word(word.as_ref())).collect())
-}
-
-fn is_permitted(check: Result<(), Stop>) -> Result<bool, Stop> {
-    match check {
-        Ok(()) => Ok(true),
-        Err(Stop::Refuse(_)) => Ok(false),
-        Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => Err(stop),
-    }
 }

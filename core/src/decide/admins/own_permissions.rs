@@ -38,11 +38,6 @@ pub struct AdminView {
     pub global_permissions: BTreeSet<String>,
 }
 
-enum AllowedRealms {
-    Everywhere,
-    Only(BTreeSet<Box<str>>),
-}
-
 impl Request for AdminContext {
     type Reply = AdminView;
     const AUDITED: bool = false;
@@ -104,7 +99,7 @@ impl AdminView {
         self.permissions_in_all_realms.contains(right) || realms.iter().any(has)
     }
 
-    fn allow(&mut self, scope: Scope, action: &str, allowed: &AllowedRealms) {
+    fn allow(&mut self, scope: Scope, action: &str, allowed: &BTreeSet<Box<str>>) {
         let name = format!("{}/{action}", scope.name());
         if GLOBAL_SCOPES.contains(&scope) {
             self.global_permissions.insert(name);
@@ -114,53 +109,37 @@ impl AdminView {
         let implied = (scope == Scope::Admin).then(|| "admin/show".to_owned());
         let names: Vec<String> = [name].into_iter().chain(implied).collect();
         for (realm, rights) in &mut self.by_realm {
-            if matches!(allowed, AllowedRealms::Everywhere)
-                || matches!(allowed, AllowedRealms::Only(realms) if realms.contains(realm.as_str()))
-            {
+            if allowed.contains("*") || allowed.contains(realm.as_str()) {
                 rights.extend(names.iter().cloned());
             }
         }
-        if matches!(allowed, AllowedRealms::Everywhere) {
+        if allowed.contains("*") {
             self.permissions_in_all_realms.extend(names);
         }
     }
 }
 
 /// Returns the realms in which the caller may perform an action, or `None` if there are none.
-fn allowed_realms(cx: &mut Context<'_>, scope: Scope, action: &str) -> Result<Option<AllowedRealms>, Stop> {
+fn allowed_realms(
+    cx: &mut Context<'_>,
+    scope: Scope,
+    action: &str,
+) -> Result<Option<BTreeSet<Box<str>>>, Stop> {
     if scope == Scope::Cluster {
-        return Ok(has_cluster_right(cx, action)?.then_some(AllowedRealms::Everywhere));
+        return Ok(has_cluster_right(cx, action)?.then(|| ["*".into()].into()));
     }
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active_policy(scope) {
-        return Ok(Some(AllowedRealms::Everywhere));
+        return Ok(Some(["*".into()].into()));
     }
-    let facts = cx.facts;
-    let identity = facts
-        .caller
-        .administrator
-        .as_ref()
-        .map(PolicyTarget::administrator)
-        .and_then(|identity| identity.user);
+    let caller = cx.facts.caller.administrator.as_ref();
+    let identity = caller.and_then(|caller| PolicyTarget::administrator(caller).user);
     let subject = Subject { user: identity, ..Subject::default() };
-    let lookup = Lookup {
-        scope,
-        action: Some(action),
-        skip_false_actions: true,
-        precedence: Precedence::Lazy,
-        check_all_conditions: false,
-    };
+    let lookup =
+        Lookup { skip_false_actions: true, precedence: Precedence::Lazy, ..Lookup::strict(scope, action) };
     let found = configuration.policies.select(&lookup, &subject, cx)?;
-    let realms: BTreeSet<Box<str>> = found
-        .iter()
-        .flat_map(|found| found.policy.realm().covered(configuration.realms.keys()))
-        .map(Box::from)
-        .collect();
-    Ok(match found.as_slice() {
-        [] => None,
-        [..] if realms.contains("*") => Some(AllowedRealms::Everywhere),
-        [..] => Some(AllowedRealms::Only(realms)),
-    })
+    let realms = found.iter().flat_map(|found| found.policy.realm().covered(configuration.realms.keys()));
+    Ok((!found.is_empty()).then(|| realms.map(Box::from).collect()))
 }
 
 #[cfg(test)]

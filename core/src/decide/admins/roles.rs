@@ -10,6 +10,7 @@ pub(crate) mod store;
 
 use std::sync::Arc;
 
+use super::local_accounts::set_audit_user;
 use crate::context::{Context, Request};
 use crate::decide::directory::{UserLookup, user_by_login};
 use crate::decide::rights::grants::local_admins;
@@ -45,7 +46,7 @@ impl Request for SetRole {
         let (role, realms) = self.role.parse(&cx.view.configuration())?;
         let (holder, user) = cx.uncached(|cx| self.holder.find(cx))?;
         let holder = groups::make_room(cx, holder)?;
-        audit_holder(cx, &holder);
+        set_audit_user(cx, holder.name());
         if let Some(user) = &user {
             cx.uncached(|cx| renamed_users::make_room(cx, &holder, user))?;
         }
@@ -69,17 +70,12 @@ impl Request for RemoveRole {
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         require_all_rights(cx, "remove roles")?;
         let holder = self.0.parse()?;
-        audit_holder(cx, &holder);
+        set_audit_user(cx, holder.name());
         for name in cx.uncached(|cx| renamed_users::names_of(cx, &holder))? {
             cx.audit.success |= store::remove(cx, &name)?;
         }
         Ok(cx.audit.success)
     }
-}
-
-fn audit_holder(cx: &mut Context<'_>, holder: &Holder) {
-    cx.audit.user = holder.name().into();
-    cx.audit.realm = ADMIN_REALM.into();
 }
 
 /// Lets a resolver's users sign in. Fails if hand-written policies would give permissions to users without a role.

@@ -1,12 +1,10 @@
 //! Administrator login, logout and session validation. The `api` crate issues and parses the session token itself.
 
-use std::sync::Arc;
-
 use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;
 
 use super::end_all_sessions::next_timestamp;
-use super::local_accounts::{audit_name, put_admin};
+use super::local_accounts::{audit_name, put_admin, set_audit_user};
 use super::recovery::is_in_grace_period;
 use super::roles::bindings::bind_at_sign_in;
 use crate::algo::foreign_hash::ForeignHash;
@@ -20,18 +18,16 @@ use crate::decide::password::{self, has_encoding_errors};
 use crate::decide::person::account_status::{BlockReason, reported_restriction};
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
-use crate::decide::rights::grants::lacks_role;
+use crate::decide::rights::grants::{lacks_role, local_account};
 use crate::decide::stored::session_check::{self, CheckedSession, ask_password_version};
 use crate::decision::facts::{AdminSession, Administrator, Question};
-use crate::decision::{Defect, LoginSubject, Refusal, Stop};
-use crate::record::{EntryPoint, Key, Record, ResolverKind, RevocationV1};
-use crate::resolver::resolver_name::{
-    ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, spec,
-};
+use crate::decision::{LoginSubject, Refusal, Stop};
+use crate::record::{EntryPoint, Key, Record, RevocationV1};
+use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::secret::{Keyring, Purpose, SealError, SecretText, constant_time_eq, hmac_sha256};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
-use crate::user::{AdminLogin as Login, Owner, RealmName, ResolverSpec, UserEntry, UserId};
+use crate::user::{AdminLogin as Login, Owner, ResolverSpec, UserEntry, UserId};
 
 /// Name of the cluster secret that signs session tokens.
 pub const SIGNING_KEY_NAME: &str = "jwt";
@@ -119,18 +115,15 @@ fn is_admitted(cx: &mut Context<'_>, owner: &Owner) -> bool {
 
 impl AdminLogin {
     fn authenticate(&self, cx: &mut Context<'_>) -> Result<Option<AuthenticatedAdmin>, Stop> {
-        let realm = RealmName::from(ADMIN_REALM);
-        cx.audit.user = self.login.as_str().into();
-        cx.audit.realm = realm.as_str().into();
+        set_audit_user(cx, &self.login);
         let configuration = cx.view.configuration();
-        let resolvers = configuration.realms.get(&realm).map(|realm| realm.resolvers.as_slice());
         if self.login.is_empty()
             || self.password.expose().is_empty()
             || has_encoding_errors(cx, self.password.expose())
         {
             return Ok(None);
         }
-        let resolvers = resolvers.unwrap_or_default();
+        let resolvers = configuration.admin_resolvers();
         let mut checked_accounts = Vec::new();
         for (position, spec) in resolvers.iter().enumerate() {
             // If this resolver's answer is not known yet, query the remaining resolvers at the same time, in case this
@@ -217,7 +210,7 @@ impl AdminLogin {
             }));
         }
         let UserLookup::Entry(entry) = user_by_login(cx, spec, &self.login)? else { return Ok(None) };
-        let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
+        let owner = entry.account_in(spec);
         cx.subjects.insert(LoginSubject::User(owner.clone()));
         if !is_admitted(cx, &owner) || entry.account.guid.is_some_and(|guid| checked_accounts.contains(&guid))
         {
@@ -270,19 +263,15 @@ impl AdminLogin {
             return Ok(false);
         };
         let hash = cx.facts.keyring.open(Purpose::Administrator, &self.login, &admin.password)?;
-        let hash = match std::str::from_utf8(&hash) {
-            Ok(text) => SecretText::from(text),
-            Err(_) => return Err(Stop::Defect(Defect::Seal(SealError::Corrupt(admin.password.key)))),
-        };
+        let corrupt = SealError::Corrupt(admin.password.key);
+        let hash = SecretText::from(std::str::from_utf8(&hash).or(Err(corrupt))?);
         let is_correct = match ForeignHash::from_stored(hash.expose().as_bytes()) {
             Some(foreign) => self.verify_and_replace(cx, foreign)?,
             None => self.matches_hash(cx, hash)?,
         };
         cx.login.has_wrong_guess |= !is_correct;
         if is_correct {
-            let resolver = spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER);
-            cx.verified_subject =
-                Some(LoginSubject::User(Owner { resolver, user_id: self.login.as_str().into() }));
+            cx.verified_subject = Some(LoginSubject::User(local_account(&self.login)));
         }
         Ok(is_correct)
     }
@@ -334,8 +323,7 @@ pub fn session_fingerprint(
     key: &[u8],
     administrator: &Administrator,
 ) -> Option<String> {
-    let realm = state.record(&Key::Realm(RealmName::from(ADMIN_REALM)))?;
-    let Record::Realm(realm) = realm.record else { return None };
+    let Record::Realm(realm) = state.stored(&Key::Realm(ADMIN_REALM.into()))? else { return None };
     if !realm.resolvers.contains(&administrator.resolver) {
         return None;
     }
@@ -421,7 +409,7 @@ pub(crate) fn find_account(
     login: &str,
 ) -> Result<Option<KnownUser>, Stop> {
     let UserLookup::Entry(entry) = user_by_login(cx, resolver, login)? else { return Ok(None) };
-    let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+    let owner = entry.account_in(resolver);
     Ok(Some(KnownUser::new(entry, owner, ADMIN_REALM.into(), login)))
 }
 
@@ -478,8 +466,9 @@ pub fn cluster_secret(
     keyring: &Keyring,
     name: &str,
 ) -> Result<Option<Zeroizing<Vec<u8>>>, SealError> {
-    let Some(slot) = state.record(&Key::ClusterSecret(Arc::from(name))) else { return Ok(None) };
-    let Record::ClusterSecret(secret) = slot.record else { return Ok(None) };
+    let Some(Record::ClusterSecret(secret)) = state.stored(&Key::ClusterSecret(name.into())) else {
+        return Ok(None);
+    };
     keyring.open(Purpose::Cluster, name, &secret.secret).map(Some)
 }
 

@@ -77,9 +77,7 @@ pub(super) fn record_issuer(cx: &mut Context<'_>, node: u64) -> Result<(), Stop>
     let account = match &caller.session {
         Some(session) => session.owner.clone(),
         None => match user_by_login(cx, &administrator.resolver, &administrator.login)? {
-            UserLookup::Entry(entry) => {
-                Owner { resolver: administrator.resolver.clone(), user_id: entry.user_id.clone() }
-            }
+            UserLookup::Entry(entry) => entry.account_in(&administrator.resolver),
             UserLookup::Absent | UserLookup::Unavailable(_) => {
                 return Err(Refusal::Unavailable("failed to look up your account".to_owned()).into());
             }

@@ -3,11 +3,10 @@
 use super::diff::{ItemDiff, diff};
 use super::history;
 use crate::context::{Context, Request};
-use crate::decide::rights::require;
+use crate::decide::rights::{is_permitted, lacks_audit_scope, require};
 use crate::decision::Stop;
-use crate::decision::facts::is_api_key;
 use crate::policy::catalogue::access::{SystemRight, VIEW};
-use crate::record::{ConfigChangeV1, Key, Record};
+use crate::record::ConfigChangeV1;
 use crate::time::UnixMillis;
 
 /// Lists changes, newest first.
@@ -130,16 +129,5 @@ impl Request for DiffConfig {
 
 /// Who made a change, and from which address, is otherwise visible only in the audit log.
 fn may_read_audit_log(cx: &mut Context<'_>) -> Result<bool, Stop> {
-    if let Some(caller) = cx.facts.caller.administrator.as_ref().filter(|caller| is_api_key(caller)) {
-        let Some(Record::ApiKey(key)) = cx.view.get(&Key::ApiKey(caller.login.as_str().into())) else {
-            return Ok(false);
-        };
-        if !key.scopes.iter().any(|scope| matches!(&**scope, "audit" | "audit:read")) {
-            return Ok(false);
-        }
-    }
-    match require(cx, &VIEW) {
-        Err(Stop::Refuse(_)) => Ok(false),
-        result => result.map(|()| true),
-    }
+    Ok(!lacks_audit_scope(cx) && is_permitted(require(cx, &VIEW))?)
 }

@@ -8,7 +8,6 @@ use crate::context::Context;
 use crate::decision::Stop;
 use crate::record::GroupV1;
 use crate::resolver::resolver_name::name_of;
-use crate::user::ResolverSpec;
 use crate::user::group::Group;
 use crate::user::id_class::IdClass;
 
@@ -23,7 +22,7 @@ pub(crate) fn claimed_names(
 ) -> Result<Vec<String>, Stop> {
     let own = groups_of(cx, user)?.needed_to("read the user's groups")?;
     let configuration = cx.view.configuration();
-    let specs: &[ResolverSpec] = configuration.realms.get(&user.realm).map_or(&[], |realm| &realm.resolvers);
+    let specs = configuration.resolvers_of(&user.realm);
     let has_plain_name = |group: &Group| {
         let name = fold(&group.name);
         // Several resolvers may read one directory.

@@ -92,7 +92,7 @@ fn unavailable_alias(
         return Ok(None);
     }
     let configuration = cx.view.configuration();
-    for spec in configuration.realms.get(&user.realm).into_iter().flat_map(|realm| &realm.resolvers) {
+    for spec in configuration.resolvers_of(&user.realm) {
         if groups.iter().any(|group| group.resolver.as_str() == name_of(spec))
             && user.owners().all(|owner| owner.resolver != *spec)
             && !user.precedes(&configuration, spec)
@@ -290,8 +290,7 @@ pub fn list(cx: &mut Context<'_>, specs: &[ResolverSpec], freshness: Freshness) 
 /// Fails unless exactly one group matches. The caller checks permissions.
 pub fn find(cx: &mut Context<'_>, realm: &RealmName, name: &str) -> Result<GroupV1, Stop> {
     let configuration = cx.view.configuration();
-    let specs: &[ResolverSpec] = configuration.realms.get(realm).map_or(&[], |realm| &realm.resolvers);
-    find_in(cx, specs, name, Freshness::Current).map(|(group, _)| group)
+    find_in(cx, configuration.resolvers_of(realm), name, Freshness::Current).map(|(group, _)| group)
 }
 
 /// Like [`find_in`], for requests that may not have the time to list a large directory. Lists it only if the cached

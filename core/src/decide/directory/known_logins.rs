@@ -83,10 +83,7 @@ pub(crate) fn looked_up_users(cx: &Context<'_>) -> BTreeMap<Owner, Arc<UserEntry
             _ => continue,
         };
         for entry in entries {
-            found.insert(
-                Owner { resolver: resolver.spec.clone(), user_id: entry.user_id.clone() },
-                entry.clone(),
-            );
+            found.insert(entry.account_in(&resolver.spec), entry.clone());
         }
     }
     found

@@ -169,7 +169,7 @@ pub(crate) fn follow_migration(
     for user in users {
         let Some(new_id) = new_ids.get(&user.user_id) else { continue };
         let (old, new) = (source.account(&user.user_id), target.account(new_id));
-        let owner = Owner { resolver: from.clone(), user_id: user.user_id.clone() };
+        let owner = user.account_in(from);
         let (login, existing) = (hash_login(&user.login), new.stored(cx));
         // Applications already know this user by the new account.
         if from != to && existing.as_ref().is_some_and(|subject| !new.is_in_doubt(subject, login)) {

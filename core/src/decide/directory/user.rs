@@ -134,7 +134,7 @@ impl KnownUser {
 
     /// Returns true if the realm prefers the user's resolver to `other`, which hides any namesake there.
     pub(crate) fn precedes(&self, configuration: &Configuration, other: &ResolverSpec) -> bool {
-        let resolvers = configuration.realms.get(&self.realm).into_iter().flat_map(|realm| &realm.resolvers);
+        let resolvers = configuration.resolvers_of(&self.realm).iter();
         configuration.settings.prefers_first_resolver(self.realm.as_str())
             && resolvers.skip_while(|spec| **spec != self.owner.resolver).skip(1).any(|spec| spec == other)
     }
@@ -166,6 +166,17 @@ impl KnownUser {
 }
 
 impl UserResolution {
+    /// Returns the login and the realm in which it was looked up, whether or not it was found.
+    pub(crate) fn login_and_realm(&self) -> Option<(&str, Option<&RealmName>)> {
+        match self {
+            Self::NoUser => None,
+            Self::Known(user) => Some((user.login.as_str(), Some(&user.realm))),
+            Self::Unknown(user) | Self::Ambiguous(user) | Self::Unavailable(user, _) => {
+                Some((user.login.as_str(), user.realm.as_ref()))
+            }
+        }
+    }
+
     /// Returns the user to assign a token to, or `None` if no user was given. Fails if the user is unknown or ambiguous.
     pub(crate) fn into_new_owner(self) -> Result<Option<KnownUser>, Refusal> {
         let Self::Unknown(user) = self else { return self.into_known_user() };
@@ -261,20 +272,15 @@ fn alternative_login_split<'a>(
 
 /// Records the canonical login name, which audit searches use, and also the submitted spelling if it differs.
 fn audit_user(cx: &mut Context<'_>, resolution: &UserResolution) {
-    if let UserResolution::Known(user) = resolution
-        && to_nfc(&user.submitted_login) != user.login
-    {
-        cx.note(&format!("login typed as '{}'", user.submitted_login));
+    if let UserResolution::Known(user) = resolution {
+        if to_nfc(&user.submitted_login) != user.login {
+            cx.note(&format!("login typed as '{}'", user.submitted_login));
+        }
+        return user.record_in(&mut cx.audit);
     }
-    let (login, realm) = match resolution {
-        UserResolution::NoUser => return,
-        UserResolution::Unknown(user)
-        | UserResolution::Ambiguous(user)
-        | UserResolution::Unavailable(user, _) => (&user.login, user.realm.as_ref()),
-        UserResolution::Known(user) => return user.record_in(&mut cx.audit),
-    };
+    let Some((login, realm)) = resolution.login_and_realm() else { return };
     cx.audit.account = "".into();
-    cx.audit.user = login.as_str().into();
+    cx.audit.user = login.into();
     cx.audit.realm = realm.map_or("", RealmName::as_str).into();
 }
 
@@ -357,14 +363,7 @@ fn realm_of_resolver(configuration: &Configuration, resolver: &str) -> Option<Re
 /// Returns all realms that include the user's resolver, ordered by name.
 #[must_use]
 pub fn realms_of(cx: &mut Context<'_>, owner: &Owner) -> Vec<RealmName> {
-    let configuration = cx.view.configuration();
-    let mut realms = Vec::new();
-    for (name, realm) in &configuration.realms {
-        if realm.resolvers.contains(&owner.resolver) {
-            realms.push(name.clone());
-        }
-    }
-    realms
+    cx.view.configuration().realms_with(&owner.resolver).cloned().collect()
 }
 
 /// Returns the user's tokens that are valid in the user's realm, ordered by serial.

@@ -194,8 +194,9 @@ impl Replay<'_, '_, '_> {
             return Ok(Some(effect));
         }
         let after = self.run(&login, &draft.after)?;
+        let realm = |report: &Report| report.user.login_and_realm()?.1.cloned();
         self.is_moved = !matches!(after.outcome, Outcome::Rejected(_))
-            && (before.realm() != after.realm() || before.application != after.application);
+            && (realm(&before) != realm(&after) || before.application != after.application);
         let missing = usage.is_missing_from(&before).then_some(Effect::Unknown(Uncertainty::UserNotFound));
         Ok(compare(&before.outcome, &after.outcome, &usage.methods).or(missing))
     }

@@ -202,18 +202,9 @@ fn protection_status(cx: &mut Context<'_>, user: &KnownUser, client: Option<IpAd
     ProtectionStatus::load(cx, owner.as_ref().unwrap_or(&user.owner), &serials, client)
 }
 
-fn login_and_realm(resolution: &UserResolution) -> (String, Option<RealmName>) {
-    match resolution {
-        UserResolution::Known(user) => (user.login.clone(), Some(user.realm.clone())),
-        UserResolution::Unknown(user)
-        | UserResolution::Ambiguous(user)
-        | UserResolution::Unavailable(user, _) => (user.login.clone(), user.realm.clone()),
-        UserResolution::NoUser => (String::new(), None),
-    }
-}
-
 fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Result<Diagnosis, Stop> {
-    let (login, realm) = login_and_realm(&report.user);
+    let (login, realm) = report.user.login_and_realm().unwrap_or_default();
+    let (login, realm) = (login.to_owned(), realm.cloned());
     let mut found = Diagnosis {
         login,
         realm,

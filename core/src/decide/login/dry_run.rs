@@ -29,7 +29,7 @@ use crate::message::RecipientProblem;
 use crate::policy::Scope;
 use crate::policy::condition::client::RequestClient;
 use crate::record::{FirstFactor, TokenType};
-use crate::user::{ApplicationName, RadiusClientName, RealmName, Serial};
+use crate::user::{ApplicationName, RadiusClientName, Serial};
 
 /// Maximum number of addresses to try for an application that has none.
 const ADDRESSES_MAX: usize = 128;
@@ -127,19 +127,6 @@ impl From<Refusal> for Outcome {
             Self::Unknown(FailureReason::ResolverUnavailable)
         } else {
             Self::Rejected(Rejection::Error(refusal))
-        }
-    }
-}
-
-impl Report {
-    /// Returns the realm in which the user was looked up.
-    pub(crate) const fn realm(&self) -> Option<&RealmName> {
-        match &self.user {
-            UserResolution::Known(user) => Some(&user.realm),
-            UserResolution::Unknown(user)
-            | UserResolution::Ambiguous(user)
-            | UserResolution::Unavailable(user, _) => user.realm.as_ref(),
-            UserResolution::NoUser => None,
         }
     }
 }

@@ -97,7 +97,7 @@ impl Person {
         let configuration = cx.view.configuration();
         let mut search = Search::new(cx, user, &configuration, true);
         search.in_realm(cx)?;
-        search.by_id(cx, &user.owner, realm_resolvers(&configuration, user), None)?;
+        search.by_id(cx, &user.owner, configuration.resolvers_of(&user.realm), None)?;
         Ok(search.found)
     }
 
@@ -107,13 +107,8 @@ impl Person {
         let mut search = Search::new(cx, &user, &configuration, false);
         // Only a lookup can fail.
         drop(search.by_id(cx, owner, configuration.sources.keys(), None));
-        search
-            .found
-            .accounts
-            .into_iter()
-            .filter(|(_, found)| found.is_certain())
-            .map(|(account, _)| account)
-            .collect()
+        search.found.accounts.retain(|_, found| found.is_certain());
+        search.found.accounts.into_keys().collect()
     }
 
     /// Returns the realms in which a policy could forward one of the person's logins.
@@ -209,7 +204,7 @@ impl<'a> Search<'a> {
         // A role adds a whole directory to the admin realm. Its users must not lock out a local administrator.
         let ignores_namesakes =
             is_local_admin_resolver(&user.owner.resolver) && configuration.policies.has_roles();
-        for resolver in realm_resolvers(configuration, user) {
+        for resolver in configuration.resolvers_of(&user.realm) {
             if self.is_own(resolver) || user.precedes(configuration, resolver) {
                 continue;
             }
@@ -443,10 +438,6 @@ impl<'a> Search<'a> {
             && user.has_login(&entry.login)
             && !user.precedes(self.configuration, &owner.resolver))
     }
-}
-
-fn realm_resolvers<'c>(configuration: &'c Configuration, user: &KnownUser) -> &'c [ResolverSpec] {
-    configuration.realms.get(&user.realm).map_or(&[], |realm| &realm.resolvers)
 }
 
 fn own_organization<'l>(user: &KnownUser, links: &'l Links<'_>) -> BTreeSet<&'l str> {

@@ -17,7 +17,7 @@ use crate::decision::Stop;
 use crate::policy::action_syntax::{RawValue, parse_items};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::access::{READ, TOKEN_STATUS, TOKEN_TOTAL, TOKEN_USER_TOTAL};
-use crate::policy::query::{Lookup, Precedence};
+use crate::policy::query::Lookup;
 use crate::policy::{NO_REALM, Scope, Subject};
 use crate::record::{IndexKey, Key, Record, ReportFloorsV1, TokenHead, TokenType, TokenV1};
 use crate::user::RealmName;
@@ -140,13 +140,7 @@ pub(crate) fn reported_statuses(
     realm: &RealmName,
 ) -> Result<BTreeSet<TokenStatus>, Stop> {
     let configuration = cx.view.configuration();
-    let lookup = Lookup {
-        scope: Scope::Reporting,
-        action: None,
-        skip_false_actions: false,
-        precedence: Precedence::Strict,
-        check_all_conditions: false,
-    };
+    let lookup = Lookup::whole_scope(Scope::Reporting);
     // Omit user and client, because the report does not depend on who changed the token.
     let subject = Subject { realm: Some(realm.as_str()), time: Some(local_time(cx)), ..Subject::default() };
     let mut statuses = BTreeSet::new();

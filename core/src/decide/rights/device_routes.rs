@@ -86,8 +86,7 @@ pub(crate) fn owned_serials(cx: &mut Context<'_>, owner: &Owner) -> Vec<Serial> 
     let mut keys = if state.index_len(&index) <= OWNED_TOKENS_MAX { list(cx, &index) } else { Vec::new() };
     if owner.user_id.class().is_unique {
         for resolver in cx.view.configuration().sources.keys().filter(|spec| **spec != owner.resolver) {
-            let index =
-                IndexKey::TokensOfOwner(Owner { resolver: resolver.clone(), user_id: owner.user_id.clone() });
+            let index = IndexKey::TokensOfOwner(owner.in_resolver(resolver));
             if (1..=OWNED_TOKENS_MAX).contains(&state.index_len(&index)) {
                 keys.extend(list(cx, &index));
             }

@@ -10,22 +10,26 @@ use crate::record::{Key, Record};
 
 /// A sink exports the whole audit log to any server, so the caller must be an Owner who may read that log.
 pub(crate) fn require_sink_rights(cx: &mut Context<'_>) -> Result<(), Stop> {
-    let Some(caller) = &cx.facts.caller.administrator else { return Ok(()) };
-    require_all_rights(cx, "manage event sinks")?;
-    require(cx, &VIEW)?;
-    if !is_api_key(caller) {
+    if cx.facts.caller.administrator.is_none() {
         return Ok(());
     }
-    match cx.view.get(&Key::ApiKey(caller.login.as_str().into())) {
-        Some(Record::ApiKey(key))
-            if key.scopes.iter().any(|scope| matches!(&**scope, "audit" | "audit:read")) =>
-        {
-            Ok(())
-        }
-        _ => Err(Refusal::NotAllowed(
-            "you do not have permission to manage event sinks; the API key also needs the scope audit:read"
-                .to_owned(),
-        )
-        .into()),
+    require_all_rights(cx, "manage event sinks")?;
+    require(cx, &VIEW)?;
+    if lacks_audit_scope(cx) {
+        let problem =
+            "you do not have permission to manage event sinks; the API key also needs the scope audit:read";
+        return Err(Refusal::NotAllowed(problem.to_owned()).into());
     }
+    Ok(())
+}
+
+/// Returns true if the caller is an API key whose scopes do not include the audit log.
+pub(crate) fn lacks_audit_scope(cx: &mut Context<'_>) -> bool {
+    let Some(caller) = cx.facts.caller.administrator.as_ref().filter(|caller| is_api_key(caller)) else {
+        return false;
+    };
+    let Some(Record::ApiKey(key)) = cx.view.get(&Key::ApiKey(caller.login.as_str().into())) else {
+        return true;
+    };
+    !key.scopes.iter().any(|scope| matches!(&**scope, "audit" | "audit:read"))
 }

@@ -31,7 +31,7 @@ pub(crate) fn matching_policies<'p>(
     scope: Scope,
     subject: &Subject<'_>,
 ) -> Result<Option<Vec<Match<'p>>>, Stop> {
-    let lookup = Lookup { action: None, precedence: Precedence::Lazy, ..Lookup::strict(scope, "") };
+    let lookup = Lookup { precedence: Precedence::Lazy, ..Lookup::whole_scope(scope) };
     match policies.select(&lookup, subject, cx) {
         // An outage must not pass for a role.
         Err(Stop::Refuse(refusal)) if !matches!(refusal, Refusal::Unavailable(_)) => Ok(None),

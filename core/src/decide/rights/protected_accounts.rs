@@ -102,7 +102,7 @@ pub(crate) fn protected_owners(
             }
         }
         for entry in look_up(cx, resolver, ids.into_iter().collect(), resolvers.len())? {
-            let id = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+            let id = entry.account_in(resolver);
             let account = KnownUser::new(entry, id, realm.clone(), "");
             let is_actor =
                 actor.is_some_and(|actor| actor.resolver == *resolver && actor.login == account.login);

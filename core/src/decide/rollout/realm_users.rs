@@ -57,7 +57,7 @@ pub(super) fn load(
     freshness: Freshness,
 ) -> Result<Vec<RealmUsers>, Stop> {
     let configuration = cx.view.configuration();
-    let specs = |realm| configuration.realms.get(realm).into_iter().flat_map(|realm| &realm.resolvers);
+    let specs = |realm| configuration.resolvers_of(realm).iter();
     prefetch_rosters(cx, realms.iter().flat_map(specs), freshness)?;
     cx.acquire_permit(LongList::Users, None)?;
     let mut all = Vec::new();

@@ -152,8 +152,7 @@ fn prepare_emails(cx: &mut Context<'_>, mut job: InvitationJobV1) -> Result<Batc
         .filter(|(_, recipient)| job.round_of(recipient) == Some(round));
     let selected: Vec<_> = open.take(size).collect();
     // Look up all users first, because each later lookup would restart the decision.
-    let specs: Vec<_> =
-        configuration.realms.get(&job.realm).into_iter().flat_map(|realm| &realm.resolvers).collect();
+    let specs = Vec::from_iter(configuration.resolvers_of(&job.realm));
     let lookups =
         selected.iter().flat_map(|(_, recipient)| login_questions(cx, &specs, &recipient.login)).collect();
     cx.ask_all(lookups)?;

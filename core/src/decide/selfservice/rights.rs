@@ -46,7 +46,7 @@ pub(super) fn most_specific_actions(
     cx: &mut Context<'_>,
     target: PolicyTarget<'_>,
 ) -> Result<BTreeSet<String>, Stop> {
-    let lookup = Lookup { action: None, ..Lookup::strict(Scope::Selfservice, "") };
+    let lookup = Lookup::whole_scope(Scope::Selfservice);
     let (configuration, subject) = (cx.view.configuration(), subject(cx, target)?);
     let found = configuration.policies.select(&lookup, &subject, cx)?;
     let items = found.iter().filter_map(|found| found.policy.parsed_actions().ok());

@@ -41,9 +41,7 @@ pub(super) fn check(cx: &mut Context<'_>, application: &Application) -> Result<V
     {
         problems.push(IssuerProblem::PasskeyDomain(domain));
     }
-    for spec in
-        configuration.realms.get(&application.record.realm).into_iter().flat_map(|realm| &realm.resolvers)
-    {
+    for spec in configuration.resolvers_of(&application.record.realm) {
         let problem = configuration
             .sources
             .get(spec)

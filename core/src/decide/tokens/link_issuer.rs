@@ -135,7 +135,7 @@ fn active_administrator(
         UserLookup::Unavailable(outage) => return Err(outage.refusal("check who sent the link").into()),
         UserLookup::Entry(entry) => entry,
     };
-    let account = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+    let account = entry.account_in(resolver);
     let is_gone = (is_local_admin_resolver(resolver)
         && is_younger(cx, &Key::Admin(entry.login.as_str().into()), issued))
         || BlockReason::check_administrator(cx, &account, &entry)?.is_some();

@@ -252,10 +252,7 @@ fn logins_of(cx: &mut Context<'_>, owners: &BTreeSet<Owner>) -> Result<BTreeMap<
         // The names are only for display. A token whose limits depend on its owner is skipped during an outage.
         let Availability::Available(users) = users_by_id(cx, resolver, ids, None)? else { continue };
         for user in users {
-            logins.insert(
-                Owner { resolver: resolver.clone(), user_id: user.user_id.clone() },
-                user.login.clone(),
-            );
+            logins.insert(user.account_in(resolver), user.login.clone());
         }
     }
     Ok(logins)

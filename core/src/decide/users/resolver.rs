@@ -25,7 +25,7 @@ use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Parameter, ResolverV1};
-use crate::user::{ResolverName, ResolverSpec};
+use crate::user::{RealmName, ResolverName, ResolverSpec};
 
 pub(crate) use self::config_keys::ResolverField;
 pub use self::connection_test::{TestResolver, TestResolverReply};
@@ -165,12 +165,7 @@ impl Request for DelResolver {
         let configuration = cx.view.configuration();
         let Some(resolver) = configuration.resolvers.get(&name) else { return Ok(false) };
         let spec = spec(resolver.kind, name.as_str());
-        let realm_names: Vec<&str> = configuration
-            .realms
-            .iter()
-            .filter(|(_, realm)| realm.resolvers.contains(&spec))
-            .map(|(realm, _)| realm.as_str())
-            .collect();
+        let realm_names: Vec<&str> = configuration.realms_with(&spec).map(RealmName::as_str).collect();
         if !realm_names.is_empty() {
             let text = format!("resolver {name} is still used by these realms: {}", realm_names.join(", "));
             return Err(Refusal::Conflict(text).into());

@@ -89,12 +89,8 @@ impl Request for ListResolvers {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let resolvers = GetResolvers.decide(cx)?;
         let configuration = cx.view.configuration();
-        let realms_using = |spec: &ResolverSpec| {
-            let all = configuration.realms.iter();
-            all.filter(|(_, realm)| realm.resolvers.contains(spec)).map(|(name, _)| name.clone()).collect()
-        };
         let with_realms = |view: ResolverView| {
-            let realms = realms_using(&view.spec);
+            let realms = configuration.realms_with(&view.spec).cloned().collect();
             (view, realms)
         };
         Ok(resolvers.into_iter().map(with_realms).collect())

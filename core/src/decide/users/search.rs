@@ -77,7 +77,7 @@ impl Request for FindUsers {
             };
             result.users.extend(entries.into_iter().map(|entry| UserSearchHit {
                 realm: realm.clone(),
-                owner: Owner { resolver: spec.clone(), user_id: entry.user_id.clone() },
+                owner: entry.account_in(spec),
                 entry,
             }));
         }

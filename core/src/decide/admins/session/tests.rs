@@ -1,3 +1,5 @@
+use std::sync::Arc;
+
 use super::*;
 use crate::decide::cluster::bootstrap::Bootstrap;
 use crate::decide::fixtures::{root_admin, state_with_admins};

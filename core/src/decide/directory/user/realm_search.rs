@@ -75,7 +75,7 @@ pub(super) fn find_spelling(
             // The login name is ambiguous, so there is no way to tell which of the matching users is meant.
             LoginMatch::Ambiguous => return Ok(Some(ambiguous())),
         };
-        let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
+        let owner = entry.account_in(spec);
         if let Some((earlier, _)) = found.replace((owner, entry)) {
             if found.as_ref().is_some_and(|(now, _)| now.user_id != earlier.user_id) {
                 return Ok(Some(ambiguous()));
@@ -102,7 +102,7 @@ fn find_in_first(
         let resolution = match outages.match_login(cx, spec, login)? {
             LoginMatch::One(UserLookup::Absent) => continue,
             LoginMatch::One(UserLookup::Entry(entry)) => {
-                let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
+                let owner = entry.account_in(spec);
                 UserResolution::Known(KnownUser::new(entry, owner, realm.clone(), login))
             }
             LoginMatch::One(UserLookup::Unavailable(outage)) => {

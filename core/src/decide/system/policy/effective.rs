@@ -45,13 +45,7 @@ impl Request for GetEffectiveRules {
         let subject = subject(cx, PolicyTarget::user(&user))?;
         let mut rules = Vec::new();
         for scope in SCOPES {
-            let all = Lookup {
-                scope,
-                action: None,
-                skip_false_actions: false,
-                precedence: Precedence::Lazy,
-                check_all_conditions: false,
-            };
+            let all = Lookup { precedence: Precedence::Lazy, ..Lookup::whole_scope(scope) };
             let mut action_names: BTreeSet<Box<str>> = BTreeSet::new();
             for found in configuration.policies.select(&all, &subject, cx)? {
                 if let Ok(items) = found.policy.parsed_actions() {

@@ -163,7 +163,8 @@ impl Request for ExplainLogins {
         let client = parse_simulated_client(client.as_deref().unwrap_or_default())?;
         for login in logins_to_test(cx, &user, client)? {
             let report = login.run_with(cx, &draft, cx.facts.answers)?;
-            if report.realm().map_or(Ok(true), |realm| may_see_realm(cx, realm))? {
+            let realm = report.user.login_and_realm().and_then(|(_, realm)| realm);
+            if realm.map_or(Ok(true), |realm| may_see_realm(cx, realm))? {
                 reports.push(report);
             }
         }

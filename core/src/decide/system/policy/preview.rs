@@ -30,7 +30,7 @@ use crate::policy::{Identity, Policy, Scope, Subject};
 use crate::record::PolicyV1;
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::settings::masking::mask;
-use crate::user::{ApplicationName, PolicyName};
+use crate::user::{ApplicationName, PolicyName, RealmName};
 
 /// Evaluates a policy as if it were stored, without saving it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -195,9 +195,6 @@ fn actions(policy: &Policy) -> Vec<Box<str>> {
 
 struct PreviewUser {
     resolution: UserResolution,
-    /// The login as entered, without the realm suffix.
-    login: String,
-    realm: Option<String>,
     client: RequestClient,
 }
 
@@ -212,31 +209,20 @@ impl PreviewUser {
             Some(scope) => find_subject(cx, scope, &actions(policy), &params, request.client)?,
             None => UserResolution::NoUser,
         };
-        let (login, realm) = match &identified {
-            UserResolution::NoUser => (String::new(), None),
-            UserResolution::Known(user) => (user.login.clone(), Some(user.realm.to_string())),
-            UserResolution::Unknown(user)
-            | UserResolution::Ambiguous(user)
-            | UserResolution::Unavailable(user, _) => {
-                (user.login.clone(), user.realm.as_ref().map(ToString::to_string))
-            }
-        };
         if identified != UserResolution::NoUser {
             cx.note_once(&format!("previewed policy {}", policy.name));
             let row = AuditRowV1 { success: true, ..cx.audit.clone() };
             cx.rows = vec![row];
         }
-        Ok(Self { resolution: identified, login, realm, client: request.client })
+        Ok(Self { resolution: identified, client: request.client })
     }
 
     fn identity(&self) -> Option<Identity<'_>> {
-        match &self.resolution {
-            UserResolution::NoUser => None,
-            UserResolution::Known(user) => Some(user.identity()),
-            UserResolution::Unknown(_) | UserResolution::Ambiguous(_) | UserResolution::Unavailable(..) => {
-                Some(Identity { login: &self.login, realm: self.realm.as_deref(), ..Identity::default() })
-            }
+        if let UserResolution::Known(user) = &self.resolution {
+            return Some(user.identity());
         }
+        let (login, realm) = self.resolution.login_and_realm()?;
+        Some(Identity { login, realm: realm.map(RealmName::as_str), ..Identity::default() })
     }
 
     /// Builds the subject for this user. Administrator scopes use the policy's realm if it lists exactly one.
@@ -244,7 +230,7 @@ impl PreviewUser {
         let realm = if scope.applies_to_administrators() {
             Some(&*policy.fields.realm).filter(|realm| *realm != "*" && !realm.contains([',', '!', '-']))
         } else {
-            self.realm.as_deref()
+            self.identity().and_then(|user| user.realm)
         };
         Subject {
             user: self.identity(),

@@ -1,11 +1,11 @@
 //! Determines which administrators can edit policies, in order to prevent lockouts.
 
 use crate::context::Context;
+use crate::decide::rights::grants::local_admins;
 use crate::decision::Stop;
 use crate::decision::facts::Administrator;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::{Identity, Scope, Subject};
-use crate::record::{IndexKey, Key};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of};
 use crate::user::AdminLogin;
 
@@ -45,13 +45,11 @@ pub(crate) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
         return Ok(PolicyWriters { unrestricted: true, includes_caller: true, ..PolicyWriters::default() });
     }
     let mut writers = PolicyWriters::default();
-    let mut logins = Vec::new();
-    for key in cx.view.index(&IndexKey::Admins) {
-        let Key::Admin(login) = key else { continue };
+    let logins = local_admins(cx);
+    for login in &logins {
         if may_write(cx, login.as_str(), None, LOCAL_ADMIN_RESOLVER)? {
             writers.local_admins.push(login.clone());
         }
-        logins.push(login);
     }
     if let Some(Administrator { login, lowercase_login: folded, resolver, .. }) =
         &cx.facts.caller.administrator
@@ -97,7 +95,7 @@ mod tests {
     use crate::context::Request;
     use crate::decide::fixtures::{add_policy_for, as_root, state_with_admins};
     use crate::decide::test_state::TestState;
-    use crate::record::{RealmV1, Record, ResolverKind};
+    use crate::record::{Key, RealmV1, Record, ResolverKind};
     use crate::resolver::resolver_name::spec;
     use crate::user::RealmName;
 

@@ -31,7 +31,7 @@ pub(super) fn add_aliases(
     let mut pairs = Vec::new();
     for owner in &owners {
         for resolver in siblings.get(&owner.resolver).into_iter().flatten() {
-            let other = Owner { resolver: (*resolver).clone(), user_id: owner.user_id.clone() };
+            let other = owner.in_resolver(resolver);
             if !owners.contains(&other) && may_have_session(cx, &other, owners.len() <= LOOKUPS_MAX) {
                 pairs.push((owner.clone(), other));
             }

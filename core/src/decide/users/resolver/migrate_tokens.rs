@@ -45,7 +45,7 @@ pub(super) fn move_tokens(
     // Depend on the token index of each of the resolver's realms, so that a concurrent assignment causes a conflict and
     // this decision is retried.
     let configuration = cx.view.configuration();
-    for (name, _) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(from)) {
+    for name in configuration.realms_with(from) {
         cx.view.depend_on(IndexKey::TokensInRealm(name.clone()));
     }
     // An OpenID Connect subject takes a quarter of a token's space.
@@ -67,11 +67,8 @@ pub(super) fn move_tokens(
     cx.counter_rule = CounterRule::Unaffected;
     let moved = MoveCounts { tokens: moving.len(), total };
     // A token without a realm works in all realms of its owner's resolver, and must not gain those of the new one.
-    let realms_with = |spec: &ResolverSpec| -> Vec<_> {
-        let realms = configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(spec));
-        realms.map(|(name, _)| name.clone()).collect()
-    };
-    let (old_realms, new_realms) = (realms_with(from), realms_with(to));
+    let [old_realms, new_realms] =
+        [from, to].map(|spec| Vec::from_iter(configuration.realms_with(spec).cloned()));
     // A realm may have switched to the new resolver already.
     let mut former_realms = resolver_history::realms_served(cx, from);
     former_realms.retain(|realm| old_realms.contains(realm) || new_realms.contains(realm));
