@@ -186,7 +186,11 @@ impl Item {
 
     /// Returns a field in the form of a request parameter. An absent field is empty.
     pub(super) fn text(&self, field: &str) -> String {
-        self.0.get(field).map(parameter_text).unwrap_or_default()
+        self.given(field).unwrap_or_default()
+    }
+
+    pub(super) fn given(&self, field: &str) -> Option<String> {
+        self.0.get(field).map(parameter_text)
     }
 
     pub(super) fn flag(&self, field: &str, default: bool) -> Result<bool, Refusal> {
@@ -200,7 +204,7 @@ impl Item {
         parse: impl Fn(&str) -> Option<T>,
     ) -> Result<Option<T>, Refusal> {
         let invalid = || Refusal::invalid(field, format!("expected {expected}"));
-        self.has(field).then(|| parse(&self.text(field)).ok_or_else(invalid)).transpose()
+        self.given(field).map(|text| parse(&text).ok_or_else(invalid)).transpose()
     }
 
     /// Rejects unknown fields, because ignoring a misspelled condition would widen a policy.

@@ -10,7 +10,7 @@ use crate::configuration::fields::{Field, FieldType, by_key, resolver};
 use crate::context::{Context, Request};
 use crate::decide::system::policy::{DelPolicy, SetPolicy};
 use crate::decide::system::provider::{
-    DelProvider, LegacyProviderKey, ProviderChangeOutcome, ProviderParams, SetDefaultProvider, SetProvider,
+    DelProvider, LegacyProviderKey, ProviderParams, SetDefaultProvider, SetProvider,
 };
 use crate::decide::system::radius_clients::{RemoveRadiusClient, SetRadiusClient};
 use crate::decide::system::settings::{DelConfig, Origin, SetConfig};
@@ -80,7 +80,7 @@ pub(super) fn remove(cx: &mut Context<'_>, id: &ItemId) -> Result<(), Stop> {
             request.decide(cx).map(drop)
         }
         Kind::Provider(channel) => {
-            require_applied(DelProvider(provider_params(channel, &id.name)).decide(cx)?)
+            DelProvider(ProviderParams::new(channel, &id.name)).decide(cx)?.into_result()
         }
         // The lockout check runs once, on the final policies.
         Kind::Policy => DelPolicy { name, enforce: true }.decide(cx).map(drop),
@@ -113,7 +113,7 @@ fn set_setting(cx: &mut Context<'_>, id: &ItemId, item: &Item, origin: Origin) -
         };
     }
     if let Some(channel) = Channel::ALL.into_iter().find(|channel| channel.default_provider_key() == key) {
-        return require_applied(SetDefaultProvider(provider_params(channel, &value)).decide(cx)?);
+        return SetDefaultProvider(ProviderParams::new(channel, &value)).decide(cx)?.into_result();
     }
     let mut kind = item.text("type");
     if value == SECRET_MASK {
@@ -221,17 +221,6 @@ fn set_alias(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop>
         .map(drop)
 }
 
-fn provider_params(channel: Channel, name: &str) -> ProviderParams {
-    ProviderParams { channel: Some(channel.name().to_owned()), name: Some(name.to_owned()), managed: None }
-}
-
-fn require_applied(outcome: ProviderChangeOutcome) -> Result<(), Stop> {
-    match outcome {
-        ProviderChangeOutcome::Applied => Ok(()),
-        ProviderChangeOutcome::Rejected(refusal) => Err(refusal.into()),
-    }
-}
-
 fn set_provider(cx: &mut Context<'_>, channel: Channel, id: &ItemId, item: &Item) -> Result<(), Stop> {
     item.allow_only(&["class", "timeout", "config", "managed"])?;
     if let Some(field) = ["managed", "config"].into_iter().find(|field| item.text(field) == SECRET_MASK) {
@@ -240,14 +229,10 @@ fn set_provider(cx: &mut Context<'_>, channel: Channel, id: &ItemId, item: &Item
     let request = SetProvider {
         params: ProviderParams {
             managed: Some(SecretText::new(item.text("managed"))),
-            ..provider_params(channel, &id.name)
+            ..ProviderParams::new(channel, &id.name)
         },
-        class: item.has("class").then(|| item.text("class")),
-        timeout: Some(if item.has("timeout") {
-            item.text("timeout")
-        } else {
-            DEFAULT_PROVIDER_TIMEOUT.to_owned()
-        }),
+        class: item.given("class"),
+        timeout: item.given("timeout").or_else(|| Some(DEFAULT_PROVIDER_TIMEOUT.to_owned())),
         config: Some(SecretText::new(item.text("config"))),
         default: false,
     };
@@ -256,16 +241,15 @@ fn set_provider(cx: &mut Context<'_>, channel: Channel, id: &ItemId, item: &Item
 
 fn set_policy(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
     item.allow_only(&["active", "scope", "action", "realm", "user", "client", "time"])?;
-    let text = |field| item.has(field).then(|| item.text(field));
     let request = SetPolicy {
         name: Some(id.name.clone()),
-        active: text("active"),
-        scope: text("scope"),
-        action: text("action"),
-        realm: text("realm"),
-        user: text("user"),
-        client: text("client"),
-        time: text("time"),
+        active: item.given("active"),
+        scope: item.given("scope"),
+        action: item.given("action"),
+        realm: item.given("realm"),
+        user: item.given("user"),
+        client: item.given("client"),
+        time: item.given("time"),
         // The lockout check runs once, on the final policies.
         enforce: true,
         kept: Vec::new(),
@@ -287,9 +271,7 @@ fn set_radius_client(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(
         name: id.name.clone(),
         is_new: None,
         addresses: Some(item.text("addresses")),
-        secret: Some(item.text("secret"))
-            .filter(|secret| item.has("secret") && secret != SECRET_MASK)
-            .map(SecretText::new),
+        secret: item.given("secret").filter(|secret| secret != SECRET_MASK).map(SecretText::new),
         certificate: Some(item.text("certificate")),
         realm: Some(item.text("realm")),
         allows_unsigned: Some(item.flag("allow_unsigned", false)?),

@@ -25,7 +25,7 @@ use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decision::{Refusal, Stop};
 use crate::message::provider_class::ProviderClass;
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Channel, Key, ProviderV1, Record, SettingV1, SettingValue};
+use crate::record::{Channel, Key, ProviderV1, Record};
 use crate::secret::{Purpose, Sealed, SecretText, constant_time_eq};
 use crate::user::{ProviderName, SettingKey};
 
@@ -84,7 +84,17 @@ pub enum ProviderChangeOutcome {
     Rejected(Refusal),
 }
 
+impl ProviderChangeOutcome {
+    pub(crate) fn into_result(self) -> Result<(), Stop> {
+        if let Self::Rejected(refusal) = self { Err(refusal.into()) } else { Ok(()) }
+    }
+}
+
 impl ProviderParams {
+    pub(crate) fn new(channel: Channel, name: &str) -> Self {
+        Self { channel: Some(channel.name().to_owned()), name: Some(name.to_owned()), managed: None }
+    }
+
     fn channel(&self) -> Result<Channel, Refusal> {
         let name = self.channel.as_deref().ok_or(Refusal::MissingParameter("type"))?;
         Channel::find(name).ok_or_else(|| {
@@ -133,7 +143,7 @@ impl Request for SetProvider {
         cx.view.put(Key::Provider(channel, name.clone()), Record::Provider(definition));
         // The first provider of a type becomes its default.
         if self.default || cx.view.configuration().providers_of(channel).names.is_empty() {
-            set_default(cx, channel, &name);
+            set_plaintext_setting(cx, channel.default_provider_key(), name.as_str());
         }
         mark_modified(cx);
         audit_success(cx, channel, &name);
@@ -151,10 +161,9 @@ impl SetProvider {
         check_timeout(timeout)?;
         let stored = self.params.stored(cx)?;
         let seal_context = provider_encryption_context(channel, &name);
-        let before = match &stored {
-            Some(stored) => Some(cx.facts.keyring.open(Purpose::Provider, &seal_context, &stored.config)?),
-            None => None,
-        };
+        let open =
+            |stored: &ProviderV1| cx.facts.keyring.open(Purpose::Provider, &seal_context, &stored.config);
+        let before = stored.as_deref().map(open).transpose()?;
         let before: Value =
             before.and_then(|before| serde_json::from_slice(&before).ok()).unwrap_or_default();
         let mut config = self.parse_config()?;
@@ -231,18 +240,13 @@ fn seal(cx: &mut Context<'_>, seal_context: &str, text: &str) -> Result<Sealed, 
     Ok(cx.seal(Purpose::Provider, seal_context, text.as_bytes())?)
 }
 
-fn set_default(cx: &mut Context<'_>, channel: Channel, name: &ProviderName) {
-    let value = SettingValue::Plain(name.as_str().into());
-    let setting = SettingV1 { value, kind: "".into(), description: "".into() };
-    cx.view.put(
-        Key::Setting(SettingKey::from(channel.default_provider_key())),
-        Record::Setting(Arc::new(setting)),
-    );
-}
-
 fn audit_success(cx: &mut Context<'_>, channel: Channel, name: &ProviderName) {
     cx.audit.success = true;
     cx.note(&provider_encryption_context(channel, name));
+}
+
+fn not_found(channel: Channel, name: &ProviderName) -> Refusal {
+    Refusal::NotFound(format!("{} provider {name} does not exist", channel.name())).about("name")
 }
 
 impl Request for GetProvider {
@@ -253,26 +257,21 @@ impl Request for GetProvider {
         let channel = self.0.channel()?;
         let requested = self.0.name.as_deref().filter(|name| !name.is_empty());
         let configuration = cx.view.configuration();
-        let default = configuration.providers_of(channel).default_provider().cloned();
         let mut views = BTreeMap::new();
         for ((provider_channel, name), provider) in &configuration.providers {
             if *provider_channel != channel || requested.is_some_and(|requested| requested != name.as_str()) {
                 continue;
             }
-            let view = provider_view(cx, channel, name, provider)?;
-            views.insert(
-                name.to_string(),
-                ProviderView { is_default: default.as_ref() == Some(name), ..view },
-            );
+            views.insert(name.to_string(), provider_view(cx, channel, name, provider)?);
         }
         cx.audit.success = true;
         Ok(views)
     }
 }
 
-/// Builds the masked view of a provider. The caller sets `is_default`.
+/// Builds the masked view of a provider.
 fn provider_view(
-    cx: &Context<'_>,
+    cx: &mut Context<'_>,
     channel: Channel,
     name: &ProviderName,
     provider: &ProviderV1,
@@ -288,7 +287,8 @@ fn provider_view(
         }
     };
     let (class, timeout) = (provider.class.to_string(), provider.timeout.to_string());
-    Ok(ProviderView { class, timeout, config, is_default: false })
+    let is_default = cx.view.configuration().providers_of(channel).default_provider() == Some(name);
+    Ok(ProviderView { class, timeout, config, is_default })
 }
 
 impl Request for DelProvider {
@@ -298,9 +298,7 @@ impl Request for DelProvider {
     fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderChangeOutcome, Stop> {
         let (channel, name) = (self.0.channel()?, self.0.name()?);
         if self.0.stored(cx)?.is_none() {
-            return Ok(ProviderChangeOutcome::Rejected(
-                Refusal::NotFound(format!("{} provider {name} does not exist", channel.name())).about("name"),
-            ));
+            return Ok(ProviderChangeOutcome::Rejected(not_found(channel, &name)));
         }
         let configuration = cx.view.configuration();
         let policies = policies_using_provider(&configuration.policies, channel, name.as_str());
@@ -333,11 +331,9 @@ impl Request for SetDefaultProvider {
     fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderChangeOutcome, Stop> {
         let (channel, name) = (self.0.channel()?, self.0.name()?);
         if !cx.view.configuration().providers.contains_key(&(channel, name.clone())) {
-            return Ok(ProviderChangeOutcome::Rejected(
-                Refusal::NotFound(format!("{} provider {name} does not exist", channel.name())).about("name"),
-            ));
+            return Ok(ProviderChangeOutcome::Rejected(not_found(channel, &name)));
         }
-        set_default(cx, channel, &name);
+        set_plaintext_setting(cx, channel.default_provider_key(), name.as_str());
         mark_modified(cx);
         audit_success(cx, channel, &name);
         Ok(ProviderChangeOutcome::Applied)

@@ -137,12 +137,12 @@ impl Request for SetSelfEnrollment {
             cx.note(&format!("selfservice.url={url}"));
         }
         if self.enabled {
-            write_policy(cx, FIRST_TOKEN_POLICY, Scope::Selfservice, FIRST_TOKEN_ACTIONS)?;
+            write_policy(cx, FIRST_TOKEN_POLICY, FIRST_TOKEN_ACTIONS)?;
         } else if SelfEnrollment::from_config(&configuration).is_enabled {
             DelPolicy { name: Some(FIRST_TOKEN_POLICY.to_owned()), enforce: false }.decide(cx)?;
         }
         if self.enabled || self.portal {
-            write_policy(cx, PORTAL_POLICY, Scope::Selfservice, &portal_actions(policies))?;
+            write_policy(cx, PORTAL_POLICY, &portal_actions(policies))?;
         }
         mark_modified(cx);
         cx.audit.success = true;
@@ -152,19 +152,13 @@ impl Request for SetSelfEnrollment {
 
 /// Fails if an unrelated policy has one of the names that the self-enrollment switch uses for its own policies.
 fn check_policy_names(policies: &PolicySet) -> Result<(), Refusal> {
-    let is_unrelated = |policy: &Policy| {
-        let has_only = |scope, names: &str| {
-            let is_listed = |name: &str| names.split(", ").any(|listed| listed == name);
-            policy.scope == Some(scope)
-                && policy
-                    .parsed_actions()
-                    .is_ok_and(|actions| actions.iter().all(|(name, _)| is_listed(name)))
-        };
-        match policy.name.as_str() {
-            FIRST_TOKEN_POLICY => !has_only(Scope::Selfservice, FIRST_TOKEN_ACTIONS),
-            PORTAL_POLICY => policy.scope != Some(Scope::Selfservice),
-            _ => false,
+    let is_listed = |name: &str| FIRST_TOKEN_ACTIONS.split(", ").any(|listed| listed == name);
+    let is_unrelated = |policy: &Policy| match policy.name.as_str() {
+        FIRST_TOKEN_POLICY | PORTAL_POLICY if policy.scope != Some(Scope::Selfservice) => true,
+        FIRST_TOKEN_POLICY => {
+            !policy.parsed_actions().is_ok_and(|actions| actions.iter().all(|(name, _)| is_listed(name)))
         }
+        _ => false,
     };
     match policies.iter().find(|policy| is_unrelated(policy)) {
         None => Ok(()),
@@ -189,17 +183,13 @@ fn portal_actions(policies: &PolicySet) -> String {
 }
 
 /// Writes an active policy. An existing policy keeps its conditions, and a new one applies to all users.
-fn write_policy(cx: &mut Context<'_>, name: &str, scope: Scope, action: &str) -> Result<(), Stop> {
-    let configuration = cx.view.configuration();
-    let existing = configuration.policies.get(&name.into()).map(|policy| &policy.record);
+fn write_policy(cx: &mut Context<'_>, name: &str, action: &str) -> Result<(), Stop> {
     let request = SetPolicy {
         name: Some(name.to_owned()),
-        scope: Some(scope.name().to_owned()),
+        scope: Some(Scope::Selfservice.name().to_owned()),
         action: Some(action.to_owned()),
-        realm: Some(existing.map_or("*", |record| &record.realm).to_owned()),
-        user: existing.map(|record| record.user.to_string()),
-        client: existing.map(|record| record.client.to_string()),
-        time: existing.map(|record| record.time.to_string()),
+        realm: Some("*".to_owned()),
+        kept: ["realm", "user", "client", "time"].map(str::to_owned).into(),
         ..SetPolicy::default()
     };
     request.decide(cx).map(drop)

@@ -168,11 +168,7 @@ impl Entry<'_> {
         }
     }
 
-    fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        self.store_from(cx, Origin::Caller)
-    }
-
-    fn store_from(&self, cx: &mut Context<'_>, origin: Origin) -> Result<(), Stop> {
+    fn store(&self, cx: &mut Context<'_>, origin: Origin) -> Result<(), Stop> {
         if let Some(field) = ResolverField::parse(self.key) {
             return field.set(cx, self.value);
         }
@@ -263,7 +259,7 @@ impl SetConfig {
                 let configuration = cx.view.configuration();
                 let stored = configuration.settings.entry(key).map(|entry| &entry.value);
                 let entry = Entry { key, value, kind, description, stored };
-                entry.store_from(cx, origin)?;
+                entry.store(cx, origin)?;
                 cx.note(&format!("{key}={}", entry.display_value()));
                 vec![format!("setConfig {key}")]
             }
@@ -307,7 +303,7 @@ fn set_all(cx: &mut Context<'_>, parameters: &BTreeMap<String, String>) -> Resul
         let stored = configuration.settings.entry(name).map(|entry| &entry.value);
         let entry =
             Entry { key: name, value, kind: metadata(".type"), description: metadata(".desc"), stored };
-        entry.store(cx)?;
+        entry.store(cx, Origin::Caller)?;
         cx.note(&format!("{name}={}", entry.display_value()));
         names.push(format!("setConfig {name}:{}", entry.display_value()));
     }
@@ -326,7 +322,7 @@ impl Request for SetDefault {
             let given = self.parameters.iter().find(|(name, _)| name.eq_ignore_ascii_case(key));
             let Some((_, value)) = given else { continue };
             let stored = configuration.settings.entry(key).map(|entry| &entry.value);
-            Entry { key, value, kind: "", description: "", stored }.store(cx)?;
+            Entry { key, value, kind: "", description: "", stored }.store(cx, Origin::Caller)?;
             cx.note(&format!("{key}={value}"));
             set.push(key);
         }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::query::{SubjectUser, identity};
+use super::query::{SubjectUser, identity, parse_scope};
 use super::rename_legacy_actions;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, non_empty};
@@ -105,8 +105,7 @@ impl Request for ExplainPolicy {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<PolicyExplanation>, Stop> {
         let name = non_empty(self.scope.as_deref()).ok_or(Refusal::MissingParameter("scope"))?;
         let action = non_empty(self.action.as_deref()).ok_or(Refusal::MissingParameter("action"))?;
-        let scope = Scope::find(name)
-            .ok_or_else(|| Refusal::Invalid(format!("unknown scope '{name}'")).about("scope"))?;
+        let scope = parse_scope(name)?;
         let client = parse_simulated_client(self.client.as_deref().unwrap_or_default().trim())?;
         if let Some(file) = non_empty(self.draft.as_deref()) {
             require(cx, &WRITE)?;

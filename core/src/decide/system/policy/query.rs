@@ -116,6 +116,10 @@ fn lists_user(column: &str, user: &str) -> bool {
     column.split(',').any(|part| part == user || part == "*")
 }
 
+pub(super) fn parse_scope(name: &str) -> Result<Scope, Refusal> {
+    Scope::find(name).ok_or_else(|| Refusal::Invalid(format!("unknown scope '{name}'")).about("scope"))
+}
+
 impl Request for GetPolicy {
     /// Ordered by name.
     type Reply = Vec<Arc<Policy>>;
@@ -191,8 +195,7 @@ impl Request for CheckPolicy {
         let scope = required(&self.scope, "scope")?;
         let action = required(&self.action, "action")?;
         let client = parse_simulated_client(required(&self.client, "client")?.trim())?;
-        let scope = Scope::find(&scope)
-            .ok_or_else(|| Refusal::Invalid(format!("unknown scope '{scope}'")).about("scope"))?;
+        let scope = parse_scope(&scope)?;
         let configuration = cx.view.configuration();
         cx.audit.success = true;
         let is_permission_scope = matches!(scope, Scope::Admin | Scope::System);
@@ -285,12 +288,7 @@ impl Request for GetPolicyDef {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let scopes: Vec<Scope> = match non_empty(self.scope.as_deref()) {
             None => Scope::ALL.into_iter().filter(|scope| definitions(*scope).next().is_some()).collect(),
-            Some(name) => {
-                vec![
-                    Scope::find(name)
-                        .ok_or_else(|| Refusal::Invalid(format!("unknown scope '{name}'")).about("scope"))?,
-                ]
-            }
+            Some(name) => vec![parse_scope(name)?],
         };
         cx.audit.success = true;
         Ok(scopes.into_iter().map(|scope| (scope, definitions(scope).collect())).collect())

@@ -34,17 +34,13 @@ pub(super) fn unknown_names(
     let old = before.policies.get(&policy.name).map(|stored| missing(before, stored)).unwrap_or_default();
     let describe = |(field, name): (Column, &str)| {
         let reason = if field == Column::User {
-            format!(
-                "unknown resolver '{name}'{}",
-                did_you_mean(name, after.resolvers.keys().map(ResolverName::as_str))
-            )
+            let hint = did_you_mean(name, after.resolvers.keys().map(ResolverName::as_str));
+            format!("unknown resolver '{name}'{hint}")
         } else if let Some(realm) = after.find_realm(name) {
             format!("unknown realm '{name}'; use the name {realm} instead of an alias")
         } else {
-            format!(
-                "unknown realm '{name}'{}",
-                did_you_mean(name, after.realms.keys().map(RealmName::as_str))
-            )
+            let hint = did_you_mean(name, after.realms.keys().map(RealmName::as_str));
+            format!("unknown realm '{name}'{hint}")
         };
         (field, reason)
     };

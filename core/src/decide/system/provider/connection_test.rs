@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use super::{ProviderParams, SetProvider};
+use super::{ProviderParams, SetProvider, not_found};
 use crate::context::{Context, Request};
 use crate::decide::rights::require_system_right;
 use crate::decide::sealed_fields::provider_encryption_context;
+use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::decision::facts::{ProviderTest, Question};
-use crate::decision::{Refusal, Stop};
 use crate::message::ProviderRef;
 use crate::message::template::{Content, MailText, MessageBody, SmsText, VoiceCallText};
 use crate::policy::catalogue::access::SystemRight;
@@ -45,11 +45,8 @@ impl Request for TestProvider {
             require_system_right(cx, SystemRight::Write)?;
         }
         let configuration = cx.view.configuration();
-        let Some(definition) = configuration.providers.get(&(channel, name.clone())).cloned() else {
-            return Err(Refusal::NotFound(format!("{} provider {name} does not exist", channel.name()))
-                .about("name")
-                .into());
-        };
+        let stored = configuration.providers.get(&(channel, name.clone()));
+        let definition = stored.cloned().ok_or_else(|| not_found(channel, &name))?;
         test(cx, channel, ProviderRef { name, definition }, self.to.as_deref())
     }
 }
@@ -114,6 +111,7 @@ mod tests {
     use super::*;
     use crate::decide::system::provider::GetProvider;
     use crate::decide::test_state::TestState;
+    use crate::decision::Refusal;
     use crate::secret::Purpose;
 
     fn http_sms_provider(url: &str, password: &str) -> SetProvider {

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use super::{DelProvider, ProviderChangeOutcome, ProviderParams, SetProvider, check_class};
+use super::{DelProvider, ProviderParams, SetProvider, check_class};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
 use crate::decide::system::sealed_display::ciphertext;
@@ -65,19 +65,12 @@ impl LegacyProviderKey {
         if provider_params(channel).stored(cx)?.is_none() {
             return Ok(());
         }
-        match DelProvider(provider_params(channel)).decide(cx)? {
-            ProviderChangeOutcome::Applied => Ok(()),
-            ProviderChangeOutcome::Rejected(refusal) => Err(refusal.into()),
-        }
+        DelProvider(provider_params(channel)).decide(cx)?.into_result()
     }
 }
 
 fn provider_params(channel: Channel) -> ProviderParams {
-    ProviderParams {
-        channel: Some(channel.name().to_owned()),
-        name: Some(IMPORTED_PROVIDER_NAME.to_owned()),
-        managed: None,
-    }
+    ProviderParams::new(channel, IMPORTED_PROVIDER_NAME)
 }
 
 fn set_class(cx: &mut Context<'_>, channel: Channel, class: &str) -> Result<(), Stop> {

@@ -36,8 +36,7 @@ impl Request for ListProviders {
         let configuration = cx.view.configuration();
         let mut listed = Vec::with_capacity(configuration.providers.len());
         for ((channel, name), provider) in &configuration.providers {
-            let is_default = configuration.providers_of(*channel).default_provider() == Some(name);
-            let view = ProviderView { is_default, ..provider_view(cx, *channel, name, provider)? };
+            let view = provider_view(cx, *channel, name, provider)?;
             let (mut used_by, mut first) = (Vec::new(), usize::MAX);
             for policy in configuration.policies.iter().filter(|policy| policy.fields.active) {
                 let chain = providers_in_policy(policy, *channel);
@@ -49,7 +48,7 @@ impl Request for ListProviders {
                 });
                 first = first.min(index);
             }
-            let order = (*channel, !is_default, first);
+            let order = (*channel, !view.is_default, first);
             listed.push((order, ListedProvider { channel: *channel, name: name.clone(), view, used_by }));
         }
         // The sort is stable, so ties stay ordered by name.

@@ -1,6 +1,6 @@
 //! Settings for the admin UI. Changes are atomic and fail if a value has changed since the form was loaded.
 
-use super::{Entry, LegacyProviderKey, check_written_names, remove, setting_syntax, writable_key};
+use super::{Entry, LegacyProviderKey, Origin, check_written_names, remove, setting_syntax, writable_key};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
@@ -104,7 +104,7 @@ impl Request for ChangeSettings {
                 description: stored.map_or("", |entry| &entry.description),
                 stored: stored.map(|entry| &entry.value),
             };
-            entry.store(cx)?;
+            entry.store(cx, Origin::Caller)?;
             cx.note(&format!("{key}={}", entry.display_value()));
         }
         check_written_names(cx)?;
