@@ -446,11 +446,11 @@ impl<'a> TokenChecker<'a> {
     ) -> Result<Verification, Interruption> {
         let rules = subject.rules();
         let otp = rules.normalize_otp(otp);
-        let target = subject.target.as_ref();
+        let (serial, token, usage) = subject.otp_source();
         let mut attempt = Attempt {
-            serial: target.map_or(subject.serial, |target| &target.serial),
-            token: subject.otp_token(),
-            usage: target.map_or(&subject.usage, |target| &target.usage),
+            serial,
+            token,
+            usage,
             otp: otp.expose(),
             // This field is only used for upstream servers. They resolve users themselves, so send the login name as
             // submitted.

@@ -317,16 +317,8 @@ fn verify_otp(
     let usage = usage_if_usable(cx, (serial, token))?;
     let otp = token.token_type.rules().normalize_otp(otp);
     let attempt = Attempt::standalone((serial, token, &usage), otp.expose(), &cx.facts, settings);
-    match token.token_type.rules().verify(&attempt) {
-        Ok(Verification::Accepted(proof)) => Some((usage, proof)),
-        Ok(
-            Verification::Refused(_)
-            | Verification::Challenged(_)
-            | Verification::Declined { .. }
-            | Verification::Rejected { .. },
-        )
-        | Err(_) => None,
-    }
+    let Ok(Verification::Accepted(proof)) = token.token_type.rules().verify(&attempt) else { return None };
+    Some((usage, proof))
 }
 
 /// Assigns the token, sets `pin` if given, and accepts the login. Returns `None` if a token limit would be exceeded.
@@ -338,14 +330,12 @@ fn assign(
 ) -> Result<Option<Verdict>, Stop> {
     let TokenMatch { serial, token, usage, proof, .. } = hit;
     let realms = vec![user.realm.clone()];
-    if let Err(stop) = check_token_limits(cx, user, &serial, token.token_type, &realms) {
-        return match stop {
-            Stop::Refuse(refusal) => {
-                cx.note(&format!("not assigned: {refusal}"));
-                Ok(None)
-            }
-            Stop::Ask(_) | Stop::Defect(_) => Err(stop),
-        };
+    match check_token_limits(cx, user, &serial, token.token_type, &realms) {
+        Err(Stop::Refuse(refusal)) => {
+            cx.note(&format!("not assigned: {refusal}"));
+            return Ok(None);
+        }
+        result => result?,
     }
     let rules = token.token_type.rules();
     let mut token = Arc::unwrap_or_clone(token);

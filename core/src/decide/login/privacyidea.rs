@@ -228,7 +228,7 @@ impl TriggerChallenge {
         if let Some(verdict) = forward_relay::trigger(cx, user, check)? {
             return Ok(verdict);
         }
-        let serials = check.tokens(cx, Some(user))?;
+        let serials = check.tokens(cx, Some(user));
         let Some(serials) = account_status::allowed_tokens(cx, Some(user), &serials)? else {
             return Ok(Verdict::default());
         };

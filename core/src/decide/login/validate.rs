@@ -111,7 +111,7 @@ impl Check {
         let user = LoginUser::find_for_transaction(cx, &self.user, &self.source, transaction)?;
         user.record_login(cx);
         let serials =
-            if user.resolution == UserResolution::NoUser { self.tokens(cx, None)? } else { Vec::new() };
+            if user.resolution == UserResolution::NoUser { self.tokens(cx, None) } else { Vec::new() };
         Ok(self.claim(cx, user, serials))
     }
 
@@ -232,7 +232,7 @@ impl Check {
             return self.check_selected(cx, Some(user), tokens);
         }
         if matches!(self.form, CredentialForm::PushOnly) {
-            let mut serials = self.tokens(cx, Some(user))?;
+            let mut serials = self.tokens(cx, Some(user));
             if let Some(assumption) = cx.assumption() {
                 serials.retain(|serial| assumption.token.as_ref() == Some(serial));
             }
@@ -246,7 +246,7 @@ impl Check {
             if challenged.is_empty() {
                 return forward_relay::forward_and_learn(cx, user, self);
             }
-            let mut serials = self.tokens(cx, Some(user))?;
+            let mut serials = self.tokens(cx, Some(user));
             serials.retain(|serial| challenged.contains(serial));
             return self.check_selected(cx, Some(user), &serials);
         }
@@ -259,7 +259,7 @@ impl Check {
         {
             return Ok(verdict);
         }
-        let mut serials = self.tokens(cx, Some(user))?;
+        let mut serials = self.tokens(cx, Some(user));
         if self.source.entry == EntryPoint::Plugin && cx.login_rules().checks_only_challenged {
             let challenged = challenged_here(cx, user, self);
             if serials.iter().any(|serial| challenged.contains(serial)) {
@@ -291,7 +291,7 @@ impl Check {
 
     /// Returns the user's tokens, filtered by serial and type. Unlike in LinOTP, another user's token is never
     /// accepted.
-    pub(super) fn tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Vec<Serial>, Stop> {
+    pub(super) fn tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Vec<Serial> {
         let requested = non_empty(self.serial.as_deref());
         let mut serials = match (user, requested) {
             (Some(user), _) => tokens_of(cx, user),
@@ -303,7 +303,7 @@ impl Check {
             serials.retain(|serial| serial.as_str() == requested);
         }
         filter_by_type(cx, &mut serials, self.local_token_type());
-        Ok(serials)
+        serials
     }
 
     /// Handles a request that matched no token. The fallback rules apply only to users who have no token at all;
@@ -319,15 +319,9 @@ impl Check {
         if is_anonymous && cx.view.configuration().settings.allows_users_without_token() {
             return Ok(exempt(cx, login_method::BY_NO_TOKEN_SETTING));
         }
-        let usable = match user {
-            Some(user) => !tokens_of(cx, user).is_empty(),
-            None => true,
-        };
-        cx.record_failure_reason(if usable {
-            FailureReason::NoMatchingToken
-        } else {
-            FailureReason::UserHasNoToken
-        });
+        let has_none = user.is_some_and(|user| tokens_of(cx, user).is_empty());
+        let reason = if has_none { FailureReason::UserHasNoToken } else { FailureReason::NoMatchingToken };
+        cx.record_failure_reason(reason);
         Ok(Verdict::default())
     }
 }

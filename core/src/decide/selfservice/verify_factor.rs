@@ -167,7 +167,7 @@ impl SelfServiceAction for VerifyFactor {
                 effective_fail_count(token.fail_count_max, &cx.view.usage(serial), cx.facts.now);
         }
         if let Some((_, evidence)) = session.granted.clone() {
-            outcome.new_session = accept(cx, session, &evidence)?;
+            outcome.new_session = accept(cx, session, &evidence);
         } else if is_prompt {
             outcome.prompt = Some(FactorPrompt { challenge: None, prompt: PROMPT, types });
         } else if let Some(challenge) = verdict.challenge {
@@ -183,11 +183,7 @@ impl SelfServiceAction for VerifyFactor {
 }
 
 /// Records a verified factor. Returns the session's new secret if that has completed a sign-in to self-service.
-fn accept(
-    cx: &mut Context<'_>,
-    session: &mut Session,
-    evidence: &Evidence,
-) -> Result<Option<IssuedSession>, Stop> {
+fn accept(cx: &mut Context<'_>, session: &mut Session, evidence: &Evidence) -> Option<IssuedSession> {
     session.confirm(cx, evidence);
     if let Evidence::Token(serial) = evidence
         && session.proof.has_password
@@ -199,10 +195,10 @@ fn accept(
     if session.record.stage != SessionStage::Password
         || !matches!(session.kind, SessionKind::Portal | SessionKind::Userservice)
     {
-        return Ok(None);
+        return None;
     }
     session.record.stage = SessionStage::Complete;
-    Ok(Some(session.reissue(cx)))
+    Some(session.reissue(cx))
 }
 
 impl VerifyFactor {

@@ -66,10 +66,7 @@ impl TokenChecker<'_> {
         subject: &CandidateToken<'_>,
         otp: &str,
     ) -> Result<bool, Interruption> {
-        let token = match &subject.target {
-            Some(target) => (&target.serial, &*target.token, &*target.usage),
-            None => (subject.serial, subject.token, &*subject.usage),
-        };
+        let token = subject.otp_source();
         let otp = subject.rules().normalize_otp(otp);
         let facts = cx.facts;
         let attempt = Attempt::standalone(token, otp.expose(), &facts, &self.configuration.settings);

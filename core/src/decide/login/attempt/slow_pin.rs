@@ -57,10 +57,7 @@ impl TokenChecker<'_> {
     }
 
     fn has_valid_otp(&self, cx: &Context<'_>, subject: &CandidateToken<'_>) -> bool {
-        let token = match &subject.target {
-            Some(target) => (&target.serial, &*target.token, &*target.usage),
-            None => (subject.serial, subject.token, &*subject.usage),
-        };
+        let token = subject.otp_source();
         let rules = subject.rules();
         let otp = rules.normalize_otp(self.split(subject).otp);
         let attempt = Attempt::standalone(token, otp.expose(), &cx.facts, &self.configuration.settings);

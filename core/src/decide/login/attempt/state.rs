@@ -70,6 +70,14 @@ impl CandidateToken<'_> {
         self.target.as_ref().map_or(self.token, |target| &target.token)
     }
 
+    /// Like [`Self::otp_token`], with that token's serial and usage.
+    pub(super) fn otp_source(&self) -> (&Serial, &TokenV1, &UsageV1) {
+        match &self.target {
+            Some(target) => (&target.serial, &*target.token, &*target.usage),
+            None => (self.serial, self.token, &*self.usage),
+        }
+    }
+
     pub(super) fn rules(&self) -> &'static dyn TokenRules {
         self.otp_token().token_type.rules()
     }

@@ -84,16 +84,16 @@ pub(super) fn begin(
 
 /// Returns the pending token if its enrollment link is still valid, so that a retried login sends no second email.
 fn token_with_valid_link(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
-    let pending = pending_token(cx, user)?;
+    let pending = pending_token(cx, user);
     let links = sessions::list_by_owner(cx, &user.owner);
     Ok(pending.filter(|serial| links.iter().any(|(_, link)| link.enrolling_token.as_ref() == Some(serial))))
 }
 
-fn pending_token(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
+fn pending_token(cx: &mut Context<'_>, user: &KnownUser) -> Option<Serial> {
     let mut serials = tokens_of(cx, user).into_iter();
-    Ok(serials.find(|serial| {
+    serials.find(|serial| {
         cx.view.token(serial).is_some_and(|token| EnrollmentOrigin::Login.is_origin_of(&token))
-    }))
+    })
 }
 
 fn issue_challenge(
@@ -121,7 +121,7 @@ pub(crate) fn check_enrollment_response(
     submitted: &SecretText,
 ) -> Result<Option<Verdict>, Stop> {
     let Some(user) = auth.user else { return Ok(None) };
-    let Some(serial) = pending_token(cx, user)? else { return Ok(None) };
+    let Some(serial) = pending_token(cx, user) else { return Ok(None) };
     if !super::may_complete_enrollment(cx, user)? {
         return Ok(None);
     }

@@ -121,7 +121,7 @@ impl<'a> SimulatedLogin<'a> {
         let application = cx.login.any_application().map(|found| found.name.clone());
         let params = self.radius.as_ref().map(|login| login.user_params(cx)).transpose()?;
         let user = LoginUser::find(cx, params.as_ref().unwrap_or(&self.check.user))?;
-        let mut serials = self.check.tokens(cx, user.as_known_user())?;
+        let mut serials = self.check.tokens(cx, user.as_known_user());
         filter_by_type(cx, &mut serials, self.method.map(TokenType::name));
         let user = user.resolution;
         let (mut tokens, mut others, mut rules) = (Vec::new(), Vec::new(), Vec::new());

@@ -58,7 +58,7 @@ pub(super) fn check(
         return Ok(Verdict::default());
     };
     let is_eligible = SUPPORTED_TYPES.contains(&effective_token(cx, &token).token_type)
-        && check.tokens(cx, Some(&user))?.contains(&serial)
+        && check.tokens(cx, Some(&user)).contains(&serial)
         && is_usable_by(cx, &user, &serial);
     if !is_eligible {
         cx.record_failure_reason(FailureReason::NoMatchingToken);
