@@ -8,7 +8,6 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::notifications::compose_notice;
-use super::outbox::existing_providers;
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
@@ -151,9 +150,7 @@ fn prepare(
     cx.simulated_client = Some(notice.client.to_string());
     let Some(user) = find_owner(cx, notice, unavailable)? else { return Ok(None) };
     let id = TransactionId::from(notice.changed_at.0.to_string());
-    let Some(email) = compose_notice(cx, &user, notice, &id)? else { return Ok(None) };
-    let providers = existing_providers(cx, email.channel, &email.providers);
-    Ok(Some(OutgoingMessage { id, channel: email.channel, providers, content: email.content }))
+    Ok(compose_notice(cx, &user, notice, &id)?.map(|email| email.into_outgoing(cx, id)))
 }
 
 /// `unavailable` collects the resolvers that failed, so that a batch waits for each of them only once.

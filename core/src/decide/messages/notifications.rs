@@ -86,57 +86,32 @@ pub(super) fn compose_notice(
 /// Builds the email for a link that is valid for `hours`. Returns `None` if there is no provider or address.
 pub(crate) fn compose_link_email(
     cx: &mut Context<'_>,
+    kind: MailKind,
     user: &KnownUser,
-    challenge_ref: (&Serial, &TransactionId),
+    (serial, id): (&Serial, &TransactionId),
     link: &SecretText,
     hours: u64,
 ) -> Result<Option<PreparedMessage>, Stop> {
-    let text = link_text(cx, MailKind::Invitation, user, hours);
-    build_email(cx, user, challenge_ref, text, link.clone())
-}
-
-/// Like [`compose_link_email`], for a user who has not used the link yet. `hours` is the link's remaining lifetime.
-pub(crate) fn compose_reminder_email(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-    challenge_ref: (&Serial, &TransactionId),
-    link: &SecretText,
-    hours: u64,
-) -> Result<Option<PreparedMessage>, Stop> {
-    let text = link_text(cx, MailKind::Reminder, user, hours);
-    build_email(cx, user, challenge_ref, text, link.clone())
-}
-
-fn link_text(cx: &mut Context<'_>, kind: MailKind, user: &KnownUser, hours: u64) -> MailText {
     let (template, recipient) = (load_template(cx, kind), Recipient::user(user));
     let names: Vec<&str> =
         ["givenname", "surname"].into_iter().filter_map(|name| recipient.attribute(name)).collect();
     let name = if names.is_empty() { user.login.clone() } else { names.join(" ") };
-    template.with_values(&[
+    let text = template.with_values(&[
         ("name", &name),
         ("givenname", recipient.attribute("givenname").unwrap_or(&name)),
         ("username", &user.login),
         ("realm", user.realm.as_str()),
         ("validity", &template.validity(hours)),
-    ])
+    ]);
+    match providers(cx, Channel::Email, &recipient) {
+        Err(Stop::Refuse(_)) => Ok(None),
+        found => Ok(address_email(user, found?, (serial.as_str(), id), text, link.clone())),
+    }
 }
 
 fn load_template(cx: &mut Context<'_>, kind: MailKind) -> MailTemplate {
     let configuration = cx.view.configuration();
     MailTemplate::load(kind, |key| configuration.settings.text(key))
-}
-
-fn build_email(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-    (serial, id): (&Serial, &TransactionId),
-    text: MailText,
-    secret: SecretText,
-) -> Result<Option<PreparedMessage>, Stop> {
-    match providers(cx, Channel::Email, &Recipient::user(user)) {
-        Err(Stop::Refuse(_)) => Ok(None),
-        found => Ok(address_email(user, found?, (serial.as_str(), id), text, secret)),
-    }
 }
 
 fn address_email(

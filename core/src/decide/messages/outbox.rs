@@ -88,21 +88,26 @@ pub(crate) struct PreparedMessage {
     pub(crate) enrolled_serial: Option<Serial>,
 }
 
+impl PreparedMessage {
+    pub(crate) fn into_outgoing(self, cx: &mut Context<'_>, id: TransactionId) -> OutgoingMessage {
+        let providers = existing_providers(cx, self.channel, &self.providers);
+        OutgoingMessage { id, channel: self.channel, providers, content: self.content }
+    }
+}
+
 pub(crate) fn enqueue(
     cx: &mut Context<'_>,
     prepared: PreparedMessage,
     mode: DeliveryMode,
 ) -> Result<(), Stop> {
-    let PreparedMessage { channel, providers: names, content, enrolled_serial: enrolled } = prepared;
-    let id = &TransactionId::from(content.transaction.as_str());
-    let sealed = seal(cx, id, &content)?;
+    let id = TransactionId::from(prepared.content.transaction.as_str());
     let now = cx.facts.now;
     let message = MessageV1 {
-        channel,
-        providers: names.clone(),
-        content: sealed,
+        channel: prepared.channel,
+        providers: prepared.providers.clone(),
+        content: seal(cx, &id, &prepared.content)?,
         challenge: (mode == DeliveryMode::BeforeReply).then(|| id.clone()),
-        enrolled,
+        enrolled: prepared.enrolled_serial.clone(),
         claimed_until: if mode == DeliveryMode::BeforeReply {
             now.plus_seconds(CLAIM_TTL_SECONDS)
         } else {
@@ -112,8 +117,7 @@ pub(crate) fn enqueue(
     };
     cx.view.put(Key::Message(id.clone()), Record::Message(Arc::new(message)));
     if mode == DeliveryMode::BeforeReply {
-        let providers = existing_providers(cx, channel, &names);
-        let outgoing = OutgoingMessage { id: id.clone(), channel, providers, content };
+        let outgoing = prepared.into_outgoing(cx, id);
         cx.effects.push(Effect::Deliver(Box::new(outgoing)));
     }
     Ok(())
@@ -172,11 +176,7 @@ pub(crate) fn send_pin_email(
     Ok(())
 }
 
-pub(crate) fn existing_providers(
-    cx: &mut Context<'_>,
-    channel: Channel,
-    names: &[ProviderName],
-) -> Vec<ProviderRef> {
+fn existing_providers(cx: &mut Context<'_>, channel: Channel, names: &[ProviderName]) -> Vec<ProviderRef> {
     let configuration = cx.view.configuration();
     let known = names.iter().filter_map(|name| {
         let definition = configuration.providers.get(&(channel, name.clone()))?.clone();

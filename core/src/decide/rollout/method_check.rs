@@ -60,10 +60,7 @@ impl Request for CheckMethod {
             UserParams { user: self.login.clone(), realm: Some(self.realm.to_string()), res_conf: None };
         let user = identify_user(cx, &params)?.into_new_owner()?.ok_or(Refusal::MissingParameter("user"))?;
         let problem = self.enroll(cx, &user);
-        cx.view.discard_writes();
-        cx.effects.clear();
-        cx.rows.clear();
-        cx.extra_rows.clear();
+        cx.discard_changes();
         problem
     }
 }

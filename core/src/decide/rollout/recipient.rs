@@ -8,8 +8,7 @@ use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user};
-use crate::decide::messages::notifications::{compose_link_email, compose_reminder_email};
-use crate::decide::messages::outbox::existing_providers;
+use crate::decide::messages::notifications::compose_link_email;
 use crate::decide::person::account_status::BlockReason;
 use crate::decide::person::enrollment::has_factor_in_realm;
 use crate::decide::rights::protected_owners;
@@ -23,6 +22,7 @@ use crate::record::{
     InvitationFailure, InvitationJobV1, JobPhase, RecipientV1, Record, SessionStage, SessionV1, TokenType,
 };
 use crate::secret::{Purpose, SecretText, hmac_sha256};
+use crate::settings::branding::mail::MailKind;
 use crate::token::init::{Init, SeedSource};
 use crate::user::{Owner, Serial, TransactionId};
 
@@ -168,19 +168,13 @@ fn compose(
     let hours = (expires_at.seconds().saturating_sub(cx.facts.now.seconds()) / 3600).max(1);
     let url = link_url(&cx.view.configuration(), secret)?;
     let id = TransactionId::from(job.id.to_string());
-    let template = if job.phase == JobPhase::Inviting { compose_link_email } else { compose_reminder_email };
-    let Some(email) = template(cx, user, (serial, &id), &url, hours)? else {
+    let kind = if job.phase == JobPhase::Inviting { MailKind::Invitation } else { MailKind::Reminder };
+    let Some(email) = compose_link_email(cx, kind, user, (serial, &id), &url, hours)? else {
         return Ok(Preparation::Fail(InvitationFailure::Delivery(
             "no email provider applies to this user".into(),
         )));
     };
-    let providers = existing_providers(cx, email.channel, &email.providers);
-    Ok(Preparation::Send(Box::new(OutgoingMessage {
-        id,
-        channel: email.channel,
-        providers,
-        content: email.content,
-    })))
+    Ok(Preparation::Send(Box::new(email.into_outgoing(cx, id))))
 }
 
 /// Deletes the recipient's token if it was never set up. Deleting the token revokes its link.

@@ -17,6 +17,7 @@ use crate::decide::tokens::pending::EnrollmentOrigin;
 use crate::decision::{Refusal, Stop};
 use crate::record::{Pin, SessionStage, SessionV1, TokenType};
 use crate::secret::SecretText;
+use crate::settings::branding::mail::MailKind;
 use crate::time::UnixMillis;
 use crate::token::init::{Init, SeedSource};
 use crate::user::{Serial, TransactionId};
@@ -75,10 +76,11 @@ impl Request for Invite {
         }
         let mut invitation = create_link(cx, &user, serial, LIFETIME_HOURS)?;
         let id = fresh_id(cx, 0)?;
+        let (challenge, link) = ((&invitation.serial, &id), &invitation.link);
         if self.send_email
             && link_base_url(&cx.view.configuration()).is_ok()
             && let Some(message) =
-                compose_link_email(cx, &user, (&invitation.serial, &id), &invitation.link, LIFETIME_HOURS)?
+                compose_link_email(cx, MailKind::Invitation, &user, challenge, link, LIFETIME_HOURS)?
         {
             invitation.sent_to = Some(message.content.to.clone());
             enqueue(cx, message, DeliveryMode::BeforeReply)?;

@@ -25,6 +25,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::AUTOENROLLMENT_LINK;
 use crate::record::TokenType;
 use crate::secret::SecretText;
+use crate::settings::branding::mail::MailKind;
 use crate::token::init::{EnrollmentDetail, Init};
 use crate::token::{Attribute, NewChallenge};
 use crate::user::Serial;
@@ -70,8 +71,9 @@ pub(super) fn begin(
                 "failed to send the link: missing email provider or user email address".to_owned(),
             )
         };
+        let challenge = (&serial, &challenged.transaction_id);
         let email =
-            compose_link_email(cx, user, (&serial, &challenged.transaction_id), &link, LINK_LIFETIME_HOURS)?
+            compose_link_email(cx, MailKind::Invitation, user, challenge, &link, LINK_LIFETIME_HOURS)?
                 .ok_or_else(missing)?;
         enqueue(
             cx,
