@@ -15,7 +15,7 @@ use super::check_request::Check;
 use super::verdict::Verdict;
 use crate::context::Context;
 use crate::decide::challenge::is_probably_challenge_response;
-use crate::decide::directory::user::{KnownUser, UserParams};
+use crate::decide::directory::user::KnownUser;
 use crate::decide::password::{self, AmbiguousInput, OtpFormat, PasswordResult};
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::pin::{PinOtpSplit, store_pin};
@@ -373,7 +373,7 @@ fn check_token_limits(
     token_type: TokenType,
     realms: &[RealmName],
 ) -> Result<(), Stop> {
-    let scope = EnrollmentScope::new(cx, Some(user), &UserParams::default());
+    let scope = EnrollmentScope::for_user(user);
     check_owner_limits(cx, &scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
     check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), realms)
 }

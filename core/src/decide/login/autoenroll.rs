@@ -14,7 +14,7 @@ use crate::context::assumption::TokenlessRule;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::TokenToChallenge;
-use crate::decide::directory::user::{KnownUser, UserParams};
+use crate::decide::directory::user::KnownUser;
 use crate::decide::messages::compose::notification_provider;
 use crate::decide::messages::outbox::send_pin_email;
 use crate::decide::person::account_status;
@@ -171,7 +171,7 @@ fn enroll(
     let token_type = init.requested_type()?;
     let configuration = cx.view.configuration();
     let serial = serial::generate(&mut cx.view, &mut cx.random, token_type, None)?;
-    let scope = EnrollmentScope::new(cx, Some(user), &UserParams::default());
+    let scope = EnrollmentScope::for_user(user);
     let mut draft = new_draft(&serial, token_type, &configuration.settings, cx.facts.now);
     draft.token.description = format!("auto enrolled for {}@{}", user.login, user.realm).into();
     draft.token.owner = Some(user.owner.clone());

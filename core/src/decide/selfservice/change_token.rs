@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, TokenIntent};
-use crate::decide::directory::user::UserParams;
 use crate::decide::pin::{store_device_pin, store_pin};
 use crate::decide::protection::{self, unfamiliar};
 use crate::decide::rights::token_selection::audit_serials;
@@ -225,7 +224,7 @@ fn enable(cx: &mut Context<'_>, session: &Session, serial: &Serial, token: &Toke
         ))
         .into());
     }
-    let scope = EnrollmentScope::new(cx, Some(&session.user), &UserParams::default());
+    let scope = EnrollmentScope::for_user(&session.user);
     check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
     change_token(cx, serial, |token| token.active = true);
     Ok(())

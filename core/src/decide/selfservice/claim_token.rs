@@ -1,7 +1,6 @@
 //! Lets users claim an unassigned token, such as a hardware token that was handed out for self-registration.
 
 use crate::context::Context;
-use crate::decide::directory::user::UserParams;
 use crate::decide::login::validate::UsedToken;
 use crate::decide::selfservice::pin_rule::set_pin;
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
@@ -42,8 +41,7 @@ impl SelfServiceAction for ClaimToken {
         }
         cx.audit.token_type = token.token_type.stored_name().into();
         discard(cx, user, &[EnrollmentOrigin::Portal, EnrollmentOrigin::Login]);
-        let (scope, realms) =
-            (EnrollmentScope::new(cx, Some(user), &UserParams::default()), vec![user.realm.clone()]);
+        let (scope, realms) = (EnrollmentScope::for_user(user), vec![user.realm.clone()]);
         check_assignment_limits(cx, &scope, std::slice::from_ref(&serial), &realms)?;
         change_token(cx, &serial, |token| {
             (token.owner, token.realms) = (Some(user.owner.clone()), realms);

@@ -14,7 +14,7 @@ use crate::decide::selfservice::pin_rule::{can_choose_pin, inherit_pin, set_firs
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
 use crate::decide::stored::sessions::{self, IssuedSession, SessionKind};
 use crate::decide::stored::tokens::change_token;
-use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
+use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment, load_draft};
 use crate::decide::tokens::pending;
 use crate::decide::tokens::pending::EnrollmentOrigin;
 use crate::decision::{Refusal, Stop, required};
@@ -342,8 +342,7 @@ fn activate_ocra(
     let activation_code = Some(code.ok_or(Refusal::MissingParameter("activationcode"))?.clone());
     session.require_recent_mfa(cx)?;
     let init = Init { ocra: OcraParams { activation_code, ..OcraParams::default() }, ..Init::default() };
-    let configuration = cx.view.configuration();
-    let mut draft = init.draft(cx, TokenType::Ocra2, &serial, &configuration.settings)?;
+    let mut draft = load_draft(cx, TokenType::Ocra2, &serial)?;
     TokenType::Ocra2.rules().enroll(cx, &init, &mut draft)?;
     finish_enrollment(cx, draft)
 }

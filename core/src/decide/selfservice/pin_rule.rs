@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use crate::context::Context;
-use crate::decide::directory::user::UserParams;
 use crate::decide::foreign_pin;
 use crate::decide::pin::store_pin;
 use crate::decide::policy_lookup::{PolicyTarget, value};
@@ -142,7 +141,7 @@ pub(super) fn set_pin(
 ) -> Result<(), Stop> {
     session.require_permission(cx, SET_OTP_PIN.name)?;
     PinRule::load(cx, session.policy_subject())?.check(&cx.view.configuration().settings, pin)?;
-    let scope = EnrollmentScope::new(cx, Some(&session.user), &UserParams::default());
+    let scope = EnrollmentScope::for_user(&session.user);
     let pin = stored_pin(cx, &scope, serial, pin, PinStorage::default())?;
     change_token(cx, serial, |token| token.pin = pin);
     Ok(())

@@ -42,10 +42,9 @@ impl Request for CopyPin {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let [from, to] = self.0.serials(cx, &admin::COPY_TOKEN_PIN)?;
-        if let Some(source) = cx.view.token(&from) {
-            let pin = copy_pin(cx, &from, &source, &to)?;
-            change_token(cx, &to, |token| token.pin = pin);
-        }
+        let source = cx.existing_token(&from)?;
+        let pin = copy_pin(cx, &from, &source, &to)?;
+        change_token(cx, &to, |token| token.pin = pin);
         cx.audit.success = true;
         Ok(())
     }
@@ -56,13 +55,12 @@ impl Request for CopyUser {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let [from, to] = self.0.serials(cx, &admin::COPY_TOKEN_USER)?;
-        if let Some(source) = cx.view.token(&from) {
-            cx.may_clear_realms = true;
-            change_token(cx, &to, |token| {
-                token.owner.clone_from(&source.owner);
-                token.realms.clone_from(&source.realms);
-            });
-        }
+        let source = cx.existing_token(&from)?;
+        cx.may_clear_realms = true;
+        change_token(cx, &to, |token| {
+            token.owner.clone_from(&source.owner);
+            token.realms.clone_from(&source.realms);
+        });
         cx.audit.success = true;
         Ok(())
     }

@@ -119,9 +119,8 @@ impl Init {
         user: Option<&KnownUser>,
         granted: &GrantedRealms,
     ) -> Result<EnrolledToken, Stop> {
-        let (configuration, existing, rules) =
-            (cx.view.configuration(), cx.view.token(serial), token_type.rules());
-        let mut draft = self.draft(cx, token_type, serial, &configuration.settings)?;
+        let (existing, rules) = (cx.view.token(serial), token_type.rules());
+        let mut draft = load_draft(cx, token_type, serial)?;
         if existing.is_some() && rules.completes_enrollment(self) {
             rules.enroll(cx, self, &mut draft)?;
         } else {
@@ -176,28 +175,6 @@ impl Init {
             return Ok(found);
         }
         Ok(serial::generate(&mut cx.view, &mut cx.random, token_type, self.prefix.as_deref())?)
-    }
-
-    /// Returns an editable draft of the existing token, or of a new one. Fails if the existing token has another type.
-    pub(crate) fn draft(
-        &self,
-        cx: &mut Context<'_>,
-        token_type: TokenType,
-        serial: &Serial,
-        settings: &Settings,
-    ) -> Result<TokenDraft, Refusal> {
-        let Some(stored) = cx.view.token(serial) else {
-            return Ok(new_draft(serial, token_type, settings, cx.facts.now));
-        };
-        if stored.token_type != token_type {
-            return Err(Refusal::TokenTypeMismatch {
-                serial: serial.to_string(),
-                stored: stored.token_type.stored_name().to_owned(),
-                requested: token_type.stored_name().to_owned(),
-            });
-        }
-        let usage = Arc::unwrap_or_clone(cx.view.usage(serial));
-        Ok(build_draft(serial, Arc::unwrap_or_clone(stored), usage))
     }
 
     /// Returns true if the token must stay disabled until the user enters a valid OTP. Never true for token types that
@@ -302,6 +279,27 @@ pub(crate) fn new_draft(
         info: TokenInfo::new(),
     };
     build_draft(serial, token, UsageV1::default())
+}
+
+/// Returns an editable draft of the existing token, or of a new one. Fails if the existing token has another type.
+pub(crate) fn load_draft(
+    cx: &mut Context<'_>,
+    token_type: TokenType,
+    serial: &Serial,
+) -> Result<TokenDraft, Refusal> {
+    let configuration = cx.view.configuration();
+    let Some(stored) = cx.view.token(serial) else {
+        return Ok(new_draft(serial, token_type, &configuration.settings, cx.facts.now));
+    };
+    if stored.token_type != token_type {
+        return Err(Refusal::TokenTypeMismatch {
+            serial: serial.to_string(),
+            stored: stored.token_type.stored_name().to_owned(),
+            requested: token_type.stored_name().to_owned(),
+        });
+    }
+    let usage = Arc::unwrap_or_clone(cx.view.usage(serial));
+    Ok(build_draft(serial, Arc::unwrap_or_clone(stored), usage))
 }
 
 fn build_draft(serial: &Serial, token: TokenV1, usage: UsageV1) -> TokenDraft {

@@ -46,7 +46,7 @@ impl EnrollmentScope {
     pub(crate) fn new(cx: &mut Context<'_>, user: Option<&KnownUser>, params: &UserParams) -> Self {
         let configuration = cx.view.configuration();
         let realms = match (user, params.realm(), params.resolver()) {
-            (Some(user), _, _) => vec![user.realm.clone()],
+            (Some(user), _, _) => return Self::for_user(user),
             (None, Some(realm), _) => vec![configuration.canonical_realm(realm)],
             (None, None, Some(resolver)) => {
                 let contains = |spec| name_of(spec).eq_ignore_ascii_case(resolver);
@@ -56,7 +56,11 @@ impl EnrollmentScope {
             }
             (None, None, None) => configuration.settings.default_realm().into_iter().collect(),
         };
-        Self { user: user.cloned(), realms }
+        Self { user: None, realms }
+    }
+
+    pub(crate) fn for_user(user: &KnownUser) -> Self {
+        Self { user: Some(user.clone()), realms: vec![user.realm.clone()] }
     }
 
     /// Derives the scope from a token's owner and realms. The resolver is queried only if a policy could depend on the

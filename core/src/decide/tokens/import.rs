@@ -14,7 +14,7 @@ mod yubikey_serials;
 
 use std::sync::Arc;
 
-use super::enroll::store;
+use super::enroll::{load_draft, store};
 use super::enrollment_policies::{EnrollmentScope, PinStorage, random_pin, stored_pin};
 use super::undo_journal;
 use crate::algo::hotp::DIGITS;
@@ -245,12 +245,11 @@ impl ImportBatch {
         let init = Init { enable: Some(self.enable && !row.token.is_disabled), ..row.token.enrollment() };
         let token_type = init.audited_type(cx)?;
         let serial = serial::parse(serial)?;
-        let configuration = cx.view.configuration();
         let stored = cx.view.token(&serial);
         if stored.as_ref().is_some_and(|token| !target.import.covers_token(token)) {
             return Err(permission_denied(admin::IMPORT.name, &format!("token {serial}")));
         }
-        let mut draft = init.draft(cx, token_type, &serial, &configuration.settings)?;
+        let mut draft = load_draft(cx, token_type, &serial)?;
         init.set_common_fields(&mut draft.token)?;
         if token_type == TokenType::Tan {
             if let Some(stored) = &stored {

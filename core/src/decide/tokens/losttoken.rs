@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
-use super::enroll::store;
+use super::enroll::{load_draft, store};
 use super::enrollment_policies::EnrollmentScope;
 use super::lost_device;
 use super::verify_enrollment::is_unverified;
@@ -251,8 +251,7 @@ fn replace(
     init: &Init,
     change: impl FnOnce(&mut TokenV1),
 ) -> Result<(), Stop> {
-    let configuration = cx.view.configuration();
-    let mut draft = init.draft(cx, token_type, serial, &configuration.settings)?;
+    let mut draft = load_draft(cx, token_type, serial)?;
     init.set_common_fields(&mut draft.token)?;
     token_type.rules().enroll(cx, init, &mut draft)?;
     draft.token.owner.clone_from(&lost.owner);

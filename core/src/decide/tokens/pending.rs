@@ -6,10 +6,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::enroll::load_draft;
 use super::verify_enrollment;
 use crate::algo::seed;
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, UserParams, tokens_of};
+use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::stored::sessions;
 use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
@@ -159,7 +160,7 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
             cx.note(&format!("replaces token {old}"));
         }
     }
-    let policy_scope = EnrollmentScope::new(cx, Some(user), &UserParams::default());
+    let policy_scope = EnrollmentScope::for_user(user);
     check_realm_limits(cx, &policy_scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
     if is_pending(&token) {
         sessions::end_other_links(cx, &user.owner, serial);
@@ -180,15 +181,14 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
 /// Issues a new seed or registration challenge for a pending token, invalidating the previous one.
 pub(crate) fn renew(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> Result<EnrolledToken, Stop> {
     let token = cx.view.token(serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
-    let (configuration, request) = (cx.view.configuration(), Init::default());
-    let mut draft = request.draft(cx, token.token_type, serial, &configuration.settings)?;
-    let policy_scope = EnrollmentScope::new(cx, Some(user), &UserParams::default());
+    let mut draft = load_draft(cx, token.token_type, serial)?;
+    let policy_scope = EnrollmentScope::for_user(user);
     (draft.issuer, draft.account) = app_labels(cx, &policy_scope, serial, &token.description)?;
     if matches!(token.token_type, TokenType::Totp | TokenType::Hmac) {
         let digits = seed_text(cx.facts.keyring, serial, &token)?.len();
         draft.set_and_reveal_seed(seed::generate(&mut cx.random, digits / 2));
     } else {
-        token.token_type.rules().enroll(cx, &request, &mut draft)?;
+        token.token_type.rules().enroll(cx, &Init::default(), &mut draft)?;
     }
     finish_enrollment(cx, draft)
 }
@@ -201,8 +201,7 @@ pub(crate) fn register(
     credential: &str,
 ) -> Result<(), Stop> {
     let request = Init { attestation: Some(credential.to_owned()), ..Init::default() };
-    let configuration = cx.view.configuration();
-    let mut draft = request.draft(cx, TokenType::Fido2, serial, &configuration.settings)?;
+    let mut draft = load_draft(cx, TokenType::Fido2, serial)?;
     TokenType::Fido2.rules().enroll(cx, &request, &mut draft)?;
     finish_enrollment(cx, draft)?;
     finish(cx, user, serial)
