@@ -5,6 +5,7 @@ pub mod base64url;
 pub mod charset;
 pub mod csv_injection;
 pub mod deserializers;
+pub mod localized;
 pub(crate) mod named_enum;
 pub mod percent;
 pub mod shell;

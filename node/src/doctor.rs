@@ -4,12 +4,10 @@ use tessera_core::context::{Context, Request};
 use tessera_core::decide::cluster::backup_audit::last_backup;
 use tessera_core::decide::cluster::backup_jobs::backup_nodes;
 use tessera_core::decide::cluster::setup_issuers::keys_without_node;
-use tessera_core::decide::rollout::sending::delayed_jobs;
 use tessera_core::decide::system::doctor::{
-    CheckConfiguration, CheckWithoutDirectories, ClusterFacts, Finding, NodeFacts, check_cluster,
-    check_connection_faults, check_leavers, check_tokens,
+    CheckConfiguration, CheckWithoutDirectories, ClusterFacts, Finding, NodeFacts, audit_log, check_cluster,
+    check_connection_faults, check_invitations, check_leavers, check_sinks, check_tokens,
 };
-use tessera_core::decide::system::sinks::cursor;
 use tessera_core::decide::users::resolver_overview::GetResolverOverview;
 use tessera_core::decision::facts::Caller;
 use tessera_core::decision::{Refusal, Stop};
@@ -60,7 +58,7 @@ impl Node {
             self.rights_of(caller).await?.is_ok_and(|rights| rights.has_right_in_realms("admin/show", &[]));
         findings.extend(self.record_findings(may_list).await?);
         findings.extend(self.health_findings().await);
-        findings.sort_by_key(Finding::severity);
+        findings.sort_by_key(|finding| finding.severity);
         Ok(Ok(findings))
     }
 
@@ -74,11 +72,10 @@ impl Node {
 
     async fn record_findings(&self, may_list_tokens: bool) -> Result<Vec<Finding>, RunError> {
         let (state, configuration) = (self.store().view(), self.configuration());
-        let mut findings = Vec::from_iter(check_leavers(&*state, &configuration.settings));
-        let delayed = delayed_jobs(&*state);
-        findings.extend((!delayed.is_empty()).then_some(Finding::InvitationsDelayed(delayed)));
+        let mut findings = check_leavers(&*state, &configuration.settings);
+        findings.extend(check_invitations(&*state));
         for gap in state.audit_gaps().after(state.audit_anchor().number) {
-            findings.push(Finding::AuditGap { first: gap.first, last: gap.last });
+            findings.push(audit_log::gap(gap.first, gap.last));
         }
         findings.extend(keys_without_node(&*state, self.store().now()));
         let tokens = spawn_blocking(move || check_tokens(&*state, may_list_tokens));
@@ -94,11 +91,7 @@ impl Node {
             members.nodes.iter().map(|(status, _)| status),
         )));
         findings.extend(check_cluster(&self.cluster_facts(members)));
-        for (name, sink) in &self.configuration().sinks {
-            if sink.is_enabled && cursor::read(&*self.store().view(), name).failure.is_some() {
-                findings.push(Finding::SinkFailing(name.clone()));
-            }
-        }
+        findings.extend(check_sinks(&*self.store().view(), &self.configuration()));
         findings
     }
 

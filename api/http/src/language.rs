@@ -1,5 +1,7 @@
 //! UI languages. English and German strings sit side by side in the code, so a missing translation fails to compile.
 
+use tessera_core::text::localized::Text;
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Language {
     #[default]
@@ -17,6 +19,11 @@ impl Language {
             Self::English => english,
             Self::German => german,
         }
+    }
+
+    #[must_use]
+    pub fn localize(self, text: &Text) -> &str {
+        self.say(&text.english, &text.german)
     }
 
     /// Returns the language code used in `lang` attributes, cookies and `Accept-Language`.

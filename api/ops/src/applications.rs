@@ -15,7 +15,6 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::condition::user_list::{escape_group, split_groups};
 use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, GroupV1, SigningAlgorithm};
 use tessera_core::user::{ApplicationName, RadiusClientName};
-pub(crate) use warnings::issuer_texts;
 pub use warnings::warning_text;
 
 use crate::radius_clients::{RadiusTestResult, test_result};

@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::cluster::key_rotation::SwitchKey;
 use tessera_core::decide::cluster::node_registry::{AuditClusterCommand, RetireNode, nodes};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::KeyId;
+use tessera_core::text::localized;
 use tessera_node::KeyStatus;
 
 /// Reads the required `node` parameter.
@@ -78,12 +78,7 @@ fn audited_failure(reason: impl std::fmt::Display) -> Failure {
 /// Formats a list of node IDs: "node 3", "nodes 1 and 3".
 #[must_use]
 pub fn node_list(language: Language, nodes: &[u64]) -> String {
-    let ids: Vec<String> = nodes.iter().map(u64::to_string).collect();
-    let id_list = language.list(&ids);
-    match nodes.len() {
-        1 => say!(language, "node {id_list}", "Knoten {id_list}"),
-        _ => say!(language, "nodes {id_list}", "Knoten {id_list}"),
-    }
+    language.localize(&localized::node_list(nodes)).to_owned()
 }
 
 /// Returns the cluster keys that are present on a node or still referenced.

@@ -5,8 +5,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use tessera_api_http::call::Call;
-use tessera_api_http::language::Language;
-use tessera_api_ops::doctor::describe;
 use tessera_core::decide::system::doctor::{Finding, Severity};
 use tessera_node::RunError;
 
@@ -71,22 +69,19 @@ pub(crate) fn write(text: &mut String, call: &Call, has_api_key: bool) {
         true => checks.stored.read(STORED_INTERVAL, async move { other.stored_findings().await }),
         false => Some(Vec::new()),
     };
-    let mut counts = BTreeMap::<_, (u32, String)>::new();
+    let mut counts = BTreeMap::<_, (u32, &str)>::new();
     if health.is_none() || stored.is_none() {
-        counts.insert(("unchecked", Severity::Warning), (1, GENERAL_FIX.to_owned()));
+        counts.insert(("unchecked", Severity::Warning), (1, GENERAL_FIX));
     }
     // The other fixes can name administrators.
-    let health = health.iter().flatten().map(|finding| (finding, describe(finding, Language::English).fix));
-    for (finding, fix) in
-        health.chain(stored.iter().flatten().map(|finding| (finding, GENERAL_FIX.to_owned())))
-    {
-        counts.entry((finding.code(), finding.severity())).or_insert((0, fix)).0 += 1;
+    let health = health.iter().flatten().map(|finding| (finding, finding.fix.english.as_str()));
+    for (finding, fix) in health.chain(stored.iter().flatten().map(|finding| (finding, GENERAL_FIX))) {
+        counts.entry((finding.code, finding.severity)).or_insert((0, fix)).0 += 1;
     }
     let help = "Findings of tessera doctor that need no directory, with their fix. The code is unchecked until the checks have run.";
     write_family_header(text, NAME, MetricType::Gauge, help);
     for ((code, severity), (count, fix)) in counts {
-        let severity = if severity == Severity::Serious { "serious" } else { "warning" };
-        let fix = fix.replace(['"', '\\', '\n'], " ");
+        let (severity, fix) = (severity.name(), fix.replace(['"', '\\', '\n'], " "));
         write_sample(text, NAME, &[("code", &code), ("severity", &severity), ("fix", &fix)], count);
     }
 }

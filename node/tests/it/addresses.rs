@@ -1,6 +1,6 @@
 //! Nodes whose addresses change.
 
-use tessera_core::decide::system::doctor::MemberProblem;
+use tessera_core::decide::system::doctor::members::address_unconfirmed;
 use tessera_node::Node;
 
 use crate::cluster::{Cluster, free_address, wait_for_problem, wait_until};
@@ -39,7 +39,7 @@ async fn address_at_which_the_node_does_not_answer_is_reported_and_not_stored() 
     let (mut config, wrong) = (cluster.config(2, &addresses[1]), free_address());
     config.cluster.advertised_address = wrong.clone();
     cluster.start(config).await;
-    wait_for_problem(cluster.node(1), 2, MemberProblem::AddressUnconfirmed(wrong.into())).await;
+    wait_for_problem(cluster.node(1), address_unconfirmed(2, &wrong)).await;
 
     // The leader moves nodes in the order of their IDs, so it has skipped node 2 once it has moved node 3.
     cluster.stop(&[3]).await;

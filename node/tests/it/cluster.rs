@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tempfile::TempDir;
-use tessera_core::decide::system::doctor::{Finding, MemberProblem};
+use tessera_core::decide::system::doctor::Finding;
 use tessera_node::config::testing::{CLUSTER_ID, configuration, single_node_config};
 use tessera_node::config::{MemberConfig, TimingProfile};
 use tessera_node::{Node, NodeConfig, certificates};
@@ -94,9 +94,8 @@ impl Cluster {
     }
 }
 
-pub(crate) async fn wait_for_problem(observer: &Node, node: u64, problem: MemberProblem) {
-    let finding = Finding::Member { node, problem };
+pub(crate) async fn wait_for_problem(observer: &Node, finding: Finding) {
     let is_reported =
         async || matches!(observer.doctor_for_operator().await, Ok(Ok(all)) if all.contains(&finding));
-    wait_until(finding.code(), is_reported).await;
+    wait_until(finding.code, is_reported).await;
 }

@@ -1,7 +1,7 @@
 //! A quarantined node, from the report to its replacement. The store's tests cover how a quarantine begins.
 
 use tessera_core::decide::cluster::node_registry::InviteNode;
-use tessera_core::decide::system::doctor::MemberProblem;
+use tessera_core::decide::system::doctor::members::quarantined;
 use tessera_core::decision::facts::Caller;
 use tessera_node::membership::start_request::StartRequest;
 use tessera_node::{NotReady, RunError};
@@ -17,7 +17,7 @@ async fn quarantined_node_adds_no_tolerance_until_it_is_replaced() {
     std::fs::write(config.node.data_dir.join("quarantined"), "").unwrap();
     cluster.start(config).await;
     let healthy = cluster.node(1).clone();
-    wait_for_problem(&healthy, 3, MemberProblem::Quarantined).await;
+    wait_for_problem(&healthy, quarantined(3)).await;
     assert!(healthy.members().await.failure_tolerance < Some(1));
     assert!(healthy.check_may_lead(3).await.is_err());
     assert_eq!(cluster.node(3).readiness(), Err(NotReady::Quarantined));

@@ -5,11 +5,27 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::doctor::cache::DoctorCache;
-use tessera_api_ops::doctor::{Description, count_serious, describe};
-use tessera_core::decide::system::doctor::{Finding, Severity};
+use tessera_core::decide::system::doctor::{self as checks, Finding};
+
+/// The kind of object that a finding is about.
+#[derive(Serialize, JsonSchema)]
+#[serde(remote = "checks::AffectedObject", rename_all = "snake_case")]
+#[schemars(rename = "AffectedObject")]
+enum AffectedObject {
+    Setting,
+    Policy,
+    Administrator,
+    Resolver,
+    RadiusClient,
+    Token,
+    Node,
+    Cluster,
+    Provider,
+    Application,
+    Realm,
+}
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct DoctorFinding {
@@ -17,8 +33,14 @@ struct DoctorFinding {
     code: &'static str,
     /// `serious` or `warning`.
     severity: &'static str,
-    #[serde(flatten)]
-    description: Description,
+    #[serde(with = "AffectedObject")]
+    object: checks::AffectedObject,
+    /// The names of the affected objects; may be empty.
+    names: Vec<String>,
+    message: String,
+    fix: String,
+    /// A command line for the fix, if there is one.
+    command: Option<String>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -40,14 +62,15 @@ pub(crate) async fn doctor(call: Call) -> Result<Reply, Failure> {
 impl DoctorReport {
     #[must_use]
     pub fn new(findings: &[Finding]) -> Self {
-        let entries = findings.iter().map(|finding| DoctorFinding {
-            code: finding.code(),
-            severity: match finding.severity() {
-                Severity::Serious => "serious",
-                Severity::Warning => "warning",
-            },
-            description: describe(finding, Language::English),
+        let entries = findings.iter().cloned().map(|finding| DoctorFinding {
+            code: finding.code,
+            severity: finding.severity.name(),
+            object: finding.object,
+            names: finding.names,
+            message: finding.message.english,
+            fix: finding.fix.english,
+            command: finding.command,
         });
-        Self { ok: count_serious(findings) == 0, findings: entries.collect() }
+        Self { ok: !findings.iter().any(Finding::is_serious), findings: entries.collect() }
     }
 }

@@ -3,7 +3,6 @@
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::applications::{ApplicationWarning, format_last_day};
-use tessera_core::decide::system::issuer::IssuerProblem;
 use tessera_core::record::GroupV1;
 use tessera_core::resolver::resolver_name::name_of;
 
@@ -15,8 +14,8 @@ pub fn warning_text(warning: &ApplicationWarning, language: Language) -> String 
             "Niemand kann sich anmelden, weil die Anwendung weder Schlüssel noch RADIUS-Client hat.",
         ).to_owned(),
         ApplicationWarning::Issuer(problem) => {
-            let (message, fix) = issuer_texts(problem, language);
-            format!("{message} {fix}")
+            let (_, message, fix) = problem.describe();
+            format!("{} {}", language.localize(&message), language.localize(&fix))
         }
         ApplicationWarning::RotationUnfinished => language.say(
             "Two keys are valid. Revoke the older one once every host has the new key.",
@@ -72,41 +71,6 @@ pub fn warning_text(warning: &ApplicationWarning, language: Language) -> String 
             "Die Gruppe {} konnte nicht geprüft werden, weil Resolver {} nicht alle Benutzer und Gruppen geliefert hat.",
             group.name,
             group.resolver
-        ),
-    }
-}
-
-/// Returns the problem and its fix.
-pub(crate) fn issuer_texts(problem: &IssuerProblem, language: Language) -> (String, &'static str) {
-    match problem {
-        IssuerProblem::Missing => (
-            say!(language, "No one can log in, because the public URL is missing or does not use HTTPS.",
-                "Niemand kann sich anmelden, weil die öffentliche URL fehlt oder kein HTTPS verwendet."),
-            language.say("Set selfservice.url.", "Setzen Sie selfservice.url."),
-        ),
-        IssuerProblem::Changed { old, new } => (
-            say!(language, "The issuer has changed from {old} to {new}. Logins fail while the client expects the old one.",
-                "Der Issuer hat sich von {old} zu {new} geändert. Solange der Client den alten erwartet, schlagen Anmeldungen fehl."),
-            language.say(
-                "Update the client and save the application again, or restore the public URL.",
-                "Passen Sie den Client an und speichern Sie die Anwendung erneut, oder stellen Sie die öffentliche URL wieder her.",
-            ),
-        ),
-        IssuerProblem::ReusableUserIds(resolver) => (
-            say!(language, "Users of resolver {} are rejected, because their IDs are names, whose next holder would inherit the account.",
-                "Benutzer des Resolvers {} werden abgewiesen, weil ihre IDs Namen sind, deren nächster Träger das Konto erben würde.", name_of(resolver)),
-            language.say(
-                "Use IDs that are never reused, such as entryUUID or objectGUID in LDAP, or a key column in SQL.",
-                "Verwenden Sie IDs, die nie neu vergeben werden, etwa entryUUID oder objectGUID bei LDAP oder eine Schlüsselspalte bei SQL.",
-            ),
-        ),
-        IssuerProblem::PasskeyDomain(domain) => (
-            say!(language, "Passkeys do not work, because the public URL is outside their domain {domain}.",
-                "Passkeys funktionieren nicht, weil die öffentliche URL außerhalb ihrer Domain {domain} liegt."),
-            language.say(
-                "Use a public URL in that domain. If you change fido2_rp_id instead, users must enroll their passkeys again.",
-                "Verwenden Sie eine öffentliche URL in dieser Domain. Ändern Sie stattdessen fido2_rp_id, müssen alle Passkeys neu eingerichtet werden.",
-            ),
         ),
     }
 }

@@ -12,8 +12,6 @@ use tessera_node::Node;
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
-use super::count_serious;
-
 /// How long the result is cached, unless the configuration changes. The checks are expensive: they read every token
 /// and query every node.
 const CACHE_TTL: Duration = Duration::from_secs(60);
@@ -49,7 +47,7 @@ impl DoctorCache {
             // On timeout the task keeps running, and a later page load picks up its result.
             let _ = tokio::time::timeout(WAIT_MAX, tokio::spawn(checks.instrument(request_span()))).await;
         }
-        count_serious(&self.lock_last_run().findings)
+        self.lock_last_run().findings.iter().filter(|finding| finding.is_serious()).count()
     }
 
     /// Returns the cached findings, or `None` if the checks have not finished recently for the current configuration.
@@ -69,11 +67,7 @@ impl DoctorCache {
         last.findings.clone_from(&findings);
         last.finished = Some((Instant::now(), revision));
         // Remove the serials, because the cache is shared with administrators who may not list tokens.
-        for finding in &mut last.findings {
-            if let Finding::StaticTokens(tokens) | Finding::UnknownOwners(tokens) = finding {
-                tokens.serials.clear();
-            }
-        }
+        last.findings.iter_mut().for_each(Finding::redact);
         Ok(findings)
     }
 

@@ -18,7 +18,6 @@ const SPLIT_MODULES: &[(&str, &str, &[&str])] = &[
     ("tessera", "command", &[]),
     ("tessera-api-http", "metrics", &[]),
     ("tessera-api-http", "rate_limit", &[]),
-    ("tessera-api-ops", "doctor", &[]),
     ("tessera-chaos-tests", "invariant", &[]),
     ("tessera-connectors", "message", &[]),
     ("tessera-connectors", "password", &[]),

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde_json::json;
-use tessera_core::decide::system::doctor::Finding;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::secret::SecretText;
 use tessera_node::NodeConfig;
@@ -65,7 +64,7 @@ impl NewNode {
         }
         // The node has written its report before the first backup.
         if let Some(report) = report.as_mut().filter(|_| backups.is_some()) {
-            report.findings.retain(|finding| finding.code != Finding::NoRecentBackup(None).code());
+            report.findings.retain(|finding| finding.code != "no_recent_backup");
         }
         if connection.format() == Format::Json {
             return output::json(&json!({

@@ -12,11 +12,12 @@ use crate::decide::directory::{UserLookup, user_by_id, user_by_login};
 use crate::decide::person::account_status::BlockReason;
 use crate::decide::rights::grants::Grants;
 use crate::decide::rights::limiting_grants;
-use crate::decide::system::doctor::Finding;
+use crate::decide::system::doctor::finding::{AffectedObject, Finding};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, access, cluster};
 use crate::record::{IssuerV1, Key, NodeEntry, Record, RedemptionV1, SetupTokensV1};
 use crate::state::StateRead;
+use crate::text::localized::text;
 use crate::time::UnixMillis;
 use crate::user::Owner;
 
@@ -40,14 +41,26 @@ pub fn keys_without_node(state: &dyn StateRead, now: UnixMillis) -> Vec<Finding>
     };
     let registry = node_registry::nodes(state);
     let current = tokens.redeemed.iter().filter(|(_, redemption)| has_current_key(state, redemption));
-    current
-        .map(|(node, redemption)| Finding::KeysWithoutNode {
-            node: *node,
-            at: redemption.at,
-            client: redemption.client.clone(),
-            can_still_join: is_open(registry.nodes.get(node), now),
-        })
-        .collect()
+    let findings = current.map(|(node, redemption)| {
+        let can_still_join = is_open(registry.nodes.get(node), now);
+        keys_sent(*node, redemption.at, &redemption.client).serious_if(!can_still_join)
+    });
+    findings.collect()
+}
+
+pub(crate) fn keys_sent(node: u64, at: UnixMillis, client: &str) -> Finding {
+    let at = at.format("%F %H:%M");
+    let message = text!(
+        "The cluster key and the CA key were sent to {client} at {at} UTC, but node {node} has not joined.",
+        "Clusterschlüssel und CA-Schlüssel wurden an {client} gesendet ({at} UTC), aber Knoten {node} ist nicht beigetreten."
+    );
+    let fix = text!(
+        "If the machine is yours, start its node. Otherwise remove the node, replace the cluster CA, and then rotate the \
+         cluster key.",
+        "Wenn es Ihr Rechner ist, starten Sie den Knoten. Andernfalls entfernen Sie den Knoten, ersetzen Sie die \
+         Cluster-CA und wechseln Sie danach den Clusterschlüssel."
+    );
+    Finding::warning("keys_without_node", message, fix).about(AffectedObject::Node, &[node])
 }
 
 fn has_current_key(state: &dyn StateRead, redemption: &RedemptionV1) -> bool {

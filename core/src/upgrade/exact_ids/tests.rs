@@ -2,7 +2,7 @@ use super::*;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::fixtures::{add_token, exists, owner_of};
 use crate::decide::person::enrollment::Enrollment;
-use crate::decide::system::doctor::{Finding, check_tokens};
+use crate::decide::system::doctor::check_tokens;
 use crate::decide::test_state::TestState;
 use crate::record::{BlockV1, Record, RequiredFactorV1, TokenTrustV1};
 
@@ -37,7 +37,7 @@ fn owner(state: &TestState, serial: &str) -> String {
 fn suspended(state: &TestState) -> Vec<String> {
     match &check_tokens(state, true)[..] {
         [] => Vec::new(),
-        [Finding::UnknownOwners(tokens)] => tokens.serials.iter().map(ToString::to_string).collect(),
+        [finding] if finding.code == "token_owner_unknown" => finding.names.clone(),
         other => panic!("{other:?}"),
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde_json::json;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::config::RollbackTarget;
-use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
+use tessera_core::decide::system::doctor::CheckConfiguration;
 use tessera_core::decide::system::settings::{DelConfig, SetConfig};
 use tessera_core::record::{Key, Record, SettingV1, SettingValue};
 use tessera_core::secret::Purpose;
@@ -25,8 +25,11 @@ fn form(entries: &[(&str, &str)]) -> SetConfig {
 }
 
 fn unreadable(state: &mut TestState) -> Vec<String> {
-    let key = |finding| if let Finding::UnreadableSetting { key, .. } = finding { Some(key) } else { None };
-    state.run(&CheckConfiguration).unwrap().into_iter().filter_map(key).collect()
+    let findings = state.run(&CheckConfiguration).unwrap().into_iter();
+    findings
+        .filter(|finding| finding.code == "setting_unreadable")
+        .flat_map(|finding| finding.names)
+        .collect()
 }
 
 #[test]

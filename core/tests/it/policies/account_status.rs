@@ -13,7 +13,7 @@ use tessera_core::decide::selfservice::sign_in::{
     Credentials, ExplainedSignIn, SignIn, SignInFailure, SignInFields,
 };
 use tessera_core::decide::stored::sessions::SessionKind;
-use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
+use tessera_core::decide::system::doctor::CheckConfiguration;
 use tessera_core::decide::tokens::lifecycle::Remove;
 use tessera_core::decision::facts::AdminSession;
 use tessera_core::decision::facts::{Answer, Question};
@@ -139,7 +139,9 @@ fn the_doctor_reports_directories_whose_user_id_is_the_dn() {
         let resolver = definition(ResolverKind::Ldap, parameter, value);
         site.state.put(Key::Resolver("staff".into()), Record::Resolver(resolver.into()));
         let findings = site.state.run(&CheckConfiguration).unwrap();
-        assert_eq!(findings.contains(&Finding::UserIdIsDn("staff".into())), expected, "{value}");
+        let is_reported =
+            findings.iter().any(|finding| finding.code == "user_id_is_dn" && finding.names == ["staff"]);
+        assert_eq!(is_reported, expected, "{value}");
     }
 }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tessera_core::configuration::Configuration;
-use tessera_core::decide::system::doctor::{CheckConditions, Finding, LoginProblem};
+use tessera_core::decide::system::doctor::{CheckConditions, Finding};
 use tessera_core::policy::PolicyFields;
 use tessera_core::policy::condition::user_list::split_groups;
 use tessera_core::record::{Key, RadiusClientV1, RadiusCredential, Record, ResolverKind, ResolverV1};
@@ -34,6 +34,12 @@ fn stored(site: &Site) -> PolicyFields {
 
 fn warnings(site: &mut Site) -> Vec<Finding> {
     site.state.run(&CheckConditions::Stored(vec!["P".into()])).unwrap()
+}
+
+fn only_warning(site: &mut Site, code: &str, name: &str) -> Finding {
+    let mut findings = warnings(site);
+    assert!(matches!(&findings[..], [only] if only.code == code && only.names == [name]), "{findings:?}");
+    findings.remove(0)
 }
 
 #[test]
@@ -166,19 +172,19 @@ fn warns_about_conditions_that_match_nobody() {
     let mut site = site();
     assert_eq!(warnings(site.policy(ALLOW.user("eva, group:vpn"))), []);
     for condition in ["vpn", "#memberOf == vpn"] {
-        let expected = LoginProblem::MatchesNobody { policy: "P".into(), condition: condition.into() };
-        assert_eq!(warnings(site.policy(ALLOW.user(condition))), [Finding::Login(expected)]);
+        let finding = only_warning(site.policy(ALLOW.user(condition)), "policy_matches_nobody", "P");
+        assert!(finding.message.english.contains(&format!("“{condition}”")), "{finding:?}");
     }
     site.state.unavailable_resolvers.extend([TestState::spec("res2")]);
-    assert_eq!(warnings(&mut site), [Finding::Login(LoginProblem::Unchecked("res2".into()))]);
+    only_warning(&mut site, "logins_unchecked", "res2");
 }
 
 #[test]
 fn names_the_realms_that_are_shut_out() {
     for policy in [ALLOW.realm("r1, r12"), ALLOW.user("group:vpn")] {
         let mut site = site();
-        let expected = LoginProblem::RealmShutOut { realm: "r2".into(), new_policy: "r2_users".into() };
-        assert_eq!(warnings(site.policy(policy)), [Finding::Login(expected)]);
+        let finding = only_warning(site.policy(policy), "realm_shut_out", "r2");
+        assert!(finding.command.unwrap().starts_with("tessera policy set r2_users "));
         assert!(!admitted(&mut site)[2]);
         assert_eq!(warnings(site.policy(ALLOW.name("r2_users").realm("r2"))), []);
     }

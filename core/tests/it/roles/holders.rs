@@ -4,7 +4,7 @@ use tessera_core::decide::admins::roles::{BindRole, HolderStatus, unbound_roles}
 use tessera_core::decide::config::{
     ApplyConfig, ChangeOptions, ExportConfig, RollbackConfig, RollbackTarget,
 };
-use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
+use tessera_core::decide::system::doctor::CheckConfiguration;
 use tessera_core::decision::facts::AdminSession;
 use tessera_core::user::Owner;
 
@@ -19,12 +19,13 @@ fn is_owner(state: &mut TestState, login: &str) -> Option<bool> {
     rights.map(|rights| rights.has_right_in_any_realm("system/write"))
 }
 
-fn findings(state: &mut TestState) -> Vec<Finding> {
+fn findings(state: &mut TestState) -> Vec<String> {
     state
         .run(&CheckConfiguration)
         .unwrap()
         .into_iter()
-        .filter(|finding| finding.code().starts_with("role_"))
+        .filter(|finding| finding.code.starts_with("role_"))
+        .map(|finding| format!("{} {}", finding.code, finding.names.join(" ")))
         .collect()
 }
 
@@ -55,11 +56,11 @@ fn a_role_does_not_pass_to_the_next_holder_of_a_login_or_of_a_reusable_id() {
         assert_eq!((is_owner(&mut state, "alice"), findings(&mut state)), (Some(true), vec![]));
         replace_user(&mut state, "alice", login, id);
         assert_eq!(is_owner(&mut state, login), None);
-        assert_eq!(findings(&mut state), [Finding::RoleHolderGone(user("alice"))]);
+        assert_eq!(findings(&mut state), ["role_holder_gone alice"]);
         assign(&mut state, &user(login), "owner", "*").unwrap();
         assert_eq!(is_owner(&mut state, login), Some(true));
         state.unavailable_resolvers.insert(TestState::spec("staff"));
-        assert_eq!(findings(&mut state), [Finding::RoleHoldersUnknown("staff".into())]);
+        assert_eq!(findings(&mut state), ["role_holders_unknown staff"]);
     }
 }
 

@@ -1,7 +1,7 @@
 //! `tessera admin recover` gets an Owner back in, whatever locked them out.
 
 use tessera_core::decide::admins::recovery::{RecoverAdmin, RecoveredAdmin};
-use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
+use tessera_core::decide::system::doctor::CheckConfiguration;
 use tessera_core::record::{Key, PolicyV1, Record};
 
 use super::*;
@@ -108,7 +108,8 @@ fn a_lost_phone_is_disabled() {
 fn the_doctor_warns_while_one_token_is_the_only_way_in() {
     let mut state = cluster();
     let warns = |state: &mut TestState| {
-        state.run(&CheckConfiguration).unwrap().contains(&Finding::NoSpareOwnerToken("admin".into()))
+        let findings = state.run(&CheckConfiguration).unwrap();
+        findings.iter().any(|finding| finding.code == "no_spare_owner_token" && finding.names == ["admin"])
     };
     assert!(!warns(&mut state));
     enroll(&mut state, "PHONE", "admin@linotp_admins").unwrap();

@@ -4,7 +4,7 @@ use tessera_core::decide::cluster::key_rotation::SwitchKey;
 use tessera_core::decide::cluster::node_registry::{InitNodeRegistry, RegisterNode, RetireNode};
 use tessera_core::decide::cluster::setup_issuers::keys_without_node;
 use tessera_core::decide::cluster::setup_token::RedeemSetupToken;
-use tessera_core::decide::system::doctor::{Finding, Severity};
+use tessera_core::decide::system::doctor::Severity;
 use tessera_core::secret::{KeyId, SecretText};
 
 use super::*;
@@ -72,7 +72,7 @@ fn a_directory_issuer_is_checked_at_redemption() {
 #[test]
 fn released_keys_are_reported_until_the_node_joins_or_the_key_is_rotated() {
     let reported = |state: &TestState| {
-        keys_without_node(state, state.now).iter().map(Finding::severity).collect::<Vec<_>>()
+        keys_without_node(state, state.now).iter().map(|finding| finding.severity).collect::<Vec<_>>()
     };
     for joins in [true, false] {
         let (mut state, token) = issued_by("eve", LOCAL_PASSWORD);

@@ -3,7 +3,7 @@
 use tessera_core::decide::admins::end_all_sessions::is_signed_out;
 use tessera_core::decide::admins::invite::InviteAdmin;
 use tessera_core::decide::cluster::restore::Restore;
-use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
+use tessera_core::decide::system::doctor::CheckConfiguration;
 use tessera_core::decision::facts::AdminSession;
 use tessera_core::record::Key;
 use tessera_core::user::Owner;
@@ -84,7 +84,7 @@ fn only_a_policy_that_names_a_local_account_and_the_realm_exempts_it() {
         state.run(&exemption(users, realm)).unwrap();
         assert_eq!(password_suffices(&mut state, login), is_exempt, "{users} {realm}");
         let findings = state.run(&CheckConfiguration).unwrap();
-        assert_eq!(findings.iter().map(Finding::code).any(|code| code == "admin_password_only"), is_exempt);
+        assert_eq!(findings.iter().any(|finding| finding.code == "admin_password_only"), is_exempt);
     }
 }
 

@@ -1,6 +1,6 @@
 //! How many voters can fail, and the problems of the members that reduce that number.
 
-use tessera_core::decide::system::doctor::{Finding, MemberProblem, check_member_faults};
+use tessera_core::decide::system::doctor::{Finding, check_member_faults, members};
 use tessera_core::record::NodesV1;
 use tessera_raft::cluster::NodeStatus;
 
@@ -23,18 +23,18 @@ pub(super) fn failure_tolerance(statuses: &[NodeStatus]) -> Option<usize> {
 pub(super) fn findings(record: &NodesV1, statuses: &[NodeStatus]) -> Vec<Finding> {
     let mut findings = check_member_faults(&faults::of_members(statuses));
     for node in statuses {
-        let is_cloned = |finding: &Finding| matches!(finding, Finding::Member { node: id, problem: MemberProblem::Cloned(_) } if *id == node.id);
+        let is_cloned =
+            |finding: &Finding| finding.code == "node_cloned" && finding.names == [node.id.to_string()];
         let problems = [
-            node.quarantined.then_some(MemberProblem::Quarantined),
-            (node.diverged && !node.quarantined).then_some(MemberProblem::Diverged),
-            (node.behind && node.voter && node.is_live()).then_some(MemberProblem::Behind),
-            node.rolled_back.then_some(MemberProblem::RolledBack),
+            node.quarantined.then(|| members::quarantined(node.id)),
+            (node.diverged && !node.quarantined).then(|| members::diverged(node.id)),
+            (node.behind && node.voter && node.is_live()).then(|| members::behind(node.id)),
+            node.rolled_back.then(|| members::rolled_back(node.id)),
             new_address(record, node.id, &node.raft_addr)
                 .filter(|_| !findings.iter().any(is_cloned))
-                .map(|new| MemberProblem::AddressUnconfirmed(new.into())),
+                .map(|new| members::address_unconfirmed(node.id, new)),
         ];
-        findings
-            .extend(problems.into_iter().flatten().map(|problem| Finding::Member { node: node.id, problem }));
+        findings.extend(problems.into_iter().flatten());
     }
     findings
 }

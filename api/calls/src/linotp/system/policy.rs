@@ -17,7 +17,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure, xml_success};
 use tessera_api_ops::config_params::{STRICT, checked, set_policy_request};
-use tessera_api_ops::doctor::logins::policy_warnings;
+use tessera_api_ops::doctor::policy_warnings;
 use tessera_api_ops::impact::{self, ImpactReply};
 use tessera_api_ops::login_outcome::ExpectedLogin;
 use tessera_core::decide::system::policy::{

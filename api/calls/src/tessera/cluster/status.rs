@@ -6,9 +6,8 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
-use tessera_api_ops::doctor::describe;
+use tessera_api_ops::doctor::warning_line;
 use tessera_core::decide::cluster::setup_issuers::keys_without_node;
 use tessera_node::MembershipState;
 
@@ -89,11 +88,8 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
         .flat_map(|(node, _)| tessera_node::warnings(node))
         .chain(members.zone_warnings.iter().map(ToString::to_string))
         .chain(members.voter_warnings())
-        .chain(members.findings.iter().map(|finding| {
-            let description = describe(finding, Language::English);
-            format!("{} {}", description.message, description.fix)
-        }))
-        .chain(released_keys.iter().map(|finding| describe(finding, Language::English).message))
+        .chain(members.findings.iter().map(warning_line))
+        .chain(released_keys.iter().map(|finding| finding.message.english.clone()))
         .collect();
     let nodes = members.nodes.into_iter().map(|(node, condition)| {
         let (condition, blocker) = match condition {

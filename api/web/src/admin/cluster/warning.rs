@@ -4,9 +4,8 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
-use tessera_api_ops::doctor::{audit_log, describe};
 use tessera_core::audit::AuditProblem;
-use tessera_core::decide::system::doctor::{Finding, Severity};
+use tessera_core::decide::system::doctor::{Finding, audit_log};
 use tessera_node::ZoneWarning;
 
 use crate::components::{Note, Tone, button};
@@ -47,7 +46,7 @@ impl Warning {
             let address = format!("/manage/cluster/add?replaces={node}");
             html! { (button("", &address, None, language.say("Replace…", "Ersetzen…"))) }
         });
-        let tone = if matches!(self, Self::Member(finding) if finding.severity() == Severity::Serious) {
+        let tone = if matches!(self, Self::Member(finding) if finding.is_serious()) {
             Tone::Error
         } else {
             Tone::Warn
@@ -61,7 +60,7 @@ impl Warning {
             Self::Unreachable { node, .. } => {
                 say!(language, "Node {node} is unreachable", "Knoten {node} ist nicht erreichbar")
             }
-            Self::Member(finding) => describe(finding, language).message,
+            Self::Member(finding) => language.localize(&finding.message).to_owned(),
             Self::Zone(ZoneWarning::CriticalZone { zone, voters, total }) => say!(
                 language,
                 "Zone {zone} has {voters} of {total} voters",
@@ -72,7 +71,10 @@ impl Warning {
                 "The preferred leader zone {zone} has no voter",
                 "Die bevorzugte Leader-Zone {zone} hat keinen stimmberechtigten Knoten"
             ),
-            Self::AuditLog(node, problem) => audit_log::problem_title(language, *node, *problem),
+            Self::AuditLog(node, problem) => language
+                .localize(&audit_log::problem(*node, *problem).message)
+                .trim_end_matches('.')
+                .to_owned(),
             Self::Disk { node, .. } => say!(
                 language,
                 "The disk on node {node} is almost full",
@@ -108,7 +110,7 @@ impl Warning {
                 "Restart the node and it will catch up automatically. If its data is lost, replace it.",
                 "Starten Sie den Knoten neu; er synchronisiert sich automatisch. Bei Datenverlust ersetzen Sie ihn.",
             ),
-            Self::Member(finding) => return describe(finding, language).fix,
+            Self::Member(finding) => return language.localize(&finding.fix).to_owned(),
             Self::Zone(ZoneWarning::CriticalZone { .. }) => (
                 "If this zone fails, the cluster loses quorum. Spread the voters over three zones.",
                 "Fällt diese Zone aus, geht das Quorum verloren. Verteilen Sie die Knoten auf drei Zonen.",
@@ -126,7 +128,9 @@ impl Warning {
                      wieder Platz ist."
                 );
             }
-            Self::AuditLog(_, problem) => return audit_log::problem_fix(language, *problem),
+            Self::AuditLog(node, problem) => {
+                return language.localize(&audit_log::problem(*node, *problem).fix).to_owned();
+            }
             Self::Clock { .. } => {
                 ("Synchronize the host’s clock with NTP.", "Synchronisieren Sie die Uhr des Hosts per NTP.")
             }

@@ -3,11 +3,11 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_api_ops::doctor::describe;
-use tessera_core::decide::system::doctor::{Finding, Severity};
+use tessera_core::decide::system::doctor::Finding;
 use tessera_core::record::Channel;
 
 use super::card::{card, empty_note};
+use crate::admin::doctor::view::severity_badge;
 use crate::admin::providers;
 use crate::admin::resolvers::view::resolver_url;
 use crate::admin::settings::view::Tab;
@@ -96,11 +96,8 @@ pub(super) fn findings_card(language: Language, findings: &Loaded<Vec<Finding>>)
             ul.divided {
                 @for finding in findings.iter().take(FINDINGS_MAX) {
                     li.finding {
-                        @match finding.severity() {
-                            Severity::Serious => (StatusStyle::Error.badge(&language.say("Serious", "Ernst"))),
-                            Severity::Warning => (StatusStyle::Warn.badge(&language.say("Warning", "Warnung"))),
-                        }
-                        p { (describe(finding, language).message) }
+                        (severity_badge(language, finding))
+                        p { (language.localize(&finding.message)) }
                     }
                 }
             }

@@ -2,15 +2,14 @@
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
-use tessera_api_ops::doctor::describe;
 use tessera_core::decide::system::doctor::Finding;
 
 use crate::components::{Note, Tone};
 
 pub(super) fn condition_warnings(language: Language, findings: &[Finding]) -> Markup {
-    let note = |finding| {
-        let found = describe(finding, language);
-        Note { tone: Tone::Warn, title: &found.message, text: &found.fix.replace('`', ""), buttons: None }
+    let note = |finding: &Finding| {
+        let fix = language.localize(&finding.fix).replace('`', "");
+        Note { tone: Tone::Warn, title: language.localize(&finding.message), text: &fix, buttons: None }
             .inline()
     };
     html! { @for finding in findings { (note(finding)) } }

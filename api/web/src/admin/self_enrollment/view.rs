@@ -3,8 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_api_ops::doctor::describe;
-use tessera_core::decide::system::doctor::Finding;
+use tessera_core::decide::system::doctor::settings::public_url_path;
 use tessera_core::decide::system::self_enrollment::{SelfEnrollment, SetSelfEnrollment, is_public_url};
 use tessera_core::settings::has_path;
 
@@ -27,7 +26,7 @@ impl SelfServicePage<'_> {
                 div.head { h1 { (Section::SelfService.name(language)) } }
                 (self.summary(language))
                 @if self.status.url.as_deref().is_some_and(has_path) {
-                    p.problem { (describe(&Finding::PublicUrlPath, language).message) }
+                    p.problem { (language.localize(&public_url_path().message)) }
                 }
                 @if !self.status.other_policies.is_empty() {
                     p {

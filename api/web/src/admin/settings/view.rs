@@ -3,9 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_api_ops::doctor::describe;
-use tessera_api_ops::doctor::setting::describe_unreadable;
-use tessera_core::decide::system::doctor::Finding;
+use tessera_core::decide::system::doctor::settings::{public_url_path, unreadable};
 use tessera_core::settings::{ValueType, find, has_path, nearest_key, needs_plaintext};
 use tessera_core::time::time_zone::Zone;
 
@@ -281,10 +279,10 @@ fn searchable_text(row: &Row) -> String {
 fn stored_value_warning(language: Language, key: &str, stored: Option<&str>) -> Markup {
     let warning = match find(key) {
         _ if key == "selfservice.url" && stored.is_some_and(has_path) => {
-            Some(describe(&Finding::PublicUrlPath, language).message)
+            Some(language.localize(&public_url_path().message).to_owned())
         }
         Some(row) if needs_plaintext(key) && stored.and_then(|text| row.parse(text)).is_none() => {
-            Some(describe_unreadable(language, key, row.effective(stored).as_deref()).message)
+            Some(language.localize(&unreadable(key, row.effective(stored).as_deref()).message).to_owned())
         }
         Some(_) => None,
         None => nearest_key(key).map(|known| {

@@ -1,6 +1,6 @@
 //! Checks which administrators are exempt from needing a token, that Owners have a spare one, and that role holders exist.
 
-use super::finding::Finding;
+use super::finding::{AffectedObject, Finding, without_duplicates};
 use crate::context::Context;
 use crate::decide::admins::roles::holder_status::{HolderStatus, holder_statuses};
 use crate::decide::admins::token_lockout::{BEFORE, OwnerAccess, is_owner};
@@ -8,21 +8,56 @@ use crate::decide::admins::token_requirement::{exemption, has_token};
 use crate::decide::rights::grants::local_admins;
 use crate::decision::Stop;
 use crate::policy::Subject;
+use crate::policy::role::Holder;
+use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::text::localized::text;
+use crate::text::shell::shell_quote;
 
 pub(super) fn check_role_holders(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
     let configuration = cx.view.configuration();
     let mut findings = Vec::new();
     for (role, status) in holder_statuses(cx, &configuration.policies)? {
-        let finding = match status {
-            HolderStatus::Present | HolderStatus::Renamed(_) => continue,
-            HolderStatus::Gone => Finding::RoleHolderGone(role.holder),
-            HolderStatus::Unknown => Finding::RoleHoldersUnknown(role.holder.resolver().into()),
-        };
-        if !findings.contains(&finding) {
-            findings.push(finding);
+        match status {
+            HolderStatus::Present | HolderStatus::Renamed(_) => {}
+            HolderStatus::Gone => findings.push(holder_gone(&role.holder)),
+            HolderStatus::Unknown => findings.push(holders_unknown(role.holder.resolver())),
         }
     }
-    Ok(findings)
+    Ok(without_duplicates(findings))
+}
+
+pub(super) fn holder_gone(holder: &Holder) -> Finding {
+    let (name, resolver) = (shell_quote(holder.name()), shell_quote(holder.resolver()));
+    let arguments = match holder {
+        Holder::Local(_) => format!("-- {name}"),
+        Holder::User { .. } => format!("--resolver={resolver} -- {name}"),
+        Holder::Group { .. } => format!("--resolver={resolver} --group={name}"),
+        Holder::Resolver(_) => format!("--resolver={resolver} '*'"),
+        Holder::ApiKey(_) => format!("--key-name={name}"),
+    };
+    let label = format!("{} ({})", holder.name(), holder.resolver());
+    let message = text!(
+        "The role of {label} has no effect, because the account that it was assigned to is gone.",
+        "Die Rolle von {label} ist wirkungslos, weil das Konto, an das sie vergeben wurde, nicht mehr existiert."
+    );
+    let fix = text!(
+        "Remove the role. If the holder has a new account or login, assign the role again.",
+        "Entziehen Sie die Rolle. Bei einem neuen Konto oder Benutzernamen vergeben Sie sie erneut."
+    );
+    Finding::warning("role_holder_gone", message, fix)
+        .about(AffectedObject::Administrator, &[holder.name()])
+        .with_command(format!("tessera admin role remove {arguments}"))
+}
+
+pub(super) fn holders_unknown(resolver: &str) -> Finding {
+    let message = text!(
+        "It is unknown whether the role holders in resolver {resolver} still exist: the resolver is unavailable, or \
+         their roles are not bound to user IDs yet.",
+        "Ob die Benutzer mit Rollen im Resolver {resolver} noch existieren, ist unbekannt: Der Resolver ist nicht \
+         erreichbar, oder die Rollen sind noch nicht an Benutzer-IDs gebunden."
+    );
+    let fix = text!("Test the resolver.", "Testen Sie den Resolver.");
+    Finding::warning("role_holders_unknown", message, fix).about(AffectedObject::Resolver, &[resolver])
 }
 
 pub(super) fn check_exemptions(cx: &mut Context<'_>) -> Vec<Finding> {
@@ -33,10 +68,25 @@ pub(super) fn check_exemptions(cx: &mut Context<'_>) -> Vec<Finding> {
             && !has_token(cx, login.as_str())
         {
             let is_owner = is_owner(&configuration.policies, login.as_str());
-            findings.push(Finding::AdminExempt { login, policy, is_owner });
+            findings.push(password_only(login.as_str(), policy.as_str()).serious_if(is_owner));
         }
     }
     findings
+}
+
+pub(super) fn password_only(login: &str, policy: &str) -> Finding {
+    let message = text!(
+        "Policy {policy} lets administrator {login} sign in with the password alone.",
+        "Mit der Richtlinie {policy} meldet sich der Administrator {login} allein mit dem Passwort an."
+    );
+    let fix = text!(
+        "Enroll a token for a person, and give a script an API key. Give a plugin's account only the role that it needs.",
+        "Richten Sie für eine Person ein Token ein, und geben Sie einem Skript einen API-Schlüssel. Geben Sie dem Konto \
+         eines Plugins nur die nötige Rolle."
+    );
+    Finding::warning("admin_password_only", message, fix)
+        .about(AffectedObject::Policy, &[policy])
+        .with_command(format!("tessera token invite {} --realm {ADMIN_REALM} --print", shell_quote(login)))
 }
 
 /// Reports a cluster in which one lost phone would lock out all local Owners.
@@ -44,5 +94,20 @@ pub(super) fn check_spare_token(cx: &mut Context<'_>) -> Option<Finding> {
     let configuration = cx.view.configuration();
     let access = OwnerAccess::load(cx, &configuration.policies, BEFORE);
     let [login] = access.by_token.as_slice() else { return None };
-    (!access.by_password).then(|| Finding::NoSpareOwnerToken(login.clone()))
+    (!access.by_password).then(|| no_spare_token(login.as_str()))
+}
+
+pub(super) fn no_spare_token(login: &str) -> Finding {
+    let message = text!(
+        "If {login} loses their only token, no local Owner can sign in until you run `tessera admin recover` on a node.",
+        "Geht das einzige Token von {login} verloren, hilft nur noch `tessera admin recover` auf einem Knoten."
+    );
+    let fix = text!(
+        "Enroll a spare token on another device, or add a second Owner.",
+        "Richten Sie ein Ersatz-Token auf einem anderen Gerät ein, oder legen Sie ein zweites Konto mit dieser Rolle an."
+    );
+    let owner = shell_quote(login);
+    Finding::warning("no_spare_owner_token", message, fix)
+        .about(AffectedObject::Administrator, &[login])
+        .with_command(format!("tessera token init --type totp --owner={owner} --realm {ADMIN_REALM}"))
 }

@@ -1,27 +1,24 @@
-//! Checks whom policies and applications admit.
+//! Checks whom policies admit.
 
 use std::sync::Arc;
 
-use super::finding::{Finding, LoginProblem};
-use super::policies::{active_policies, unused_name, value};
+use super::finding::{AffectedObject, Finding, without_duplicates};
+use super::policies::{active_policies, unused_name};
+use super::resolvers::unchecked;
 use crate::configuration::Configuration;
-use crate::configuration::application::Application;
 use crate::context::{Context, Request};
-use crate::decide::directory::groups;
 use crate::decide::directory::roster_search::{prefetch_rosters, roster};
-use crate::decide::login::autoenroll::parse_types;
-use crate::decide::system::issuer;
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::policy::catalogue::access::SystemRight;
-use crate::policy::catalogue::authentication::PUSH_CONFIRMATION;
 use crate::policy::catalogue::authorization::AUTHORIZE;
-use crate::policy::catalogue::enrollment::{AUTOENROLLMENT, PUSH_APP};
 use crate::policy::condition::user_list::with_group_names;
 use crate::policy::{Policy, Scope};
-use crate::record::{Channel, ResolverKind};
+use crate::record::ResolverKind;
 use crate::resolver::resolver_name::{name_of, spec};
 use crate::resolver::roster::{Freshness, MEMBER_OF};
+use crate::text::localized::text;
+use crate::text::shell::shell_quote;
 use crate::user::{PolicyName, ResolverSpec};
 
 /// Returns the findings to show as warnings when policies are edited.
@@ -48,129 +45,58 @@ impl Request for CheckConditions {
                 std::slice::from_ref(&policy.name)
             }
         };
-        let mut problems = Vec::new();
+        let mut findings = Vec::new();
         for policy in names.iter().map(|name| configuration.policies.get(name)) {
             if let Some(policy) = policy {
-                problems.extend(unmatched(cx, policy)?);
+                findings.extend(unmatched(cx, policy)?);
             }
             if policy.is_none_or(|policy| policy.scope == Some(Scope::Authorization)) {
-                problems.extend(shut_out(&configuration));
+                findings.extend(shut_out(&configuration));
             }
         }
-        Ok(into_findings(problems))
+        Ok(without_duplicates(findings))
     }
 }
 
-/// Drops duplicates.
-pub(super) fn into_findings(problems: Vec<LoginProblem>) -> Vec<Finding> {
-    let mut findings = Vec::new();
-    for finding in problems.into_iter().map(Finding::Login) {
-        if !findings.contains(&finding) {
-            findings.push(finding);
-        }
-    }
-    findings
-}
-
-pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, Stop> {
+pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
     let configuration = cx.view.configuration();
-    let mut problems = shut_out(&configuration);
+    let mut findings = shut_out(&configuration);
     // A role repeats its condition in every scope.
     let policies = active_policies(&configuration.policies);
     for policy in policies.filter(|policy| policy.role.is_none() || policy.scope == Some(Scope::Admin)) {
-        problems.extend(unmatched(cx, policy)?);
+        findings.extend(unmatched(cx, policy)?);
     }
-    for (name, application) in configuration.applications.iter().filter(|(_, found)| found.record.enabled) {
-        let record = &application.record;
-        problems.extend((!record.is_reachable()).then(|| LoginProblem::NoConnection(name.clone())));
-        for problem in issuer::check(cx, application)? {
-            problems.push(LoginProblem::Issuer(name.clone(), problem));
-        }
-        problems.extend(autoenrollment(&configuration, application));
-        if application.is_push_only() && lacks_one_tap_push(&configuration, application) {
-            problems.push(LoginProblem::NoOneTapPush(name.clone()));
-        }
-        if let Some(until) = record.grace_until.filter(|until| cx.facts.now < *until) {
-            problems.push(LoginProblem::GracePeriod { application: name.clone(), until });
-        }
-        let Some(realm) =
-            configuration.realms.get(&record.realm).filter(|_| record.all_groups().next().is_some())
-        else {
-            continue;
-        };
-        let list = groups::list(cx, &realm.resolvers, Freshness::BestEffort)?;
-        let claimed = application.oidc().and_then(|client| client.options.claimed_groups.as_ref());
-        let only_claimed = || claimed.into_iter().flatten().filter(|group| !record.groups.contains(group));
-        for group in record.groups.iter().filter(|_| application.oidc().is_some()).chain(only_claimed()) {
-            let renamed =
-                list.get(group).filter(|listed| !listed.group.name.eq_ignore_ascii_case(&group.name));
-            problems.extend(renamed.map(|listed| LoginProblem::RenamedGroup {
-                application: name.clone(),
-                old: group.name.clone(),
-                new: listed.group.name.clone(),
-            }));
-        }
-        let empty =
-            record.groups.iter().filter(|group| list.get(group).is_none_or(|listed| listed.members == 0));
-        for group in empty.chain(only_claimed().filter(|group| list.get(group).is_none())) {
-            problems.push(if list.is_complete_for(&group.resolver) {
-                LoginProblem::EmptyGroup { application: name.clone(), group: group.name.clone() }
-            } else {
-                LoginProblem::Unchecked(group.resolver.clone())
-            });
-        }
-    }
-    Ok(problems)
+    Ok(findings)
 }
 
-fn lacks_one_tap_push(configuration: &Configuration, Application { record, .. }: &Application) -> bool {
-    // LinOTP's app always takes one tap.
-    if !configuration.policies.may_set(PUSH_APP.scope, PUSH_APP.name)
-        && !configuration.providers_of(Channel::Push).names.is_empty()
-    {
-        return false;
-    }
-    let gateways = configuration
-        .radius_clients
-        .iter()
-        .filter(|client| record.connection.radius_clients.contains(&client.name));
-    gateways.flat_map(|client| &client.networks).any(|network| {
-        !active_policies(&configuration.policies).any(|policy| {
-            value(policy, &PUSH_CONFIRMATION)
-                .is_some_and(|words| words.0.first().is_some_and(|word| &**word == "plain"))
-                && policy.realm().specificity(record.realm.as_str()).is_some()
-                && policy.may_match_network(network)
-        })
-    })
-}
-
-fn autoenrollment(configuration: &Configuration, application: &Application) -> Vec<LoginProblem> {
-    if application.record.is_linotp() || !configuration.has_linotp_callers() {
-        return Vec::new();
-    }
-    let policies = active_policies(&configuration.policies).filter(|policy| {
-        let methods = value(policy, &AUTOENROLLMENT).and_then(|list| parse_types(&list));
-        policy.realm().specificity(application.record.realm.as_str()).is_some()
-            && methods.into_iter().flatten().any(|method| application.allows_method(method))
-    });
-    policies
-        .map(|policy| LoginProblem::Autoenrollment {
-            application: application.name.clone(),
-            policy: policy.name.clone(),
-        })
-        .collect()
-}
-
-fn shut_out(configuration: &Configuration) -> Vec<LoginProblem> {
-    let problems = configuration.realms_shut_out().into_iter().map(|realm| {
+fn shut_out(configuration: &Configuration) -> Vec<Finding> {
+    let findings = configuration.realms_shut_out().into_iter().map(|realm| {
         let stem = format!("{realm}_users").replace(['-', '.'], "_");
-        LoginProblem::RealmShutOut { realm, new_policy: unused_name(&configuration.policies, &stem) }
+        realm_shut_out(realm.as_str(), &unused_name(&configuration.policies, &stem))
     });
-    problems.collect()
+    findings.collect()
+}
+
+pub(super) fn realm_shut_out(realm: &str, new_policy: &PolicyName) -> Finding {
+    let message = text!(
+        "No user of realm {realm} can log in, because policies allow only certain logins and none covers it.",
+        "Kein Benutzer des Realms {realm} kann sich anmelden: Richtlinien erlauben nur bestimmte Anmeldungen, und keine gilt für ihn."
+    );
+    let fix = text!(
+        "Add a policy that allows this realm, or restrict logins with applications instead.",
+        "Lassen Sie diesen Realm mit einer Richtlinie zu, oder beschränken Sie Anmeldungen stattdessen mit Anwendungen."
+    );
+    let command = format!(
+        "tessera policy set {new_policy} --scope authorization --action authorize --realm={}",
+        shell_quote(realm)
+    );
+    Finding::warning("realm_shut_out", message, fix)
+        .about(AffectedObject::Realm, &[realm])
+        .with_command(command)
 }
 
 /// Checks groups, and also logins where a typo decides who gets in.
-fn unmatched(cx: &mut Context<'_>, policy: &Policy) -> Result<Vec<LoginProblem>, Stop> {
+fn unmatched(cx: &mut Context<'_>, policy: &Policy) -> Result<Vec<Finding>, Stop> {
     let with_logins = policy.parsed_actions().is_ok_and(|actions| actions.get(AUTHORIZE.name).is_some());
     let users = policy.user().ok().filter(|users| !users.unmatched_entries(&[], with_logins).is_empty());
     let Some(users) = users else { return Ok(Vec::new()) };
@@ -187,13 +113,23 @@ fn unmatched(cx: &mut Context<'_>, policy: &Policy) -> Result<Vec<LoginProblem>,
         }
         rosters.push(roster);
     }
-    let problems = users.unmatched_entries(&rosters, with_logins).into_iter().map(|entry| match incomplete {
-        Some(spec) => LoginProblem::Unchecked(spec.resolver()),
-        None => {
-            LoginProblem::MatchesNobody { policy: policy.name.clone(), condition: with_group_names(entry) }
-        }
+    let findings = users.unmatched_entries(&rosters, with_logins).into_iter().map(|entry| match incomplete {
+        Some(spec) => unchecked(&spec.resolver()),
+        None => matches_nobody(&policy.name, &with_group_names(entry)),
     });
-    Ok(problems.collect())
+    Ok(findings.collect())
+}
+
+pub(super) fn matches_nobody(policy: &PolicyName, condition: &str) -> Finding {
+    let message = text!(
+        "In policy {policy}, “{condition}” matches no user.",
+        "In der Richtlinie {policy} trifft „{condition}“ auf keinen Benutzer zu."
+    );
+    let fix = text!(
+        "Check the name and the group's members. To select a group, write `group:NAME`.",
+        "Prüfen Sie den Namen und die Mitglieder der Gruppe. Eine Gruppe wählen Sie mit `group:NAME`."
+    );
+    Finding::warning("policy_matches_nobody", message, fix).about(AffectedObject::Policy, &[policy])
 }
 
 /// An Entra ID roster has only the groups in `GROUP_NAMES`, but `memberOf` can be compared with any group's ID.

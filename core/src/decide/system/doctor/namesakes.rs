@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::finding::LoginProblem;
+use super::finding::{AffectedObject, Finding};
+use super::resolvers::unchecked;
 use crate::context::Context;
 use crate::decide::directory::known_logins::{KnownAccount, accounts_named};
 use crate::decide::directory::roster_search::{prefetch_rosters, roster};
@@ -11,28 +12,29 @@ use crate::decision::availability::Availability;
 use crate::record::{IndexKey, Key};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::resolver::roster::{Freshness, Roster};
-use crate::settings::organizations::Organizations;
-use crate::user::{Owner, ResolverSpec};
+use crate::settings::organizations::{Organizations, organization_key};
+use crate::text::localized::text;
+use crate::user::{Owner, ResolverName, ResolverSpec};
 
-pub(super) fn check(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, Stop> {
+pub(super) fn check(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
     let configuration = cx.view.configuration();
     let realms = configuration.realms.iter().filter(|(name, _)| name.as_str() != ADMIN_REALM);
     let used = realms.flat_map(|(_, realm)| &realm.resolvers);
     let resolvers: BTreeSet<_> = used.filter(|spec| !is_local_admin_resolver(spec)).collect();
     prefetch_rosters(cx, resolvers.iter().copied(), Freshness::BestEffort)?;
-    let mut problems = Vec::new();
+    let mut findings = Vec::new();
     for resolver in resolvers {
         let Availability::Available(roster) = roster(cx, resolver, Freshness::BestEffort)? else {
-            problems.push(LoginProblem::Unchecked(resolver.resolver()));
+            findings.push(unchecked(&resolver.resolver()));
             continue;
         };
-        problems.extend(roster.is_truncated.then(|| LoginProblem::Unchecked(resolver.resolver())));
-        problems.extend(check_resolver(cx, resolver, &roster));
+        findings.extend(roster.is_truncated.then(|| unchecked(&resolver.resolver())));
+        findings.extend(check_resolver(cx, resolver, &roster));
     }
-    Ok(problems)
+    Ok(findings)
 }
 
-fn check_resolver(cx: &mut Context<'_>, resolver: &ResolverSpec, roster: &Roster) -> Option<LoginProblem> {
+fn check_resolver(cx: &mut Context<'_>, resolver: &ResolverSpec, roster: &Roster) -> Option<Finding> {
     let configuration = cx.view.configuration();
     let (mut users, mut others) = (0, BTreeSet::new());
     for user in roster.users() {
@@ -51,9 +53,34 @@ fn check_resolver(cx: &mut Context<'_>, resolver: &ResolverSpec, roster: &Roster
         users += usize::from(!namesakes.is_empty());
         others.extend(namesakes.iter().map(|namesake| namesake.owner.resolver.resolver()));
     }
-    (users > 0).then(|| LoginProblem::Namesakes {
-        resolver: resolver.resolver(),
-        others: others.into_iter().collect(),
-        users,
-    })
+    (users > 0).then(|| organization_unset(&resolver.resolver(), &others, users))
+}
+
+pub(super) fn organization_unset(
+    name: &ResolverName,
+    others: &BTreeSet<ResolverName>,
+    users: usize,
+) -> Finding {
+    let resolvers = others.iter().filter(|other| *other != name).chain([name]);
+    let keys = resolvers.map(|resolver| format!("`{}`", organization_key(resolver.as_str())));
+    let keys = keys.collect::<Vec<_>>().join(", ");
+    let fix = if others.iter().all(|other| other == name) {
+        text!(
+            "Reassign or delete the tokens of the old IDs. To keep requiring a token for these logins, set {keys}.",
+            "Weisen Sie die Token der alten IDs neu zu oder löschen Sie sie. Damit diese Anmeldenamen weiter ein Token brauchen, setzen Sie {keys}."
+        )
+    } else {
+        text!(
+            "Set these to one name if the resolvers hold the same people, and otherwise to different names: {keys}.",
+            "Setzen Sie diese Einstellungen auf denselben Namen, wenn die Resolver dieselben Personen enthalten, sonst auf verschiedene: {keys}."
+        )
+    };
+    let others = others.iter().map(ResolverName::as_str).collect::<Vec<_>>().join(", ");
+    let message = text!(
+        "Resolver {name} has users without a token ({users}) whose login is that of a token owner with another ID in {others}. \
+         If they are the same people, exemptions may bypass their tokens. If not, they may lose their exemptions.",
+        "Der Resolver {name} hat Benutzer ohne Token ({users}), deren Anmeldename in {others} einem Token-Besitzer mit anderer ID gehört. \
+         Sind es dieselben Personen, können Ausnahmen ihre Token umgehen. Andernfalls können sie ihre Ausnahmen verlieren."
+    );
+    Finding::warning("resolver_organization_unset", message, fix).about(AffectedObject::Resolver, &[name])
 }

@@ -13,7 +13,7 @@ use crate::time::UnixMillis;
 use crate::user::Owner;
 
 /// Returns a state in which `root` owns the token `ROOT`.
-fn hardened_state() -> TestState {
+pub(super) fn hardened_state() -> TestState {
     let mut state = state_with_admins();
     add_token(&mut state, "ROOT", None, &[ADMIN_REALM]);
     let root = Owner { resolver: spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), user_id: "root".into() };
@@ -23,9 +23,9 @@ fn hardened_state() -> TestState {
 
 /// Formats the finding codes, appending `!` to those of serious findings.
 fn codes(findings: &[Finding]) -> String {
-    let code = |finding: &Finding| match finding.severity() {
-        Severity::Serious => format!("{}!", finding.code()),
-        Severity::Warning => finding.code().to_owned(),
+    let code = |finding: &Finding| match finding.severity {
+        Severity::Serious => format!("{}!", finding.code),
+        Severity::Warning => finding.code.to_owned(),
     };
     findings.iter().map(code).collect::<Vec<_>>().join(" ")
 }
@@ -34,18 +34,18 @@ fn finding_codes(state: &mut TestState) -> String {
     codes(&findings(state))
 }
 
-fn findings(state: &mut TestState) -> Vec<Finding> {
+pub(super) fn findings(state: &mut TestState) -> Vec<Finding> {
     let mut findings = state.run(&CheckConfiguration).unwrap();
     // Most tests give `root` a single token.
-    findings.retain(|finding| !matches!(finding, Finding::NoSpareOwnerToken(_)));
+    findings.retain(|finding| finding.code != "no_spare_owner_token");
     findings
 }
 
-fn policy(scope: &str, action: &str) -> PolicyV1 {
+pub(super) fn policy(scope: &str, action: &str) -> PolicyV1 {
     PolicyV1 { scope: scope.into(), action: action.into(), realm: "*".into(), ..PolicyV1::default() }
 }
 
-fn store(state: &mut TestState, name: &str, policy: PolicyV1) {
+pub(super) fn store(state: &mut TestState, name: &str, policy: PolicyV1) {
     state.put(Key::Policy(name.into()), Record::Policy(Arc::new(policy)));
 }
 
@@ -98,13 +98,12 @@ fn reports_active_password_only_policies() {
 
 #[test]
 fn suggests_deletion_only_for_single_purpose_policies() {
-    for (action, expected) in [("passthru", true), ("passthru, otppin=1", false)] {
+    for (action, expected) in [("passthru", Some("tessera policy delete p")), ("passthru, otppin=1", None)] {
         let mut state = hardened_state();
         store(&mut state, "p", policy("authentication", action));
         let findings = findings(&mut state);
-        assert!(
-            matches!(&findings[..], [Finding::Policy { has_no_other_actions: is_whole_policy, .. }] if *is_whole_policy == expected)
-        );
+        let [finding] = &findings[..] else { panic!("{findings:?}") };
+        assert_eq!(finding.command.as_deref(), expected);
     }
 }
 
@@ -207,11 +206,15 @@ fn serials_are_capped_and_require_list_permission() {
         add_token(&mut state, &serial, Some(("staff", "u1")), &["corp"]);
         state.change_token(&serial, |token| token.token_type = TokenType::Spass);
     }
-    for (may_list, named) in [(true, 20), (false, 0)] {
+    for (may_list, named, end) in [(true, 20, " and 5 more."), (false, 0, ": 25 in total.")] {
         let findings = check_tokens(&state, may_list);
-        let [Finding::StaticTokens(tokens)] = &findings[..] else { panic!("{findings:?}") };
-        assert_eq!((tokens.count, tokens.serials.len()), (25, named));
+        let [finding] = &findings[..] else { panic!("{findings:?}") };
+        assert_eq!(finding.names.len(), named);
+        assert!(finding.message.english.ends_with(end), "{finding:?}");
     }
+    let mut cached = check_tokens(&state, true).remove(0);
+    cached.redact();
+    assert!(cached.names.is_empty() && cached.message.english.ends_with(": 25 in total."), "{cached:?}");
 }
 
 /// Returns noon on the given day. The checks run at noon on day 100.

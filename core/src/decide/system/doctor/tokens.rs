@@ -2,14 +2,22 @@
 
 use std::ops::ControlFlow;
 
-use super::finding::{AffectedTokens, Finding};
+use super::finding::{AffectedObject, Finding};
 use crate::decide::person::departure::has_unknown_owner;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::record::{TokenType, TokenV1};
 use crate::state::StateRead;
+use crate::text::localized::{Text, text};
 
 /// Maximum number of serials listed in a finding.
 const SERIALS_MAX: usize = 20;
+
+#[derive(Default)]
+pub(super) struct AffectedTokens {
+    pub(super) count: usize,
+    /// The first few serials. Empty if the caller may not list tokens.
+    pub(super) serials: Vec<String>,
+}
 
 const fn is_static(token_type: TokenType) -> bool {
     matches!(token_type, TokenType::Pw | TokenType::Spass)
@@ -47,7 +55,50 @@ pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding
         }
         ControlFlow::Continue(())
     });
-    let passwords = (passwords.count > 0).then_some(Finding::StaticTokens(passwords));
-    let suspended = (suspended.count > 0).then_some(Finding::UnknownOwners(suspended));
+    let passwords = (passwords.count > 0).then(|| passwords.static_passwords());
+    let suspended = (suspended.count > 0).then(|| suspended.unknown_owners());
     passwords.into_iter().chain(suspended).collect()
+}
+
+impl AffectedTokens {
+    pub(super) fn static_passwords(&self) -> Finding {
+        let problem = text!(
+            "Assigned spass or pw tokens let their owners log in with a fixed password that never expires",
+            "Zugewiesene spass- oder pw-Token erlauben die Anmeldung mit einem festen Passwort, das nie abläuft"
+        );
+        let fix = text!(
+            "Issue replacement tokens, then remove the old ones with `tessera token remove SERIAL`.",
+            "Geben Sie den Besitzern andere Token und entfernen Sie die bisherigen mit `tessera token remove SERIAL`."
+        );
+        self.finding("static_tokens", &problem, fix)
+    }
+
+    pub(super) fn unknown_owners(&self) -> Finding {
+        let problem = text!(
+            "Tokens are suspended because their stored user ID does not show whose they are",
+            "Token sind ausgesetzt, weil ihre gespeicherte Benutzer-ID den Besitzer nicht erkennen lässt"
+        );
+        let fix = text!(
+            "Find each owner with `tessera audit search --serial SERIAL`, and assign the token again or remove it.",
+            "Ermitteln Sie die Besitzer mit `tessera audit search --serial SERIAL`. Weisen Sie die Token neu zu oder entfernen Sie sie."
+        );
+        self.finding("token_owner_unknown", &problem, fix)
+    }
+
+    fn finding(&self, code: &'static str, problem: &Text, fix: Text) -> Finding {
+        let Self { count, serials } = self;
+        let total = text!("{problem}: {count} in total.", "{problem}: insgesamt {count}.", problem);
+        let (named, more) = (serials.join(", "), count.saturating_sub(serials.len()));
+        let message = match (serials.is_empty(), more) {
+            (true, _) => total.clone(),
+            (false, 0) => text!("{problem}: {named}.", "{problem}: {named}.", problem),
+            _ => text!(
+                "{problem}: {named} and {more} more.",
+                "{problem}: {named} und {more} weitere.",
+                problem
+            ),
+        };
+        let finding = Finding::warning(code, message, fix).about(AffectedObject::Token, serials);
+        Finding { message_without_names: Some(total), ..finding }
+    }
 }

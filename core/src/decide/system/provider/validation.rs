@@ -155,7 +155,7 @@ mod tests {
                 "{warning}"
             );
             let findings = state.run(&CheckConfiguration).unwrap();
-            let is_reported = findings.iter().any(|finding| matches!(finding, Finding::UnusedProxy { .. }));
+            let is_reported = findings.iter().any(|finding| finding.code == "provider_proxy_unused");
             assert_eq!(is_reported, expected.is_some(), "{config}");
         }
     }
@@ -188,18 +188,14 @@ mod tests {
         let config = state.keyring.seal(Purpose::Provider, &context, br#"{"TLS":1}"#, [1; 12]).unwrap();
         let stored = ProviderV1 { class: MAIL.into(), timeout: "5".into(), config, managed: None };
         state.put(Key::Provider(Channel::Email, "main".into()), Record::Provider(Arc::new(stored)));
-        let finding = Finding::IgnoredProviderSettings {
-            channel: Channel::Email,
-            name: "main".into(),
-            settings: vec![IgnoredSetting {
-                key: "TLS".into(),
-                reason: Reason::Unknown { suggestion: None },
-            }],
+        let is_ignored = |finding: &Finding| {
+            finding.code == "provider_settings_ignored"
+                && finding.command.as_deref() == Some("tessera provider add main --type email --unset=TLS")
         };
         assert_eq!(save(&mut state, MAIL, &json!({"TLS": 1, "SMTP_PORT": 25})), Ok(()));
-        assert!(state.run(&CheckConfiguration).unwrap().contains(&finding));
+        assert!(state.run(&CheckConfiguration).unwrap().iter().any(is_ignored));
         assert_eq!(save(&mut state, MAIL, &json!({})), Ok(()));
-        assert!(!state.run(&CheckConfiguration).unwrap().contains(&finding));
+        assert!(!state.run(&CheckConfiguration).unwrap().iter().any(is_ignored));
     }
 
     #[test]
@@ -215,7 +211,9 @@ mod tests {
             save(&mut state, class, &json!({"DEFAULT_COUNTRY_CODE": country})).unwrap();
             let findings = state.run(&CheckConfiguration).unwrap();
             assert_eq!(
-                findings.contains(&Finding::NoDefaultCountry("main".into())),
+                findings
+                    .iter()
+                    .any(|finding| finding.code == "provider_country_missing" && finding.names == ["main"]),
                 is_reported,
                 "{class} {country}"
             );

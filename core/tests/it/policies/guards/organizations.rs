@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tessera_core::decide::system::doctor::{CheckConfiguration, Finding, LoginProblem};
+use tessera_core::decide::system::doctor::CheckConfiguration;
 use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::users::realm::DelRealm;
 use tessera_core::decide::users::resolver::{MigrateResolver, SetResolver};
@@ -251,13 +251,16 @@ fn tokens_do_not_move_to_another_organization() {
 fn the_doctor_reports_namesakes_until_both_resolvers_have_an_organization() {
     let namesakes = |site: &mut Site| {
         let mut findings = by_admin(site, &CheckConfiguration);
-        findings.retain(|finding| finding.code() == "resolver_organization_unset");
+        findings.retain(|finding| finding.code == "resolver_organization_unset");
         findings
     };
     let mut site = old_site(false);
     site.state.set("resolver_organization.old", "corp");
-    let expected = LoginProblem::Namesakes { resolver: "other".into(), others: vec!["old".into()], users: 1 };
-    assert_eq!(namesakes(&mut site), [Finding::Login(expected)]);
+    let findings = namesakes(&mut site);
+    let [finding] = &findings[..] else { panic!("{findings:?}") };
+    let message = &finding.message.english;
+    assert_eq!(finding.names, ["other"]);
+    assert!(message.contains("without a token (1)") && message.contains("another ID in old."), "{message}");
     declare(&mut site);
     assert_eq!(namesakes(&mut site), []);
 }

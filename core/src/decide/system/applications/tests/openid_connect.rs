@@ -3,7 +3,7 @@ use crate::audit::reason::FailureReason;
 use crate::decide::directory::user::UserParams;
 use crate::decide::login::dry_run::overview::UserApplications;
 use crate::decide::login::dry_run::{Acceptance, Outcome, Rejection};
-use crate::decide::system::doctor::{CheckConfiguration, Finding, LoginProblem};
+use crate::decide::system::doctor::{CheckConfiguration, Finding};
 use crate::decide::system::issuer::IssuerProblem;
 use crate::decide::system::settings::{DelConfig, SetConfig};
 use crate::decide::tokens::passkey_standing::{PASSWORD_SHOWN_KEY, Standing};
@@ -197,12 +197,12 @@ fn the_doctor_reports_a_renamed_group_until_it_is_selected_again() {
     let mut state = public_site();
     let group = GroupV1 { resolver: "staff".into(), id: "vpn".into(), name: "dialup".into() };
     state.run(&SetApplication { groups: Some(vec![GroupChoice::Exact(group)]), ..wiki() }).unwrap();
-    let finding = Finding::Login(LoginProblem::RenamedGroup {
-        application: "wiki".into(),
-        old: "dialup".into(),
-        new: "vpn".into(),
-    });
-    assert!(state.run(&CheckConfiguration).unwrap().contains(&finding));
+    let is_renamed = |finding: &Finding| {
+        finding.code == "oidc_group_renamed"
+            && finding.names == ["wiki"]
+            && finding.message.english.contains("dialup is now called vpn")
+    };
+    assert!(state.run(&CheckConfiguration).unwrap().iter().any(is_renamed));
     state.run(&SetApplication { groups: groups("vpn"), ..wiki() }).unwrap();
-    assert!(!state.run(&CheckConfiguration).unwrap().contains(&finding));
+    assert!(!state.run(&CheckConfiguration).unwrap().iter().any(is_renamed));
 }

@@ -1,0 +1,93 @@
+//! Checks when certificates expire.
+
+use std::collections::BTreeMap;
+
+use super::finding::{AffectedObject, Finding};
+use crate::text::localized::{node_list, text};
+use crate::time::UnixMillis;
+
+/// Certificates that expire within this many days are reported.
+pub const EXPIRY_WARNING_DAYS: i64 = 30;
+/// A certificate that expires within this many days is a serious finding. The margin allows for holidays.
+const EXPIRY_SERIOUS_DAYS: i64 = 7;
+const SECONDS_PER_DAY: u64 = 86_400;
+
+/// Expiry times of a node's certificates. A field is `None` if the certificate is absent or not reported.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CertificateExpiry {
+    pub ca: Option<UnixMillis>,
+    /// When the node's certificate for mutual TLS expires.
+    pub node: Option<UnixMillis>,
+    pub https: Option<UnixMillis>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Certificate {
+    Ca,
+    Node,
+    Https,
+}
+
+/// Groups certificates by kind and expiry date, because nodes share the CA and often other certificates too.
+pub(super) fn check(nodes: impl Iterator<Item = (u64, CertificateExpiry)>, now: UnixMillis) -> Vec<Finding> {
+    let mut groups: BTreeMap<(Certificate, UnixMillis), Vec<u64>> = BTreeMap::new();
+    for (id, CertificateExpiry { ca, node, https }) in nodes {
+        for (certificate, end) in
+            [(Certificate::Ca, ca), (Certificate::Node, node), (Certificate::Https, https)]
+        {
+            if let Some(end) = end {
+                groups.entry((certificate, end)).or_default().push(id);
+            }
+        }
+    }
+    let findings = groups.into_iter().filter_map(|((certificate, expires_at), nodes)| {
+        let seconds = i128::from(expires_at.seconds()) - i128::from(now.seconds());
+        let days_left = i64::try_from(seconds.div_euclid(SECONDS_PER_DAY.into())).ok()?;
+        (days_left < EXPIRY_WARNING_DAYS).then(|| expiring(certificate, &nodes, expires_at, days_left))
+    });
+    findings.collect()
+}
+
+fn expiring(certificate: Certificate, nodes: &[u64], expires_at: UnixMillis, days_left: i64) -> Finding {
+    let (code, kind, fix) = match certificate {
+        Certificate::Ca => (
+            "ca_certificate_expiry",
+            text!("CA certificate", "CA-Zertifikat"),
+            text!(
+                "Issue a new CA with `tessera cert ca`, and restart all nodes with it. After a manual setup, they also \
+                 need new node certificates.",
+                "Erzeugen Sie mit `tessera cert ca` eine neue CA, und starten Sie alle Knoten damit neu. Nach einer \
+                 manuellen Einrichtung brauchen sie auch neue Knotenzertifikate."
+            ),
+        ),
+        Certificate::Node => (
+            "node_certificate_expiry",
+            text!("node certificate", "Knotenzertifikat"),
+            text!(
+                "After `tessera setup`, the node renews it and logs any failure. Otherwise issue a new certificate with \
+                 `tessera cert node`, then restart the node with it.",
+                "Nach `tessera setup` erneuert der Knoten es selbst und protokolliert Fehler. Andernfalls erzeugen Sie mit \
+                 `tessera cert node` ein neues Zertifikat und starten den Knoten damit neu."
+            ),
+        ),
+        Certificate::Https => (
+            "https_certificate_expiry",
+            text!("HTTPS certificate", "HTTPS-Zertifikat"),
+            text!(
+                "Replace the files in http.certificate_file and http.private_key_file; the node loads them without a restart.",
+                "Ersetzen Sie die Dateien in http.certificate_file und http.private_key_file; der Knoten lädt sie ohne \
+                 Neustart."
+            ),
+        ),
+    };
+    let (listed, date) = (node_list(nodes), expires_at.format("%F"));
+    let tense = match days_left < 0 {
+        true => text!("expired on {date}", "ist am {date} abgelaufen"),
+        false => text!("expires on {date}", "läuft am {date} ab"),
+    };
+    let message =
+        text!("The {kind} of {listed} {tense}.", "Das {kind} von {listed} {tense}.", kind, listed, tense);
+    Finding::warning(code, message, fix)
+        .about(AffectedObject::Node, nodes)
+        .serious_if(days_left < EXPIRY_SERIOUS_DAYS)
+}
