@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::action_syntax::{ActionMap, ActionParseError};
-use super::catalogue;
 use super::catalogue::authorization::{PRIORITY, RADIUS_REPLY};
+use super::catalogue::{self, Action};
 use super::condition::client::{ClientCondition, InvalidClient};
 use super::condition::realm::RealmCondition;
 use super::condition::time::{InvalidTime, TimeCondition};
@@ -13,7 +13,7 @@ use super::condition::user::{InvalidUser, UserCondition};
 use super::radius_reply::RadiusReply;
 use super::role::{Assignment, Holder, PERMISSION_SCOPES, Role};
 use super::scope::Scope;
-use super::value::ActionValue as _;
+use super::value::ActionValue;
 use crate::algo::radius::nas_identifier::NasKey;
 use crate::record::{BoundAccount, PolicyV1, RoleBindingsV1};
 use crate::user::PolicyName;
@@ -175,6 +175,12 @@ impl Policy {
         self.items.as_ref()
     }
 
+    /// Returns the value that this policy gives an action by name, ignoring the wildcard action.
+    pub(crate) fn explicit_value<T: ActionValue>(&self, action: &Action<T>) -> Option<T> {
+        let items = self.parsed_actions().ok().filter(|_| self.scope == Some(action.scope))?;
+        T::read(items.get(action.name)?)
+    }
+
     pub fn user(&self) -> Result<&UserCondition, &ColumnError> {
         self.user.as_ref()
     }
@@ -301,6 +307,21 @@ impl PolicySet {
     /// Iterates over all policies, including inactive ones, in name order.
     pub fn iter(&self) -> impl Iterator<Item = &Arc<Policy>> + Clone {
         self.all.values()
+    }
+
+    pub(crate) fn active(&self) -> impl Iterator<Item = &Policy> {
+        self.iter().map(|policy| &**policy).filter(|policy| policy.fields.active)
+    }
+
+    /// Returns `stem`, with a number appended if a policy has that name.
+    pub(crate) fn unused_name(&self, stem: &str) -> PolicyName {
+        let mut name = PolicyName::from(stem);
+        let mut number = 1_usize;
+        while self.get(&name).is_some() {
+            number += 1;
+            name = PolicyName::from(format!("{stem}_{number}"));
+        }
+        name
     }
 
     /// Returns the sorted user attributes that active policies use in conditions or RADIUS replies.

@@ -15,7 +15,6 @@ use crate::decide::person::factor::confirmed_tokens;
 use crate::decide::person::required;
 use crate::decide::rights::grants::{local_account, local_admins, local_identity};
 use crate::decide::stored::settings::mark_modified;
-use crate::decide::system::doctor::policies::{active_policies, unused_name, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{MFA_LOGIN, OTPPIN};
 use crate::policy::condition::Specificity;
@@ -48,21 +47,22 @@ pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
         keep_existing_permissions(cx, None);
     }
     let was_asked = was_required
-        || active_policies(policies)
-            .any(|policy| value(policy, &MFA_LOGIN) == Some(true) && reach(policy).is_some());
+        || policies
+            .active()
+            .any(|policy| policy.explicit_value(&MFA_LOGIN) == Some(true) && reach(policy).is_some());
     // The tokens of a directory that is down join the realm later.
     let has_tokens = has_directory || !cx.view.index(&IndexKey::TokensInRealm(ADMIN_REALM.into())).is_empty();
-    let replaces_pin = |policy| value(policy, &OTPPIN).is_some_and(|mode| mode != OtpPinMode::TokenPin);
+    let replaces_pin =
+        |policy: &Policy| policy.explicit_value(&OTPPIN).is_some_and(|mode| mode != OtpPinMode::TokenPin);
     if !is_on(cx, "security.admin_token_pin") {
-        for policy in active_policies(policies).filter(|policy| reach(policy) == Some(Specificity::Wildcard))
-        {
-            if let Some(mode) = value(policy, &OTPPIN) {
+        for policy in policies.active().filter(|policy| reach(policy) == Some(Specificity::Wildcard)) {
+            if let Some(mode) = policy.explicit_value(&OTPPIN) {
                 set_pin_mode(cx, policies, mode, &policy.record);
             }
         }
     }
     // Where users type no PIN, a token that was never asked for may have one that nobody knows.
-    if !was_asked && has_tokens && active_policies(policies).any(replaces_pin) {
+    if !was_asked && has_tokens && policies.active().any(replaces_pin) {
         let everyone = PolicyV1 { user: "*".into(), client: "*".into(), ..PolicyV1::default() };
         let written = resulting_policies(cx);
         set_pin_mode(cx, &written, OtpPinMode::Password, &everyone);
@@ -91,8 +91,8 @@ fn used_password_alone(cx: &mut Context<'_>, policies: &PolicySet, login: &str) 
 
 /// Sets the mode under the conditions of `source`, unless one of `policies` already decides for those users.
 fn set_pin_mode(cx: &mut Context<'_>, policies: &PolicySet, mode: OtpPinMode, source: &PolicyV1) {
-    if active_policies(policies).any(|policy| {
-        value(policy, &OTPPIN).is_some()
+    if policies.active().any(|policy| {
+        policy.explicit_value(&OTPPIN).is_some()
             && reach(policy) == Some(Specificity::Exact)
             && (&*policy.fields.user == "*" || policy.record.user == source.user)
     }) {
@@ -111,7 +111,7 @@ fn set_pin_mode(cx: &mut Context<'_>, policies: &PolicySet, mode: OtpPinMode, so
         realm: ADMIN_REALM.into(),
         ..source.clone()
     };
-    let name = unused_name(&resulting_policies(cx), "admin_otppin");
+    let name = resulting_policies(cx).unused_name("admin_otppin");
     cx.view.put(Key::Policy(name), Record::Policy(Arc::new(policy)));
     mark_modified(cx);
 }

@@ -13,7 +13,6 @@ use crate::context::Context;
 use crate::decide::person::factor::{confirmed_tokens, is_factor};
 use crate::decide::rights::grants::{local_account, local_identity};
 use crate::decide::stored::settings::mark_modified;
-use crate::decide::system::doctor::policies::{unused_name, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::policy::condition::Specificity;
@@ -70,7 +69,7 @@ pub(crate) fn exemption(policies: &PolicySet, login: &str, request: Subject<'_>)
     let is_exemption = |found: &Match<'_>| {
         (found.user == Some(Specificity::Exact) || *found.policy.fields.user == condition(login))
             && found.realm == Some(Specificity::Exact)
-            && value(found.policy, &MFA_LOGIN) == Some(false)
+            && found.policy.explicit_value(&MFA_LOGIN) == Some(false)
     };
     let matches = policies.select(&lookup, &subject, &mut NoDirectory).ok()?;
     matches.into_iter().find(is_exemption).map(|found| found.policy.name.clone())
@@ -93,7 +92,7 @@ pub(crate) fn exempt(cx: &mut Context<'_>, login: &str) {
         client: "*".into(),
         time: "".into(),
     };
-    let key = Key::Policy(unused_name(&policies, &format!("password_only_{name}")));
+    let key = Key::Policy(policies.unused_name(&format!("password_only_{name}")));
     cx.view.put(key, Record::Policy(Arc::new(policy)));
     mark_modified(cx);
 }
@@ -103,7 +102,7 @@ pub(super) fn end_exceptions(cx: &mut Context<'_>, login: &str) {
     cx.view.delete_existing(Key::AdminRecovery(login.into()));
     let names = [login.to_owned(), format!("{login}@{ADMIN_REALM}"), condition(login)];
     for policy in cx.view.configuration().policies.iter() {
-        if value(policy, &MFA_LOGIN) == Some(false)
+        if policy.explicit_value(&MFA_LOGIN) == Some(false)
             && policy.parsed_actions().is_ok_and(|actions| actions.iter().count() == 1)
             && names.iter().any(|name| name == policy.fields.user.trim())
         {

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::item::{Item, ItemId, Kind, Targets};
-use crate::decide::system::doctor::policies::value;
 use crate::decide::system::provider::LegacyProviderKey;
 use crate::decide::system::self_enrollment::PORTAL_POLICY;
 use crate::decision::Refusal;
@@ -32,15 +31,15 @@ pub(super) fn purpose(id: &ItemId, item: &Item) -> Option<Purpose> {
     let [scope, action, user] = ["scope", "action", "user"].map(|field| item.text(field).into());
     let record = PolicyV1 { scope, action, user, ..PolicyV1::default() };
     let policy = &Policy::compile(id.name.as_str().into(), Arc::new(record));
-    let is_on = |action| value(policy, action) == Some(true);
+    let is_on = |action| policy.explicit_value(action) == Some(true);
     if policy.role.is_some() {
         Some(Purpose::Role)
-    } else if value(policy, &authentication::MFA_LOGIN) == Some(false) {
+    } else if policy.explicit_value(&authentication::MFA_LOGIN) == Some(false) {
         Some(Purpose::Exemption)
     } else if is_on(&selfservice::MFA_LOGIN) && !is_on(&selfservice::MFA_PASS_ON_NO_TOKEN) {
         Some(Purpose::Portal)
     } else {
-        value(policy, &enrollment::FIDO2_RP_ID).map(|_| Purpose::PasskeyDomain)
+        policy.explicit_value(&enrollment::FIDO2_RP_ID).map(|_| Purpose::PasskeyDomain)
     }
 }
 

@@ -17,7 +17,7 @@ pub(crate) mod finding;
 mod leavers;
 pub mod members;
 mod namesakes;
-pub(crate) mod policies;
+mod policies;
 mod providers;
 #[cfg(test)]
 mod reference;

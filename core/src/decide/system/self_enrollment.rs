@@ -1,7 +1,6 @@
 //! The portal's two switches: whether enrolled users manage their tokens there, and whether others may enroll their
 //! first. They work by writing ordinary policies.
 
-use super::doctor::policies::{active_policies, value};
 use super::policy::{DelPolicy, SetPolicy};
 use crate::algo::webauthn::origin;
 use crate::configuration::Configuration;
@@ -43,14 +42,16 @@ pub struct SelfEnrollment {
 impl SelfEnrollment {
     fn from_config(Configuration { settings, policies, .. }: &Configuration) -> Self {
         let url = settings.selfservice_base_url();
-        let waives_mfa = |policy: &Policy| value(policy, &MFA_PASS_ON_NO_TOKEN) == Some(true);
-        let others = active_policies(policies)
+        let waives_mfa = |policy: &Policy| policy.explicit_value(&MFA_PASS_ON_NO_TOKEN) == Some(true);
+        let others = policies
+            .active()
             .filter(|policy| ![FIRST_TOKEN_POLICY, PORTAL_POLICY].contains(&policy.name.as_str()))
             .filter(|policy| waives_mfa(policy) || allows_enrollment(policy));
         Self {
-            is_enabled: active_policies(policies)
+            is_enabled: policies
+                .active()
                 .any(|policy| policy.name.as_str() == FIRST_TOKEN_POLICY && waives_mfa(policy)),
-            has_portal: active_policies(policies).any(|policy| policy.name.as_str() == PORTAL_POLICY),
+            has_portal: policies.active().any(|policy| policy.name.as_str() == PORTAL_POLICY),
             url: url.map(str::to_owned),
             passkey_domain: url.and_then(|url| passkey_domain_at(url, settings, policies)),
             other_policies: others.map(|policy| policy.name.clone()).collect(),
@@ -70,8 +71,8 @@ pub(super) fn allows_enrollment(policy: &Policy) -> bool {
 fn passkey_domain_at(url: &str, settings: &Settings, policies: &PolicySet) -> Option<String> {
     let page = origin::from_url(url)?;
     let mut is_overridden = false;
-    for policy in active_policies(policies) {
-        let Some(domain) = value(policy, &FIDO2_RP_ID).map(|raw| domain_of(&raw)) else { continue };
+    for policy in policies.active() {
+        let Some(domain) = policy.explicit_value(&FIDO2_RP_ID).map(|raw| domain_of(&raw)) else { continue };
         if origin::is_within_domain(&page, &domain) {
             return Some(domain);
         }
@@ -175,7 +176,7 @@ fn portal_actions(policies: &PolicySet) -> String {
         Some(existing) => existing.record.action.to_string(),
         // Leave out `fresh_factor` if another policy sets it, because two different values for one action would
         // conflict.
-        None if active_policies(policies).any(|policy| value(policy, &FRESH_FACTOR).is_some()) => {
+        None if policies.active().any(|policy| policy.explicit_value(&FRESH_FACTOR).is_some()) => {
             PORTAL_ACTIONS.to_owned()
         }
         None => format!("{PORTAL_ACTIONS}, fresh_factor=5m"),

@@ -1,6 +1,5 @@
 //! Determines which parts of the initial setup are complete.
 
-use super::doctor::policies::active_policies;
 use super::doctor::tokens::is_second_factor;
 use super::self_enrollment::allows_enrollment;
 use crate::configuration::Configuration;
@@ -30,7 +29,7 @@ impl SetupProgress {
             has_user_realm: realms.keys().any(|realm| realm.as_str() != ADMIN_REALM),
             has_public_url: settings.selfservice_base_url().is_some(),
             has_mail_provider: providers.keys().any(|(channel, _)| *channel == Channel::Email),
-            has_self_service: active_policies(policies).any(allows_enrollment),
+            has_self_service: policies.active().any(allows_enrollment),
             has_admin_token: stored_tokens(state, admin_tokens)
                 .any(|(_, token)| token.owner.is_some() && is_second_factor(&token)),
             has_application: configuration.all_applications().next().is_some(),

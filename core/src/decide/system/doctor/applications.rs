@@ -1,7 +1,6 @@
 //! Checks applications and RADIUS clients.
 
 use super::finding::{AffectedObject, Finding};
-use super::policies::{active_policies, value};
 use super::resolvers::unchecked;
 use crate::configuration::Configuration;
 use crate::configuration::application::Application;
@@ -127,8 +126,9 @@ fn lacks_one_tap_push(configuration: &Configuration, Application { record, .. }:
         .iter()
         .filter(|client| record.connection.radius_clients.contains(&client.name));
     gateways.flat_map(|client| &client.networks).any(|network| {
-        !active_policies(&configuration.policies).any(|policy| {
-            value(policy, &PUSH_CONFIRMATION)
+        !configuration.policies.active().any(|policy| {
+            policy
+                .explicit_value(&PUSH_CONFIRMATION)
                 .is_some_and(|words| words.0.first().is_some_and(|word| &**word == "plain"))
                 && policy.realm().specificity(record.realm.as_str()).is_some()
                 && policy.may_match_network(network)
@@ -153,8 +153,8 @@ fn check_autoenrollment(configuration: &Configuration, application: &Application
     if application.record.is_linotp() || !configuration.has_linotp_callers() {
         return Vec::new();
     }
-    let policies = active_policies(&configuration.policies).filter(|policy| {
-        let methods = value(policy, &AUTOENROLLMENT).and_then(|list| parse_types(&list));
+    let policies = configuration.policies.active().filter(|policy| {
+        let methods = policy.explicit_value(&AUTOENROLLMENT).and_then(|list| parse_types(&list));
         policy.realm().specificity(application.record.realm.as_str()).is_some()
             && methods.into_iter().flatten().any(|method| application.allows_method(method))
     });
@@ -175,7 +175,9 @@ pub(super) fn autoenrollment(application: &str, policy: &str) -> Finding {
 }
 
 pub(super) fn self_enrolled_passkeys(configuration: &Configuration) -> impl Iterator<Item = Finding> {
-    let is_allowed = active_policies(&configuration.policies)
+    let is_allowed = configuration
+        .policies
+        .active()
         .any(|policy| policy.scope == Some(Scope::Selfservice) && policy.grants("enrollFIDO2"));
     let applications = configuration.applications.values();
     applications

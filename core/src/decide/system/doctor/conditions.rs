@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::finding::{AffectedObject, Finding, without_duplicates};
-use super::policies::{active_policies, unused_name};
 use super::resolvers::unchecked;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
@@ -62,7 +61,7 @@ pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
     let configuration = cx.view.configuration();
     let mut findings = shut_out(&configuration);
     // A role repeats its condition in every scope.
-    let policies = active_policies(&configuration.policies);
+    let policies = configuration.policies.active();
     for policy in policies.filter(|policy| policy.role.is_none() || policy.scope == Some(Scope::Admin)) {
         findings.extend(unmatched(cx, policy)?);
     }
@@ -72,7 +71,7 @@ pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
 fn shut_out(configuration: &Configuration) -> Vec<Finding> {
     let findings = configuration.realms_shut_out().into_iter().map(|realm| {
         let stem = format!("{realm}_users").replace(['-', '.'], "_");
-        realm_shut_out(realm.as_str(), &unused_name(&configuration.policies, &stem))
+        realm_shut_out(realm.as_str(), &configuration.policies.unused_name(&stem))
     });
     findings.collect()
 }

@@ -9,29 +9,18 @@ use crate::policy::combination::has_effect;
 use crate::policy::condition::Specificity;
 use crate::policy::condition::user::UserCoverage;
 use crate::policy::nondefault_otp_parameters::nondefault_otp_actions;
-use crate::policy::value::{ActionValue, IntOrDuration, words};
-use crate::policy::{Policy, PolicySet, Scope};
+use crate::policy::value::{IntOrDuration, words};
+use crate::policy::{Policy, Scope};
 use crate::text::localized::{Text, text};
 use crate::text::shell::shell_quote;
-use crate::user::PolicyName;
 
 /// The `autoenrollment` values that select a token type.
 const AUTOENROLL_TYPES: [&str; 5] = ["*", "sms", "email", "totp", "fido2"];
 /// The permissions to enroll a static password token.
 const STATIC_TOKEN_ENROLL_ACTIONS: [&str; 2] = ["enrollPW", "enrollSPASS"];
 
-/// Returns the value that a policy sets explicitly for an action.
-pub(crate) fn value<T: ActionValue>(policy: &Policy, action: &Action<T>) -> Option<T> {
-    let items = policy.parsed_actions().ok().filter(|_| policy.scope == Some(action.scope))?;
-    T::read(items.get(action.name)?)
-}
-
 fn is_action_enabled(policy: &Policy, action: &Action<bool>) -> bool {
-    value(policy, action) == Some(true)
-}
-
-pub(crate) fn active_policies(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
-    policies.iter().map(|policy| &**policy).filter(|policy| policy.fields.active)
+    policy.explicit_value(action) == Some(true)
 }
 
 fn applies_to_all_clients(policy: &Policy) -> bool {
@@ -42,17 +31,6 @@ fn applies_at_all_times(policy: &Policy) -> bool {
     policy.fields.time.chars().all(|letter| matches!(letter, '*' | ' ' | ';'))
 }
 
-/// Returns an unused policy name, because `policy set` would change an existing policy.
-pub(crate) fn unused_name(policies: &PolicySet, stem: &str) -> PolicyName {
-    let mut name = PolicyName::from(stem);
-    let mut number = 1_usize;
-    while policies.get(&name).is_some() {
-        number += 1;
-        name = PolicyName::from(format!("{stem}_{number}"));
-    }
-    name
-}
-
 /// Reports policies that allow a login or an enrollment with only a password, break some apps or have no effect.
 ///
 /// Letting users enroll their first token with only a password is just a warning, because the exposure ends once the
@@ -60,10 +38,9 @@ pub(crate) fn unused_name(policies: &PolicySet, stem: &str) -> PolicyName {
 pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
     let mut findings = Vec::new();
     let policies = &configuration.policies;
-    let mfa_policies: Vec<&Policy> = active_policies(policies)
-        .filter(|policy| is_action_enabled(policy, &selfservice::MFA_LOGIN))
-        .collect();
-    for policy in active_policies(policies) {
+    let mfa_policies: Vec<&Policy> =
+        policies.active().filter(|policy| is_action_enabled(policy, &selfservice::MFA_LOGIN)).collect();
+    for policy in policies.active() {
         let Ok(items) = policy.parsed_actions() else { continue };
         let checked = CheckedPolicy { configuration, policy, items };
         findings.extend(checked.login_risks());
@@ -130,7 +107,7 @@ impl CheckedPolicy<'_> {
             let finding = self.removal("autoassignment_without_password", &effect, &actions, None);
             findings.push(finding.serious_if(true));
         }
-        let types = value(policy, &enrollment::AUTOENROLLMENT);
+        let types = policy.explicit_value(&enrollment::AUTOENROLLMENT);
         if types.is_some_and(|types| words(&types).any(|word| AUTOENROLL_TYPES.contains(&word))) {
             let effect = text!(
                 "requires only a password to enroll a user's first token",
@@ -140,7 +117,7 @@ impl CheckedPolicy<'_> {
             let finding = self.removal("autoenrollment", &effect, &actions, Some(after_rollout()));
             findings.push(self.across_realms(finding));
         }
-        if value(policy, &enrollment::PARTITION).is_some() {
+        if policy.explicit_value(&enrollment::PARTITION).is_some() {
             let effect = text!(
                 "makes qr and push tokens share one server key, so pairing is protected only by the serial",
                 "verwendet für QR- und Push-Token denselben Serverschlüssel, sodass nur die Seriennummer eine Kopplung schützt"
@@ -173,12 +150,12 @@ impl CheckedPolicy<'_> {
                 "Verlangen Sie im Self-Service einen zweiten Faktor, und senden Sie neuen Benutzern mit \
                  `tessera token invite` einen Link."
             );
-            let new_policy = unused_name(&self.configuration.policies, "selfservice_mfa");
+            let new_policy = self.configuration.policies.unused_name("selfservice_mfa");
             let command = format!("tessera policy set {new_policy} --scope selfservice --action mfa_login");
             let finding = self.warning("selfservice_without_mfa", &effect, fix).with_command(command);
             findings.push(self.across_realms(finding));
         }
-        let fresh_factor = value(self.policy, &selfservice::FRESH_FACTOR);
+        let fresh_factor = self.policy.explicit_value(&selfservice::FRESH_FACTOR);
         if matches!(fresh_factor, Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0))) {
             let effect = match has_mfa_login {
                 true => text!(
