@@ -538,8 +538,7 @@ pub(crate) fn check_login_if_decodable(
         && login.pin_mode(cx, serials)? != OtpPinMode::IgnorePin
         && has_encoding_errors(cx, login.submitted.expose())
     {
-        cx.record_failure_reason(FailureReason::UnreadableInput);
-        return Ok(Verdict::default());
+        return Ok(Verdict::rejected(cx, FailureReason::UnreadableInput));
     }
     check_tokens(cx, login, serials)
 }

@@ -47,8 +47,7 @@ pub(crate) fn try_with_password(
     cx.record_rule(TokenlessRule::Enrollment);
     let auth = AuthContext::new(cx, &check.source, Some(user));
     let Some(init) = types.into_iter().find_map(|token_type| enrollment_params(user, token_type)) else {
-        cx.record_failure_reason(FailureReason::NoEnrollmentAddress);
-        return Ok(Some(Verdict::default()));
+        return Ok(Some(Verdict::rejected(cx, FailureReason::NoEnrollmentAddress)));
     };
     let Some(password) = &check.pass else { return Ok(Some(Verdict::default())) };
     if let Some(transaction) = &check.transaction_id

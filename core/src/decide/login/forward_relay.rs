@@ -160,8 +160,7 @@ pub(super) fn status(
         }
         let urls = server_urls(cx, user)?.unwrap_or_default();
         let Some(reply) = ask(cx, &urls, login)?.filter(is_success) else {
-            cx.record_failure_reason(FailureReason::ChallengeNotVisible);
-            return Ok(Verdict::default());
+            return Ok(Verdict::rejected(cx, FailureReason::ChallengeNotVisible));
         };
         cx.audit.success = true;
         let detail = remote_detail(&reply);

@@ -144,8 +144,7 @@ fn ask(
         Availability::Available(reply) => verdict_from_reply(cx, reply, check),
         Availability::Unavailable(outage) => {
             cx.note(&outage.0);
-            cx.record_failure_reason(FailureReason::ForwardUnavailable);
-            Verdict::default()
+            Verdict::rejected(cx, FailureReason::ForwardUnavailable)
         }
     })
 }

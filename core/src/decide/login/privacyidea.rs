@@ -236,8 +236,7 @@ impl TriggerChallenge {
         let tokens: Vec<TokenToChallenge> =
             serials.iter().filter_map(|serial| challenge_target(cx, user, serial.clone())).collect();
         if tokens.is_empty() {
-            cx.record_failure_reason(FailureReason::NoMatchingToken);
-            return Ok(Verdict::default());
+            return Ok(Verdict::rejected(cx, FailureReason::NoMatchingToken));
         }
         let issued = challenge::create(cx, &tokens, auth, &BTreeMap::new())?;
         audit_serials(cx, &tokens.into_iter().map(|token| token.serial).collect::<Vec<_>>());

@@ -100,8 +100,7 @@ pub(super) fn log_in_during_grace(
     check: &Check,
 ) -> Result<Verdict, Stop> {
     let Some(entered) = check.form.password().or(check.pass.as_ref()) else {
-        cx.record_failure_reason(FailureReason::MissingPass);
-        return Ok(Verdict::default());
+        return Ok(Verdict::rejected(cx, FailureReason::MissingPass));
     };
     if cx.login_rules().delegates_first_factor() || password::verify(cx, user, entered.expose())?.is_correct()
     {

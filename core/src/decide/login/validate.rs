@@ -321,8 +321,7 @@ impl Check {
         }
         let has_none = user.is_some_and(|user| tokens_of(cx, user).is_empty());
         let reason = if has_none { FailureReason::UserHasNoToken } else { FailureReason::NoMatchingToken };
-        cx.record_failure_reason(reason);
-        Ok(Verdict::default())
+        Ok(Verdict::rejected(cx, reason))
     }
 }
 
@@ -409,8 +408,7 @@ impl CheckSerial {
             return trigger_token_challenges(cx, auth, serials, &request.options);
         };
         if serials.is_empty() {
-            cx.record_failure_reason(FailureReason::NoMatchingToken);
-            return Ok(Verdict::default());
+            return Ok(Verdict::rejected(cx, FailureReason::NoMatchingToken));
         }
         if let Some(token) = serials.first().and_then(|serial| cx.view.token(serial)) {
             audit_realms(&mut cx.audit, &token);

@@ -88,6 +88,12 @@ impl Verdict {
         Self { status, token: Some(token), ..Self::default() }
     }
 
+    /// Returns a rejection, and writes its reason to the audit row.
+    pub(crate) fn rejected(cx: &mut Context<'_>, reason: FailureReason) -> Self {
+        cx.record_failure_reason(reason);
+        Self::default()
+    }
+
     pub(crate) const fn evidence(&self) -> Option<&Evidence> {
         if let LoginStatus::Verified(evidence) = &self.status { Some(evidence) } else { None }
     }

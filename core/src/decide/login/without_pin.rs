@@ -49,8 +49,7 @@ pub(crate) fn check(
     let login = LoginInput { transaction, is_second_step: true, ..LoginInput::new(auth, response) };
     let [serial] = serials else { return check_login_if_decodable(cx, login, serials) };
     let Some(token) = cx.view.token(serial) else {
-        cx.record_failure_reason(FailureReason::NoMatchingToken);
-        return Ok(Verdict::default());
+        return Ok(Verdict::rejected(cx, FailureReason::NoMatchingToken));
     };
     let needs_pin = auth.entry.rules().needs_pin_after_password;
     let submitted = &if needs_pin { response.clone() } else { strip_pin(cx, &token, response) };

@@ -62,8 +62,7 @@ impl Request for CheckYubikey {
             },
             |cx, auth, _, serials| {
                 if serials.is_empty() {
-                    cx.record_failure_reason(FailureReason::NoMatchingToken);
-                    return Ok(Verdict::default());
+                    return Ok(Verdict::rejected(cx, FailureReason::NoMatchingToken));
                 }
                 if let Some(verdict) = forward_for_owner(cx, &check, &serials)? {
                     return Ok(verdict);

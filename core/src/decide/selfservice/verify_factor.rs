@@ -365,8 +365,7 @@ impl VerifyFactor {
             .iter()
             .any(|(_, token)| without_pin::effective_token(cx, token).token_type == TokenType::Push);
         if submitted.expose().trim().is_empty() || (is_other_transaction && is_push) {
-            cx.record_failure_reason(FailureReason::UnreadableInput);
-            return Ok(Verdict::default());
+            return Ok(Verdict::rejected(cx, FailureReason::UnreadableInput));
         }
         let serials: Vec<Serial> = tokens.iter().map(|(serial, _)| serial.clone()).collect();
         let auth = session.auth_context(cx);
@@ -422,8 +421,7 @@ fn collect_phone_response(
         append_audit_detail(cx, PUSH_CONFIRMED);
         return Ok(Verdict::verified_by(used));
     }
-    cx.record_failure_reason(FailureReason::PushNotConfirmed);
-    Ok(Verdict::default())
+    Ok(Verdict::rejected(cx, FailureReason::PushNotConfirmed))
 }
 
 /// Polls the status of a transaction's challenges. Clients poll every two seconds, so nothing is written.

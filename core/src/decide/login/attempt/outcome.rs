@@ -53,10 +53,7 @@ impl TokenChecker<'_> {
         }
         let mut verdict = match (valid, challenged, candidates.is_empty()) {
             (1, ..) => self.accept_login(cx, &mut candidates),
-            (0, 0, true) => {
-                cx.record_failure_reason(self.skip_reason.unwrap_or(FailureReason::NoMatchingToken));
-                Verdict::default()
-            }
+            (0, 0, true) => Verdict::rejected(cx, self.skip_reason.unwrap_or(FailureReason::NoMatchingToken)),
             (0, 0, false) => self.fail(cx, &mut candidates, failure_scope)?,
             (0, ..) => return self.challenge(cx, &candidates),
             (..) => reject_multiple_matches(cx, &mut candidates),

@@ -72,8 +72,7 @@ impl TokenChecker<'_> {
             Err(Stop::Refuse(refusal)) if !guessed.is_empty() => {
                 cx.discard_changes();
                 cx.note(&refusal.to_string());
-                cx.record_failure_reason(FailureReason::WrongOtp);
-                Verdict::default()
+                Verdict::rejected(cx, FailureReason::WrongOtp)
             }
             result => result?,
         };

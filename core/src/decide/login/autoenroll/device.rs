@@ -132,8 +132,7 @@ pub(crate) fn check_enrollment_response(
         origin::eligible_challenges(cx, (auth, Responder::Client), (&serial, &token), Some(transaction));
     let Some(issued) = issued.iter().find(|issued| issued.record.open) else { return Ok(None) };
     if &*issued.record.message == LINK_SENT_PROMPT {
-        cx.record_failure_reason(FailureReason::TokenNotSetUp);
-        return Ok(Some(Verdict::default()));
+        return Ok(Some(Verdict::rejected(cx, FailureReason::TokenNotSetUp)));
     }
     if token.token_type != TokenType::Fido2 {
         return without_pin::check(cx, auth, &[serial], submitted, Some(transaction)).map(Some);

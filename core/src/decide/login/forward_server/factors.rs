@@ -203,8 +203,7 @@ fn overrule(cx: &mut Context<'_>, note: &str, reason: FailureReason) -> Verdict 
     cx.note(note);
     (cx.audit.success, cx.audit.action_detail, cx.verified_subject, cx.login.step) =
         (false, "".into(), None, None);
-    cx.record_failure_reason(reason);
-    Verdict::default()
+    Verdict::rejected(cx, reason)
 }
 
 pub(super) fn ends_with_otp(pass: &SecretText) -> bool {

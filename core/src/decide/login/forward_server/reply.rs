@@ -37,8 +37,7 @@ pub(super) fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply, chec
             }
             Err(_) => {
                 cx.note("the server's reply is not a valid LinOTP response");
-                cx.record_failure_reason(FailureReason::ForwardUnavailable);
-                return Verdict::default();
+                return Verdict::rejected(cx, FailureReason::ForwardUnavailable);
             }
         },
     };

@@ -144,8 +144,7 @@ fn grant_to_owner(
         if is_usable_by(cx, owner, serial) {
             return Ok(Verdict::verified(Evidence::Token(serial.clone())));
         }
-        cx.record_failure_reason(FailureReason::OfflineNotAllowed);
-        Ok(Verdict::default())
+        Ok(Verdict::rejected(cx, FailureReason::OfflineNotAllowed))
     })?;
     cx.audit.success = false;
     match cx.login.failure {

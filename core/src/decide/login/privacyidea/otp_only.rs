@@ -61,8 +61,7 @@ pub(super) fn check(
         && check.tokens(cx, Some(&user)).contains(&serial)
         && is_usable_by(cx, &user, &serial);
     if !is_eligible {
-        cx.record_failure_reason(FailureReason::NoMatchingToken);
-        return Ok(Verdict::default());
+        return Ok(Verdict::rejected(cx, FailureReason::NoMatchingToken));
     }
     let serials = &[serial];
     forward_for_owner(cx, check, serials)?
