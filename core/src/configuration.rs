@@ -278,6 +278,11 @@ impl Configuration {
         self.realms.get(realm).map_or(&[], |realm| &realm.resolvers)
     }
 
+    pub(crate) fn resolver_spec(&self, name: &str) -> Option<ResolverSpec> {
+        let resolver = self.resolvers.get(&ResolverName::from(name))?;
+        Some(crate::resolver::resolver_name::spec(resolver.kind, name))
+    }
+
     pub(crate) fn realms_with(&self, resolver: &ResolverSpec) -> impl Iterator<Item = &RealmName> {
         self.realms.iter().filter(move |(_, realm)| realm.resolvers.contains(resolver)).map(|(name, _)| name)
     }

@@ -35,9 +35,8 @@ pub(crate) fn unexpired_for_token(
     token: &TokenV1,
     transaction: Option<&str>,
 ) -> Vec<StoredChallenge> {
-    let keys = cx.view.index(&IndexKey::ChallengesOfToken(serial.clone()));
     let configuration = cx.view.configuration();
-    let mut found = load_challenges(cx, &keys);
+    let mut found = all_for_token(cx, serial);
     found.retain(|challenge| {
         !is_expired(&configuration.settings, token, &challenge.record, cx.facts.now)
             && transaction.is_none_or(|requested| {

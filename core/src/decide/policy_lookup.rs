@@ -27,7 +27,7 @@ use crate::resolver::resolver_name::{
 use crate::settings::masking::{Syntax, mask};
 use crate::time::time_zone::WallTime;
 use crate::user::group::{GroupGap, GroupKey, MatchEffect};
-use crate::user::{Owner, RealmName, ResolverName, UserEntry};
+use crate::user::{Owner, RealmName, UserEntry};
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct PolicyTarget<'a> {
@@ -104,11 +104,8 @@ impl Directory for Context<'_> {
     }
 
     fn find(&mut self, resolver: &str, login: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
-        let configuration = self.view.configuration();
-        let Some(record) = configuration.resolvers.get(&ResolverName::from(resolver)) else {
-            return Ok(None);
-        };
-        match user_by_login(self, &spec(record.kind, resolver), login)? {
+        let Some(spec) = self.view.configuration().resolver_spec(resolver) else { return Ok(None) };
+        match user_by_login(self, &spec, login)? {
             UserLookup::Entry(entry) if !has_taken_callers_login(self, resolver, &entry) => Ok(Some(entry)),
             UserLookup::Entry(_) | UserLookup::Absent | UserLookup::Unavailable(_) => Ok(None),
         }
@@ -159,11 +156,8 @@ impl Directory for Context<'_> {
     }
 
     fn is_inconclusive(&mut self, resolver: &str, login: &str) -> Result<bool, Stop> {
-        let configuration = self.view.configuration();
-        let Some(record) = configuration.resolvers.get(&ResolverName::from(resolver)) else {
-            return Ok(false);
-        };
-        let found = match_login(self, &spec(record.kind, resolver), login)?;
+        let Some(spec) = self.view.configuration().resolver_spec(resolver) else { return Ok(false) };
+        let found = match_login(self, &spec, login)?;
         Ok(matches!(found, LoginMatch::Ambiguous | LoginMatch::One(UserLookup::Unavailable(_))))
     }
 }

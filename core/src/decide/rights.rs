@@ -237,6 +237,12 @@ pub(crate) fn require_realm(
     Err(permission_denied(action.name, &target))
 }
 
+/// Requires permission for an action in at least one realm.
+pub(crate) fn require_any_realm(cx: &mut Context<'_>, action: &Action<bool>) -> Result<GrantedRealms, Stop> {
+    let granted = granted_realms(cx, &[action.name])?;
+    if granted.is_empty() { Err(permission_denied(action.name, "any realm")) } else { Ok(granted) }
+}
+
 /// Requires permission for an action on each token. A nonexistent token is treated as having no realm.
 pub(crate) fn require_permission_for_tokens(
     cx: &mut Context<'_>,

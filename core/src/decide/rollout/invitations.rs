@@ -10,7 +10,9 @@ use super::user_list::UserFilter;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
-use crate::decide::rights::{granted_realms, has_all_rights, permission_denied, require_realm};
+use crate::decide::rights::{
+    granted_realms, has_all_rights, permission_denied, require_any_realm, require_realm,
+};
 use crate::decide::tokens::enrollment_link::{INVITABLE_TYPES, link_base_url};
 use crate::decide::tokens::pending::open_invitation;
 use crate::decision::{Refusal, Stop};
@@ -200,11 +202,8 @@ impl Request for ListInvitationJobs {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let mut jobs = all_jobs(cx.view.untracked_state());
-        for action in [admin::USERLIST.name, admin::SHOW.name] {
-            let granted = granted_realms(cx, &[action])?;
-            if granted.is_empty() {
-                return Err(permission_denied(action, "any realm"));
-            }
+        for action in [&admin::USERLIST, &admin::SHOW] {
+            let granted = require_any_realm(cx, action)?;
             jobs.retain(|job| granted.has_realm(&job.realm));
         }
         cx.audit.success = true;

@@ -7,7 +7,7 @@ use super::realm_users::{self, RealmUsers, permitted_realms, realms_with_visible
 use super::status::{StatusCounts, UserStatus};
 use crate::context::{Context, Request};
 use crate::decide::directory::roster_search::check_length;
-use crate::decide::rights::{granted_realms, permission_denied, require_realm};
+use crate::decide::rights::{require_any_realm, require_realm};
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{TokenHead, TokenType, UsageV1};
@@ -32,9 +32,7 @@ impl UserFilter {
         for (name, text) in [("realm", &self.realm), ("group", &self.group), ("q", &self.search)] {
             check_length(name, text)?;
         }
-        if granted_realms(cx, &[admin::USERLIST.name])?.is_empty() {
-            return Err(permission_denied(admin::USERLIST.name, "any realm"));
-        }
+        require_any_realm(cx, &admin::USERLIST)?;
         let mut realms = permitted_realms(cx, admin::USERLIST.name)?;
         if self.realm.is_empty() {
             realms.retain(|realm| realm.as_str() != ADMIN_REALM);

@@ -8,7 +8,7 @@ use crate::context::{Context, Request};
 use crate::decide::challenge::{StoredChallenge, all_for_token, find_by_transaction};
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, tokens_of};
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decide::rights::{granted_realms, permission_denied, require_permission_for_tokens, require_user};
+use crate::decide::rights::{require_any_realm, require_permission_for_tokens, require_user};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::ChallengeV1;
@@ -85,9 +85,7 @@ impl CheckStatus {
         cx: &mut Context<'_>,
         transaction: &str,
     ) -> Result<Vec<StoredChallenge>, Stop> {
-        if granted_realms(cx, &[admin::CHECK_STATUS.name])?.is_empty() {
-            return Err(permission_denied(admin::CHECK_STATUS.name, "any realm"));
-        }
+        require_any_realm(cx, &admin::CHECK_STATUS)?;
         let found = find_by_transaction(cx, transaction);
         let serials: Vec<Serial> = found.iter().map(|challenge| challenge.record.serial.clone()).collect();
         require_permission_for_tokens(cx, &admin::CHECK_STATUS, &serials)?;

@@ -13,8 +13,7 @@ use crate::decision::facts::SearchTerm;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin;
-use crate::resolver::resolver_name::spec;
-use crate::user::{Owner, RealmName, ResolverName, ResolverSpec, UserId};
+use crate::user::{Owner, RealmName, ResolverSpec, UserId};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResolverUsers {
@@ -37,11 +36,8 @@ fn authorized_spec(cx: &mut Context<'_>, resolver: &str) -> Result<ResolverSpec,
     cx.audit.info = resolver.into();
     let params = UserParams { res_conf: Some(resolver.to_owned()), ..UserParams::default() };
     require_user(cx, &admin::USERLIST, &params, &UserResolution::NoUser)?;
-    let configuration = cx.view.configuration();
-    match configuration.resolvers.get(&ResolverName::from(resolver)) {
-        Some(record) => Ok(spec(record.kind, resolver)),
-        None => Err(Refusal::UnknownResolver(resolver.to_owned()).into()),
-    }
+    let spec = cx.view.configuration().resolver_spec(resolver);
+    Ok(spec.ok_or_else(|| Refusal::UnknownResolver(resolver.to_owned()))?)
 }
 
 fn unavailable_error(resolver: &str) -> Refusal {

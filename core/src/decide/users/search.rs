@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::context::{Context, Request};
 use crate::decide::directory::roster_search::{SearchWords, check_length, prefetch_rosters, roster};
 use crate::decide::directory::user_listing::list_users;
-use crate::decide::rights::{granted_realms, permission_denied};
+use crate::decide::rights::require_any_realm;
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::policy::catalogue::admin;
@@ -42,10 +42,7 @@ impl Request for FindUsers {
     const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<UserSearchResult, Stop> {
-        let granted = granted_realms(cx, &[admin::USERLIST.name])?;
-        if granted.is_empty() {
-            return Err(permission_denied(admin::USERLIST.name, "any realm"));
-        }
+        let granted = require_any_realm(cx, &admin::USERLIST)?;
         check_length("q", &self.text)?;
         cx.note(&format!("search: {}", self.text));
         let configuration = cx.view.configuration();

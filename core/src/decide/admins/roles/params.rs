@@ -9,8 +9,8 @@ use crate::decide::directory::{UserLookup, user_by_login};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::role::{Holder, Role};
 use crate::record::Key;
-use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
-use crate::user::{RealmName, ResolverName, ResolverSpec, UserEntry};
+use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
+use crate::user::{RealmName, ResolverSpec, UserEntry};
 
 const NAME_BYTES_MAX: usize = 1024;
 /// The username that selects all users of a resolver.
@@ -139,8 +139,5 @@ impl HolderParams {
 }
 
 pub(super) fn find_resolver(configuration: &Configuration, name: &str) -> Result<ResolverSpec, Refusal> {
-    let definition = configuration.resolvers.get(&ResolverName::from(name));
-    definition
-        .map(|definition| spec(definition.kind, name))
-        .ok_or_else(|| Refusal::UnknownResolver(name.to_owned()))
+    configuration.resolver_spec(name).ok_or_else(|| Refusal::UnknownResolver(name.to_owned()))
 }
