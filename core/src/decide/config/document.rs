@@ -19,10 +19,13 @@ pub(super) fn render(items: impl Iterator<Item = (ItemId, Item)>) -> Value {
     let mut sections: BTreeMap<&str, Map<String, Value>> = BTreeMap::new();
     for (id, Item(fields)) in items {
         let only_value = fields.get("value").filter(|_| fields.len() == 1).cloned();
+        // Reading the file strips one prefix.
+        let is_prefixed = id.kind == Kind::Setting && stored_key(&id.name) != id.name;
+        let name = if is_prefixed { format!("linotp.{}", id.name) } else { id.name };
         sections
             .entry(id.kind.section())
             .or_default()
-            .insert(id.name, only_value.unwrap_or(Value::Object(fields)));
+            .insert(name, only_value.unwrap_or(Value::Object(fields)));
     }
     Value::from_iter(sections)
 }
