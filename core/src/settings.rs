@@ -358,7 +358,7 @@ mod tests {
             ("on", LastAccess::Exact),
             ("off", LastAccess::Off),
             ("%Y-%m-%d", LastAccess::Coarse("%Y-%m-%d")),
-            ("nonsense", LastAccess::Off),
+            ("nonsense", LastAccess::Exact),
         ] {
             assert_eq!(settings(&[("token.last_access", value)]).last_access(), expected, "{value}");
         }

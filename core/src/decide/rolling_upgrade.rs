@@ -2,7 +2,7 @@
 
 use crate::context::view::View;
 use crate::decision::{Refusal, Stop};
-use crate::record::Key;
+use crate::record::{FORMAT_LEVEL, Key, Record};
 use crate::state::txn::{Dependency, Expectation};
 use crate::state::{StateRead, is_level_current};
 use crate::upgrade::is_misread;
@@ -11,7 +11,10 @@ use crate::upgrade::is_misread;
 pub(super) fn check_writes(view: &View<'_>) -> Result<(), Stop> {
     let state = view.untracked_state();
     let becomes_misread = |key: &Key| is_misread(key, view.peek(key)) && !is_misread(key, state.stored(key));
-    if !is_level_current(state)
+    // A new cluster gets its level and its first records together.
+    let is_current =
+        is_level_current(state) || view.peek(&Key::FormatLevel) == Some(Record::FormatLevel(FORMAT_LEVEL));
+    if !is_current
         && (view.written_keys().any(|key| key.is_new() || becomes_misread(key))
             || view.pending_records().any(|(_, record)| record.is_new()))
     {

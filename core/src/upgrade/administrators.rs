@@ -138,7 +138,9 @@ mod tests {
         let seed =
             SeedSource { provided: Some("3132333435363738393031323334353637383930".into()), generate: false };
         let user = UserParams { realm: Some(ADMIN_REALM.into()), ..UserParams::login("eve") };
+        state.caller.administrator = Some(root_admin());
         state.run(&Init { seed, user, pin: Some("4711".into()), ..Init::default() }).unwrap();
+        state.caller.administrator = None;
         state.put(Key::FormatLevel, Record::FormatLevel(PREVIOUS_LEVEL));
         for name in settings {
             state.set(name, "True");

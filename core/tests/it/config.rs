@@ -33,7 +33,7 @@ const MASK: &str = "********";
 
 /// Returns a new cluster in which `admin` is signed in.
 fn cluster() -> TestState {
-    let mut state = TestState::new();
+    let mut state = TestState::new().without_callers();
     state.delete(tessera_core::record::Key::FormatLevel);
     state.run(&Bootstrap { admin: Some(("admin".into(), PASSWORD.into())), ..Bootstrap::default() }).unwrap();
     state.delete(tessera_core::record::Key::Policy("self_enrollment_portal".into()));

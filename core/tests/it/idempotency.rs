@@ -27,7 +27,7 @@ fn retry_gets_the_same_reply_and_consumes_no_otp() {
     assert_eq!(state.usage("A").next_counter, 1);
     let row = state.last_audit();
     assert!(row.success);
-    assert_eq!(&*row.info, "repeated request; returned the original reply");
+    assert_eq!(&*row.info, "application linotp; repeated request; returned the original reply");
     // With no key or a different key, the request is a replay.
     assert!(!check(&mut state, "alice", &format!("pin{}", OTPS[0])));
     assert!(!is_accepted(&mut state, &check_with_idempotency_key("k2", &format!("pin{}", OTPS[0]))));

@@ -217,7 +217,9 @@ proptest! {
         prop_assert!(winner.reply.unwrap().accepted() && loser.reply.unwrap().accepted());
         prop_assert!(matches!(run.state.apply(winner.txn), Outcome::Committed(_)));
         prop_assert!(matches!(run.state.apply(loser.txn), Outcome::Conflict(..)));
-        prop_assert_eq!(run.state.run(&late).unwrap().accepted(), second > first);
+        // After a login, a TOTP may be only one step ahead.
+        let is_in_window = token_type == "hmac" || second <= first + 1;
+        prop_assert_eq!(run.state.run(&late).unwrap().accepted(), second > first && is_in_window);
     }
 
     /// Any concurrent change to the token or the configuration forces the login to be retried.

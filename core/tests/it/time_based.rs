@@ -144,7 +144,7 @@ fn window_accounts_for_clock_drift() {
     let mut state = state();
     assert_result_at_distance(&mut state, 9, true);
     assert_result_at_distance(&mut state, 20, false);
-    state.change_usage("T", |usage| usage.time_shift = 330);
+    state.change_usage("T", |usage| usage.time_shift = 570);
     assert_result_at_distance(&mut state, 20, true);
 }
 

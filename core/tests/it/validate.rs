@@ -168,7 +168,7 @@ fn missing_password_is_treated_as_wrong() {
     let mut state = alice_with_token();
     let request = Check { pass: None, ..check_request("alice", "") };
     assert!(!run(&mut state, &request).accepted());
-    assert_eq!(&*state.last_audit().info, "Missing parameter: 'pass'");
+    assert_eq!(&*state.last_audit().info, "application linotp; Missing parameter: 'pass'");
     assert_eq!(state.usage("A").fail_count, 0);
 }
 
@@ -374,7 +374,10 @@ fn corrupt_token_does_not_block_other_tokens() {
     state.change_token("A", |token| token.seed = foreign);
     assert_login_result(&mut state, "alice", "pin755224", true, ALICE_SUCCESS);
     let info = state.last_audit().info.clone();
-    assert_eq!(&*info, "token A: secret is corrupt or was not encrypted with cluster key 1");
+    assert_eq!(
+        &*info,
+        "application linotp; token A: secret is corrupt or was not encrypted with cluster key 1"
+    );
 }
 
 #[test]
@@ -496,13 +499,14 @@ fn a_policy_can_ignore_the_pin() {
 }
 
 #[test]
-fn last_use_is_recorded_if_configured() {
+fn last_use_is_recorded_unless_turned_off() {
     let at = |seconds| Some(UnixMillis::from_seconds(seconds));
     let times = |state: &TestState| (state.usage("A").last_match_at, state.usage("A").last_success_at);
     let mut state = alice_with_token();
+    state.set("token.last_access", "false");
     assert!(check(&mut state, "alice", "pin870581"));
     assert_eq!(times(&state), (None, None));
-    state.set("token.last_access", "true");
+    state.delete(Key::Setting("token.last_access".into()));
     set_info(&mut state, "A", "last_access", text("an older program wrote this"));
     assert!(!check(&mut state, "alice", "pin000000"));
     assert_eq!(times(&state), (at(1_795_293_000), None));

@@ -164,7 +164,8 @@ mod tests {
 
     #[test]
     fn a_development_cluster_admits_its_own_machine_and_has_no_portal() {
-        let mut state = TestState::new();
+        let mut state = TestState::new().without_callers();
+        state.delete(Key::FormatLevel);
         state.run(&Bootstrap { is_development: true, ..bootstrap() }).unwrap();
         let Some(Record::Application(found)) =
             state.record(&Key::Application("linotp".into())).map(|slot| slot.record)

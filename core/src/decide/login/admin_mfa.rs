@@ -163,6 +163,7 @@ mod tests {
             verify,
             ..Init::default()
         };
+        state.caller.administrator = Some(root_admin());
         state.run(&request).unwrap();
     }
 

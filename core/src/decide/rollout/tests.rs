@@ -143,9 +143,9 @@ fn methods_are_checked_without_enrolling_anything() {
     let mut site = Site::new();
     for (method, problem) in [
         (TokenType::Totp, None),
-        // The callback URLs follow from the public URL.
+        // The callback URLs and the passkey domain follow from the public URL.
         (TokenType::Qr, None),
-        (TokenType::Fido2, Some(MethodProblem::NoPasskeyDomain)),
+        (TokenType::Fido2, None),
         (TokenType::Push, Some(MethodProblem::NoPushService)),
     ] {
         let decision = site.0.decide(&CheckMethod {

@@ -367,7 +367,7 @@ mod tests {
         let mut state = as_root();
         let text = state.run(&set("linotp_admins", STAFF)).unwrap_err().to_string();
         assert!(text.contains("lock yourself out"), "{text}");
-        assert_eq!(state.run(&set("linotp_admins", &format!("{STAFF},{}", root_admin().resolver))), Ok(()));
+        assert_eq!(state.run(&set("linotp_admins", root_admin().resolver.as_str())), Ok(()));
         assert_eq!(state.run(&set("corp", GUESTS)), Ok(()));
     }
 

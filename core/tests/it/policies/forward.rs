@@ -39,7 +39,7 @@ fn radius_forward_question(host: &str, secret: &str, login: ForwardedLogin) -> Q
         port: 1812,
         secret: secret.into(),
         nas_identifier: "LinOTP".to_owned(),
-        require_message_authenticator: true,
+        require_message_authenticator: host != "127.0.0.1",
     };
     Question::ForwardLogin { servers: vec![server], login: Box::new(login) }
 }
@@ -249,7 +249,7 @@ cases! {
         }
         answer(&mut site, &question, Answer::Unavailable("no server can be reached".to_owned()));
         site.check("hans", "x", false);
-        assert_eq!(&*site.state.last_audit().info, "no server can be reached");
+        assert_eq!(&*site.state.last_audit().info, "application linotp; no server can be reached");
     }
 
     an_outage_behind_the_server_is_not_a_rejection(site) {

@@ -117,7 +117,7 @@ cases! {
     first_policy_by_name_wins_a_conflict(site) {
         site.policy(policy_with_action("otppin=2").name("B_pol")).policy(policy_with_action("otppin=1").name("A_pol"));
         site.check("hans", "pw-hans755224", true);
-        let warning = "policies A_pol and B_pol conflict on otppin; using A_pol";
+        let warning = "application linotp; policies A_pol and B_pol conflict on otppin; using A_pol";
         assert_eq!(&*site.state.last_audit().info, warning);
         site.check("hans", "287082", false);
     }

@@ -165,7 +165,7 @@ cases! {
     }
 
     wildcard_grants_nothing_and_specific_policies_only_narrow_the_list(site) {
-        site.invalid_policy(policy_with_action("*").name("self").scope("selfservice"));
+        site.invalid_policy(policy_with_action("*, mfa_login=false").name("self").scope("selfservice"));
         let session = site.sign_in(SessionKind::Userservice, "hans");
         assert!(matches!(site.change(&session, Change::Reset), Err(Refusal::NotAllowed(_))));
         site.allow("reset, fresh_factor=0");

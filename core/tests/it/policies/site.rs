@@ -177,7 +177,10 @@ impl Site {
     /// Enrolls an event-based token with the seed of H1.
     #[track_caller]
     pub(super) fn enroll(&mut self, serial: &str, pin: &str, user: &str, realm: &str) {
+        // A request from an address, without an administrator, would count as the owner's.
+        let client = std::mem::take(&mut self.state.caller.client);
         self.init(&init_request(serial, pin, user, realm)).unwrap();
+        self.state.caller.client = client;
     }
 
     pub(super) fn init(&mut self, request: &Init) -> Result<String, Refusal> {

@@ -327,7 +327,7 @@ fn a_dry_run_only_looks_up_the_user() {
 
 #[test]
 fn the_overview_covers_only_the_callers_realms() {
-    let mut state = site([(true, true); 3]);
+    let mut state = site([(true, true); 3]).without_callers();
     state.add_realm("partners", &["staff"]);
     edit(&mut state, "web", |record| record.realm = "partners".into());
     let methods = vec![TokenType::Hmac, TokenType::Totp];
@@ -367,7 +367,7 @@ fn why_follows_the_application() {
 
 #[test]
 fn an_allow_list_for_one_address_narrows_the_other_applications() {
-    let mut state = site([(true, true); 3]);
+    let mut state = site([(true, true); 3]).without_callers();
     edit(&mut state, "web", |record| record.connection.networks.clear());
     for (action, narrowing, access) in [
         ("authorize", vec![Narrowing::Users], Access::Rejected),
@@ -386,7 +386,7 @@ fn an_allow_list_for_one_address_narrows_the_other_applications() {
 
 #[test]
 fn a_temporary_password_counts_as_each_lost_method() {
-    let mut state = site([(true, true); 3]);
+    let mut state = site([(true, true); 3]).without_callers();
     edit(&mut state, "vpn", |record| record.methods = Some(vec![TokenType::Hmac]));
     edit(&mut state, "web", |record| record.methods = Some(vec![TokenType::Totp]));
     let lost = LostToken { serial: Some("T01".to_owned()), also: vec!["T02".into()], ..LostToken::default() };

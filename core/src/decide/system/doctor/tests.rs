@@ -75,7 +75,7 @@ fn reports_active_password_only_policies() {
         ("admin", "*, remove=false", ""),
         ("admin", "*, show=false", "policy_without_effect"),
         ("selfservice", "enrollTOTP", "selfservice_without_mfa"),
-        ("selfservice", "assign, mfa_login=false", "selfservice_without_mfa policy_without_effect"),
+        ("selfservice", "assign, mfa_login=false", "selfservice_without_mfa"),
         ("selfservice", "mfa_login, mfa_passOnNoToken", "selfservice_pass_on_no_token"),
         ("selfservice", "delete, fresh_factor=0", "fresh_factor_off!"),
         ("selfservice", "mfa_login, fresh_factor=0s", "fresh_factor_off"),

@@ -525,6 +525,7 @@ fn fields_can_be_written_and_deleted_one_by_one() {
         ("BINDPW", "geheim"),
         ("TIMEOUT", "5"),
         ("LOGINNAMEATTRIBUTE", "uid"),
+        ("UIDTYPE", "DN"),
     ];
     for field in fields {
         let (key, value) = (format!("ldapresolver.{}.corp", field.0), Some(field.1.to_owned()));

@@ -47,7 +47,8 @@ fn outage_of_another_resolver_does_not_lock_out_administrators() {
 #[test]
 fn policies_for_users_do_not_apply() {
     for realm in [ADMIN_REALM, "r1"] {
-        let mut site = site_with_token_in_realm(realm);
+        let mut site = site_with_token_in_realm(ADMIN_REALM);
+        site.state.change_token("H1", |token| token.realms.extend((realm == "r1").then(|| realm.into())));
         site.policy(policy_with_action("passthru, passOnNoToken").realm("r12, linotp_admins"))
             .policy(policy_with_action("otppin=ignore_pin, auth_cache=1h").name("pins"));
         site.policy(

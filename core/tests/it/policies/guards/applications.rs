@@ -212,6 +212,9 @@ fn no_page_enrolls_with_a_password_unless_a_caller_has_linotps_rules() {
         site.policy(enrollment_policy("autoenrollment=totp"));
         if !enrolls {
             site.state.reject_unknown_callers();
+            for name in ["vpn", "wlan"] {
+                site.state.delete(Key::RadiusClient(name.into()));
+            }
         }
         let verdict = site.state.run(&request("eva", "pw-eva")).unwrap();
         assert_eq!(verdict.challenge.is_some(), enrolls);

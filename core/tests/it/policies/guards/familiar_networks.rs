@@ -78,6 +78,7 @@ const LOGINS: [(&str, Login); 7] = [
     }),
     ("admin", |site, from, otp| {
         site.state.add_realm(ADMIN_REALM, &["res1"]);
+        site.state.change_token("H1", |token| token.realms = vec!["r1".into(), ADMIN_REALM.into()]);
         matches!(
             site.with_client(from).admin_sign_in("res1", &[PIN, otp].concat()),
             SecondFactorResult::Accepted(_)

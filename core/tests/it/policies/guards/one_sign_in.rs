@@ -114,10 +114,15 @@ fn with_administrator() -> Site {
     site
 }
 
+fn add_to_admin_realm(site: &mut Site, serial: &str) {
+    site.state.change_token(serial, |token| token.realms.push(ADMIN_REALM.into()));
+}
+
 #[test]
 fn a_passkey_opens_the_admin_ui_alone_only_after_it_did_with_the_password() {
     let mut site = with_administrator();
     let mut key = site.issue_device("*", TokenType::Fido2, "hans@r1").unwrap();
+    add_to_admin_realm(&mut site, &key.serial);
     assert!(site.opens_by_password("r1", &mut key) && site.opens_by_passkey("r1", &mut key));
     assert!(!site.opens_admin_ui_by_passkey(&mut key));
     assert_reason(&site, Reason::PasskeyNeedsPassword);
@@ -134,9 +139,12 @@ fn a_passkey_opens_the_admin_ui_alone_only_after_it_did_with_the_password() {
 #[test]
 fn the_admin_page_asks_for_the_pin_only_of_tokens_that_need_it() {
     let mut site = with_administrator();
-    site.issue_device("*", TokenType::Totp, "hans@r1").unwrap();
+    let app = site.issue_device("*", TokenType::Totp, "hans@r1").unwrap();
     let sms = Init { phone: Some("+491701234567".to_owned()), ..device_init_request("sms", "S1", "r1") };
     site.by_desk("*", &Init { pin: Some(PIN.into()), ..sms }).unwrap();
+    for serial in ["H1", "S1", &app.serial] {
+        add_to_admin_realm(&mut site, serial);
+    }
     let methods = |site: &mut Site| {
         let request =
             InAdminSignIn { administrator: hans_as_administrator(), transaction: None, action: ShowAccount };

@@ -155,6 +155,9 @@ fn a_replacement_counts_for_an_administrator_only_if_the_session_token_does() {
         let mut issued = site.issue_device("r1", TokenType::Totp, "hans").unwrap();
         let session = site.portal_by_password("r1", &mut issued).unwrap();
         let mut own = site.enroll_in(&session, TokenType::Totp, None).unwrap();
+        for held in [&issued, &own] {
+            site.state.change_token(&held.serial, |token| token.realms.push(ADMIN_REALM.into()));
+        }
         assert!(site.opens_admin_ui(&issued) && !site.opens_admin_ui(&own));
         let serial = issued.serial.clone();
         let shown = if uses_issued_token { &mut issued } else { &mut own };
@@ -213,7 +216,8 @@ fn another_server_cannot_open_the_portal_with_the_password_twice() {
     for (kind, is_one_form) in [(SessionKind::Portal, false), (SessionKind::Userservice, true)] {
         for (code, is_accepted) in [(PASSWORD, false), ("1234755224", true)] {
             let mut site = two_realms();
-            remove(&mut site, "H1");
+            // Removing the token would stop the forwarding.
+            site.state.delete(Key::Token("H1".into()));
             site.policy(policy_with_action(FORWARD));
             let attempt = |site: &mut Site| {
                 if is_one_form {

@@ -76,6 +76,7 @@ fn a_file_resets_omitted_options_and_a_rollback_restores_them() {
     let full = json!({
         "type": "oidc", "realm": "corp", "enabled": true, "first_factor": "password", "redirect_uris": [CALLBACK],
         "logout_uris": ["https://wiki.example.com/"], "public": true, "algorithm": "ES256", "email_verified": true,
+        "claim_groups": false, "claim_email": false,
     });
     let minimal = json!({ "type": "oidc", "realm": "corp", "redirect_uris": [CALLBACK] });
     state.run(&file(&json!({ "applications": { "wiki": full } }))).unwrap();

@@ -99,6 +99,10 @@ impl World {
             }
             // Avoid lockouts, which would make the rest of the run trivial.
             self.site.state.change_token(serial, |token| token.fail_count_max = 1000);
+            if serial == "H1" && self.random_below(2) == 0 {
+                self.site.state.change_token(serial, |token| token.realms.push(ADMIN_REALM.into()));
+                self.log("H1 is also in the admin realm".to_owned());
+            }
         }
         self.site.init(&init("N1", SEED, SAME_NAME_USER_PIN, "hans@partners")).unwrap();
         self.site.wait(1);
@@ -118,7 +122,6 @@ impl World {
     }
 
     fn generate_policies(&mut self) {
-        self.policy("mfa_login", "authentication", ADMIN_REALM);
         for (action, scope) in [
             ("passthru", "authentication"),
             ("passOnNoToken", "authentication"),
