@@ -483,7 +483,7 @@ mod tests {
             "tessera resolver add corp --type nis",
             "tessera user import staff.csv --resolver staff --column userid",
             "tessera resolver add corp --set Driver",
-            "tessera policy set pin_vpn --scope authentication",
+            "tessera policy set --scope authentication",
             "tessera policy delete",
             "tessera backup create x.backup",
             "tessera backup verify x.backup --backup-key a --passphrase-file b",

@@ -72,10 +72,11 @@ fn random_changes_never_grant_unjustified_access() {
 
     // Guard against a vacuous pass in which requests are rejected for being malformed.
     let successes: BTreeSet<&String> = reports.iter().flat_map(|report| &report.successes).collect();
+    let entry_points = EntryPoint::ALL.into_iter().filter(|entry| entry.takes_code());
     let expected = changes::routes()
         .map(|route| route.path.to_owned())
         .chain(["single sign-on".to_owned()])
-        .chain(EntryPoint::ALL.map(|entry| format!("{entry:?}")))
+        .chain(entry_points.map(|entry| format!("{entry:?}")))
         .chain(Justification::ALL.map(|justification| format!("{justification:?}")));
     let missing: Vec<String> = expected.filter(|name| !successes.contains(name)).collect();
     assert!(worlds < WORLDS || missing.is_empty(), "never succeeded: {missing:?}");

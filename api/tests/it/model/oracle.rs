@@ -81,8 +81,7 @@ impl Model {
         match claim.area {
             Area::Login => self.is_exempt(Policy::Passthru, claim),
             Area::SelfService => self.config.has_self_enrollment && !self.has_factor(person),
-            Area::Oidc => false,
-            Area::Admin => !self.persons[person].needs_factor,
+            Area::Oidc | Area::Admin => false,
         }
     }
 
@@ -135,7 +134,10 @@ impl Model {
             return Err("a token works outside the realms of its issuer");
         }
         let tokens: Vec<&Token> = self.active_tokens(key, Some(person)).collect();
-        let is_in_realm = |token: &Token| self.reach(token).contains(realm);
+        // A token without realms is valid in all but the administrators'.
+        let is_in_realm = |token: &Token| {
+            self.reach(token).contains(realm) && (claim.area != Area::Admin || token.realms != all_realms())
+        };
         if tokens.iter().copied().any(is_in_realm) {
             Ok(Justification::TokenInRealm)
         } else if self.assignable_token(key, claim).is_some() {

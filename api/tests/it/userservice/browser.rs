@@ -43,10 +43,11 @@ impl<'a> Browser<'a> {
         self.admin.post("/system/setPolicy", &form).await.value();
     }
 
-    /// Most cases only check the replies, so users make changes without a second factor, as in LinOTP.
+    /// Most cases only check the replies, so users sign in and make changes without a second factor, as in LinOTP.
     pub(crate) async fn allow(&self, action: &str) {
-        let waiver = if action.contains("fresh_factor") { "" } else { ", fresh_factor=0" };
-        self.policy("selfservice", &format!("{action}{waiver}")).await;
+        let step_up = if action.contains("fresh_factor") { "" } else { ", fresh_factor=0" };
+        let sign_in = if action.contains("mfa_login") { "" } else { ", mfa_login=false" };
+        self.policy("selfservice", &format!("{action}{step_up}{sign_in}")).await;
     }
 
     pub(super) fn session(&self) -> String {

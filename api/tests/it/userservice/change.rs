@@ -7,7 +7,7 @@ use crate::server::OTPS;
 
 pub(super) async fn a_change_needs_a_second_factor_unless_a_policy_waives_it(browser: &Browser<'_>) {
     browser.admin.enroll("OWN", "user=alice").await;
-    browser.policy("selfservice", "delete").await;
+    browser.policy("selfservice", "delete, mfa_login=false").await;
     browser.sign_in().await;
     let delete = || browser.post("delete", json!({ "serial": "OWN" }));
     let (code, message, _) = delete().await.error();
@@ -25,6 +25,7 @@ pub(super) async fn each_change_needs_permission_and_ownership(browser: &Browser
         .await
         .value();
     assert!(!browser.can_log_in("000000").await);
+    browser.policy("selfservice", "mfa_login=false").await;
     browser.sign_in().await;
     let others = browser.token("BOBS").await;
     let changes = [
@@ -110,6 +111,7 @@ pub(super) async fn tokens_are_listed_verified_and_audited(browser: &Browser<'_>
     {
         browser.admin.enroll(serial, more).await;
     }
+    browser.policy("selfservice", "mfa_login=false").await;
     browser.sign_in().await;
     let token_list = browser.get("usertokenlist", "active=false").await.value();
     let [token] = token_list.as_array().unwrap().as_slice() else { panic!("{token_list}") };

@@ -39,7 +39,7 @@ pub(super) async fn paired_phone_signs_in_by_polling(browser: &Browser<'_>) {
     browser.node().post("/validate/pair", &format!("pairing_response={response}")).await.value();
     assert_eq!(fetch_progress(browser).await["detail"], "pairing_response_received");
     assert_eq!(browser.post("activate_init", token()).await.error().0, 410);
-    browser.allow("activate_QRToken, verify, mfa_login").await;
+    browser.allow("activate_QRToken, verify").await;
     let (value, challenge) = browser.post("activate_init", token()).await.value_and_detail();
     assert_eq!(
         json!([value, fetch_progress(browser).await["detail"]]),
@@ -68,6 +68,7 @@ pub(super) async fn paired_phone_signs_in_by_polling(browser: &Browser<'_>) {
     assert_eq!(fetch_progress(browser).await, json!({ "status": "completed" }));
     for (call, lines) in [("verify", 3), ("login", 2)] {
         if call == "login" {
+            browser.allow("verify, mfa_login").await;
             browser.sign_in().await;
         }
         let mut body = token();

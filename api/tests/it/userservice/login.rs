@@ -149,7 +149,7 @@ pub(super) async fn context_reflects_policies(browser: &Browser<'_>) {
     );
     assert_eq!(context["realms"], json!({ "myrealm": { "realmname": "myrealm", "default": true } }));
     let mut settings = json!({
-        "default_realm": "myrealm", "realm_box": false, "mfa_login": false, "mfa_3_fields": false, "autoassign": false,
+        "default_realm": "myrealm", "realm_box": false, "mfa_login": true, "mfa_3_fields": false, "autoassign": false,
         "autoenroll": false, "footer_text": null, "imprint_url": null, "privacy_notice_url": null,
     });
     assert_eq!(context["settings"], settings);
@@ -160,7 +160,7 @@ pub(super) async fn context_reflects_policies(browser: &Browser<'_>) {
     browser.sign_in().await;
     let (_, context) = browser.get("context", "").await.value_and_detail();
     let Value::Object(more) = json!({
-        "realm_box": true, "mfa_3_fields": true, "footer_text": "Ltd", "imprint_url": "/i", "privacy_notice_url": "/p",
+        "realm_box": true, "mfa_login": false, "mfa_3_fields": true, "footer_text": "Ltd", "imprint_url": "/i", "privacy_notice_url": "/p",
         "otp_pin_minlength": 4, "otp_pin_contents": "n", "last_access": true,
         "token_limits": { "all_token": 3, "token_types": [{ "token_type": "hmac", "max_token": 2 }] },
     }) else {

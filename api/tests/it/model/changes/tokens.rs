@@ -6,7 +6,7 @@ use super::{Change, Draw, Table};
 use crate::model::keys::{KeyId, Secret};
 use crate::model::oracle::Removal;
 use crate::model::site::user_id;
-use crate::model::state::{PIN, Realms, Source, Status, Token, Undo, all_realms};
+use crate::model::state::{ADMIN_REALM, PIN, Realms, Source, Status, Token, Undo, all_realms};
 
 pub(super) const ROUTES: Table = &[
     ("/admin/init", 4, init),
@@ -176,6 +176,12 @@ fn set_realms(draw: &mut Draw<'_>) -> Option<Change> {
     realms.extend(
         draw.random.choose(draw.model.config.realms.keys().filter(|realm| !token.realms.contains(*realm))),
     );
+    // Only such a token lets an administrator sign in.
+    if token.owner.is_some_and(|owner| draw.model.config.role_holders.contains(&owner))
+        && !draw.random.one_in(4)
+    {
+        realms.insert(ADMIN_REALM);
+    }
     if realms == all_realms() || draw.random.one_in(10) {
         realms.clear();
     }
