@@ -305,8 +305,17 @@ async fn resolves_postgresql_users() {
     ];
     check_config_errors(driver, server.port, &cases).await;
     check_certificates(driver, &server).await;
+    check_obsolete_ciphers(driver, &mut server).await;
 
-    // With only obsolete cipher suites, TLS has to be turned off.
+    // The restart breaks all pooled connections.
+    server.run("ALTER SYSTEM RESET ssl_ciphers;");
+    server.restart();
+    assert!(unfiltered.by_login("alice").await.unwrap().is_some());
+    check_locked_table(&clock, driver, &server).await;
+}
+
+/// With only obsolete cipher suites, TLS has to be turned off.
+async fn check_obsolete_ciphers(driver: &str, server: &mut SqlServer) {
     server.run(
         "ALTER SYSTEM SET ssl_max_protocol_version = 'TLSv1.2'; ALTER SYSTEM SET ssl_ciphers = 'AES256-SHA256';
          SELECT pg_reload_conf();",
@@ -314,19 +323,8 @@ async fn resolves_postgresql_users() {
     server.restart();
     let plain = sql_resolver(driver, server.port, &[("conParams", "sslmode=disable")]);
     assert!(plain.by_login("alice").await.unwrap().is_some());
-    assert!(
-        sql_resolver(driver, server.port, &[])
-            .by_login("alice")
-            .await
-            .unwrap_err()
-            .contains("sslmode=disable")
-    );
-
-    // The restart breaks all pooled connections.
-    server.run("ALTER SYSTEM RESET ssl_ciphers;");
-    server.restart();
-    assert!(unfiltered.by_login("alice").await.unwrap().is_some());
-    check_locked_table(&clock, driver, &server).await;
+    let error = sql_resolver(driver, server.port, &[]).by_login("alice").await.unwrap_err();
+    assert!(error.contains("sslmode=disable"));
 }
 
 /// Checks that configuring a CA enables certificate and host name verification.

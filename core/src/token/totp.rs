@@ -79,10 +79,11 @@ impl TokenRules for Totp {
         let (clock, usage) = (Clock::from_attempt(attempt)?, attempt.usage);
         let idle_seconds = clock.current.saturating_sub(usage.next_counter).saturating_mul(clock.step);
         let knows_drift = usage.next_counter > 0 && idle_seconds < DRIFT_LIFETIME_SECONDS;
-        let proof = match self.verify(attempt)? {
-            Verification::Accepted(proof) if knows_drift => proof,
-            other => return Ok(other),
-        };
+        let verification = self.verify(attempt)?;
+        if !knows_drift {
+            return Ok(verification);
+        }
+        let Verification::Accepted(proof) = verification else { return Ok(verification) };
         if proof.counter.abs_diff(clock.current) <= 1 {
             // An OTP cannot be typed early, but a late one may only have been typed slowly, so it counts half.
             let floor = usage.time_shift.saturating_sub_unsigned(clock.step / 2);

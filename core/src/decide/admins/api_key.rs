@@ -66,8 +66,10 @@ pub struct NewApiKey {
     pub expires_at: Option<UnixMillis>,
 }
 
-/// Stores the key from a node's configuration file, replacing any other of its name. It is for jobs that are deployed
-/// together with the nodes. Whoever writes that file holds the cluster key, so this needs no administrator.
+/// Stores the key from a node's configuration file, replacing any other of its name.
+///
+/// It is for jobs that are deployed together with the nodes. Whoever writes that file holds the cluster key, so this needs
+/// no administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeclareApiKey {
     name: String,

@@ -97,5 +97,5 @@ fn make_owner(cx: &mut Context<'_>, login: &str) -> Result<(), Stop> {
 pub(crate) fn is_in_grace_period(cx: &Context<'_>, account: &Owner) -> bool {
     let stored = || cx.view.untracked_state().stored(&Key::AdminRecovery(account.user_id.as_str().into()));
     is_local_admin_resolver(&account.resolver)
-        && awaits_first_token(stored().filter(|end| *end != FIRST_OWNER), cx.facts.now)
+        && awaits_first_token(stored().filter(|end| *end != FIRST_OWNER).as_ref(), cx.facts.now)
 }

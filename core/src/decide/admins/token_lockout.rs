@@ -90,7 +90,7 @@ impl OwnerAccess {
             }
             access.has_owner = true;
             access.by_password |= !has_token
-                && (awaits_first_token(read(&mut cx.view, &Key::AdminRecovery(login.clone())), now)
+                && (awaits_first_token(read(&mut cx.view, &Key::AdminRecovery(login.clone())).as_ref(), now)
                     || exemption(policies, login.as_str(), Subject::default()).is_some());
         }
         access

@@ -58,8 +58,8 @@ pub(crate) fn has_token(cx: &mut Context<'_>, login: &str) -> bool {
 }
 
 /// Returns true if the record of [`Key::AdminRecovery`] still lets its account use the password alone.
-pub(crate) fn awaits_first_token(record: Option<Record>, now: UnixMillis) -> bool {
-    matches!(record, Some(Record::AdminRecovery(end)) if now < end)
+pub(crate) fn awaits_first_token(record: Option<&Record>, now: UnixMillis) -> bool {
+    matches!(record, Some(Record::AdminRecovery(end)) if now < *end)
 }
 
 /// Returns the policy that exempts a local account. `request` has the client and the time, if they matter.

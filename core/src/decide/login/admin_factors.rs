@@ -41,7 +41,7 @@ fn password_suffices(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Sto
         return Ok(false);
     }
     let request = subject(cx, PolicyTarget::user(user))?;
-    Ok(awaits_first_token(cx.view.get(&Key::AdminRecovery(login.into())), cx.facts.now)
+    Ok(awaits_first_token(cx.view.get(&Key::AdminRecovery(login.into())).as_ref(), cx.facts.now)
         || exemption(&cx.view.configuration().policies, login, request).is_some())
 }
 

@@ -86,10 +86,8 @@ pub(super) fn admit<'a>(
         return Ok(None);
     }
     let (named, authorization) = (&claim.user.resolution, auth.entry.rules().authorization);
-    let realm = match named {
-        UserResolution::NoUser => claim.realm.as_ref(),
-        _ => claim.user.policy_subject().realm,
-    };
+    let is_unnamed = matches!(named, UserResolution::NoUser);
+    let realm = if is_unnamed { claim.realm.as_ref() } else { claim.user.policy_subject().realm };
     if !application::admits_realm(cx, realm, claim.token.as_ref()) {
         return Ok(None);
     }

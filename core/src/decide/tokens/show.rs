@@ -149,14 +149,8 @@ impl ShowTokens {
         let realm = self.view_realm.as_deref().filter(|text| !text.is_empty()).or_else(|| self.user.realm());
         let text = self.filter.as_deref().filter(|text| !text.is_empty());
         cx.note(&format!("realm: {}, filter: {}", realm.unwrap_or("*"), text.unwrap_or_default()));
-        let granted = granted_realms(cx, &[])?;
-        if granted.is_empty() {
-            return Err(Refusal::NotAllowed("you have no permissions in the admin scope".to_owned()).into());
-        }
-        let configuration = cx.view.configuration();
-        let existing_realm = realm.and_then(|name| configuration.find_realm(name));
-        let realm = existing_realm.as_ref().map(RealmName::as_str).or(realm);
-        let realms = self.restrict_realms(RealmFilter::parse(realm), &configuration, &granted)?;
+        let (granted, configuration) = (granted_realms(cx, &[])?, cx.view.configuration());
+        let realms = self.restrict_realms(realm, &configuration, &granted)?;
         let owners = OwnerFilter::parse(cx, &self.user, &granted)?;
         if let Some(page) = cached_page(cx) {
             cx.outages.clone_from(&page.outages);
@@ -229,10 +223,15 @@ impl ShowTokens {
     /// is dropped (or, in strict mode, rejected).
     fn restrict_realms(
         &self,
-        realms: RealmFilter,
+        realm: Option<&str>,
         configuration: &Configuration,
         granted: &GrantedRealms,
     ) -> Result<RealmFilter, Refusal> {
+        if granted.is_empty() {
+            return Err(Refusal::NotAllowed("you have no permissions in the admin scope".to_owned()));
+        }
+        let existing_realm = realm.and_then(|name| configuration.find_realm(name));
+        let realms = RealmFilter::parse(existing_realm.as_ref().map(RealmName::as_str).or(realm));
         let mut matching = configuration.realms.keys().filter(|realm| realms.matches_realm(realm)).peekable();
         // In strict mode, treat unknown realms as forbidden, so that the reply does not reveal which realms exist.
         let matches_no_realm = matching.peek().is_none() && !(self.strict && realms.has_realm_terms());

@@ -29,8 +29,9 @@ actions! { DEFINITIONS in Authentication;
     PASSTHRU: bool = "passthru";
     /// Users without a token are accepted without any credential check.
     PASS_ON_NO_TOKEN: bool = "passOnNoToken";
-    /// `mfa_login=false` lets a local administrator who has no token sign in with the password alone, as plugins must. The
-    /// policy has to name both the account and the realm `linotp_admins`. Other administrators always need a token.
+    /// `mfa_login=false` lets a local administrator who has no token sign in with the password alone, as plugins must.
+    ///
+    /// The policy has to name both the account and the realm `linotp_admins`. Other administrators always need a token.
     MFA_LOGIN: bool = "mfa_login";
     /// Space-separated token types that issue a challenge when only the PIN is sent; `*` means all types.
     ///

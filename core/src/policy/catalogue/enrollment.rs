@@ -102,8 +102,9 @@ actions! { AUTHENTICATORS in Enrollment;
     U2F_APP_ID: Text = "u2f_app_id";
     /// The origins that may use the app id, separated by semicolons.
     U2F_VALID_FACETS: Text = "u2f_valid_facets";
-    /// The passkey domain, such as example.org. The default is the host of the public URL. Passkeys work on this domain
-    /// and its subdomains and cannot be moved, so choose the shortest domain that only you control.
+    /// The passkey domain, such as example.org. The default is the host of the public URL.
+    ///
+    /// Passkeys work on this domain and its subdomains and cannot be moved, so choose the shortest domain that only you control.
     FIDO2_RP_ID: Text = "fido2_rp_id";
     /// The relying party's name as authenticators show it.
     FIDO2_RP_NAME: Text = "fido2_rp_name";

@@ -218,13 +218,14 @@ fn a_recreated_account_stays_enrolled_although_its_old_id_is_reused() {
 
 #[test]
 fn a_forward_token_stops_with_its_target() {
-    let stops: [(fn(&mut Site), Reason); 5] = [
+    type Stop = fn(&mut Site);
+    let stops: [(Stop, Reason); 5] = [
         (|site| site.state.change_token("I1", |token| token.active = false), Reason::ForwardTargetStopped),
         (|site| _ = set_blocked(site, "ida@r2", true), Reason::ForwardTargetStopped),
-        (|site| _ = site.leave_directory("ida"), Reason::ForwardTargetStopped),
+        (|site| site.leave_directory("ida"), Reason::ForwardTargetStopped),
         (
             |site| {
-                Arc::make_mut(&mut site.state.directory.last_mut().unwrap().entry).login = "hire".to_owned()
+                Arc::make_mut(&mut site.state.directory.last_mut().unwrap().entry).login = "hire".to_owned();
             },
             Reason::ForwardTargetStopped,
         ),

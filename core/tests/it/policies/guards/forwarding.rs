@@ -150,7 +150,7 @@ fn an_application_gets_both_of_its_factors_whatever_the_old_server_accepts() {
 fn an_application_that_checks_the_password_gets_a_code() {
     let mut site = site();
     application(site.policy(policy_with_action(FORWARD)), "ssh", |ssh| {
-        ssh.first_factor = FirstFactor::Application
+        ssh.first_factor = FirstFactor::Application;
     });
     for (pass, is_accepted) in [("", false), (PASSWORD, false), (HOTP_CODES[0], true)] {
         assert_eq!(site.passes_any_server("hans", pass), is_accepted, "{pass}");
@@ -177,7 +177,7 @@ fn a_forwarded_code_must_be_known_to_be_of_a_chosen_method() {
     ] {
         let mut site = site();
         application(site.policy(policy_with_action(FORWARD)), "vpn", |vpn| {
-            vpn.methods = method.map(|one| vec![one])
+            vpn.methods = method.map(|one| vec![one]);
         });
         assert_eq!(
             site.passes_any_server("hans", &[PASSWORD, code].concat()),

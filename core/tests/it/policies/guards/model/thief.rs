@@ -90,7 +90,7 @@ impl Thief {
         world.require(!accepted || reply == RemoteReply::Accepted, "Tessera overrules the old server");
         world.success_kinds.extend(accepted.then(|| "the old server is fooled".to_owned()));
         application(&mut world.site, "gate", |gate| {
-            (gate.realm, gate.connection.radius_clients) = (realm.into(), Vec::new())
+            (gate.realm, gate.connection.radius_clients) = (realm.into(), Vec::new());
         });
         let pass = world.pick(&["", PIN, PASSWORD]);
         let log_in = |site: &mut Site| site.log_in_at(EntryPoint::Validate, request("hans", pass)).accepted();
