@@ -11,7 +11,7 @@ use tessera_core::configuration::fields::{Presence, by_key, resolver};
 use tessera_core::configuration::transport::{self, SQL_OPTIONS, SQL_UNVERIFIED};
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::{Channel, ResolverKind};
-use tessera_core::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, type_name};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, type_name};
 use tessera_core::secret::url_password::UrlParts;
 use tessera_core::settings;
 use tessera_core::settings::masking::{Syntax, mask};
@@ -235,6 +235,8 @@ impl Plan {
         if hash.starts_with('$') {
             let password = ForeignHash::Crypt { hash: hash.into(), pepper: pepper.into() };
             entry.note("needs a token to sign in; for a link, run: tessera token invite LOGIN --realm linotp_admins --print");
+            let sign_ins = Logins { users: vec![login.to_owned()], ..Logins::in_realm(ADMIN_REALM) };
+            entry.announce(Direction::MayReject, sign_ins);
             self.admins.push(MigratedAdmin { username: login.to_owned(), password });
         } else {
             entry.mark_left_out("the account has no usable password hash");

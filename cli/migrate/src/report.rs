@@ -118,7 +118,7 @@ impl Entry {
     }
 
     /// Like [`Self::affect`], for a difference that every site has. It needs no `--accept`.
-    pub(crate) fn announce(&mut self, direction: Direction, logins: Logins) -> &mut Self {
+    pub fn announce(&mut self, direction: Direction, logins: Logins) -> &mut Self {
         let effect = Effect { direction, logins };
         if !self.affects.contains(&effect) {
             self.affects.push(effect);

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from harness.otp import SEED, hotp
 from linotp_sites.comparison import Caller, losses, migrated, unannounced
 from linotp_sites.surroundings import surroundings
 
@@ -54,6 +55,17 @@ def test_every_difference_is_announced(name, tmp_path, stores):
         assert named[item] == users, item
     for advice in ADVICE.get(name, []):
         assert any(advice in note for finding in findings if losses([finding]) for note in finding["notes"]), advice
+
+
+def test_administrators_with_a_token_keep_their_permissions(tmp_path, stores):
+    """That they need a token is announced for all of them, which would hide any other difference."""
+    configuration, steps = unpack("3.4-admins", tmp_path, stores)
+    with migrated(configuration) as (cluster, findings):
+        for sign_in in (step["params"] for step in steps if step["path"] == "/admin/login"):
+            cluster.tessera("token", "init", "--otpkey", SEED, "--owner", sign_in["username"], "--realm=linotp_admins")
+            sign_in["otp"] = hotp(SEED, 0)
+        verdicts = list(map(Caller(cluster.url).verdict, steps))
+    assert unannounced([finding for finding in findings if finding["name"] != "linotp_admins"], steps, verdicts) == []
 
 
 @pytest.mark.parametrize("name", ["2.11-gen21", "3.4-gen1", "4.0-serials"])

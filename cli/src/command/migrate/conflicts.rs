@@ -63,7 +63,10 @@ pub(super) async fn skip_existing(
              tessera token invite LOGIN --realm {ADMIN_REALM} --print",
             resolvers.join(", ")
         );
-        plan.report.entry(Kind::Realm, ADMIN_REALM).note(note);
+        plan.report
+            .entry(Kind::Realm, ADMIN_REALM)
+            .note(note)
+            .announce(Direction::MayReject, Logins::in_realm(ADMIN_REALM));
     }
     for sends in ProviderType::ALL {
         for existing in client.list_providers(sends).await? {
