@@ -2,8 +2,9 @@
 
 import pytest
 
-from harness.client import ApiError, Client
+from harness.client import ApiError
 from harness.openldap import User, group, openldap
+from harness.otp import hotp
 
 pytestmark = pytest.mark.servers
 
@@ -24,9 +25,11 @@ def site(cluster, tmp_path_factory):
         yield cluster
 
 
-def signs_in(cluster, user):
+def signs_in(cluster, user, counter):
     try:
-        Client(cluster.urls[0], user.login, user.password)
+        cluster.nodes[0].client().post(
+            "/admin/login", username=user.login, password=user.password, otp=hotp(user.seed, counter)
+        )
     except ApiError as error:
         if error.status != 401:
             raise
@@ -37,9 +40,11 @@ def signs_in(cluster, user):
 def test_a_group_holds_a_role(site):
     assigned = site.json("admin", "role", "set", "--role=helpdesk", "--resolver=staff", "--group=team-1")
     assert assigned["group"] == "team-1"
-    assert [signs_in(site, MEMBER), signs_in(site, OTHER)] == [True, False]
+    for user in (MEMBER, OTHER):
+        site.tessera("token", "init", "--otpkey", user.seed, "--owner", user.login, "--realm=linotp_admins")
+    assert [signs_in(site, MEMBER, 0), signs_in(site, OTHER, 0)] == [True, False]
     site.tessera("admin", "role", "remove", "--resolver=staff", f"--group={group('team-1')}")
-    assert not signs_in(site, MEMBER)
+    assert not signs_in(site, MEMBER, 1)
 
 
 def test_claimed_groups_may_be_dns(site):
