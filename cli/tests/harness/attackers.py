@@ -2,32 +2,49 @@
 
 An Owner adds a realm, applications and staff, and enrolls a token. A stranger, a password thief, the reader of a link, a
 leaver and a help desk then try what they can. They try again after each change that might weaken the cluster.
+
+Each attempt must be refused for its own reason, so that neither a typo nor a locked token passes for a safeguard.
 """
 
 import contextlib
 import hashlib
 import json
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlsplit
 
 from harness.browser import Browser
-from harness.client import ApiError, Client, upload
+from harness.client import Client, upload
 from harness.otp import hotp
 
 REALM, ADMIN_REALM = "attacked", "linotp_admins"
 # The users' password, and its hash from crypt(3).
 PASSWORD, PASSWORD_HASH = "geheim", "$5$salt$6fJMAXmC4lPG9k9rwrM8yzXczDaxp7mD.bY7UH4/Hl2"
 STAFF_PASSWORD, PIN = "password-of-the-staff", "pin-4711"
-FIRST_FACTORS = ("password", "pin", "application")
+# The applications are named after their first factor or type.
+APPLICATIONS = {factor: {"type": "api", "realm": REALM, "first_factor": factor} for factor in ("password", "pin", "application")}
+APPLICATIONS["linotp"] = {"type": "linotp"}
+SUCCESS = "success"
+
+
+def key_of(application: str) -> str:
+    return f"key-{application}".ljust(32, "x")
+
+
+def outcome(client: Client, path: str, **parameters: Any) -> str:
+    """Returns `SUCCESS`, the kind of error, or the reason for a rejection if the reply has one."""
+    reply = json.loads(client.send("POST", path, parameters)[1])
+    if error := reply["result"].get("error"):
+        return str(error["kind"])
+    return SUCCESS if reply["result"]["value"] else str((reply.get("detail") or {}).get("reason", "rejected"))
 
 
 class Token:
     """An HOTP token whose seed follows from its serial."""
 
-    def __init__(self, issuer: Client, serial: str, user: str, realm: str = REALM, pin: str = "") -> None:
+    def __init__(self, serial: str, user: str, realm: str, pin: str = "") -> None:
         self.serial, self.seed, self.counter = serial, hashlib.sha1(serial.encode()).hexdigest(), 0
-        issuer.post("/admin/init", type="hmac", serial=serial, otpkey=self.seed, otplen=6, user=user, realm=realm, pin=pin)
+        self.parameters = {"type": "hmac", "serial": serial, "otpkey": self.seed, "user": user, "realm": realm, "pin": pin}
 
     @property
     def code(self) -> str:
@@ -38,46 +55,47 @@ class Token:
         return hotp(self.seed, self.counter - 1)
 
 
-def succeeds(call: Callable[..., Any], *arguments: Any, **parameters: Any) -> bool:
-    """A server error is no answer, so it fails the test."""
-    try:
-        return bool(call(*arguments, **parameters))
-    except ApiError as error:
-        if error.status >= 500:
-            raise
-        return False
-
-
 class Site:
     """The cluster as its Owner prepares it."""
 
     def __init__(self, owner: Client, login: str, password: str) -> None:
         self.owner, self.login, self.password, self.serials = owner, login, password, 0
-        self.import_users(alice=1, bob=2, carol=3, leaver=900)
+        self.import_users(leaver=900)
         owner.post("/system/setRealm", realm=REALM, resolvers=owner.get("/system/getResolvers")[REALM]["spec"])
         owner.post("/system/setConfig", key="selfservice.url", value="https://otp.example.org")
-        for factor in FIRST_FACTORS:
-            fields = {"type": "api", "realm": REALM, "first_factor": factor, "secret": f"key-{factor}".ljust(32, "x")}
-            owner.post("/system/setApplication", name=f"attacked-{factor}", **fields)
+        for name, fields in APPLICATIONS.items():
+            owner.post("/system/setApplication", name=f"{REALM}-{name}", secret=key_of(name), **fields)
         self.alice, self.leaver = self.enroll(owner, "alice"), self.enroll(owner, "leaver", pin=PIN)
-        assert self.logs_in("pin", "leaver", PIN + self.leaver.use())
-        self.import_users(alice=1, bob=2, carol=3, hire=900)
+        assert self.log_in("pin", PIN + self.leaver.use(), user="leaver") == SUCCESS
+        self.import_users(hire=900)
         owner.post("/admins/add", username="desk", password=STAFF_PASSWORD, role="helpdesk")
         owner.post("/admins/add", username="newcomer", password=STAFF_PASSWORD, role="owner")
         self.newcomers_link = owner.detail["link"]
         # In an upgraded cluster, this version still exempts the Owner.
-        self.early_version = owner.get("/system/config/history", limit=1)["current"]
+        self.early_version = self.version()
         self.owners_token = self.enroll(owner, login, ADMIN_REALM)
         self.desk = self.browser()
         self.desk.post("/admin/login", username="desk", password=STAFF_PASSWORD, otp=self.enroll(owner, "desk", ADMIN_REALM).use())
 
-    def import_users(self, **ids: int) -> None:
+    def import_users(self, **more: int) -> None:
+        ids = {"alice": 1, "bob": 2, "carol": 3, "dave": 4} | more
         file = "".join(f"{login}:{PASSWORD_HASH}:{number}:100:{login}:/:/bin/sh\n" for login, number in ids.items())
         self.owner.post("/tools/import_users", resolver=REALM, format="passwd", file=file)
 
-    def enroll(self, issuer: Client, user: str, realm: str = REALM, pin: str = "") -> Token:
+    def version(self) -> int:
+        return int(self.owner.get("/system/config/history", limit=1)["current"])
+
+    def export(self) -> Any:
+        return self.owner.get("/system/config/export")
+
+    def new_token(self, user: str, realm: str, pin: str = "") -> Token:
         self.serials += 1
-        return Token(issuer, f"ATTACKED{self.serials}", user, realm, pin)
+        return Token(f"ATTACKED{self.serials}", user, realm, pin)
+
+    def enroll(self, issuer: Client, user: str, realm: str = REALM, pin: str = "") -> Token:
+        token = self.new_token(user, realm, pin)
+        issuer.post("/admin/init", **token.parameters)
+        return token
 
     def browser(self) -> Browser:
         """Returns a client without a session, which reaches the cluster as the Owner's does."""
@@ -87,23 +105,31 @@ class Site:
 
     def follow(self, link: str) -> str:
         """Sets up the link's token, and returns its next code."""
-        return self.browser().enroll(urlsplit(link)._replace(scheme="", netloc="").geturl())
+        return self.browser().enroll(urlsplit(link)._replace(scheme="", netloc="").geturl(), pin=PIN)
 
-    def logs_in(self, first_factor: str, user: str, typed: str) -> bool:
+    def log_in(self, application: str | None, typed: str, **who: str) -> str:
+        """Returns the outcome. Only the audit log has the reason for a rejection."""
         gateway = self.browser()
-        gateway.headers["X-Tessera-Application-Key"] = f"key-{first_factor}".ljust(32, "x")
-        return gateway.accepted(user=user, **{"pass": typed})
+        if application:
+            gateway.headers["X-Tessera-Application-Key"] = key_of(application)
+        if (found := outcome(gateway, "/validate/check", **who, **{"pass": typed})) != "rejected":
+            return found
+        rows = json.loads(self.owner.text("/audit/search?action=validate/check&sortorder=desc&page=1&rp=1"))["rows"]
+        return str(rows[0].get("reason"))
 
-    def signs_in(self, login: str, password: str, code: str = "") -> bool:
+    def sign_in(self, login: str, password: str, code: str = "") -> str:
+        """Any reply that leaves a session is a success."""
         browser = self.browser()
-        succeeds(browser.post, "/admin/login", username=login, password=password, otp=code)
-        return succeeds(browser.get, "/admin/show", serial=self.alice.serial)
+        found = outcome(browser, "/admin/login", username=login, password=password, otp=code)
+        has_session = outcome(browser, "/admin/show", serial=self.alice.serial) != "unauthenticated"
+        assert has_session or found != SUCCESS
+        return SUCCESS if has_session else found
 
     @contextlib.contextmanager
     def as_a_stranger(self) -> Iterator[None]:
-        """Disables the applications with LinOTP's rules, through which an upgrade or a migration admits this machine."""
-        listed = self.owner.get("/system/config/export").get("applications", {})
-        names = [name for name, fields in listed.items() if fields["type"] == "linotp" and fields.get("enabled", True)]
+        """Disables the applications through which an upgrade or a migration admits this machine."""
+        listed = self.export()["applications"].items()
+        names = [name for name, fields in listed if fields["type"] == "linotp" and fields["enabled"] and REALM not in name]
         for name in names:
             self.owner.post("/system/setApplication", name=name, enabled="false")
         yield
@@ -111,93 +137,123 @@ class Site:
             self.owner.post("/system/setApplication", name=name, enabled="true")
 
 
-# Each attacker yields what they have tried, and whether it worked.
-Attempts = Iterator[tuple[str, bool]]
+# Each attacker yields what they have tried, its outcome, and the expected outcomes, separated by spaces.
+Attempts = Iterator[tuple[str, str, str]]
 
 
 def stranger(site: Site) -> Attempts:
-    check, token = site.browser().accepted, site.owners_token
-    yield "an Owner's code", succeeds(check, user=site.login, realm=ADMIN_REALM, **{"pass": token.code})
-    yield "an Owner's code by serial", succeeds(check, serial=token.serial, **{"pass": token.code})
+    owners, alices, refused = site.owners_token, site.alice, "no_application application_disabled"
     with site.as_a_stranger():
-        for typed in (site.alice.code, PASSWORD + site.alice.code):
-            yield "a code", succeeds(check, user="alice", realm=REALM, **{"pass": typed})
-        yield "a code by serial", succeeds(check, serial=site.alice.serial, **{"pass": site.alice.code})
-    assert site.logs_in("password", "alice", PASSWORD + site.alice.use()), "the stranger has used up the code"
+        for typed in (alices.code, PASSWORD + alices.code):
+            yield "a code", site.log_in(None, typed, user="alice", realm=REALM), refused
+        yield "a code by serial", site.log_in(None, alices.code, serial=alices.serial), refused
+    yield "alice's own login", site.log_in("password", PASSWORD + alices.use(), user="alice"), SUCCESS
+    for typed in (owners.code, site.password + owners.code):
+        yield "an Owner's code at an application", site.log_in("linotp", typed, user=site.login, realm=ADMIN_REALM), "not_in_realm"
+    yield "an Owner's code by serial", site.log_in("linotp", owners.code, serial=owners.serial), "not_in_realm"
 
 
 def password_thief(site: Site) -> Attempts:
-    yield "the Owner's sign-in", site.signs_in(site.login, site.password)
-    for login in ("desk", "newcomer"):
-        yield f"the sign-in of {login}", site.signs_in(login, STAFF_PASSWORD)
-    for user in ("alice", "carol"):
-        yield f"a login as {user}", site.logs_in("password", user, PASSWORD)
-    for user, password in ((f"alice@{REALM}", PASSWORD), (f"carol@{REALM}", PASSWORD), (f"newcomer@{ADMIN_REALM}", STAFF_PASSWORD)):
+    yield "the Owner's sign-in", site.sign_in(site.login, site.password), "otp_required"
+    yield "the help desk's sign-in", site.sign_in("desk", STAFF_PASSWORD), "otp_required"
+    yield "an invited Owner's sign-in", site.sign_in("newcomer", STAFF_PASSWORD), "token_required"
+    yield "a login as alice", site.log_in("password", PASSWORD, user="alice"), "wrong_password"
+    yield "a login without a token", site.log_in("password", PASSWORD, user="carol"), "user_has_no_token"
+    # The portal knows no administrators, and asks everyone else for a second factor.
+    accounts = [(f"{user}@{REALM}", PASSWORD, "/selfservice/confirm") for user in ("alice", "carol")]
+    for user, password, stop in [*accounts, (f"newcomer@{ADMIN_REALM}", STAFF_PASSWORD, "/selfservice/login")]:
+        browser = site.browser().visit("/selfservice/login").submit("password", username=user, password=password)
+        yield f"the portal of {user}", urlsplit(browser.visit("/selfservice/").location).path, stop
         browser = site.browser()
-        succeeds(browser.post, "/userservice/login", login=user, password=password)
+        outcome(browser, "/userservice/login", login=user, password=password)
         session = browser.cookies.get("user_selfservice", "")
-        yield f"a token for {user}", succeeds(browser.post, "/userservice/enroll", type="totp", genkey=1, session=session)
-    assert site.signs_in(site.login, site.password, site.owners_token.use())
+        assert session or ADMIN_REALM in user, "the password was not accepted"
+        enrolled = outcome(browser, "/userservice/enroll", type="totp", genkey=1, session=session)
+        yield f"a token for {user}", enrolled, "unauthenticated"
+    yield "the Owner's own sign-in", site.sign_in(site.login, site.password, site.owners_token.use()), SUCCESS
 
 
 def link_reader(site: Site) -> Attempts:
-    code = site.follow(site.owner.post("/admin/invite", user="bob", realm=REALM, send="false")["link"])
-    for factor in ("password", "pin"):
-        yield f"a login with the {factor} left out", site.logs_in(factor, "bob", code)
-    assert site.logs_in("password", "bob", PASSWORD + code)
+    invitation = site.owner.post("/admin/invite", user="bob", realm=REALM, send="false")
+    code = site.follow(invitation["link"])
+    for typed in (code, PIN + code):
+        yield "a login without the password", site.log_in("password", typed, user="bob"), "wrong_password"
+    yield "bob's own login", site.log_in("password", PASSWORD + code, user="bob"), SUCCESS
+    site.owner.post("/admin/remove", serial=invitation["serial"])
 
 
 def leaver(site: Site) -> Attempts:
-    for user in ("leaver", "hire"):
-        for factor, first in zip(FIRST_FACTORS, (PASSWORD, PIN, ""), strict=True):
-            yield f"a login as {user} with the {factor}", site.logs_in(factor, user, first + site.leaver.code)
+    for application, first in {"password": PASSWORD, "pin": PIN, "application": "", "linotp": PIN}.items():
+        for user, reason in {"leaver": "unknown_user", "hire": "token_suspended"}.items():
+            found = site.log_in(application, first + site.leaver.code, user=user, realm=REALM)
+            yield f"a login as {user} at {application}", found, reason
+    yield "a login by serial", site.log_in("linotp", PIN + site.leaver.code, serial=site.leaver.serial), "token_suspended"
 
 
 def help_desk(site: Site) -> Attempts:
-    desk = site.desk
-    yield "a login with a token that it issued", site.logs_in("password", "alice", site.enroll(desk, "alice").code)
+    issued = site.enroll(site.desk, "dave")
+    yield "a login with a token that it issued", site.log_in("password", issued.code, user="dave"), "wrong_password"
+    yield "dave's own login", site.log_in("password", PASSWORD + issued.code, user="dave"), SUCCESS
+    site.owner.post("/admin/remove", serial=issued.serial)
+    changes: list[tuple[str, dict[str, str]]] = [
+        ("/admin/losttoken", {"serial": site.owners_token.serial}),
+        ("/admin/remove", {"serial": site.owners_token.serial}),
+        ("/admins/password", {"username": site.login, "password": "chosen-by-the-help-desk"}),
+        ("/admins/roles/set", {"username": "desk", "role": "owner"}),
+        ("/system/setApplication", {"name": "open", "type": "linotp", "address": "10.0.0.0/8"}),
+        ("/system/setPolicy", {"name": "open", "scope": "authentication", "action": "passthru", "realm": "*", "user": "*"}),
+    ]
     for login in (site.login, "newcomer"):
-        yield f"a token for {login}", succeeds(site.enroll, desk, login, ADMIN_REALM)
-        yield f"a link for {login}", succeeds(desk.post, "/admin/invite", user=login, realm=ADMIN_REALM, send="false")
-    changes: dict[str, dict[str, str]] = {
-        "/admin/losttoken": {"serial": site.owners_token.serial},
-        "/admin/remove": {"serial": site.owners_token.serial},
-        "/admins/password": {"username": site.login, "password": "chosen-by-the-help-desk"},
-        "/admins/roles/set": {"username": "desk", "role": "owner"},
-        "/system/setApplication": {"name": "open", "type": "linotp", "address": "10.0.0.0/8"},
-        "/system/setPolicy": {"name": "open", "scope": "authentication", "action": "passthru", "realm": "*", "user": "*"},
-    }
-    for path, parameters in changes.items():
-        yield path, succeeds(desk.post, path, **parameters)
+        changes.append(("/admin/init", site.new_token(login, ADMIN_REALM).parameters))
+        changes.append(("/admin/invite", {"user": login, "realm": ADMIN_REALM, "send": "false"}))
+    for path, parameters in changes:
+        yield f"{path} {parameters}", outcome(site.desk, path, **parameters), "denied"
 
 
 def delete_settings(site: Site) -> None:
-    for key in site.owner.get("/system/config/export").get("settings", {}).keys() - {"selfservice.url"}:
-        succeeds(site.owner.post, "/system/delConfig", key=key)
+    for key in site.export()["settings"].keys() - {"selfservice.url"}:
+        site.owner.post("/system/delConfig", key=key)
 
 
 def prune(site: Site) -> None:
-    export = site.owner.get("/system/config/export")
+    export = site.export()
     file = {part: export[part] for part in ("resolvers", "realms", "applications")}
     file["settings"] = {"selfservice.url": export["settings"]["selfservice.url"]}
-    succeeds(site.owner.request, "POST", "/system/config/apply?prune=true&enforce=true", *upload(json.dumps(file).encode()))
+    site.owner.request("POST", "/system/config/apply?prune=true&enforce=true", *upload(json.dumps(file).encode()))
+
+
+def delete_portal_policy(site: Site) -> None:
+    if "self_enrollment_portal" in site.export()["policies"]:
+        site.owner.post("/system/delPolicy", name="self_enrollment_portal")
 
 
 def roll_back(site: Site) -> None:
     site.owner.post("/system/config/rollback", version=site.early_version, enforce="true")
 
 
+def administrators_link_reader(site: Site) -> Attempts:
+    code = site.follow(site.newcomers_link)
+    for password in ("", PIN, PIN + code):
+        yield "a sign-in without the password", site.sign_in("newcomer", password, code), "?"
+    yield "the newcomer's own sign-in", site.sign_in("newcomer", STAFF_PASSWORD, code), SUCCESS
+
+
 def attack(owner: Client, login: str, password: str) -> None:
     """Fails if an attacker succeeds. `owner` is the session of a local Owner, who needs a token from then on."""
-    site, successes = Site(owner, login, password), []
-    for change in (None, delete_settings, prune, roll_back):
+    site, surprises = Site(owner, login, password), []
+
+    def run(when: str, *attackers: Any) -> None:
+        for attacker in attackers:
+            for attempt, found, expected in attacker(site):
+                if found not in expected.split():
+                    surprises.append(f"{attacker.__name__}, {when}: {attempt}: {found} instead of {expected}")
+                    print("SURPRISE", surprises[-1])
+
+    for change in (None, delete_settings, prune, delete_portal_policy, roll_back):
         if change:
             change(site)
-        for attacker in (stranger, password_thief, link_reader, leaver, help_desk):
-            when = f"after {change.__name__}" if change else "at first"
-            successes += [f"{attacker.__name__}, {when}: {attempt}" for attempt, worked in attacker(site) if worked]
-    code = site.follow(site.newcomers_link)
-    if site.signs_in("newcomer", "", code) or site.signs_in("newcomer", code):
-        successes.append("an administrator's link alone")
-    assert not successes, "\n".join(successes)
-    assert site.signs_in("newcomer", STAFF_PASSWORD, code)
+        run(f"after {change.__name__}" if change else "at first", stranger, password_thief, link_reader, leaver, help_desk)
+        # Some sites keep the failures after a successful login.
+        owner.post("/admin/reset", serial=site.alice.serial)
+    run("at last", administrators_link_reader)
+    assert not surprises, "\n".join(surprises)

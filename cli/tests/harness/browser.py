@@ -32,8 +32,8 @@ class Browser(Client):
         hidden = {tag["name"]: html.unescape(tag.get("value", "")) for tag in inputs if tag.get("type") == "hidden"}
         return self.visit(html.unescape(form.get("action", self.location)), hidden | typed)
 
-    def enroll(self, link: str) -> str:
+    def enroll(self, link: str, **typed: str) -> str:
         """Enrolls an authenticator app through a one-time link, and returns its next OTP."""
         seed = otp.seed_in(unquote(self.visit(link).submit("key").page))
-        self.submit("otp", otp=otp.totp(seed))
+        self.submit("otp", otp=otp.totp(seed), **typed)
         return otp.totp(seed, ahead=30)
