@@ -1,6 +1,7 @@
 """Data stored by released versions is still complete and usable. released/README.md lists the changes that are allowed."""
 
 import itertools
+import json
 
 import pytest
 
@@ -27,6 +28,8 @@ BACKUPS = {
 NOT_IN_BACKUPS = {"audit trail", "reports", "nodes"}
 # A restore moves their counters to the present.
 TIME_BASED = ["token TOTP", "token TOTP-256", "token DRIFT", "token MOTP"]
+# A restore forgets the first OTP of its resynchronization.
+HALF_RESYNCED = "token HALF-RESYNCED"
 
 
 class DataSet:
@@ -48,6 +51,9 @@ class DataSet:
         expected["API keys"] = {name: key | {"invalidated": True} for name, key in expected["API keys"].items()}
         for section in TIME_BASED:
             expected[section] = {name: value for name, value in expected[section].items() if name != "LinOtp.Count"}
+        info = json.loads(expected[HALF_RESYNCED]["LinOtp.TokenInfo"])
+        del info["otp1c"], info["dueDate"]
+        expected[HALF_RESYNCED] = expected[HALF_RESYNCED] | {"LinOtp.TokenInfo": json.dumps(info)}
         logins = [one.after_restore() for one in self.logins]
         return archive.restored_cluster(self.backup(source), self.cluster_key, RADIUS_PORT), expected, logins
 

@@ -41,7 +41,9 @@ class Login:
         return not self.accepted or self.way in ("said", "sent")
 
     def after_restore(self) -> "Login":
-        """Returns the login for a restored backup, in which the current time step is used up."""
+        """Returns the login for a restored backup, in which the current time step is used up and no resynchronization is pending."""
+        if self.who.get("serial") == "HALF-RESYNCED":
+            return dataclasses.replace(self, accepted=False)
         arguments = self.arguments
         if self.way in ("totp", "motp") and "at" not in arguments:
             arguments = arguments | {"ahead": arguments.get("ahead", 0) + arguments.get("step", 30)}
