@@ -6,7 +6,7 @@ import { after, test } from "node:test";
 import { Administrator } from "./harness/administrator.js";
 import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { radiusLogin, sshHost } from "./harness/clients.js";
-import { Cluster } from "./harness/cluster.js";
+import { CLIENT, Cluster } from "./harness/cluster.js";
 import { codeAt, seedOf } from "./harness/code.js";
 import { startRealm } from "./harness/directory.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
@@ -203,11 +203,11 @@ test("a rejected caller is listed, and the form admits it under LinOTP's rules",
   }
   assert.equal(await logIn(), false);
   await open("");
-  await admin.expectText("--type linotp --address 127.0.0.1");
+  await admin.expectText(`--type linotp --address ${CLIENT}`);
   await admin.press("New application");
   await admin.fill("Name", "plugins");
   await choose("Type", "LinOTP or privacyIDEA client");
-  await admin.fill("Addresses", "127.0.0.1");
+  await admin.fill("Addresses", CLIENT);
   await checkPage("application-linotp-form");
   await admin.press("Save");
   await admin.expectText("plugins saved");

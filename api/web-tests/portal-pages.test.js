@@ -6,7 +6,7 @@ import { after, describe, test } from "node:test";
 
 import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
-import { codeNow } from "./harness/code.js";
+import { nextCode } from "./harness/code.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
 import { Fixtures, PIN, REALM } from "./harness/fixtures.js";
 import { ANY_SIZE } from "./harness/size.js";
@@ -49,7 +49,7 @@ async function walk(user, login, number, checkPage) {
   await waitAndCheck("login", /Sign-in failed|Anmeldung ist fehlgeschlagen/);
   await user.signIn(login);
   await waitAndCheck("confirm", /Password accepted|Passwort stimmt/);
-  await user.enterCode(codeNow(seed));
+  await user.enterCode(nextCode(seed));
   await waitAndCheck("home", "Tablet");
   for (const name of ["lost", "moved", "refused", "pin", "history", "help", "ready"]) await openAndCheck(name);
   await openAndCheck("token", `/selfservice/tokens/${serial}`);
@@ -69,7 +69,7 @@ async function walk(user, login, number, checkPage) {
   await user.page.goto(`${user.site}/auth/index3`);
   await user.fill(/Username|Benutzername/, login);
   await user.fill("PIN", PIN);
-  await user.fill("Code", codeNow(seed, 1));
+  await user.fill("Code", nextCode(seed));
   await user.press("(Check|Prüfen)");
   await waitAndCheck("auth", /Login successful|Anmeldung erfolgreich/);
 }

@@ -8,7 +8,7 @@ import { after, before, describe, test } from "node:test";
 import { Balancer } from "./harness/balancer.js";
 import { openBrowser, openPage, plugInKey, createContext } from "./harness/browser.js";
 import { ADMINISTRATOR, Cluster, TIMEOUT_MS } from "./harness/cluster.js";
-import { codeNow } from "./harness/code.js";
+import { codeNow, nextCode } from "./harness/code.js";
 import { startMailbox } from "./harness/mailbox.js";
 import { Fixtures, PASSWORD, PIN, REALM } from "./harness/fixtures.js";
 import { pairPhone } from "./harness/phone.js";
@@ -23,7 +23,7 @@ const column = async (login, name) => (await fixtures.tokensOf(login)).map((toke
 /** Asserts that the user has exactly one token and that it has this seed. */
 async function assertOnlyToken(login, seed, pin = PIN) {
   assert.deepEqual(await column(login, "Isactive"), [true]);
-  assert.equal(await fixtures.logIn(login, pin + codeNow(seed, 1)), true);
+  assert.equal(await fixtures.logIn(login, pin + nextCode(seed)), true);
 }
 
 async function addPasskey(user, midway) {
@@ -65,7 +65,7 @@ const TASKS = [
       await user.signIn(login);
       await user.expectText("Password accepted");
       await midway();
-      const code = codeNow(seed, 1);
+      const code = nextCode(seed);
       await user.enterCode(code);
       await user.expectText("You have one sign-in method");
       assert.equal(await fixtures.logIn(login, PIN + code), false, "the code must not be reusable");
@@ -92,7 +92,7 @@ const TASKS = [
       await midway();
       await user.press("Disable:");
       await user.expectText("No one can sign in with this method");
-      assert.equal(await fixtures.logIn(login, PIN + codeNow(seed, 1)), false);
+      assert.equal(await fixtures.logIn(login, PIN + nextCode(seed)), false);
       await mailbox.waitForMatch(login, /A login method was blocked/);
       assert.equal(mailbox.messagesTo(login).filter((mail) => mail.includes("was blocked")).length, 1);
     },
@@ -118,7 +118,7 @@ const TASKS = [
     async run(user, { seed, midway }) {
       await user.press("Test:");
       await midway();
-      await user.enterCode(codeNow(seed, 1));
+      await user.enterCode(nextCode(seed));
       await user.expectText("Test successful");
     },
   },
@@ -260,10 +260,8 @@ const RARER_TASKS = [
     name: "a password alone does not allow enrolling a replacement", isNew: true,
     async run(user, { login, midway }) {
       const old = await fixtures.enroll("totp", "TOTP0000AAAA", login);
-      // `mfa_login` cannot vary by user, but the other tasks are paused.
-      await cluster.call("/system/delPolicy", { name: "mfa" });
+      await fixtures.setPolicy("password", "selfservice", `${RIGHTS}, mfa_login=false`, login);
       await user.signInDirectly(login);
-      await fixtures.setPolicy("mfa", "selfservice", "mfa_login");
       await user.press("I have a new phone");
       await user.expectText("This change requires your second factor");
       await midway();
@@ -315,8 +313,7 @@ await fixtures.createRealm(60);
 const balancer = await Balancer.start(cluster.nodes);
 const mailbox = await startMailbox(cluster);
 // Tasks pause midway until all others get there, so second factors and challenges need a long lifetime.
-await fixtures.setPolicy("portal", "selfservice", `${RIGHTS}, mfa_passOnNoToken, fresh_factor=1h`);
-await fixtures.setPolicy("mfa", "selfservice", "mfa_login");
+await fixtures.setPolicy("portal", "selfservice", `${RIGHTS}, fresh_factor=1h`);
 await cluster.call("/system/setConfig", { DefaultChallengeValidityTime: 3600, EmailChallengeValidityTime: 3600 });
 await fixtures.setPolicy("passkeys", "enrollment", "fido2_rp_id=localhost, push_app=privacyidea");
 await fixtures.setPolicy("phones", "authentication", `pushtoken_pairing_callback_url=${balancer.address}/ttype/push`);
@@ -340,7 +337,7 @@ async function perform(task, { user, errors, key }, midway = () => {}) {
   let seed;
   if (!task.isNew) {
     seed = await fixtures.enroll("totp", `TOTP00000${login.slice(3)}`, login);
-    await user.signInDirectly(login, codeNow(seed));
+    await user.signInDirectly(login, nextCode(seed));
   }
   user.clicks = 0;
   await task.run(user, { login, seed, midway, key });

@@ -7,7 +7,7 @@ import { Administrator } from "./harness/administrator.js";
 import { Balancer } from "./harness/balancer.js";
 import { createContext, openBrowser, openPage } from "./harness/browser.js";
 import { ADMINISTRATOR, Cluster, waitUntil } from "./harness/cluster.js";
-import { codeNow } from "./harness/code.js";
+import { nextCode } from "./harness/code.js";
 import { ACCOUNT, BASE, startLdapServer } from "./harness/directory.js";
 import { startMailServer } from "./harness/mailbox.js";
 import { IS_FULL_SIZE } from "./harness/size.js";
@@ -152,7 +152,7 @@ async function enrollThreeUsers() {
     await user.press("Get started");
     const seed = await user.setUpPhone();
     await user.expectText("You are all set");
-    assert.equal(await cluster.call("/validate/check", { user: login, pass: codeNow(seed, 1) }, anyNode), true);
+    assert.equal(await cluster.call("/validate/check", { user: login, pass: nextCode(seed) }, anyNode), true);
     await page.goto(link);
     await user.expectText("This link is no longer valid");
   }

@@ -7,7 +7,7 @@ import { after, afterEach, test } from "node:test";
 
 import { openBrowser, openPage, plugInKey, createContext } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
-import { codeNow, fromBase32, seedOf } from "./harness/code.js";
+import { codeNow, fromBase32, nextCode, seedOf } from "./harness/code.js";
 import { startRealm } from "./harness/directory.js";
 import { PIN, REALM } from "./harness/fixtures.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
@@ -135,13 +135,13 @@ test("an Owner signs in with a passkey, which needs the password once", async ()
 test("the administrators' pages ask for the PIN that they need", async () => {
   const seed = seedOf("OWNER", 20);
   await cluster.call("/admin/init", { type: "totp", pin: PIN, otpkey: seed.toString("hex"), user: OWNER.login, realm: "linotp_admins" });
-  for (const [number, device] of DEVICES.entries()) {
+  for (const device of DEVICES) {
     const owner = await Visitor.open({ device });
     await owner.page.goto(`${site}/manage/audit`);
     await owner.check("admin", /Use my passkey|Passkey verwenden/);
     await owner.enterPassword("/manage/audit", OWNER.login, OWNER.password);
     await owner.check("admin-code", /PIN and code|PIN und Code/);
-    await owner.fill(/^PIN/, PIN + codeNow(seed, number));
+    await owner.fill(/^PIN/, PIN + nextCode(seed));
     await owner.page.keyboard.press("Enter");
     await owner.page.waitForURL(`${site}/manage/audit`);
   }

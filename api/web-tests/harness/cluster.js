@@ -20,7 +20,7 @@ export const TIMEOUT_MS = 120_000;
 const COMMIT_TIMEOUT_MS = "20000";
 
 /** The client address that appears in the audit log. */
-const CLIENT = "10.4.2.17";
+export const CLIENT = "10.4.2.17";
 
 export const ADMINISTRATOR = { login: "admin", password: "geheim123" };
 

@@ -24,6 +24,20 @@ export function codeNow(seed, steps = 0) {
   return codeAt(seed, Math.floor(Date.now() / STEP) + steps);
 }
 
+/** The last time step that `nextCode` has used for each seed. */
+const usedSteps = new Map();
+
+/**
+ * Returns the current TOTP code, or the first unused one after it. Always adding a step would be rejected now and then: a code
+ * that arrives just after its step has ended teaches the server a slow clock, and it accepts only one step around that.
+ */
+export function nextCode(seed) {
+  const key = seed.toString("hex");
+  const step = Math.max(Math.floor(Date.now() / STEP), (usedSteps.get(key) ?? 0) + 1);
+  usedSteps.set(key, step);
+  return codeAt(seed, step);
+}
+
 /** Decodes a seed as it is displayed for manual entry. */
 export function fromBase32(text) {
   const bits = [...text.replace(/[^A-Z2-7]/g, "")].map((letter) => BASE32.indexOf(letter).toString(2).padStart(5, "0"));

@@ -1,7 +1,7 @@
 // Simulates a portal user who finds controls by their visible labels.
 
 import { Administrator } from "./administrator.js";
-import { codeNow, fromBase32 } from "./code.js";
+import { fromBase32, nextCode } from "./code.js";
 import { PASSWORD } from "./fixtures.js";
 
 /** The self-service actions granted to test users. */
@@ -52,7 +52,7 @@ export class User extends Administrator {
   async setUpPhone(midway) {
     const seed = fromBase32(await this.scanQrCode());
     await midway?.();
-    await this.enterCode(codeNow(seed));
+    await this.enterCode(nextCode(seed));
     return seed;
   }
 }

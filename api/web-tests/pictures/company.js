@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 
 import { Cluster, waitUntil } from "../harness/cluster.js";
-import { codeAt, codeNow, seedOf } from "../harness/code.js";
+import { codeAt, seedOf } from "../harness/code.js";
 import { ACCOUNT, BASE, startLdapServer } from "../harness/directory.js";
 import { USERS } from "../harness/fixtures.js";
 import { startMailbox } from "../harness/mailbox.js";
@@ -46,6 +46,8 @@ export class Company {
   /** @param {{simulatesDay: boolean}} options */
   static async start({ simulatesDay }) {
     const company = new Company(await Cluster.start({ hasRadius: true }));
+    // The company has no clients of LinOTP.
+    await company.cluster.call("/system/delApplication", { name: "linotp" });
     await company.#nameNodes();
     await company.#connectDirectory();
     await company.#enrollUsers();
@@ -62,7 +64,7 @@ export class Company {
 
   /** @param {string} login */
   nextCode(login) {
-    if (!KEY_FOB_OWNERS.includes(login)) return codeNow(seedOf(login), Math.round(this.#clockOffsetMs / TIME_STEP_MS));
+    if (!KEY_FOB_OWNERS.includes(login)) return codeAt(seedOf(login), Math.floor((Date.now() + this.#clockOffsetMs) / TIME_STEP_MS));
     const counter = this.#counters.get(login) ?? 0;
     this.#counters.set(login, counter + 1);
     return codeAt(seedOf(login), counter);
