@@ -8,6 +8,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::impact::Impact;
 use crate::secret::{Secret, plain};
+use crate::transport::present;
 
 /// Changes to an [`Application`]. Fields set to `None` are left unchanged, and lists are replaced as a whole.
 #[derive(Debug, Clone, Default)]
@@ -127,7 +128,7 @@ impl Client {
             [&change.redirect_uris, &change.logout_uris].map(|list| list.as_ref().map(|list| list.join(" ")));
         let token_lifetime = change.token_lifetime.map(|seconds| seconds.to_string());
         let replies = change.replies.as_ref().map(|replies| replies.join("\n"));
-        let mut parameters = present([
+        let mut parameters = present(&[
             ("name", Some(name)),
             ("new", change.is_new.map(bool_param)),
             ("type", change.kind.as_deref()),
@@ -170,7 +171,7 @@ impl Client {
         name: &str,
         dry_run: bool,
     ) -> Result<RemovedApplication, ClientError> {
-        let parameters = present([("name", Some(name)), ("dry_run", dry_run.then_some("true"))]);
+        let parameters = present(&[("name", Some(name)), ("dry_run", dry_run.then_some("true"))]);
         self.slow_call(Method::POST, "/system/delApplication", &parameters).await?.into_value()
     }
 
@@ -180,18 +181,14 @@ impl Client {
         name: &str,
         key: Option<&Secret>,
     ) -> Result<NewApplicationKey, ClientError> {
-        let parameters = present([("name", Some(name)), ("secret", key.map(Secret::expose))]);
+        let parameters = present(&[("name", Some(name)), ("secret", key.map(Secret::expose))]);
         self.post("/system/setApplicationKey", &parameters).await?.into_value()
     }
 
     /// Revokes the key `id`, or else the older of two keys (`/system/delApplicationKey`). Returns the key's ID.
     pub async fn revoke_application_key(&self, name: &str, id: Option<&str>) -> Result<String, ClientError> {
-        let parameters = present([("name", Some(name)), ("id", id)]);
+        let parameters = present(&[("name", Some(name)), ("id", id)]);
         let RevokedKey { id } = self.post("/system/delApplicationKey", &parameters).await?.into_value()?;
         Ok(id)
     }
-}
-
-fn present<'a, const N: usize>(parameters: [(&'a str, Option<&'a str>); N]) -> Vec<(&'a str, &'a str)> {
-    parameters.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
 }
