@@ -44,14 +44,11 @@ pub fn checked<R>(params: &Params, request: R) -> Result<Checked<R>, Refusal> {
     Ok(Checked { request, is_strict: params.flag("strict")?.unwrap_or(false) })
 }
 
-/// Reads the parameters of `setPolicy`.
+/// Reads the fields of a policy, which `setPolicy` and its previews share.
 #[must_use]
 pub fn set_policy_request(params: &Params) -> SetPolicy {
     let [name, scope, action, realm, user, client, time, active] =
         ["name", "scope", "action", "realm", "user", "client", "time", "active"]
             .map(|name| params.text(name).map(str::to_owned));
-    let kept =
-        params.text("keep").unwrap_or_default().split(',').map(|field| field.trim().to_owned()).collect();
-    let enforce = params.text("enforce").is_some_and(|text| text.eq_ignore_ascii_case("true"));
-    SetPolicy { name, action, scope, realm, user, client, time, active, enforce, kept }
+    SetPolicy { name, action, scope, realm, user, client, time, active, ..SetPolicy::default() }
 }

@@ -9,8 +9,12 @@ use crate::policies::{OTPS, SEED, USERS};
 use crate::support::{TIMEOUT_ARG, stderr, stdout, tessera};
 
 const MANUAL: &str = include_str!("../../../docs/guides/config-file.md");
-/// TOML cannot express null.
-const PROVIDER: &str = r#"
+/// The provider's `config` is JSON, because TOML cannot express null. The application admits `tessera token check`.
+const ADDITIONS: &str = r#"
+[applications.linotp]
+type = "linotp"
+addresses = ["127.0.0.1"]
+
 [email_providers.mail]
 class = "linotp.provider.emailprovider.SMTPEmailProvider"
 config = '{"SMTP_SERVER": "localhost", "SMTP_USER": null}'
@@ -36,7 +40,7 @@ fn a_file_is_applied_exported_and_rolled_back() {
     let error = apply("--prune", secret).unwrap_err();
     assert!(error.contains("line 2") && !error.contains("hush"), "{error}");
     let example = MANUAL.split("```").find_map(|block| block.strip_prefix("toml")).unwrap();
-    write(&path, [example, PROVIDER].concat()).unwrap();
+    write(&path, [example, ADDITIONS].concat()).unwrap();
     assert!(apply("--prune", secret).unwrap_err().contains("resolvers.staff.content: failed to read"));
     write(temp.path().join("users"), USERS).unwrap();
     assert!(apply("--prune", "").unwrap_err().contains("VPN_SECRET is empty"));

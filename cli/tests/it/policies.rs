@@ -398,3 +398,12 @@ async fn upstream_servers_check_forwarded_logins_and_remote_tokens() {
     env.cluster.stop();
     second.cluster.stop();
 }
+
+#[test]
+fn a_policy_that_takes_away_the_callers_permissions_is_announced() {
+    let temp = tempfile::tempdir().unwrap();
+    let cluster = DevCluster::start(temp.path(), "cluster", 1);
+    let set = "policy set readers --scope audit --action view --owner someone-else";
+    let warning = stderr(&cluster.output(&set.split(' ').collect::<Vec<_>>()));
+    assert!(warning.contains("you would lose these permissions: audit (view)"), "{warning}");
+}

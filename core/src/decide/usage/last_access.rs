@@ -8,6 +8,7 @@ use crate::time::{DateTime, UnixMillis};
 /// Returns the access time to record, if any.
 ///
 /// The setting is a boolean or a strftime format. With a format, only the parts of the time that appear in it are kept.
+/// Nothing is recorded if the format does not include the year.
 #[must_use]
 pub(crate) fn access_time_to_record(settings: &Settings, now: UnixMillis) -> Option<UnixMillis> {
     match settings.last_access() {
@@ -162,8 +163,14 @@ mod tests {
 
     #[test]
     fn an_invalid_format_counts_as_the_default() {
-        for format in ["%Y-%Q", "%Y-%", "%H:%M", "yesterday"] {
+        for format in ["%Y-%Q", "yesterday"] {
             check(format, Some(1_795_293_016));
         }
+    }
+
+    #[test]
+    fn a_format_that_gives_no_date_records_nothing() {
+        check("%Y-%", None);
+        check("%H:%M", None);
     }
 }

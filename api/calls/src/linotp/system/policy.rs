@@ -22,7 +22,7 @@ use tessera_api_ops::impact::{self, ImpactReply};
 use tessera_api_ops::login_outcome::ExpectedLogin;
 use tessera_core::decide::system::policy::{
     CheckPolicy, DelPolicy, ExplainLogins, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy,
-    ImportedPolicies, ListPolicies, PolicyCheckResult, PreviewLostRights, SIGN_IN_WARNING, SortBy,
+    ImportedPolicies, ListPolicies, PolicyCheckResult, PreviewLostRights, SIGN_IN_WARNING, SetPolicy, SortBy,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::{AllowedValues, Definition};
@@ -143,7 +143,9 @@ pub(crate) const SET_POLICY: Doc = Doc::new(
 
 pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
-    let request = set_policy_request(params);
+    let kept = params.text("keep").unwrap_or_default().split(',').map(|field| field.trim().to_owned());
+    let request =
+        SetPolicy { kept: kept.collect(), enforce: is_forced(params), ..set_policy_request(params) };
     let [scope, action] = ["scope", "action"].map(|key| params.text(key).unwrap_or_default());
     let preview = PreviewLostRights { saved: Some(request.clone()), ..PreviewLostRights::default() };
     let lockout =
