@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use reqwest::Url;
 use reqwest::header::{DATE, HeaderMap, HeaderName, RETRY_AFTER};
-use tessera_core::configuration::transport::is_local;
+use tessera_core::local_host::is_local;
 
 pub(crate) use self::builder::{ProxyUrl, Route, client_builder};
 use crate::error::causes;

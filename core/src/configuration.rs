@@ -7,10 +7,10 @@
 //! and providers. Its history and its files are in [`crate::decide::config`].
 
 pub mod application;
+pub(crate) mod earlier_callers;
 pub mod fields;
 pub mod radius_client;
 pub mod subscription_file;
-pub mod transport;
 pub mod web_url;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,7 +32,6 @@ use crate::settings::protection::ProtectionSettings;
 use crate::state::StateRead;
 use crate::state::txn::Revision;
 use crate::time::time_zone::Zone;
-use crate::upgrade;
 use crate::user::{ApplicationName, ProviderName, RealmName, ResolverName, ResolverSpec, SinkName};
 
 /// Prefix of the entries that store realm aliases. The key ends with the alias, and the value is the realm.
@@ -173,7 +172,7 @@ impl Configuration {
         }
         configuration.policies =
             compiled_policies.unwrap_or_else(|| PolicySet::compile(policies).with_bindings(bindings));
-        let earlier_rule = upgrade::callers::earlier_rule(state, &configuration.settings);
+        let earlier_rule = earlier_callers::earlier_rule(state, &configuration.settings);
         configuration.admits_unknown_callers = earlier_rule == Some(true);
         configuration.imply_applications(earlier_rule != Some(false));
         configuration.realm_aliases = realm_aliases(&configuration.settings);

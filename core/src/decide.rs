@@ -98,7 +98,7 @@ pub fn decide_dyn(
     // These rules assume converted data.
     let result =
         result.and_then(|()| if meta.is_conversion { Ok(()) } else { follow_writes(&mut cx, meta.right) });
-    let reply = match result.and_then(|()| rolling_upgrade::check_writes(&cx.view)) {
+    let reply = match result.and_then(|()| rolling_upgrade::check_writes(&mut cx, meta.is_conversion)) {
         Ok(()) => {
             if let Some(audit) = preview {
                 cx.discard_changes();
@@ -145,6 +145,7 @@ fn follow_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(),
     rights::escalation::check_writes(cx, right)?;
     system::applications::consistency::check_writes(cx)?;
     rights::reach::check_widening(cx)?;
+    tokens::forward_targets::check_writes(cx)?;
 
     // These complete the written tokens.
     tokens::lost_device::unmark_enabled_tokens(cx);

@@ -20,6 +20,7 @@ pub mod context;
 pub mod decide;
 pub mod decision;
 pub mod import;
+pub mod local_host;
 pub mod message;
 pub mod policy;
 pub mod record;

@@ -25,6 +25,9 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 use crate::text::deserializers;
 
+/// Name of the cluster secret that signs session tokens.
+pub const SIGNING_KEY_NAME: &str = "jwt";
+
 /// A plaintext password, PIN or seed. It is zeroized on drop, never printed, and compared in constant time.
 #[derive(Clone, Default, Zeroize, ZeroizeOnDrop)]
 pub struct SecretText(String);

@@ -19,6 +19,7 @@ pub mod masking;
 mod notifications;
 pub mod organizations;
 pub mod protection;
+pub(crate) mod retired;
 mod spec;
 mod table;
 pub mod user_lookup;

@@ -16,7 +16,7 @@
 //! Suppose that it stores each user's language in a record of its own, which used to be a token's info.
 //!
 //! 1. The first change after a release raises [`FORMAT_LEVEL`] and empties both `is_new` methods in `record/level.rs`.
-//!    It deletes the gates that call [`is_level_current`] and `is_misread`, makes no conversion recur any longer, and moves
+//!    It deletes the gates that call [`is_level_current`], `is_misread` and `with_exception`, repeats no conversion any longer, and moves
 //!    [`AFTER_RISE`] to the end of [`BEFORE_SERVING`].
 //! 2. Append `Key::Language` and `Record::Language`, as [`crate::record`] describes, and declare the key as new:
 //!
@@ -45,7 +45,7 @@ pub mod admin_tokens;
 mod administrators;
 pub mod batch;
 pub mod callers;
-mod connections;
+pub mod connections;
 mod defaults;
 pub mod exact_ids;
 mod key_counters;
@@ -61,10 +61,10 @@ mod userservice;
 
 use self::batch::{Convert, Find};
 pub(crate) use self::defaults::is_misread;
-pub(crate) use self::switches::is_retired;
+use crate::configuration::earlier_callers;
 use crate::context::Context;
-use crate::decide::admins::session::SIGNING_KEY_NAME;
 use crate::record::{FORMAT_LEVEL, Key, Record};
+use crate::secret::SIGNING_KEY_NAME;
 use crate::state::{StateRead, is_level_current};
 
 /// In the order in which they run.
@@ -87,7 +87,7 @@ pub const BEFORE_SERVING: [Conversion; 13] = [
 /// The conversions whose results the previous release would misread.
 pub const AFTER_RISE: [Conversion; 3] = [
     // First, because the next one waits for databases.
-    Conversion::new(callers::NAME, Work::Callers),
+    Conversion::new(earlier_callers::CONVERSION, Work::Callers),
     Conversion::new("exact-ids", Work::ExactIds),
     // Last, because the others read the settings that it deletes.
     Conversion::records(switches::NAME, switches::find, switches::convert),
@@ -152,7 +152,7 @@ pub fn has_been_converted(state: &dyn StateRead) -> bool {
 pub(crate) fn skip_all(cx: &mut Context<'_>) {
     let is_current = cx.view.get(&Key::FormatLevel) == Some(Record::FormatLevel(FORMAT_LEVEL));
     let names = BEFORE_SERVING.iter().chain(&AFTER_RISE).map(|conversion| conversion.name);
-    progress::complete(cx, names.filter(|name| is_current || *name != callers::NAME));
+    progress::complete(cx, names.filter(|name| is_current || *name != earlier_callers::CONVERSION));
 }
 
 #[cfg(test)]

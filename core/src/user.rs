@@ -19,6 +19,9 @@ use self::group::KnownGroups;
 use self::user_input::to_nfc;
 use crate::time::UnixMillis;
 
+/// The realm whose members are administrators; it cannot be deleted.
+pub const ADMIN_REALM: &str = "linotp_admins";
+
 /// Defines string newtypes that are cheap to clone. Names of up to 23 bytes need no allocation, which matters because
 /// each login reads about thirty names in a three-node cluster.
 macro_rules! names {

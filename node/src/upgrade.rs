@@ -11,7 +11,7 @@ use tessera_core::record::PREVIOUS_LEVEL;
 use tessera_core::state::level_of;
 use tessera_core::upgrade::admin_tokens::{self, find_deferred};
 use tessera_core::upgrade::progress::RaiseLevel;
-use tessera_core::upgrade::{AFTER_RISE, BEFORE_SERVING, has_been_converted, is_pending};
+use tessera_core::upgrade::{AFTER_RISE, BEFORE_SERVING, connections, has_been_converted, is_pending};
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
@@ -102,13 +102,13 @@ async fn convert_before_serving(node: &Node, level: u32) -> Result<(), Failure> 
 
 /// A cluster that is below the previous level here has yet to be bootstrapped, which sets its level.
 async fn rise(node: &Node, level: u32) -> Result<(), Failure> {
-    if node.is_leader()
-        && level >= PREVIOUS_LEVEL
-        && let Some(supported) = node.store().available_format_upgrade().await
-    {
-        raise_level(node, level, supported).await?;
+    if level < PREVIOUS_LEVEL || !has_been_converted(&*node.store().view()) {
+        return Ok(());
     }
-    Ok(())
+    // In this order, the conversion sees the last write of the previous release.
+    let supported = if node.is_leader() { node.store().available_format_upgrade().await } else { None };
+    conversions::convert_records(node, "connections", connections::find, connections::convert_again).await?;
+    raise_level(node, level, supported.unwrap_or(level)).await
 }
 
 async fn raise_level(node: &Node, from: u32, to: u32) -> Result<(), Failure> {

@@ -154,7 +154,7 @@ impl ImpactReply {
 const fn effect_code(effect: Effect) -> &'static str {
     match effect {
         Effect::Rejected(_) => "rejected",
-        Effect::FewerFactors(_) | Effect::Unchecked => "fewer_factors",
+        Effect::FewerFactors(_) | Effect::Unchecked | Effect::FirstFactorDelegated => "fewer_factors",
         Effect::Admitted(_) => "admitted",
         Effect::Forwarded => "forwarded",
         Effect::OtherMethod => "other_method",

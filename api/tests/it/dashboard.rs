@@ -71,6 +71,7 @@ async fn every_node_counts_all_logins_in_the_viewers_realms() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_checklist_disappears_after_the_last_step() {
     let server = Server::start().await;
+    server.reject_unknown_callers().await;
     let admin = server.admin().await;
     assert!(card(&admin, "checklist").await.contains("0 of 8 done"));
     server.realm(&admin).await;
@@ -82,6 +83,7 @@ async fn the_checklist_disappears_after_the_last_step() {
         ("/system/setProvider", mail, 4),
         ("/system/setSelfEnrollment", "enabled=true", 5),
         ("/system/setRadiusClient", "name=vpn&address=192.0.2.1", 6),
+        ("/system/setApplication", "name=plugins&type=linotp&address=0.0.0.0/0", 6),
         ("/validate/check", "user=alice&pass=000000", 6),
         ("/validate/check", &format!("user=alice&pass={}", OTPS[0]), 7),
     ] {

@@ -81,6 +81,22 @@ async fn drafts_name_the_affected_people_and_store_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_rollback_that_ends_the_check_of_the_first_factor_must_be_enforced() {
+    let server = Server::start().await;
+    let admin = site_with_logins(&server).await;
+    let key = "k".repeat(32);
+    let wiki = format!("name=wiki&type=api&first_factor=application&secret={key}");
+    admin.post("/system/setApplication", &wiki).await.value();
+    let version = admin.get("/system/config/history").await.value()["current"].clone();
+    admin.post("/system/setApplication", "name=wiki&first_factor=pin").await.value();
+    let login = form_request("/validate/check").header("X-Tessera-Application-Key", key);
+    let login = login.body(Body::from(format!("user=anna&pass=1234{}", OTPS[1]))).unwrap();
+    assert_eq!(server.send_from(Ipv4Addr::LOCALHOST, login).await.value(), true);
+    let refusal = admin.post("/system/config/rollback", &format!("version={version}")).await.text();
+    assert!(refusal.contains("without Tessera checking a password or PIN"), "{refusal}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn logins_that_were_not_evaluated_are_never_reported_as_unchanged() {
     let server = Server::start().await;
     let admin = site_with_logins(&server).await;
@@ -137,6 +153,7 @@ async fn accounts_are_followed_across_names_and_realms() {
         .post("/system/config/apply", &format!("file={}", json!({ "resolvers": file["resolvers"] })))
         .await
         .value();
+    admin.post("/admin/unblock", "user=rob").await.value();
 
     let impact = preview(&admin, &format!("{POLICY}&scope=authorization&action=tokentype=totp")).await;
     assert_eq!(effects(&impact), "rejected rob unknown anna");

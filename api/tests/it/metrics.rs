@@ -191,10 +191,15 @@ async fn metrics_do_not_distinguish_failed_logins() {
         "user=bob&pass=1234000000",
         "user=eve&pass=1",
     ];
-    let first = metric_deltas(&server, logins[0]).await;
+    // A job of the new node may commit during one measurement. What a login causes shows in both.
+    let own_deltas = async |login| {
+        let all = [metric_deltas(&server, login).await, metric_deltas(&server, login).await];
+        all.into_iter().min_by_key(|deltas| deltas.get("tessera_raft_applied_index").cloned()).unwrap()
+    };
+    let first = own_deltas(logins[0]).await;
     assert!(!first.is_empty());
     for login in &logins[1..] {
-        assert_eq!(metric_deltas(&server, login).await, first, "{login}");
+        assert_eq!(own_deltas(login).await, first, "{login}");
     }
 }
 

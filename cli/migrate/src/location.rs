@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use sqlx::mysql::MySqlConnectOptions;
 use sqlx::postgres::PgConnectOptions;
 use tessera_client::Secret;
-use tessera_core::configuration::transport::is_local;
+use tessera_core::local_host::is_local;
 
 use crate::error::MigrationError;
 use crate::server_config::{ServerConfig, read_first_mib};

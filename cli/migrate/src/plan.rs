@@ -7,8 +7,9 @@ use serde_json::{Map, Value};
 use tessera_client::migration::{ForeignHash, ListedUsers, MigratedAdmin, MigratedOwner, MigratedToken};
 use tessera_client::{NewProvider, ProviderType, Secret};
 use tessera_core::configuration::fields::ignored_settings::ignored_settings;
+use tessera_core::configuration::fields::transport::{self, SQL_OPTIONS, SQL_UNVERIFIED};
 use tessera_core::configuration::fields::{Presence, by_key, resolver};
-use tessera_core::configuration::transport::{self, SQL_OPTIONS, SQL_UNVERIFIED};
+use tessera_core::local_host::is_local;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::{Channel, ResolverKind};
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, type_name};
@@ -259,7 +260,7 @@ impl Plan {
             return;
         }
         let radius_server = token.info.get("radius.server").and_then(Value::as_str);
-        if token.token_type == "radius" && radius_server.is_some_and(|server| !transport::is_local(server)) {
+        if token.token_type == "radius" && radius_server.is_some_and(|server| !is_local(server)) {
             token.info.insert(ALLOW_UNSIGNED.to_owned(), "1".into());
             entry.note(format!("unsigned RADIUS replies stay accepted ({ALLOW_UNSIGNED})"));
         }

@@ -59,6 +59,9 @@ pub(crate) struct Set {
     /// Resolver name or full specification; repeat the option for each resolver, in search order
     #[arg(long, required = true, value_name = "RESOLVER")]
     resolver: Vec<String>,
+    /// Take out a resolver even though a policy names it or tests its users' attributes
+    #[arg(long)]
+    enforce: bool,
     /// Show the impact on the last week's logins, but change nothing
     #[arg(long)]
     dry_run: bool,
@@ -104,6 +107,7 @@ impl Realm {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::List => list(client, format).await,
+            Self::Set(set) if set.enforce => set.run(client, format).await,
             Self::Set(set) => set.run(&client.strict(), format).await,
             Self::Alias(alias) => alias.run(client, format).await,
             Self::Delete(delete) => {

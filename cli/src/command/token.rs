@@ -107,9 +107,8 @@ pub(crate) enum Token {
     /// Disable a lost token and replace it with a temporary password, email or SMS token.
     ///
     /// The replacement is named `lost<serial>` and has the lost token's owner, realms and PIN. By default, its
-    /// password has ten letters and digits and is valid until the end of the tenth day (UTC). The policy actions
-    /// `lostTokenPWLen`, `lostTokenPWContents` and `lostTokenValid` change that. Running the command again generates
-    /// a new password.
+    /// password has ten letters and digits and is valid for one day and ten logins. The policy actions
+    /// `lostTokenPWLen` and `lostTokenPWContents` change its form. Running the command again generates a new password.
     #[command(
         after_help = "Examples:\n  tessera token lost OATH0001\n  tessera token lost OATH0001 --by sms"
     )]

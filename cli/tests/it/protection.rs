@@ -16,6 +16,7 @@ async fn an_attack_is_explained_and_its_block_and_lock_are_lifted() {
     run("realm set office --resolver files");
     run(&format!("token init --type hmac --serial H1 --otpkey {SEED} --owner hans"));
     run("token set H1 --fail-limit 1");
+    run("app set linotp --address 127.0.0.1 --address 203.0.113.66");
     run("config set protection.gateways 127.0.0.1");
     run("config set protection.spraying_users 2");
     let client = env.client().await;

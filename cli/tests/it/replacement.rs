@@ -108,7 +108,7 @@ fn changes_are_printed(shell: &Shell<'_>) {
     shell.json(&format!("sink add siem --to tcp://{} --enabled=false", closed.address));
     shell.json(&format!("admin add eve --new-password {SECRET} --role auditor --password-only"));
     shell.json("token init --type totp --serial T1");
-    assert_eq!(shell.expect(policy, 0, "add --owner 'alice'\npolicies.grace changed"), "policy grace set\n");
+    assert_eq!(shell.expect(policy, 0, "nothing changed"), "policy grace set\n");
     for (line, change) in [
         ("realm set Office --resolver files", "realms.office changed"),
         (&format!("policy import {policies}"), "- action = passOnNoToken\n  + action = passthru"),

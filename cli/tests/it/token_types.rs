@@ -260,6 +260,10 @@ async fn exercise_device(device: &mut Device, nodes: &[Client; 3]) {
     if serial == "E-FORWARD" {
         first.reset_tokens(&TokenSelector::serial("E-TARGET")).await.unwrap();
     }
+    if serial == "E-TOTP" {
+        // The device is now two steps ahead, which takes two OTPs in a row.
+        device.login_with_next_otp(first).await;
+    }
     assert!(device.login_with_next_otp(third).await, "{serial}: after the reset");
 }
 

@@ -8,8 +8,8 @@ use tessera_core::configuration::fields::ignored_settings::{CERTIFICATE_KEYS, PR
 use tessera_core::configuration::fields::number_format::format_number;
 use tessera_core::configuration::fields::provider::supported_fields;
 use tessera_core::configuration::fields::secret_masking::redact_response;
+use tessera_core::configuration::fields::transport::Encryption;
 use tessera_core::configuration::fields::{self, Field};
-use tessera_core::configuration::transport::Encryption;
 use tessera_core::decide::sealed_fields::provider_encryption_context;
 use tessera_core::message::ProviderRef;
 use tessera_core::message::phone_number::NumberError;

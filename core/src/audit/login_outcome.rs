@@ -93,6 +93,12 @@ impl LoginResult {
     }
 }
 
+/// Matches the rows with this detail, also of calls that only request a code.
+#[must_use]
+pub fn with_detail(detail: Detail) -> Filter {
+    Filter::matching(Column::ActionDetail, vec![Pattern::meaning(vec![detail])])
+}
+
 impl AuditAction {
     /// Returns the event type of a row that has this action and result.
     #[must_use]

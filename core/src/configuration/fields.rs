@@ -12,6 +12,9 @@ pub mod proxy;
 mod reference;
 pub mod resolver;
 pub mod secret_masking;
+pub mod transport;
+
+use serde_json::Value;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FieldType {
@@ -143,6 +146,16 @@ pub fn by_key(fields: &'static [Field], key: &str) -> Option<&'static Field> {
 #[must_use]
 pub fn by_role(fields: &'static [Field], role: Role) -> Option<&'static Field> {
     fields.iter().find(|field| field.role == Some(role))
+}
+
+/// Returns true if `config` has a non-empty value for `key`.
+#[must_use]
+pub fn is_set(config: &Value, key: &str) -> bool {
+    config.get(key).is_some_and(|value| !is_empty(value))
+}
+
+fn is_empty(value: &Value) -> bool {
+    value.is_null() || value.as_str().is_some_and(|text| text.trim().is_empty())
 }
 
 #[cfg(test)]

@@ -4,7 +4,6 @@ pub mod api_key;
 pub mod audit_access;
 mod common_passwords;
 pub mod end_all_sessions;
-pub mod invite;
 pub mod local_accounts;
 pub mod own_password;
 pub mod own_permissions;
@@ -13,3 +12,11 @@ pub mod roles;
 pub mod session;
 pub(crate) mod token_lockout;
 pub(crate) mod token_requirement;
+
+use crate::context::Context;
+use crate::resolver::resolver_name::ADMIN_REALM;
+
+fn set_audit_user(cx: &mut Context<'_>, login: &str) {
+    cx.audit.user = login.into();
+    cx.audit.realm = ADMIN_REALM.into();
+}

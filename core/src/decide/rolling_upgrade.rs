@@ -1,27 +1,38 @@
 //! Keeps new keys and records out of the log until every member can decode them, so that no rule needs a gate.
 
-use crate::context::view::View;
+use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::record::{FORMAT_LEVEL, Key, Record};
 use crate::state::txn::{Dependency, Expectation};
 use crate::state::{StateRead, is_level_current};
+use crate::upgrade::connections::with_exception;
 use crate::upgrade::is_misread;
 
 /// Also refuses a change after which members would disagree on a record's meaning.
-pub(super) fn check_writes(view: &View<'_>) -> Result<(), Stop> {
+pub(super) fn check_writes(cx: &mut Context<'_>, is_conversion: bool) -> Result<(), Stop> {
+    let view = &cx.view;
     let state = view.untracked_state();
     let becomes_misread = |key: &Key| is_misread(key, view.peek(key)) && !is_misread(key, state.stored(key));
     // A new cluster gets its level and its first records together.
     let is_current =
         is_level_current(state) || view.peek(&Key::FormatLevel) == Some(Record::FormatLevel(FORMAT_LEVEL));
-    if !is_current
-        && (view.written_keys().any(|key| key.is_new() || becomes_misread(key))
-            || view.pending_records().any(|(_, record)| record.is_new()))
+    if is_current {
+        return Ok(());
+    }
+    if view.written_keys().any(|key| key.is_new() || becomes_misread(key))
+        || view.pending_records().any(|(_, record)| record.is_new())
     {
         return Err(Refusal::UpgradePending(
             "this change has to wait until all nodes are upgraded".to_owned(),
         )
         .into());
+    }
+    for key in view.written_keys().filter(|_| !is_conversion).cloned().collect::<Vec<_>>() {
+        if with_exception(cx, &key)?.is_some() {
+            let problem = "until all nodes are upgraded, a connection to another machine must name its `sslmode`, \
+                           `START_TLS` or `allow_unsigned`, because their defaults differ";
+            return Err(Refusal::UpgradePending(problem.to_owned()).into());
+        }
     }
     Ok(())
 }

@@ -6,7 +6,8 @@
 pub mod application_users;
 pub mod group_list;
 pub mod invitations;
-pub(crate) mod job_store;
+pub mod invite_admin;
+mod job_store;
 pub mod method_check;
 mod realm_users;
 mod recipient;

@@ -1,5 +1,6 @@
 //! Storage helpers shared by many requests: settings, tokens, sessions, quotas and transaction ids.
 
+pub(crate) mod invitation_jobs;
 pub(crate) mod message_quota;
 pub(crate) mod secrets;
 pub(crate) mod session_check;

@@ -6,6 +6,7 @@ pub mod enroll;
 pub mod enrollment_link;
 pub(crate) mod enrollment_policies;
 pub mod find_by_otp;
+pub(crate) mod forward_targets;
 pub mod future_otps;
 pub mod get_owner;
 pub mod import;

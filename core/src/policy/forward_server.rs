@@ -9,7 +9,7 @@ use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 
 use super::action_syntax::{ActionParseError, RawValue, parse_items, quoted, split};
 use super::catalogue::authentication::FORWARD_SERVER;
-use crate::configuration::transport::needs_signed_replies;
+use crate::local_host::needs_signed_replies;
 use crate::secret::Sealed;
 use crate::secret::url_password::UrlParts;
 use crate::settings::parse_switch;

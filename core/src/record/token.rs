@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::secret::{PinHash, Sealed};
 use crate::time::UnixMillis;
-use crate::user::{Owner, RealmName};
+use crate::user::{ADMIN_REALM, Owner, RealmName};
 
 /// A token type. Variants are stored by position, so only append new ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

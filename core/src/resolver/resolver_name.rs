@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::record::{Parameter, ResolverKind, ResolverV1};
+pub use crate::user::ADMIN_REALM;
 use crate::user::{Owner, ResolverSpec};
 
 /// The resolver for local administrators. It is created on first startup and cannot be changed or deleted.
@@ -123,9 +124,6 @@ pub fn resolver_id(resolver: &ResolverRef) -> String {
         ResolverKind::Entra => format!("EntraIdResolver.IdResolver.{name}"),
     }
 }
-
-/// The realm whose members are administrators; it cannot be deleted.
-pub const ADMIN_REALM: &str = "linotp_admins";
 
 /// Returns true if a resolver is for Active Directory.
 ///

@@ -8,8 +8,8 @@ use crate::decision::Refusal;
 use crate::secret::url_password::{SECRET_MASK, UrlParts};
 
 /// Query parameters, HTTP headers and JSON members whose values are public. `encsecret` is ciphertext.
-const PUBLIC_NAMES: &str = "accept account api_version application_name channel charset client_encoding coding \
-    connect_timeout content_type encoding encsecret flash format from lang language message originator realm \
+const PUBLIC_NAMES: &str = "accept account allow_unsigned api_version application_name channel charset client_encoding \
+    coding connect_timeout content_type encoding encsecret flash format from lang language message originator realm \
     require_message_authenticator route sender ssl_ca ssl_mode sslmode sslrootcert text timeout to type unix_socket \
     service_account user user_agent username verify_ssl_certificate version";
 

@@ -4,9 +4,9 @@ use data_encoding::HEXLOWER;
 
 use super::remote::{Upstream, remote_transaction_id, set};
 use super::{Attempt, TokenDraft, TokenError, seed_text};
-use crate::configuration::transport::needs_signed_replies;
 use crate::decision::Refusal;
 use crate::decision::facts::{ForwardedLogin, Question, RemoteServer};
+use crate::local_host::needs_signed_replies;
 use crate::policy::forward_server::host_and_port;
 use crate::record::token_info;
 use crate::secret::SecretText;

@@ -11,39 +11,26 @@ use ipnet::IpNet;
 
 use super::progress;
 use crate::audit::AuditRowV1;
-use crate::audit::login_outcome::LoginResult;
+use crate::audit::detail::Detail;
+use crate::audit::login_outcome::{LoginResult, with_detail};
 use crate::audit::search::{Column, Filter, Pattern};
 use crate::audit::source::SourceNote;
+use crate::configuration::earlier_callers::{CONVERSION, earlier_rule};
 use crate::context::{Context, Request};
-use crate::decide::admins::session::SIGNING_KEY_NAME;
 use crate::decide::login::radius;
 use crate::decide::stored::settings::mark_modified;
 use crate::decide::system::applications::LINOTP_NETWORKS_MAX;
 use crate::decision::Stop;
 use crate::record::{ApplicationV1, ConnectionV1, Key, Record};
-use crate::settings::{Settings, parse_address, parse_switch};
-use crate::state::StateRead;
+use crate::settings::{Settings, parse_address};
 
-pub(super) const NAME: &str = "callers";
-const SETTING: &str = "applications.reject_other_clients";
 const DAY_MS: u64 = 86_400_000;
 /// Logins count for this long before the newest one.
 pub const PERIOD_MS: u64 = 90 * DAY_MS;
 /// A log that was cut shorter than this says too little about the callers.
 pub const SHORTEST_LOG_MS: u64 = 30 * DAY_MS;
 
-/// Returns whether callers without an application are admitted, or `None` once the cluster is converted.
-#[must_use]
-pub fn earlier_rule(state: &dyn StateRead, settings: &Settings) -> Option<bool> {
-    let is_pending = !progress::is_complete(state, NAME)
-        && state.record(&Key::ClusterSecret(SIGNING_KEY_NAME.into())).is_some();
-    // An invalid or encrypted value rejected them.
-    let admits =
-        || settings.entry(SETTING).is_none() || settings.text(SETTING).and_then(parse_switch) == Some(false);
-    is_pending.then(admits)
-}
-
-/// Selects the rows in which an HTTP caller without an application has let a user in.
+/// Selects the rows in which an HTTP caller without an application has let a user in, or has had a challenge created.
 #[must_use]
 pub fn logins_without_application() -> Filter {
     let is = |column, text| Filter::matching(column, vec![Pattern::glob(text)]);
@@ -52,7 +39,9 @@ pub fn logins_without_application() -> Filter {
     let by_poll = Filter::All(vec![is(Column::Action, "validate/check_status"), Filter::success(true)]);
     let others = vec![SourceNote::application_filter("*"), is(Column::Action, radius::ACTION), by_phone];
     let accepted = LoginResult::filter(|result| result == LoginResult::Accepted);
-    Filter::All(vec![Filter::Any(vec![accepted, by_poll]), Filter::negate(Filter::Any(others))])
+    // One client may request the code that is typed at another.
+    let challenged = Filter::All(vec![is(Column::Action, "*validate/*"), with_detail(Detail::Challenge)]);
+    Filter::All(vec![Filter::Any(vec![accepted, by_poll, challenged]), Filter::negate(Filter::Any(others))])
 }
 
 /// Holds the addresses in the rows of [`logins_without_application`], or `None` if the log cannot tell them all.
@@ -91,11 +80,13 @@ impl Request for ConvertCallers {
                 "disabled, for a rejected RADIUS client"
             };
             let action_detail = format!("added application {name} with LinOTP's rules, {state}").into();
-            cx.rows.push(AuditRowV1 { success: true, action_detail, ..AuditRowV1::default() });
+            let is_open = record.connection.networks.iter().any(|network| network.ends_with("/0"));
+            let info = if is_open { "it admits all addresses, so narrow it" } else { "" }.into();
+            cx.rows.push(AuditRowV1 { success: true, action_detail, info, ..AuditRowV1::default() });
             cx.view.put(Key::Application(name.clone()), Record::Application(record.clone()));
         }
         // The earlier rule ends in this transaction. Nodes notice that only if the configuration changes with it.
-        progress::complete(cx, [NAME]);
+        progress::complete(cx, [CONVERSION]);
         mark_modified(cx);
         Ok(applications.len())
     }
@@ -121,6 +112,7 @@ mod tests {
     use super::*;
     use crate::audit::reason::FailureReason;
     use crate::configuration::Configuration;
+    use crate::configuration::earlier_callers::SETTING;
     use crate::decide::cluster::bootstrap::Bootstrap;
     use crate::decide::directory::user::UserParams;
     use crate::decide::login::validate::Check;

@@ -1,39 +1,46 @@
 //! Writes an exception into each connection that 0.4.0 left unprotected by default. That release reads `sslmode=prefer`
 //! and `START_TLS=false` as its own defaults, and ignores the others.
+//!
+//! Its nodes can write such definitions until the level rises, so the conversion is repeated until then. Meanwhile this
+//! version stores none, because nobody could tell which default was meant.
 
 use std::sync::Arc;
 
 use super::batch::Batch;
 use super::{progress, switches};
-use crate::configuration::Configuration;
-use crate::configuration::transport::{self, SQL_OPTIONS, SQL_UNVERIFIED};
+use crate::configuration::fields::transport::{self, SQL_OPTIONS, SQL_UNVERIFIED};
 use crate::context::Context;
 use crate::decide::sealed_fields::provider_encryption_context;
 use crate::decision::Stop;
+use crate::local_host::is_local;
 use crate::message::provider_class::ProviderClass;
 use crate::policy::forward_server::allow_unsigned;
-use crate::record::{IndexKey, Key, Parameter, Record, ResolverKind, TokenType, token_info};
+use crate::record::{
+    FORMAT_LEVEL, IndexKey, Key, Parameter, Record, ResolverKind, TokenType, TokenV1, token_info,
+};
 use crate::resolver::resolver_name::plain_text;
 use crate::secret::{Purpose, SecretText};
-use crate::state::StateRead;
+use crate::state::{StateRead, stored_tokens};
 use crate::token::radius::ALLOW_UNSIGNED;
 
 const SETTING: &str = "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR";
 
-pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
+#[must_use]
+pub fn find(state: &dyn StateRead) -> Vec<Key> {
     // By then the setting is gone, and newer definitions mean what they say.
     if progress::is_complete(state, switches::NAME) {
         return Vec::new();
     }
-    let configuration = Configuration::load(state);
-    let mut keys: Vec<Key> = configuration.resolvers.keys().cloned().map(Key::Resolver).collect();
-    keys.extend(configuration.providers.keys().map(|(channel, name)| Key::Provider(*channel, name.clone())));
-    let stored = state.record(&Key::Setting(SETTING.into())).map(|slot| slot.record);
-    if !switches::has_text(stored, |text| !is_auto(text)) {
-        keys.extend(configuration.policies.iter().map(|policy| Key::Policy(policy.name.clone())));
-        keys.extend(state.index(&IndexKey::TokensOfType(TokenType::Radius)).1);
-    }
+    let mut keys = state.index(&IndexKey::Configuration).1;
+    keys.retain(|key| matches!(key, Key::Resolver(_) | Key::Provider(..) | Key::Policy(_)));
+    let tokens = stored_tokens(state, state.index(&IndexKey::TokensOfType(TokenType::Radius)).1);
+    keys.extend(tokens.filter(|(_, token)| lacks_choice(token)).map(|(serial, _)| Key::Token(serial)));
     keys
+}
+
+fn lacks_choice(token: &TokenV1) -> bool {
+    token_info::text(&token.info, "radius.server").is_some_and(|host| !is_local(host))
+        && !token.info.contains_key(ALLOW_UNSIGNED)
 }
 
 fn is_auto(text: &str) -> bool {
@@ -48,52 +55,63 @@ fn accepted_unsigned(url: &str) -> bool {
 
 pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
     for key in &batch.keys {
-        match (key, cx.view.get(key)) {
-            (_, Some(Record::Resolver(mut resolver))) if resolver.kind == ResolverKind::Sql => {
-                if let Some(text) =
-                    transport::with_sql_mode(|name| plain_text(&resolver, name), SQL_UNVERIFIED)
-                {
-                    Arc::make_mut(&mut resolver)
-                        .parameters
-                        .insert(SQL_OPTIONS.into(), Parameter::Plain(text.into()));
-                    cx.view.put(key.clone(), Record::Resolver(resolver));
-                }
-            }
-            (Key::Provider(channel, name), Some(Record::Provider(mut provider))) => {
-                let identity = provider_encryption_context(*channel, name);
-                // A provider that cannot be decrypted sends nothing, and must not keep the cluster closed.
-                let Ok(opened) = cx.facts.keyring.open(Purpose::Provider, &identity, &provider.config) else {
-                    continue;
-                };
-                let mut config = serde_json::from_slice(&opened).unwrap_or_default();
-                let class = ProviderClass::find(*channel, &provider.class);
-                if class.and_then(|class| transport::waive_provider_tls(class, &mut config)).is_some() {
-                    let text = SecretText::new(config.to_string());
-                    Arc::make_mut(&mut provider).config =
-                        cx.seal(Purpose::Provider, &identity, text.expose().as_bytes())?;
-                    cx.view.put(key.clone(), Record::Provider(provider));
-                }
-            }
-            (_, Some(Record::Policy(mut policy))) => {
-                let action = allow_unsigned(&policy.action, accepted_unsigned);
-                if *action != *policy.action {
-                    Arc::make_mut(&mut policy).action = action.into();
-                    cx.view.put(key.clone(), Record::Policy(policy));
-                }
-            }
-            (Key::Token(serial), Some(Record::Token(token)))
-                if token_info::text(&token.info, "radius.server")
-                    .is_some_and(|host| !transport::is_local(host))
-                    && !token.info.contains_key(ALLOW_UNSIGNED) =>
-            {
-                let mut token = Arc::unwrap_or_clone(token);
-                token_info::set_text(&mut token.info, ALLOW_UNSIGNED, "1");
-                cx.view.put_token(serial, token);
-            }
-            _ => {}
+        if let Some(record) = with_exception(cx, key)? {
+            cx.view.put(key.clone(), record);
         }
     }
     Ok(())
+}
+
+/// Converts what nodes of 0.4.0 have written since the first run.
+pub fn convert_again(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
+    let has_risen = cx.view.get(&Key::FormatLevel) == Some(Record::FormatLevel(FORMAT_LEVEL));
+    if has_risen { Ok(()) } else { convert(cx, batch) }
+}
+
+/// Returns the record with its exception, or `None` if it needs none.
+pub(crate) fn with_exception(cx: &mut Context<'_>, key: &Key) -> Result<Option<Record>, Stop> {
+    if !matches!(key, Key::Resolver(_) | Key::Provider(..) | Key::Policy(_) | Key::Token(_)) {
+        return Ok(None);
+    }
+    let had_to_sign = switches::has_text(cx.view.peek(&Key::Setting(SETTING.into())), |text| !is_auto(text));
+    Ok(match (key, cx.view.get(key)) {
+        (_, Some(Record::Resolver(mut resolver))) if resolver.kind == ResolverKind::Sql => {
+            transport::with_sql_mode(|name| plain_text(&resolver, name), SQL_UNVERIFIED).map(|text| {
+                Arc::make_mut(&mut resolver)
+                    .parameters
+                    .insert(SQL_OPTIONS.into(), Parameter::Plain(text.into()));
+                Record::Resolver(resolver)
+            })
+        }
+        (Key::Provider(channel, name), Some(Record::Provider(mut provider))) => {
+            let identity = provider_encryption_context(*channel, name);
+            // A provider that cannot be decrypted sends nothing, and must not keep the cluster closed.
+            let Ok(opened) = cx.facts.keyring.open(Purpose::Provider, &identity, &provider.config) else {
+                return Ok(None);
+            };
+            let mut config = serde_json::from_slice(&opened).unwrap_or_default();
+            let class = ProviderClass::find(*channel, &provider.class);
+            if class.and_then(|class| transport::waive_provider_tls(class, &mut config)).is_none() {
+                return Ok(None);
+            }
+            let text = SecretText::new(config.to_string());
+            Arc::make_mut(&mut provider).config =
+                cx.seal(Purpose::Provider, &identity, text.expose().as_bytes())?;
+            Some(Record::Provider(provider))
+        }
+        (_, Some(Record::Policy(mut policy))) if !had_to_sign => {
+            let action = allow_unsigned(&policy.action, accepted_unsigned);
+            (*action != *policy.action).then(|| {
+                Arc::make_mut(&mut policy).action = action.into();
+                Record::Policy(policy)
+            })
+        }
+        (_, Some(Record::Token(mut token))) if !had_to_sign && lacks_choice(&token) => {
+            token_info::set_text(&mut Arc::make_mut(&mut token).info, ALLOW_UNSIGNED, "1");
+            Some(Record::Token(token))
+        }
+        _ => None,
+    })
 }
 
 #[cfg(test)]
@@ -101,10 +119,13 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
+    use crate::configuration::Configuration;
     use crate::decide::fixtures::add_policy;
+    use crate::decide::system::policy::SetPolicy;
     use crate::decide::system::provider::{ProviderParams, SetProvider};
     use crate::decide::test_state::TestState;
-    use crate::record::{Channel, ResolverV1};
+    use crate::decision::Refusal;
+    use crate::record::{Channel, PREVIOUS_LEVEL, ResolverV1};
     use crate::token::init::{Init, UpstreamParams};
 
     fn converted(state: &mut TestState) -> Configuration {
@@ -167,6 +188,27 @@ mod tests {
                 assert_eq!((&stored["START_TLS"], &stored["SMTP_PASSWORD"]), (&expected, &json!("hush")));
                 state.run(&request).unwrap();
             }
+        }
+    }
+
+    #[test]
+    fn until_the_rise_only_the_previous_release_writes_definitions_that_rely_on_the_default() {
+        let action = "forward_server=radius://a/?secret=hush";
+        for (level, converted) in [(PREVIOUS_LEVEL, 1), (FORMAT_LEVEL, 0)] {
+            let mut state = TestState::with_users();
+            state.set_format_level(level);
+            add_policy(&mut state, "old", "authentication", action, "*");
+            assert_eq!(state.run(&Batch::new(convert_again, find(&state))).unwrap().0, converted);
+            let mut save = |name: &str, action: &str| {
+                let [name, scope, action, realm, user] =
+                    [name, "authentication", action, "*", "*"].map(|text| Some(text.to_owned()));
+                state.run(&SetPolicy { name, scope, action, realm, user, ..SetPolicy::default() })
+            };
+            assert_eq!(
+                matches!(save("new", action), Err(Refusal::UpgradePending(_))),
+                level == PREVIOUS_LEVEL
+            );
+            save("explicit", &format!("{action}&allow_unsigned=false")).unwrap();
         }
     }
 

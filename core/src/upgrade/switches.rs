@@ -7,28 +7,12 @@ use super::progress;
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::record::{Key, Record, SettingValue};
-use crate::settings::{is_off, parse_duration, stored_key};
+use crate::settings::retired::{RETIRED, is_retired};
+use crate::settings::{is_off, parse_duration};
 use crate::state::StateRead;
 
 pub(super) const NAME: &str = "switches";
 const LOCK_ENDS: &str = "DefaultLockEnds";
-const RETIRED: [&str; 10] = [
-    "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR",
-    "applications.reject_other_clients",
-    "policy_action_validation",
-    "protection.block_spraying",
-    "protection.familiar_networks",
-    "security.admin_token_pin",
-    "security.admin_token_required",
-    "security.passkey_origins",
-    "security.strict_admin_accounts",
-    "security.userservice_factor",
-];
-
-/// Returns true if this setting no longer exists. The `linotp.` prefix is optional.
-pub(crate) fn is_retired(name: &str) -> bool {
-    RETIRED.contains(&stored_key(name))
-}
 
 /// Returns true if 0.4.0 read this switch as off. Once it is deleted, that is no longer known, and the result is false.
 pub(super) fn was_off(state: &dyn StateRead, name: &str) -> bool {

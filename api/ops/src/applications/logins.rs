@@ -6,7 +6,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_core::audit::login_outcome::LoginResult;
+use tessera_core::audit::detail::Detail;
+use tessera_core::audit::login_outcome::with_detail;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::audit::source::SourceNote;
@@ -67,8 +68,7 @@ pub async fn other_callers(call: &Call) -> Result<Result<OtherCallers, Unread>, 
 async fn find_callers(node: &Node, visible: Filter) -> Result<OtherCallers, SearchError> {
     let audit_log = node.audit_log().await?;
     let since = UnixMillis(node.store().now().0.saturating_sub(WEEK_MS));
-    let rejected = LoginResult::Rejected(Some(FailureReason::NoApplication));
-    let mut filters = vec![visible, LoginResult::filter(|result| result == rejected)];
+    let mut filters = vec![visible, with_detail(Detail::Failure(FailureReason::NoApplication))];
     let mut callers: Vec<RecentCaller> = Vec::new();
     loop {
         let query = Query {

@@ -68,6 +68,11 @@ pub fn group(language: Language, effect: Effect, service: &Service, count: usize
             "{who} would get in without any check by Tessera",
             "{who} käme{n} ohne Prüfung durch Tessera hinein"
         ),
+        Effect::FirstFactorDelegated => say!(
+            language,
+            "{who} would get in without Tessera checking a password or PIN",
+            "{who} käme{n} hinein, ohne dass Tessera ein Passwort oder eine PIN prüft"
+        ),
         Effect::Admitted(count) => {
             let factors = factors(language, count);
             say!(language, "{who} would gain access {factors}", "{who} bekäme{n} {factors} Zugang")

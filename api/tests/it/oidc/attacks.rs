@@ -116,7 +116,10 @@ async fn only_a_public_loopback_client_may_vary_its_port(site: &Site<'_>) {
         (&web, "http://127.0.0.1:8000/cb", true),
         (&web, "http://127.0.0.1:51004/cb", false),
     ] {
-        let reply = browser.open(&client.url(&format!("redirect_uri={uri}"))).await;
+        let mut reply = browser.open(&client.url(&format!("redirect_uri={uri}"))).await;
+        if reply.text().contains("Continue to native") {
+            reply = browser.submit(&reply.form("action=\"/oidc/authorize"), "").await;
+        }
         assert_eq!(
             reply.header("location").split('?').next(),
             Some(if is_allowed { uri } else { "" }),

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use super::browser::{ANSWER_FIELD, Browser, encode};
-use super::site::{PASSWORD, Site, run_cases};
+use super::site::{PASSWORD, Site, run_cases, without_challenge};
 use crate::cases::cases;
 use crate::floods::settings;
 use crate::server::Server;
@@ -76,7 +76,10 @@ async fn only_the_password_reveals_a_non_member(site: &Site<'_>) {
     )
     .await;
     for page in [wrong, browser.enter_password(&url, "bob", PASSWORD).await] {
-        assert_eq!((page.status, page.text().replace("bob", "nobody")), (unknown.status, unknown.text()));
+        assert_eq!(
+            (page.status, without_challenge(&page).replace("bob", "nobody")),
+            (unknown.status, without_challenge(&unknown))
+        );
     }
 }
 

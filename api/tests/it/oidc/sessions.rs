@@ -1,7 +1,7 @@
 //! Which sessions yield a code, and for which applications.
 
 use super::browser::{ANSWER_FIELD, Browser, Form, PASSWORD_FIELD};
-use super::site::{PASSWORD, RESOLVER, Site, run_cases};
+use super::site::{PASSWORD, RESOLVER, Site, run_cases, without_challenge};
 use crate::cases::cases;
 use crate::server::Server;
 
@@ -67,7 +67,7 @@ async fn both_factors_must_be_right_and_fresh(site: &Site<'_>) {
     for user in ["alice", "nobody"] {
         let page = browser.submit(&form, &format!("username={user}&password=wrong&otp={otp}")).await;
         assert!(page.asks_for_password() && browser.cookies.is_empty());
-        pages.push((page.status, page.text().replace(user, "")));
+        pages.push((page.status, without_challenge(&page).replace(user, "")));
     }
     assert_eq!(pages[0], pages[1], "the page reveals which users exist");
 

@@ -36,6 +36,13 @@ pub(crate) fn hotp(counter: u64) -> String {
     format!("{:06}", (u32::from_be_bytes(*bytes) & 0x7fff_ffff) % 1_000_000)
 }
 
+/// Returns a sign-in page without the random challenge that it offers to a passkey.
+pub(crate) fn without_challenge(page: &TestResponse) -> String {
+    let is_random =
+        |tag: &&str| tag.starts_with("form class=\"question\"") || tag.contains("name=\"transaction\"");
+    page.text().split('<').filter(|tag| !is_random(tag)).collect()
+}
+
 /// In the realm `office`, alice and bob each have an HOTP token whose serial is their login. Carol has none.
 pub(crate) struct Site<'a> {
     pub(crate) nodes: &'a [Server],

@@ -47,10 +47,9 @@ async fn a_guest_who_is_left_out_is_neither_admitted_nor_unknown() {
         ] {
             assert_eq!(server.post(path, form).await.value(), is_included, "{form}");
         }
-        for (path, success) in [("/admin/login", 200_u16), ("/selfservice/login", 303)] {
-            let reply = server.post(path, "username=u4&realm=corp&password=correct").await;
-            assert_eq!(reply.status == success, is_included, "{path}");
-        }
+        let sign_in = "username=u4&realm=corp&password=correct";
+        assert_eq!(server.post("/admin/login", sign_in).await.text().contains("token_required"), is_included);
+        assert_eq!(server.post("/selfservice/login", sign_in).await.status == 303, is_included);
         for path in ["/admin/userlist?realm=corp", "/admin/userstatus?realm=corp&q=u3@"] {
             let text = admin.get(path).await.text();
             assert_eq!(text.contains("u3@example.com"), is_included, "{path}");

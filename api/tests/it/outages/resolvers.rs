@@ -72,7 +72,7 @@ const LISTINGS: [(&str, &str); 7] = [
     ("/admin/userstatus?realm=corp", "\"dir\""),
     ("/monitoring/userinfo?realms=corp", OUTAGE),
     ("/system/leavers/plan", "unavailable"),
-    ("/system/doctor", "dir failed to list its users"),
+    ("/system/doctor", "dir did not list all users"),
 ];
 
 fn parameters(kind: ResolverKind, port: u16) -> Value {

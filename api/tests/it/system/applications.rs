@@ -87,6 +87,7 @@ async fn the_listing_and_the_page_name_a_forwarding_policy() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_rejects_an_unknown_algorithm() {
     let server = Server::start().await;
+    server.reject_unknown_callers().await;
     let admin = server.admin_with_realm().await;
     admin.post("/system/setConfig", "selfservice.url=https://otp.example.com").await.value();
     let form = "ask=create&action=save&name=wiki&type=oidc&redirect_uris=https://wiki.example.com/cb&algorithm=HS256";

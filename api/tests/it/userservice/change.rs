@@ -160,6 +160,7 @@ pub(super) async fn tokens_are_listed_verified_and_audited(browser: &Browser<'_>
 
 pub(super) async fn pin_rule_without_character_classes_rejects_every_pin(browser: &Browser<'_>) {
     browser.admin.enroll("OWN", "user=alice").await;
+    browser.allow("setOTPPIN").await;
     browser.sign_in().await;
     for (contents, accepted) in [("%2B", false), ("-", false), ("%2Bn", true), ("", true)] {
         browser.allow(&format!("setOTPPIN, otp_pin_contents={contents}")).await;

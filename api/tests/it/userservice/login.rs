@@ -161,7 +161,7 @@ pub(super) async fn context_reflects_policies(browser: &Browser<'_>) {
     let (_, context) = browser.get("context", "").await.value_and_detail();
     let Value::Object(more) = json!({
         "realm_box": true, "mfa_login": false, "mfa_3_fields": true, "footer_text": "Ltd", "imprint_url": "/i", "privacy_notice_url": "/p",
-        "otp_pin_minlength": 4, "otp_pin_contents": "n", "last_access": true,
+        "otp_pin_minlength": 4, "otp_pin_contents": "n", "last_access": true, "fresh_factor": "0",
         "token_limits": { "all_token": 3, "token_types": [{ "token_type": "hmac", "max_token": 2 }] },
     }) else {
         panic!()

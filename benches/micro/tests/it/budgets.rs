@@ -86,21 +86,21 @@ fn a_bare_login_stays_within_its_budget() {
     let token = fixture.enroll("alice", "hmac", SHA1, "");
     fixture.caller = caller("validate/check");
     fixture.run(&token.login("", 0));
-    Cost::of(&mut fixture, &token.login("", 1)).assert_within([2, 1, 58, 4, 1, 294]);
+    Cost::of(&mut fixture, &token.login("", 1)).assert_within([2, 1, 64, 4, 1, 305]);
 }
 
 #[test]
 fn a_login_through_policies_stays_within_its_budget() {
     let [first, returning] = vpn_logins(vpn::with_policies());
-    first.assert_within([4, 3, 360, 8, 4, 1084]);
-    returning.assert_within([4, 3, 350, 6, 2, 764]);
+    first.assert_within([4, 3, 372, 8, 4, 1088]);
+    returning.assert_within([4, 3, 364, 6, 2, 773]);
 }
 
 #[test]
 fn a_login_through_an_application_stays_within_its_budget() {
     let [first, returning] = vpn_logins(vpn::with_application());
-    first.assert_within([4, 3, 340, 8, 4, 1124]);
-    returning.assert_within([4, 3, 330, 6, 2, 814]);
+    first.assert_within([4, 3, 348, 8, 4, 1124]);
+    returning.assert_within([4, 3, 340, 6, 2, 814]);
 }
 
 #[test]

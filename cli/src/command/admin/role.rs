@@ -113,18 +113,18 @@ impl RoleCommand {
 
 pub(super) fn print_with_link(
     format: Format,
-    mut text: String,
+    text: String,
     mut value: Value,
     link: Option<&TokenLink>,
 ) -> anyhow::Result<()> {
+    let mut lines = vec![text];
     if let (Some(TokenLink { link, expires, .. }), Some(fields)) = (link, value.as_object_mut()) {
         let (link, until) = (link.expose(), format_seconds(expires));
-        text = format!(
-            "{text}\nTo sign in, they must enroll a token with this link before {until} UTC:\n{link}"
-        );
+        lines.push(format!("To sign in, they must enroll a token with this link before {until} UTC:"));
+        lines.push(link.to_owned());
         fields.extend([("link".to_owned(), link.into()), ("expires".to_owned(), expires.as_str().into())]);
     }
-    output::result(format, &text, &value)
+    output::print_results(format, lines, &value)
 }
 
 fn role_and_realms(assigned: &RoleAssignment) -> (String, String) {

@@ -25,7 +25,7 @@ pub(super) const PIN: &str = "1234";
 /// The text "Tessera demo seed 01". It is fixed so that the README can print its codes.
 const README_SEED: &str = "546573736572612064656d6f2073656564203031";
 const BANNER: &str = "Demo data: these users, tokens and initial logins were created by tessera dev. To make it easy to \
-    try, administrators and the portal need no second factor, which the health check reports.";
+    try, the demo's accounts sign in here with a password alone.";
 /// Number of concurrent requests. They share commits, which speeds up the first startup.
 const CONCURRENCY: usize = 8;
 const WEEK_SECONDS: u64 = 7 * 86_400;
@@ -106,8 +106,7 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
     demo_directory::create(client, &file, REALM, users().map(|(employee, _)| employee)).await?;
     post(client, "/system/setConfig", &[(BANNER_KEY, BANNER)]).await?;
     client.set_self_enrollment(true, Some(&public_url(directory))).await?;
-    // Turn off `mfa_login`, which affects all realms. People trying the demo have no device for its tokens, but must
-    // still be able to sign in.
+    // People trying the demo have no device for its tokens, but must still be able to sign in.
     for policy in client.list_policies(&PolicyFilter::default()).await? {
         if policy.name.starts_with("self_enrollment") {
             let action = policy.action.replace("mfa_login", "mfa_login=false");

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::ensure;
 use clap::Args;
 use tessera_client::Secret;
-use tessera_core::configuration::transport::is_local;
+use tessera_core::local_host::is_local;
 use tessera_core::secret::url_password::with_masked_password;
 use tessera_migrate::{KeyFile, Location, MigrationError, Plan, ServerConfig};
 

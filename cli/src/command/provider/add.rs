@@ -10,8 +10,8 @@ use tessera_client::{Client, NewProvider, ProviderType, Secret};
 use tessera_core::configuration::fields::provider::{
     OAUTH_CLIENT_ID, OAUTH_CLIENT_SECRET, OAUTH_URL, fields, supported_fields,
 };
+use tessera_core::configuration::fields::transport::tls_switch;
 use tessera_core::configuration::fields::{Field, FieldType, Presence, Role, by_key, by_role};
-use tessera_core::configuration::transport::tls_switch;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 
@@ -164,6 +164,14 @@ impl Add {
             && find_class(&existing.class) != known_class
         {
             settings.0.retain(|key, _| supported_fields(class).any(|field| field.key == key));
+        }
+        // The server keeps an exception that the new settings do not mention.
+        if let Some(key) =
+            known_class.and_then(tls_switch).filter(|key| self.unset.iter().any(|own| own == key))
+        {
+            return Err(
+                UsageError(format!("{key} cannot be unset; to encrypt, pass --set {key}=true")).into()
+            );
         }
         self.unset.iter().for_each(|key| settings.remove(key));
         // Apply the named settings twice: first to suppress the prompts for their values, then to override the other

@@ -9,6 +9,7 @@ use anyhow::Context as _;
 use clap::{Args, ValueEnum};
 use serde_json::json;
 use tessera_client::{Client, ClientError, ResolverDetail, Secret};
+use tessera_core::configuration::fields::transport::SQL_OPTIONS;
 use tessera_core::configuration::fields::{Field, Role, by_key, by_role, resolver};
 use tessera_core::record::ResolverKind;
 use tessera_core::resolver::resolver_name::type_name;
@@ -299,6 +300,10 @@ impl Add {
             Some(field) if field.role == Some(Role::Password) => {
                 Err(UsageError(format!("{key} cannot be unset; for anonymous access, pass --account ''")))
             }
+            // The server keeps an `sslmode` that the new parameters do not mention.
+            Some(_) if key == SQL_OPTIONS => Err(UsageError(format!(
+                "{key} cannot be unset; to verify the server, pass --set {key}=sslmode=verify-full"
+            ))),
             Some(_) => Ok(()),
         })
     }

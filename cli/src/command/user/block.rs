@@ -45,8 +45,8 @@ impl BlockArgs {
         }
         if !suspended_tokens.is_empty() {
             output::note(&format!(
-                "these tokens stay suspended, because they were an earlier user's; remove them, or hand them over with \
-                 `tessera token assign`: {}",
+                "these tokens stay suspended, because they may be an earlier user's or also work outside your realms; \
+                 remove them, or hand them over with `tessera token assign`: {}",
                 suspended_tokens.join(", ")
             ));
         }

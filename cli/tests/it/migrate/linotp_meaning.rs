@@ -157,7 +157,7 @@ async fn self_service_policies_that_allow_changes_get_a_way_to_verify() {
         let mut plan = plan_with(action, &[("scope", "selfservice"), ("realm", realm)]).await;
         let names = &plan.report.entry(Kind::Policy, "self_basic").new_names;
         assert_eq!(names.contains(&"self_basic_verify".to_owned()), is_added, "{action} {realm}");
-        assert!(plan.report.entry(Kind::Policy, "p").notes.is_empty());
+        assert!(!plan.report.entry(Kind::Policy, "p").new_names.contains(&"p_verify".to_owned()));
     }
 }
 

@@ -151,6 +151,7 @@ async fn foreign_hashes_survive_a_key_rotation_and_a_restore() {
         &backup_key,
         "--config",
         &target.path("node-1/node.toml"),
+        "--advance-counters=0",
     ]);
     target.resume();
     (migration.client, migration.cluster) = (target.client().await, target);

@@ -9,7 +9,8 @@ use lettre::transport::smtp::extension::ClientId;
 use rustls::ClientConfig;
 use tessera_core::configuration::fields::Role;
 use tessera_core::configuration::fields::provider::{OAUTH_URL, key_of};
-use tessera_core::configuration::transport;
+use tessera_core::configuration::fields::transport;
+use tessera_core::local_host::is_local;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::secret::SecretText;
 use tokio::time::Instant;
@@ -79,7 +80,7 @@ impl Server {
         };
         let sender = sender(settings)?.email;
         let (user, login) = login(settings, &sender);
-        if matches!((&login, &encryption), (Login::Oauth, Encryption::None)) && !transport::is_local(host) {
+        if matches!((&login, &encryption), (Login::Oauth, Encryption::None)) && !is_local(host) {
             return Err(refused_error(format!(
                 "OAuth requires {} or {}",
                 key(Role::StartTls),

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use percent_encoding::percent_decode_str;
 use reqwest::Url;
-use tessera_core::configuration::transport::is_local;
+use tessera_core::local_host::is_local;
 use tessera_core::secret::SecretText;
 
 use super::super::definition::{Definition, DefinitionError, file_path};

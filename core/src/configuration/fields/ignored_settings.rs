@@ -7,8 +7,8 @@ use serde_json::Value;
 use super::provider::{
     DEFAULT_COUNTRY_CODE, MAX_CONNECTIONS, OAUTH_URL, PROXY_KEYS, fields, supported_fields,
 };
-use super::{Field, FieldType, Role, by_role};
-use crate::configuration::transport::{Encryption, tls_switch};
+use super::transport::{Encryption, tls_switch};
+use super::{Field, FieldType, Role, by_role, is_empty, is_set};
 use crate::message::phone_number::DefaultCountry;
 use crate::message::provider_class::ProviderClass;
 use crate::settings::is_off;
@@ -113,16 +113,6 @@ pub fn ignored_settings(class: ProviderClass, config: &Value) -> Vec<IgnoredSett
         report(key.clone(), reason);
     }
     ignored
-}
-
-/// Returns true if `config` has a non-empty value for `key`.
-#[must_use]
-pub fn is_set(config: &Value, key: &str) -> bool {
-    config.get(key).is_some_and(|value| !is_empty(value))
-}
-
-fn is_empty(value: &Value) -> bool {
-    value.is_null() || value.as_str().is_some_and(|text| text.trim().is_empty())
 }
 
 fn members(object: &Value) -> impl Iterator<Item = (&String, &Value)> {

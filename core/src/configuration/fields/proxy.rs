@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde_json::{Map, Value};
 
-use super::ignored_settings::is_set;
+use super::is_set;
 use super::provider::{OAUTH_PROXY, OAUTH_URL, PROXY_KEYS, fields, supported_fields};
 use super::{Role, by_role};
 use crate::message::provider_class::ProviderClass;

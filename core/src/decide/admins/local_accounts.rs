@@ -2,6 +2,7 @@
 
 use super::common_passwords::is_common_password;
 use super::roles::{self, HolderParams, RoleParams, SetRole};
+use super::set_audit_user;
 use super::token_requirement::{end_exceptions, exempt};
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::rights::grants::{local_account, local_admins};
@@ -11,7 +12,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
 use crate::record::{AdminV1, IndexKey, Key, Record};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::secret::{Purpose, SecretText};
 use crate::state::serials;
 use crate::user::AdminLogin;
@@ -104,11 +105,6 @@ pub(super) fn release_credentials(cx: &mut Context<'_>, login: &str) {
     }
     end_exceptions(cx, login);
     cx.view.delete_members(&IndexKey::SessionsOfOwner(owner));
-}
-
-pub(super) fn set_audit_user(cx: &mut Context<'_>, login: &str) {
-    cx.audit.user = login.into();
-    cx.audit.realm = ADMIN_REALM.into();
 }
 
 /// Returns the record key of an administrator, or fails if the account does not exist.

@@ -5,10 +5,9 @@
 
 use std::sync::Arc;
 
-use super::local_accounts::{
-    put_admin, release_credentials, set_audit_user, validate_admin_login, validate_password,
-};
+use super::local_accounts::{put_admin, release_credentials, validate_admin_login, validate_password};
 use super::roles;
+use super::set_audit_user;
 use super::token_requirement::{FIRST_OWNER, awaits_first_token};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::mark_modified;

@@ -10,7 +10,7 @@ pub(crate) mod store;
 
 use std::sync::Arc;
 
-use super::local_accounts::set_audit_user;
+use super::set_audit_user;
 use crate::context::{Context, Request};
 use crate::decide::directory::{UserLookup, user_by_login};
 use crate::decide::rights::grants::local_admins;

@@ -4,9 +4,10 @@ use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;
 
 use super::end_all_sessions::next_timestamp;
-use super::local_accounts::{audit_name, put_admin, set_audit_user};
+use super::local_accounts::{audit_name, put_admin};
 use super::recovery::is_in_grace_period;
 use super::roles::bindings::bind_at_sign_in;
+use super::set_audit_user;
 use crate::algo::foreign_hash::ForeignHash;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
@@ -24,13 +25,12 @@ use crate::decision::facts::{AdminSession, Administrator, Question};
 use crate::decision::{LoginSubject, Refusal, Stop};
 use crate::record::{EntryPoint, Key, Record, RevocationV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use crate::secret::{Keyring, Purpose, SealError, SecretText, constant_time_eq, hmac_sha256};
+use crate::secret::{
+    Keyring, Purpose, SIGNING_KEY_NAME, SealError, SecretText, constant_time_eq, hmac_sha256,
+};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{AdminLogin as Login, Owner, ResolverSpec, UserEntry, UserId};
-
-/// Name of the cluster secret that signs session tokens.
-pub const SIGNING_KEY_NAME: &str = "jwt";
 
 /// A dummy hash that is checked for unknown local administrators, so that timing does not reveal which ones exist. It
 /// has the same parameters as real hashes (argon2id, 19 MiB, 2 passes), and no known password matches it.

@@ -11,7 +11,7 @@ use super::end_all_sessions::sign_out;
 use super::roles::store::resulting_policies;
 use crate::context::Context;
 use crate::decide::person::factor::{confirmed_tokens, is_factor};
-use crate::decide::rights::grants::{local_account, local_identity};
+use crate::decide::rights::grants::{local_account, local_admins, local_identity};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
@@ -113,7 +113,7 @@ pub(super) fn end_exceptions(cx: &mut Context<'_>, login: &str) {
     }
 }
 
-/// An account's first token ends its exceptions, and the other sessions that its password alone has opened.
+/// An account's first token ends its exceptions. The other sessions that its password alone has opened end with them.
 pub(crate) fn follow_writes(cx: &mut Context<'_>) {
     let tokens = cx.view.token_changes().into_iter().filter_map(|change| change.after);
     let owners = tokens.filter(|token| is_admin_token(token)).filter_map(|token| token.owner.clone());
@@ -127,5 +127,26 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
     for account in &accounts {
         end_exceptions(cx, account.user_id.as_str());
     }
+    accounts.extend(with_changed_exemption(cx));
     sign_out(cx, &accounts);
+}
+
+/// Returns the accounts whose exemption this request ends or changes. A session does not record what it was issued under.
+fn with_changed_exemption(cx: &mut Context<'_>) -> Vec<Owner> {
+    if !cx.view.written_keys().any(|key| matches!(key, Key::Policy(_))) {
+        return Vec::new();
+    }
+    let before = &cx.view.configuration().policies;
+    if !before.iter().any(|policy| policy.explicit_value(&MFA_LOGIN) == Some(false)) {
+        return Vec::new();
+    }
+    let (after, mut logins) = (resulting_policies(cx), local_admins(cx));
+    logins.retain(|login| {
+        let [old, new] = [before, &after].map(|policies| {
+            let policy = policies.get(&exemption(policies, login.as_str(), Subject::default())?)?;
+            Some((policy.fields.client.clone(), policy.fields.time.clone()))
+        });
+        old.is_some() && old != new && !has_token(cx, login.as_str())
+    });
+    logins.iter().map(|login| local_account(login.as_str())).collect()
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::audit_signing::generate_signing_secret;
 use crate::context::{Context, Request};
-use crate::decide::admins::session::{SIGNING_KEY_NAME, cluster_secret};
+use crate::decide::admins::session::cluster_secret;
 use crate::decide::admins::token_requirement::FIRST_OWNER;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
@@ -14,6 +14,7 @@ use crate::decide::system::self_enrollment::SetSelfEnrollment;
 use crate::decision::Stop;
 use crate::record::{ApplicationKind, FORMAT_LEVEL, Key, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
+use crate::secret::SIGNING_KEY_NAME;
 use crate::secret::{Keyring, SealError, SecretText};
 use crate::state::StateRead;
 use crate::upgrade;

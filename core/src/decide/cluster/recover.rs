@@ -11,10 +11,11 @@ use super::node_registry::{
 use super::setup_token::hash_setup_token;
 use super::unseen_otps::{self, SkipSummary};
 use crate::context::{Context, Request};
-use crate::decide::admins::session::{SIGNING_KEY_NAME, signing_key};
+use crate::decide::admins::session::signing_key;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decision::Stop;
 use crate::record::{InvitationV1, Key, NodeEntry};
+use crate::secret::SIGNING_KEY_NAME;
 use crate::secret::{Keyring, SecretText, constant_time_eq, hmac_sha256};
 use crate::state::StateRead;
 use crate::time::UnixMillis;

@@ -10,11 +10,11 @@ use super::audit_signing::generate_signing_secret;
 use super::bootstrap::KEY_CHECK;
 use super::unseen_otps;
 use crate::context::{Context, Request};
-use crate::decide::admins::session::SIGNING_KEY_NAME;
 use crate::decide::admins::token_requirement::FIRST_OWNER;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decision::{Refusal, Stop};
 use crate::record::{ApiKeyV1, Key, OnRestore, Record};
+use crate::secret::SIGNING_KEY_NAME;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Restore {

@@ -6,8 +6,8 @@ use serde_json::{Map, Value};
 
 use super::item::{Item, ItemId, Kind, Targets};
 use crate::decision::Refusal;
+use crate::settings::retired::is_retired;
 use crate::settings::{is_always_secret, stored_key};
-use crate::upgrade::is_retired;
 use crate::user::RealmName;
 
 /// Leaves room for the history entry in a transaction of 4 MiB.

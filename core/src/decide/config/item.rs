@@ -11,8 +11,8 @@ use crate::configuration::fields::resolver::implied_values;
 use crate::decision::Refusal;
 use crate::record::{Channel, Key, ResolverKind};
 use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER};
+use crate::settings::retired::is_retired;
 use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, find, parse_bool};
-use crate::upgrade::is_retired;
 
 /// The history stores the names of the variants, so never rename one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

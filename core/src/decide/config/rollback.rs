@@ -15,7 +15,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::condition::user::with_resolver_renamed;
 use crate::settings::organizations::organization_key;
-use crate::upgrade::is_retired;
+use crate::settings::retired::is_retired;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RollbackTarget {

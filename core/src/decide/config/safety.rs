@@ -6,14 +6,15 @@ use std::sync::Arc;
 
 use crate::configuration::Configuration;
 use crate::context::Context;
+use crate::decide::admins::token_requirement::exemption;
 use crate::decide::rights::escalation::pending_policies;
 use crate::decide::rights::grants::local_admins;
 use crate::decide::system::applications::consistency::released_caller;
 use crate::decide::system::policy::{check_sign_in, writers};
 use crate::decision::{Refusal, Stop};
-use crate::policy::Scope;
 use crate::policy::admin_lockout::lockout_risk;
 use crate::policy::role::{Holder, Role};
+use crate::policy::{Scope, Subject};
 use crate::record::IndexKey;
 use crate::resolver::resolver_name::{name_from_spec, name_of};
 use crate::user::ResolverSpec;
@@ -81,6 +82,22 @@ pub(super) fn check_released(
         }
         warning => Ok(warning),
     }
+}
+
+/// Fails if a local account would get an exemption from its token. An older file still has those that have ended since.
+pub(super) fn check_exemptions(cx: &mut Context<'_>, after: &Configuration) -> Result<(), Refusal> {
+    let before = cx.view.configuration();
+    for login in local_admins(cx) {
+        let [old, new] =
+            [&*before, after].map(|side| exemption(&side.policies, login.as_str(), Subject::default()));
+        if let (None, Some(policy)) = (old, new) {
+            return Err(Refusal::Conflict(format!(
+                "policy {policy} would let administrator {login} sign in without a token; take it out of the file, or use \
+                 --enforce to apply the change anyway"
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Fails if tokens would lose their realm or their owners' resolver. If that is allowed, returns warnings instead.

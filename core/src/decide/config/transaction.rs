@@ -141,6 +141,9 @@ impl Plan {
         if !changes.is_empty() {
             let after = Arc::new(cx.view.pending_configuration(None));
             safety::check_administrators(cx, &after, options.enforce)?;
+            if !options.enforce {
+                safety::check_exemptions(cx, &after)?;
+            }
             self.warnings.extend(safety::check_orphans(cx, &after, options.orphan_tokens)?);
             let before = cx.view.configuration();
             self.warnings.extend(safety::check_released(&before, &after, options.enforce)?);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decision::facts::{Answer, Question};
-use crate::record::{IndexKey, Key, Record, RequiredFactorV1};
+use crate::record::{IndexKey, Key, Record, RequiredFactorV1, TokenTrustV1};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
 
 /// An account that had a login when it was last seen.
@@ -108,4 +108,16 @@ pub(crate) fn has_changed_hands(cx: &Context<'_>, account: &Owner, login: &str, 
         || holder.has_login(login)
         || account.has_permanent_id()
         || has_own_entry())
+}
+
+/// Gives the token to this login, so the caller must know that it is the owner's.
+pub(crate) fn record_token_login(cx: &mut Context<'_>, serial: &Serial, login: &str) {
+    let Some(record) = cx.view.stored_trust(serial).filter(|record| record.expires_at.is_none()) else {
+        return;
+    };
+    let login = login.to_lowercase();
+    if record.login.as_deref() != Some(&login) {
+        let record = TokenTrustV1 { login: Some(login.into()), ..Arc::unwrap_or_clone(record) };
+        cx.view.put(Key::TokenTrust(serial.clone()), Record::TokenTrust(Arc::new(record)));
+    }
 }

@@ -232,6 +232,10 @@ fn compare(before: &Outcome, after: &Outcome, used: &[TokenType]) -> Option<Effe
             let mut lost = old.methods.iter().filter(|method| !new.methods.contains(method));
             if new.factors < old.factors {
                 Some(Effect::FewerFactors(new.factors))
+            } else if new.first_factor == Some(FirstFactor::Application)
+                && matches!(old.first_factor, Some(FirstFactor::Password | FirstFactor::Pin))
+            {
+                Some(Effect::FirstFactorDelegated)
             } else if lost.any(|method| used.is_empty() || used.contains(method)) {
                 Some(Effect::OtherMethod)
             } else {

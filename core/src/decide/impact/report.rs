@@ -64,6 +64,8 @@ pub enum Effect {
     FewerFactors(u8),
     /// Has no second factor, and the application would check the first.
     Unchecked,
+    /// The application would check the password or PIN that Tessera checks today.
+    FirstFactorDelegated,
     /// Is rejected today, and would get in with this many factors.
     Admitted(u8),
     /// Another server would check the factors.
@@ -79,7 +81,10 @@ impl Effect {
     /// Returns true if someone would get in with fewer factors than before, or newly with fewer than two.
     #[must_use]
     pub const fn waives_factor(self) -> bool {
-        matches!(self, Self::FewerFactors(_) | Self::Unchecked | Self::Admitted(0 | 1))
+        matches!(
+            self,
+            Self::FewerFactors(_) | Self::Unchecked | Self::FirstFactorDelegated | Self::Admitted(0 | 1)
+        )
     }
 }
 

@@ -12,6 +12,7 @@ use crate::context::Context;
 use crate::context::entry_rules::Authorization;
 use crate::decide::admins::recovery::is_in_grace_period;
 use crate::decide::auth_context::AuthContext;
+use crate::decide::directory::known_logins::record_token_login;
 use crate::decide::directory::subject::confirm_holder;
 use crate::decide::directory::user::{KnownUser, UserResolution};
 use crate::decide::person::account_status::{self, BlockReason};
@@ -19,7 +20,6 @@ use crate::decide::person::departure;
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::person::required::{has_lost_forwarding, is_forwarding_blocked};
 use crate::decide::protection;
-use crate::decide::tokens::ownership;
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::{Refusal, Stop};
 use crate::record::{EntryPoint, ReplyV1, UsageV1};
@@ -188,7 +188,7 @@ impl Admission<'_> {
             confirm_holder(cx, user, serial, &token);
             // The token is not suspended, so a new login is the same person's, or the first to be recorded.
             if token.owner.as_ref() == Some(&user.owner) {
-                ownership::record_login(cx, serial, &user.login);
+                record_token_login(cx, serial, &user.login);
             }
         } else if !account_status::allows_token(cx, serial)? {
             return Ok(Some(cx.login.failure.unwrap_or(FailureReason::AccountDisabled)));

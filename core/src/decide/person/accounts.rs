@@ -24,6 +24,9 @@ use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::settings::organizations::Organizations;
 use crate::user::{Owner, RealmName, ResolverSpec};
 
+/// With a login, this is the ID under which its blocks are kept once someone else has the real one. No resolver knows it.
+pub(super) const SET_ASIDE: &str = "former account of ";
+
 /// Why an account counts as the person's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Match {
@@ -182,7 +185,7 @@ impl<'a> Search<'a> {
         if !self.may_look_up {
             return Ok(UserLookup::Unavailable(Outage(String::new())));
         }
-        if is_deleted(cx, &account.resolver) {
+        if account.user_id.as_str().starts_with(SET_ASIDE) || is_deleted(cx, &account.resolver) {
             Ok(UserLookup::Absent)
         } else {
             look_up_elsewhere(cx, account)

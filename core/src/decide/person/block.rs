@@ -6,13 +6,13 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use super::accounts::{Match, Person};
+use super::accounts::{Match, Person, SET_ASIDE};
 use crate::context::Context;
 use crate::decide::directory::known_logins::{accounts_named, has_changed_hands};
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Stop;
 use crate::record::{BlockV1, BlocksV1, Key, Record};
-use crate::user::{Owner, RealmName, ResolverSpec};
+use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
 pub(crate) fn stored(cx: &mut Context<'_>, account: &Owner) -> Option<Arc<BlocksV1>> {
     // The cluster's first block may be one of this request.
@@ -83,6 +83,18 @@ pub(crate) fn record_login(cx: &mut Context<'_>, account: &Owner, login: &str) {
     if let Some(blocks) = stored(cx, account).filter(|blocks| *blocks.login != login) {
         store(cx, BlocksV1 { login: login.into(), ..Arc::unwrap_or_clone(blocks) });
     }
+}
+
+/// Returns the account's blocks if they were recorded for someone who may not be `holder`.
+pub(crate) fn inherited(cx: &mut Context<'_>, account: &Owner, holder: &UserEntry) -> Option<Arc<BlocksV1>> {
+    stored(cx, account).filter(|blocks| has_changed_hands(cx, account, &blocks.login, holder))
+}
+
+/// Takes blocks off an ID that has passed to someone else. They stay in force for their login.
+pub(crate) fn set_aside(cx: &mut Context<'_>, blocks: &BlocksV1) {
+    cx.view.delete(Key::Blocks(blocks.owner.key_text()));
+    let user_id = format!("{SET_ASIDE}{}", blocks.login).as_str().into();
+    merge(cx, BlocksV1 { owner: Owner { user_id, ..blocks.owner.clone() }, ..blocks.clone() });
 }
 
 /// Moves a resolver's blocks to their users' new accounts.

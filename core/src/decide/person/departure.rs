@@ -8,10 +8,10 @@
 use std::sync::Arc;
 
 use crate::context::Context;
+use crate::decide::directory::known_logins::record_token_login;
 use crate::decide::directory::known_logins::{accounts_named, has_changed_hands, recorded_login};
 use crate::decide::directory::subject::{self, hash_name};
 use crate::decide::directory::user::realms_of;
-use crate::decide::tokens::ownership;
 use crate::record::{DepartureV1, IndexKey, Key, Recognition, Record};
 use crate::state::{StateRead, serials};
 use crate::user::{Owner, RealmName, Serial, UserEntry};
@@ -106,8 +106,16 @@ pub(crate) fn prepare_move(cx: &mut Context<'_>, account: &Owner, holder: &UserE
         }
         match other_login(cx, &serial, holder) {
             Some(_) => suspend(cx, serial, holder.login.to_lowercase().into(), Recognition::Administrator),
-            None => ownership::record_login(cx, &serial, &holder.login),
+            None => record_token_login(cx, &serial, &holder.login),
         }
+    }
+}
+
+/// Keeps a token that was recorded under another login from ever resuming for `holder`.
+pub(crate) fn rule_out_rename(cx: &mut Context<'_>, serial: Serial, holder: &UserEntry) {
+    let suspension = find(cx, &serial, Some(holder));
+    if let Some(found) = suspension.filter(|found| found.may_resume && !holder.has_login(&found.login)) {
+        suspend(cx, serial, found.login, Recognition::Login);
     }
 }
 

@@ -8,9 +8,9 @@ use crate::decision::facts::{Administrator, is_api_key};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, access, admin, cluster, definitions};
 use crate::policy::query::{Lookup, Match, Precedence};
-use crate::policy::role::PERMISSION_SCOPES;
+use crate::policy::role::{Holder, PERMISSION_SCOPES};
 use crate::policy::{Identity, Policy, PolicySet, Scope, Subject};
-use crate::record::{IndexKey, Key, ResolverKind};
+use crate::record::{IndexKey, Key, Record, ResolverKind};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::user::{AdminLogin, Owner};
 
@@ -42,6 +42,25 @@ pub(crate) fn matching_policies<'p>(
 pub(crate) fn local_admins(cx: &mut Context<'_>) -> Vec<AdminLogin> {
     let keys = cx.view.index(&IndexKey::Admins).into_iter();
     keys.filter_map(|key| if let Key::Admin(login) = key { Some(login) } else { None }).collect()
+}
+
+/// Returns the local administrators, and the API keys that policies apply to.
+pub(crate) fn local_holders(cx: &mut Context<'_>) -> Vec<Holder> {
+    let mut holders: Vec<Holder> =
+        local_admins(cx).iter().map(|login| Holder::Local(login.to_string())).collect();
+    for key in cx.view.index(&IndexKey::ApiKeys) {
+        if let (Some(Record::ApiKey(record)), Key::ApiKey(name)) = (cx.view.get(&key), key)
+            && record.scopes.iter().any(|scope| needs_policy(scope))
+        {
+            holders.push(Holder::ApiKey(name.to_string()));
+        }
+    }
+    holders
+}
+
+/// Returns true if the calls in an API key's scope are also subject to policies.
+pub(crate) fn needs_policy(key_scope: &str) -> bool {
+    !matches!(key_scope.trim_end_matches(":read"), "backup" | "cluster" | "maintenance")
 }
 
 /// A local administrator's ID is the login.

@@ -1,9 +1,8 @@
 //! A scope without an active policy is open to every administrator, as in LinOTP. That serves the first Owner and migrated
 //! sites, so no change lets anyone else into such a scope.
 
-use super::grants::{Grants, local_identity};
+use super::grants::{Grants, local_holders, local_identity};
 use crate::context::Context;
-use crate::decide::admins::roles::store::local_holders;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::Holder;

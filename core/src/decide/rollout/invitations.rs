@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::job_store::{RECIPIENTS_PER_CHUNK, all_jobs, chunk_key, job_key, read_chunk, read_job, write_job};
+use super::job_store::{RECIPIENTS_PER_CHUNK, chunk_key, read_chunk, read_job, write_job};
 use super::realm_users;
 use super::recipient::revoke_link;
 use super::status::UserStatus;
@@ -13,6 +13,7 @@ use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::rights::{
     granted_realms, has_all_rights, permission_denied, require_any_realm, require_realm,
 };
+use crate::decide::stored::invitation_jobs::{all_jobs, job_key};
 use crate::decide::tokens::enrollment_link::{INVITABLE_TYPES, link_base_url};
 use crate::decide::tokens::pending::open_invitation;
 use crate::decision::{Refusal, Stop};

@@ -1,11 +1,10 @@
 //! Reads and writes invitation jobs, and moves them from one phase to the next.
 
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use crate::context::Context;
+use crate::decide::stored::invitation_jobs::job_key;
 use crate::record::{InvitationJobV1, JobPhase, Key, RecipientV1, RecipientsV1, Record};
-use crate::state::StateRead;
 use crate::time::UnixMillis;
 
 pub(super) const RECIPIENTS_PER_CHUNK: u16 = 100;
@@ -16,22 +15,6 @@ pub(super) const RETENTION_SECONDS: u64 = 30 * DAY_SECONDS;
 const CLEANUP_DELAY_SECONDS: u64 = 3600;
 pub(super) const RETRY_DELAY_SECONDS: u64 = 30;
 const ROUND_DELAY_SECONDS_MAX: u64 = 3600;
-
-/// Returns all jobs, newest first.
-pub(crate) fn all_jobs(state: &dyn StateRead) -> Vec<Arc<InvitationJobV1>> {
-    let mut jobs = Vec::new();
-    state.scan(&Key::InvitationJob("".into()), &mut |_, slot| {
-        let Record::InvitationJob(job) = &slot.record else { return ControlFlow::Break(()) };
-        jobs.push(job.clone());
-        ControlFlow::Continue(())
-    });
-    jobs.sort_by_key(|job| std::cmp::Reverse(job.id));
-    jobs
-}
-
-pub(crate) fn job_key(id: u32) -> Key {
-    Key::InvitationJob(id.to_string().into())
-}
 
 pub(super) fn chunk_key(id: u32, chunk: u32) -> Key {
     Key::InvitationRecipients(format!("{id}/{chunk}").into())

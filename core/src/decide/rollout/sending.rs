@@ -8,12 +8,13 @@ use std::collections::BTreeSet;
 
 use super::invitations::{check_configuration, require_invite_permission};
 use super::job_store::{
-    RETENTION_SECONDS, RETRY_DELAY_SECONDS, all_jobs, read_chunk, read_job, save_progress, write_job,
+    RETENTION_SECONDS, RETRY_DELAY_SECONDS, read_chunk, read_job, save_progress, write_job,
 };
 use super::recipient::{self, Preparation, audit, revoke_link, shorten};
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::directory::login_questions;
+use crate::decide::stored::invitation_jobs::all_jobs;
 use crate::decide::tokens::link_issuer::{issuer_of_job, may_issue};
 use crate::decision::Stop;
 use crate::message::OutgoingMessage;

@@ -371,6 +371,6 @@ fn a_job_and_its_links_end_with_its_administrator() {
     site.0.delete(Key::Admin("root".into()));
     assert!(!site.link_works(&emails[0]));
     assert!(site.send_after(DAY).is_empty());
-    let job = &super::job_store::all_jobs(&site.0)[0];
+    let job = &crate::decide::stored::invitation_jobs::all_jobs(&site.0)[0];
     assert_eq!((job.phase, job.is_cancelled), (JobPhase::Finished, true));
 }

@@ -367,8 +367,10 @@ impl Session {
         let has_codes = tokens_of(cx, &self.user)
             .iter()
             .any(|serial| cx.view.token(serial).is_some_and(|token| token.token_type == TokenType::Tan));
-        // An application's sign-in has no page that shows them.
-        self.application.is_none() && (self.record.stage != SessionStage::Invited || !has_codes)
+        // An application's sign-in has no page that shows them, and an administrator's accepts no self-enrolled token.
+        self.application.is_none()
+            && !self.user.is_administrator()
+            && (self.record.stage != SessionStage::Invited || !has_codes)
     }
 
     /// Returns when a second factor was last verified. A session that does not say which one has to ask again.

@@ -17,7 +17,7 @@ use self::validation::check_settings;
 pub use self::validation::config_warnings;
 use crate::configuration::fields::ignored_settings::ignored_settings;
 use crate::configuration::fields::secret_masking::{mask, unmask};
-use crate::configuration::transport::keep_provider_exception;
+use crate::configuration::fields::transport::keep_provider_exception;
 use crate::context::{Context, Request};
 use crate::decide::messages::compose::policies_using_provider;
 use crate::decide::sealed_fields::{provider_encryption_context, provider_password_context};

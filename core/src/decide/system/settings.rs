@@ -8,7 +8,8 @@ mod warnings;
 use crate::decide::stored::settings::{mark_modified, remove_setting};
 use crate::settings::masking::{mask, unmask};
 use crate::settings::{
-    PATH_PROBLEM, branding, check, has_path, is_always_secret, needs_plaintext, stored_key, stored_value,
+    MODIFIED_KEY, PATH_PROBLEM, branding, check, has_path, is_always_secret, needs_plaintext, stored_key,
+    stored_value,
 };
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,9 +26,12 @@ use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Channel, Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
+use crate::settings::retired::is_retired;
 use crate::time::time_zone::{WallTime, Zone};
-use crate::upgrade::is_retired;
 use crate::user::SettingKey;
+
+/// Entries managed by other calls, in addition to those that [`writable_key`] rejects.
+const MANAGED_KEYS: [&str; 4] = [MODIFIED_KEY, "DefaultRealm", "license", "license_duration"];
 
 const KEY_LEN_MAX: usize = 255;
 

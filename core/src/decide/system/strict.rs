@@ -37,11 +37,11 @@ impl<R: Request> Request for Checked<R> {
     }
 }
 
-/// Fails if a realm gets one resolver for another, and a policy names the old one or tests its users' attributes.
+/// Fails if a realm loses a resolver that a policy names, or whose users' attributes it tests. The same people may be in
+/// one that remains, whether it was added now or earlier.
 pub(crate) fn check_swaps(before: &Configuration, after: &Configuration) -> Result<(), Refusal> {
     for (realm, new) in &after.realms {
         let Some(old) = before.realms.get(realm) else { continue };
-        let Some(added) = new.resolvers.iter().find(|spec| !old.resolvers.contains(spec)) else { continue };
         for removed in old.resolvers.iter().filter(|spec| !new.resolvers.contains(spec)).map(name_of) {
             let depends = |policy: &Policy| {
                 let is_here = match policy.scope.is_some_and(Scope::applies_to_administrators) {
@@ -56,9 +56,9 @@ pub(crate) fn check_swaps(before: &Configuration, after: &Configuration) -> Resu
             if let Some(policy) = after.policies.iter().find(|policy| policy.fields.active && depends(policy))
             {
                 return Err(Refusal::Conflict(format!(
-                    "policy {} depends on resolver {removed} of realm {realm}, so switch to {} with `tessera resolver replace`",
-                    policy.name,
-                    name_of(added)
+                    "policy {} depends on resolver {removed} of realm {realm}; if its users move, run `tessera resolver replace`, \
+                     and otherwise use `--enforce` on the command line",
+                    policy.name
                 )));
             }
         }

@@ -1,5 +1,6 @@
 //! Removing, enabling, disabling, assigning and resetting tokens.
 
+use crate::decide::directory::known_logins::record_token_login;
 use crate::decide::stored::message_quota::Quota;
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
 use crate::decision::{Refusal, Stop, required};
@@ -11,7 +12,6 @@ use super::enrollment_policies::{
     stored_pin,
 };
 use super::lost_device::is_lost;
-use super::ownership;
 use super::revocation::user::revoke_access;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::undo_journal;
@@ -260,7 +260,7 @@ impl Request for Assign {
             // Giving the token to the next holder of its owner's ID may leave it unchanged.
             if let Some(user) = &owner {
                 departure::end(cx, serial);
-                ownership::record_login(cx, serial, &user.login);
+                record_token_login(cx, serial, &user.login);
             }
         }
         match &owner {

@@ -14,7 +14,7 @@ use crate::decide::directory::user::{
 };
 use crate::decide::person::account_status::BlockReason;
 use crate::decide::rights::{require_enroll_permission, require_unprotected_users};
-use crate::decide::rollout::job_store::{all_jobs, job_key};
+use crate::decide::stored::invitation_jobs::{all_jobs, job_key};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::facts::{Administrator, Caller, Facts};
 use crate::decision::{Refusal, Stop};

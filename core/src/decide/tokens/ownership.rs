@@ -20,12 +20,3 @@ pub(crate) fn stored(cx: &Context<'_>, serial: &Serial) -> Option<TokenTrustV1> 
 pub(crate) fn store(cx: &mut Context<'_>, serial: &Serial, record: TokenTrustV1) {
     cx.view.put(Key::TokenTrust(serial.clone()), Record::TokenTrust(Arc::new(record)));
 }
-
-/// Gives the token to this login, so the caller must know that it is the owner's.
-pub(crate) fn record_login(cx: &mut Context<'_>, serial: &Serial, login: &str) {
-    let Some(record) = stored(cx, serial).filter(|record| record.expires_at.is_none()) else { return };
-    let login = login.to_lowercase();
-    if record.login.as_deref() != Some(&login) {
-        store(cx, serial, TokenTrustV1 { login: Some(login.into()), ..record });
-    }
-}

@@ -3,13 +3,15 @@
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
+use crate::decide::directory::known_logins::record_token_login;
 use crate::decide::directory::subject::confirm_holder;
 use crate::decide::directory::user::{
-    KnownUser, RequestUser, UserParams, UserResolution, identify_user, queue_key, realms_of, tokens_of,
+    KnownUser, RequestUser, UserLookup, UserParams, UserResolution, identify_user, queue_key, realms_of,
+    tokens_of, user_by_login,
 };
 use crate::decide::person::{block, departure, required};
-use crate::decide::rights::{granted_realms, require_unprotected_users, require_user};
-use crate::decide::tokens::ownership;
+use crate::decide::rights::token_effects::require_wherever_accepted;
+use crate::decide::rights::{granted_realms, is_permitted, require_unprotected_users, require_user};
 use crate::decide::tokens::revocation::user::{or_last_known, revoke_access};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
@@ -37,7 +39,7 @@ pub struct BlockSummary {
     pub other_realms: Vec<RealmName>,
     /// The suspended tokens that work again, because their owner has returned or was renamed.
     pub resumed: Vec<Serial>,
-    /// The tokens that stay suspended, because their owner is known to have left.
+    /// The tokens that stay suspended, because they may be someone else's or also work outside the caller's realms.
     pub suspended: Vec<Serial>,
 }
 
@@ -64,10 +66,12 @@ impl Request for SetBlocked {
         let user = self.find_user(cx, identified)?;
         let (has_changed, (resumed, suspended)) = match self.is_blocked {
             true => (add_block(cx, &user)?, Default::default()),
-            false => (
-                lift_block(cx, &user)?,
-                if is_present { resume_tokens(cx, &user) } else { Default::default() },
-            ),
+            false => {
+                // Taking back the user's own block says nothing about whose tokens these are.
+                let is_confirmation = block::find(cx, &user)?.is_none();
+                let serials = if is_present { tokens_of(cx, &user) } else { Vec::new() };
+                (lift_block(cx, &user)?, resume_tokens(cx, &user, serials, is_confirmation)?)
+            }
         };
         let mut other_realms: Vec<_> = user.owners().flat_map(|own| realms_of(cx, own)).collect();
         other_realms.sort_unstable();
@@ -144,6 +148,9 @@ fn add_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     let has_changed = block::find(cx, user)?.is_none();
     let new = BlockV1 { at: cx.facts.now, by: caller.map_or("", |caller| &caller.login).into() };
     for owner in user.owners() {
+        if let Some(blocks) = block::inherited(cx, owner, &user.entry) {
+            block::set_aside(cx, &blocks);
+        }
         block::record_login(cx, owner, &user.login);
         let mut realms = block::stored(cx, owner).map(|blocks| blocks.realms.clone()).unwrap_or_default();
         if !realms.contains_key(&user.realm) {
@@ -154,14 +161,23 @@ fn add_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
             );
         }
     }
+    // Otherwise, a repeated request to lift this block would confirm a rename.
+    for serial in tokens_of(cx, user) {
+        departure::rule_out_rename(cx, serial, &user.entry);
+    }
     revoke_access(cx, user)?;
     Ok(has_changed)
 }
 
 fn lift_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     let mut has_changed = required::block_forwarding(cx, user, false)?;
-    // This confirms a rename, after which the blocks in other realms apply again.
-    user.owners().for_each(|own| block::record_login(cx, own, &user.login));
+    for own in user.owners() {
+        match block::inherited(cx, own, &user.entry) {
+            Some(blocks) if !may_have_been(cx, user, &blocks.login)? => block::set_aside(cx, &blocks),
+            // This confirms a rename, after which the blocks in other realms apply again.
+            _ => block::record_login(cx, own, &user.login),
+        }
+    }
     for account in block::blocked_accounts(cx, user)? {
         if let Some(mut blocks) = block::stored(cx, &account).map(Arc::unwrap_or_clone)
             && blocks.realms.remove(&user.realm).is_some()
@@ -173,23 +189,36 @@ fn lift_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     Ok(has_changed)
 }
 
+/// Returns false if another account has `login`, because the user then cannot have been renamed from it.
+fn may_have_been(cx: &mut Context<'_>, user: &KnownUser, login: &str) -> Result<bool, Stop> {
+    Ok(user.has_login(login)
+        || cx.uncached(|cx| user_by_login(cx, &user.owner.resolver, login))? == UserLookup::Absent)
+}
+
 /// Returns the tokens that work again, and those that stay suspended.
-fn resume_tokens(cx: &mut Context<'_>, user: &KnownUser) -> (Vec<Serial>, Vec<Serial>) {
+fn resume_tokens(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    serials: Vec<Serial>,
+    is_confirmation: bool,
+) -> Result<(Vec<Serial>, Vec<Serial>), Stop> {
     let (mut resumed, mut suspended) = (Vec::new(), Vec::new());
-    for serial in tokens_of(cx, user) {
-        match departure::find(cx, &serial, Some(&user.entry)) {
-            Some(suspension) if suspension.may_resume => {
-                if let Some(token) = cx.view.token(&serial) {
-                    confirm_holder(cx, user, &serial, &token);
-                }
-                departure::end(cx, &serial);
-                ownership::record_login(cx, &serial, &user.login);
-                cx.note(&format!("token {serial} is no longer suspended"));
-                resumed.push(serial);
-            }
-            Some(_) => suspended.push(serial),
-            None => {}
+    for serial in serials {
+        let Some(found) = departure::find(cx, &serial, Some(&user.entry)) else { continue };
+        let Some(token) = cx.view.token(&serial) else { continue };
+        if is_confirmation
+            && found.may_resume
+            && may_have_been(cx, user, &found.login)?
+            && is_permitted(require_wherever_accepted(cx, &admin::ENABLE, &serial, &token))?
+        {
+            confirm_holder(cx, user, &serial, &token);
+            departure::end(cx, &serial);
+            record_token_login(cx, &serial, &user.login);
+            cx.note(&format!("token {serial} is no longer suspended"));
+            resumed.push(serial);
+        } else {
+            suspended.push(serial);
         }
     }
-    (resumed, suspended)
+    Ok((resumed, suspended))
 }

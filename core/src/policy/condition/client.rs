@@ -74,7 +74,7 @@ pub struct InvalidClient(Box<str>);
 fn parse_network(text: &str) -> Option<IpNet> {
     let (address, size) = match text.split_once('/') {
         Some((address, size)) => (address.trim().parse().ok()?, size.trim()),
-        None => return text.parse::<IpAddr>().ok().map(IpNet::from),
+        None => return text.parse::<IpAddr>().ok().map(|address| address.to_canonical().into()),
     };
     let network = match size.parse::<Ipv4Addr>() {
         Ok(mask) => IpNet::with_netmask(address, mask.into()),

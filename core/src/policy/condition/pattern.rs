@@ -88,6 +88,10 @@ impl Pattern {
         matches!(self.matcher, Matcher::Literal)
     }
 
+    pub(crate) fn as_literal(&self) -> Option<&str> {
+        self.is_literal().then_some(&self.literal)
+    }
+
     /// Returns true if a cheap check shows that `text` cannot match. If it returns false, a full match is still needed.
     #[must_use]
     pub fn rules_out(&self, text: &str) -> bool {

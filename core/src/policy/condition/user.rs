@@ -367,6 +367,23 @@ impl UserCondition {
         })
     }
 
+    /// Returns the plain names after an `@`. A name with a dot is left out, because it may be part of a login.
+    pub(crate) fn realms(&self) -> impl Iterator<Item = &str> {
+        self.entries.iter().filter_map(|entry| match &entry.form {
+            Matcher::Selector(Selector::Domain { realm, .. })
+            | Matcher::Attribute { selector: Some(Selector::Domain { realm, .. }), .. } => realm.as_literal(),
+            Matcher::Group(_) | Matcher::Selector(_) | Matcher::Attribute { .. } => None,
+        })
+    }
+
+    /// Returns the exclusions with a space after their sign, which is then part of the name.
+    pub(crate) fn detached_exclusions(&self) -> impl Iterator<Item = &str> {
+        self.entries
+            .iter()
+            .map(|entry| &*entry.name.original)
+            .filter(|name| name.starts_with(char::is_whitespace))
+    }
+
     pub fn attributes(&self) -> impl Iterator<Item = &str> {
         self.entries.iter().filter_map(|entry| match &entry.form {
             Matcher::Attribute { attribute, .. } => Some(&**attribute),

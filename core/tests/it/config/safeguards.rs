@@ -95,6 +95,19 @@ fn a_rollback_restores_no_exemption() {
 }
 
 #[test]
+fn a_file_exempts_an_existing_account_only_if_that_is_enforced() {
+    let mut state = cluster();
+    let file = json!({ "policies": { "old": exemption("admin") } });
+    assert_rejected(&mut state, request(&file), "administrator admin sign in without a token");
+    let enforced = ApplyConfig {
+        options: ChangeOptions { enforce: true, ..ChangeOptions::default() },
+        ..request(&file)
+    };
+    state.run(&enforced).unwrap();
+    assert_eq!(apply(&mut state, &file).unwrap().items, []);
+}
+
+#[test]
 fn get_config_shows_the_value_in_effect() {
     let mut state = cluster();
     for (key, stored, shown) in

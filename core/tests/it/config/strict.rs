@@ -23,6 +23,8 @@ fn a_policy_for_an_unknown_realm_or_resolver_is_stored_only_by_linotps_call() {
         ("ofice", "alice", "unknown realm 'ofice' (did you mean office?)"),
         ("*, !ofice", "alice", "unknown realm 'ofice'"),
         ("corp.example", "alice", "use the name office"),
+        ("office", "*, !alice@ofice", "unknown realm 'ofice' (did you mean office?)"),
+        ("office", "*, ! alice", "remove the space after the sign"),
         ("office", "alice.staf:", "unknown resolver 'staf' (did you mean staff?)"),
     ] {
         let mut state = configured();
@@ -41,6 +43,14 @@ fn a_policy_for_an_unknown_realm_or_resolver_is_stored_only_by_linotps_call() {
         state.run(&strict(SetPolicy { active: Some("False".into()), ..prohibition(realm, user) })).unwrap();
         let exported = export(&mut state);
         assert_eq!(state.run(&pruning(&exported)).unwrap().items, []);
+    }
+}
+
+#[test]
+fn setrealm_leads_from_any_domain_to_a_realm_that_exists() {
+    for (action, is_valid) in [("setrealm=office", true), ("setrealm=ofice", false)] {
+        let policy = SetPolicy { action: Some(action.into()), ..prohibition("*", "*@olddomain") };
+        assert_eq!(configured().run(&strict(policy)).is_ok(), is_valid, "{action}");
     }
 }
 
@@ -79,6 +89,10 @@ fn a_resolver_that_a_policy_depends_on_is_neither_swapped_nor_deleted() {
             assert_rejected(&mut state, request(&file), "tessera resolver replace");
         }
         assert_eq!(state.run(&swap(&state)).is_err(), depends, "{realm} {user}");
+        state
+            .run(&request(&json!({ "realms": { "office": { "resolvers": ["staff", "directory"] } } })))
+            .unwrap();
+        assert_eq!(state.run(&swap(&state)).is_err(), depends, "in two steps: {realm} {user}");
     }
     let mut state = configured();
     state.run(&prohibition("office", "cloud:")).unwrap();

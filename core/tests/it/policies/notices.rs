@@ -152,7 +152,7 @@ cases! {
         site.add_provider("email", "mail");
         site.switch_tokens("B*", false);
         site.wait(1);
-        site.enroll("H2", "1", "hans", "");
+        site.switch_tokens("H1", false);
         let emails = site.send_notices(&NoticeResult::Sent);
         assert_eq!((emails.len(), emails[0].content.to.as_str()), (61, "hans@example.org"));
     }

@@ -115,6 +115,7 @@ fn reusing_the_serial_of_a_removed_target_needs_the_forward_tokens_realm() {
     let prepare = |site: &mut Site| {
         add_forward_token(site);
         site.state.run(&remove("H1")).unwrap();
+        site.state.change_token("F", |token| token.active = false);
     };
     assert_needs_r2(prepare, &init_request("H1", "0", "eva", "r1"));
 }

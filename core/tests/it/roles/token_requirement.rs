@@ -1,8 +1,8 @@
 //! Administrators need a token, apart from the first Owner and exempt accounts.
 
 use tessera_core::decide::admins::end_all_sessions::is_signed_out;
-use tessera_core::decide::admins::invite::InviteAdmin;
 use tessera_core::decide::cluster::restore::Restore;
+use tessera_core::decide::rollout::invite_admin::InviteAdmin;
 use tessera_core::decide::system::doctor::CheckConfiguration;
 use tessera_core::decision::facts::AdminSession;
 use tessera_core::record::Key;
@@ -134,4 +134,19 @@ fn the_first_token_ends_the_other_sessions() {
     state.caller.session = Some(own.clone());
     enroll(&mut state, "A", "admin@linotp_admins").unwrap();
     assert!(is_signed_out(&state, &other) && !is_signed_out(&state, &own));
+}
+
+#[test]
+fn a_session_ends_when_its_exemption_is_withdrawn_or_narrowed() {
+    for (users, client, has_ended) in
+        [("eve, bob", "*", false), ("bob", "*", true), ("eve", "192.0.2.1", true)]
+    {
+        let mut state = prepared();
+        state.run(&exemption("eve", "linotp_admins")).unwrap();
+        let resolver = state.caller.administrator.clone().unwrap().resolver;
+        let owner = Owner { resolver, user_id: "eve".into() };
+        let session = AdminSession { id: "eves".into(), owner, started_at: state.now };
+        state.run(&SetPolicy { client: Some(client.into()), ..exemption(users, "linotp_admins") }).unwrap();
+        assert_eq!(is_signed_out(&state, &session), has_ended, "{users} {client}");
+    }
 }

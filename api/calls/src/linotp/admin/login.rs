@@ -27,7 +27,7 @@ pub(crate) const LOGIN: Doc = Doc::new(
      `token_required`.\n\n\
      The session ends on all nodes when the administrator is removed, gets a new password or is \
      disabled or expired in the directory, or when their resolver leaves the admin realm. Each \
-     node asks the resolver at most every ten seconds, and sessions continue while it is down.\n\n\
+     node asks the resolver at most every ten seconds, and sessions wait while it is down.\n\n\
      A new password is detected by the stored hash or, in LDAP, by `pwdLastSet`, `krbLastPwdChange`, \
      `pwdChangedTime` or `pwdUpdateTime`. Without these, any change to the entry ends the session, unless \
      the entry records logins. A new password then goes unnoticed, and the resolver's test says so.",

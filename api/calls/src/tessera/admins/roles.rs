@@ -10,10 +10,10 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::role_params::holder;
-use tessera_core::decide::admins::invite::InviteAdmin;
 use tessera_core::decide::admins::roles::{
     HolderParams, HolderStatus, ListRoles, RemoveRole, RoleEntry, RoleParams, SetRole,
 };
+use tessera_core::decide::rollout::invite_admin::InviteAdmin;
 
 use crate::linotp::admin::invite::InviteResponse;
 

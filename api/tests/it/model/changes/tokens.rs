@@ -98,7 +98,12 @@ fn import(draw: &mut Draw<'_>) -> Option<Change> {
         form += &format!("&realm={realm}");
         token.realms = [realm].into();
     }
-    let unchanged = draw.model.token(&token.serial).filter(|old| old.source == token.source);
+    let old = draw.model.token(&token.serial);
+    // An import never enables a token.
+    if old.is_some_and(|old| old.status != Status::Active) {
+        token.status = Status::Disabled;
+    }
+    let unchanged = old.filter(|old| old.source == token.source);
     Some(Change::put(form, unchanged.cloned().unwrap_or(token)).deliberate())
 }
 

@@ -4,13 +4,13 @@ use tessera_api_http::auth::session;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_core::decide::admins::invite::InviteAdmin;
 use tessera_core::decide::admins::local_accounts::{
     AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
 };
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 use tessera_core::decide::admins::roles::{HolderParams, ListRoles, RemoveRole, SetRole};
 use tessera_core::decide::admins::session::AdminLogin;
+use tessera_core::decide::rollout::invite_admin::InviteAdmin;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
 use tessera_core::decision::Refusal;

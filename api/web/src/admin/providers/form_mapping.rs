@@ -2,10 +2,10 @@
 
 use serde_json::{Map, Value, json};
 use tessera_api_http::params::{Params, invalid_param};
-use tessera_core::configuration::fields::ignored_settings::is_set;
+use tessera_core::configuration::fields::is_set;
 use tessera_core::configuration::fields::provider::{OAUTH_CLIENT_SECRET, OAUTH_URL, key_of};
+use tessera_core::configuration::fields::transport::{Encryption, tls_switch};
 use tessera_core::configuration::fields::{Field, FieldType, Role};
-use tessera_core::configuration::transport::{Encryption, tls_switch};
 use tessera_core::decision::Refusal;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::secret::url_password::{SECRET_MASK, with_masked_password};

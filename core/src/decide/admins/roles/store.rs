@@ -5,13 +5,13 @@ use std::sync::Arc;
 use super::bindings;
 use crate::context::Context;
 use crate::decide::rights::escalation::pending_policies;
-use crate::decide::rights::grants::{Grants, local_admins, local_identity};
+use crate::decide::rights::grants::{Grants, local_admins, local_holders, local_identity, needs_policy};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::policy::{Policy, PolicySet, Scope, Subject};
-use crate::record::{BoundAccount, IndexKey, Key, PolicyV1, Record};
+use crate::record::{BoundAccount, Key, PolicyV1, Record};
 use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::user::{PolicyName, RealmName};
 
@@ -67,11 +67,6 @@ pub(crate) fn assign_to_new_key(cx: &mut Context<'_>, name: &str, scopes: &[Stri
         None,
         &[],
     )
-}
-
-/// Returns true if the calls in an API key's scope are also subject to policies.
-fn needs_policy(key_scope: &str) -> bool {
-    !matches!(key_scope.trim_end_matches(":read"), "backup" | "cluster" | "maintenance")
 }
 
 /// Moves the roles of a resolver's users and groups to the resolver's new name.
@@ -139,20 +134,6 @@ pub(crate) fn keep_existing_permissions(cx: &mut Context<'_>, except: Option<&Ho
         let policies = assignment.policies(&[]);
         put_policies(cx, policies.into_iter().filter(|(_, record)| open.contains(&&*record.scope)));
     }
-}
-
-/// Returns the local administrators, and the API keys that policies apply to.
-pub(crate) fn local_holders(cx: &mut Context<'_>) -> Vec<Holder> {
-    let mut holders: Vec<Holder> =
-        local_admins(cx).iter().map(|login| Holder::Local(login.to_string())).collect();
-    for key in cx.view.index(&IndexKey::ApiKeys) {
-        if let (Some(Record::ApiKey(record)), Key::ApiKey(name)) = (cx.view.get(&key), key)
-            && record.scopes.iter().any(|scope| needs_policy(scope))
-        {
-            holders.push(Holder::ApiKey(name.to_string()));
-        }
-    }
-    holders
 }
 
 fn put_policies(cx: &mut Context<'_>, policies: impl IntoIterator<Item = (PolicyName, PolicyV1)>) {

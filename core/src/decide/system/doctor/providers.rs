@@ -2,7 +2,8 @@
 
 use super::finding::{AffectedObject, Finding};
 use crate::configuration::Configuration;
-use crate::configuration::fields::ignored_settings::{IgnoredSetting, ignored_settings, is_set};
+use crate::configuration::fields::ignored_settings::{IgnoredSetting, ignored_settings};
+use crate::configuration::fields::is_set;
 use crate::configuration::fields::provider::DEFAULT_COUNTRY_CODE;
 use crate::configuration::fields::proxy::{UnusedProxy, unused_proxy};
 use crate::decide::rollout::sending::delayed_jobs;

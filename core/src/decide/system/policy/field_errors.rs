@@ -97,7 +97,12 @@ fn validate_policy(
         validate_actions(&policy, &mut report);
     }
     for (column, reason) in unknown_names(configuration, configuration, &policy) {
-        report(if column == Column::User { PolicyField::User } else { PolicyField::Realm }, reason);
+        let field = match column {
+            Column::User => PolicyField::User,
+            Column::Realm => PolicyField::Realm,
+            Column::Action | Column::Client | Column::Time | Column::Priority => PolicyField::Actions,
+        };
+        report(field, reason);
     }
     (record, problems)
 }

@@ -3,6 +3,7 @@
 use crate::configuration::Configuration;
 use crate::decision::Refusal;
 use crate::decision::facts::API_KEY_RESOLVER_SPEC;
+use crate::policy::catalogue::authorization::SETREALM;
 use crate::policy::condition::user::UserCondition;
 use crate::policy::query::Column;
 use crate::policy::{NO_REALM, Policy};
@@ -10,19 +11,34 @@ use crate::resolver::resolver_name::{ADMIN_REALM, name_from_spec};
 use crate::text::suggestion::did_you_mean;
 use crate::user::{RealmName, ResolverName};
 
-/// Returns the realms and resolvers that a policy names and that do not exist.
-fn missing<'p>(configuration: &Configuration, policy: &'p Policy) -> Vec<(Column, &'p str)> {
+#[derive(PartialEq)]
+enum Unknown {
+    Realm(Column, String),
+    Resolver(String),
+    /// A name that starts with the space after a sign.
+    Exclusion(String),
+}
+
+fn missing(configuration: &Configuration, policy: &Policy) -> Vec<Unknown> {
     let ignores_realm = policy.scope.is_some_and(|scope| scope.ignored_conditions().realm);
-    let realms = policy.realm().names().filter(|&name| {
-        !ignores_realm
-            && ![NO_REALM, ADMIN_REALM].contains(&name)
-            && !configuration.realms.contains_key(&name.into())
+    let target = policy.explicit_value(&SETREALM).filter(|name| !name.trim().is_empty());
+    let users = policy.user().ok();
+    let realms = policy.realm().names().filter(|_| !ignores_realm).map(|name| (Column::Realm, name));
+    // `setrealm` exists for domains that are no realm.
+    let domains = users.filter(|_| target.is_none()).into_iter().flat_map(UserCondition::realms);
+    let realms = realms.chain(domains.map(|name| (Column::User, name))).filter(|&(_, name)| {
+        ![NO_REALM, ADMIN_REALM].contains(&name) && !configuration.realms.contains_key(&name.into())
     });
-    let resolvers = policy.user().into_iter().flat_map(UserCondition::resolvers).filter(|&name| {
+    let target = target.as_deref().filter(|name| configuration.find_realm(name).is_none());
+    let realms = realms.chain(target.map(|name| (Column::Action, name)));
+    let resolvers = users.into_iter().flat_map(UserCondition::resolvers).filter(|&name| {
         name != name_from_spec(API_KEY_RESOLVER_SPEC) && !configuration.resolvers.contains_key(&name.into())
     });
-    let realms = realms.map(|name| (Column::Realm, name));
-    realms.chain(resolvers.map(|name| (Column::User, name))).collect()
+    let exclusions = users.into_iter().flat_map(UserCondition::detached_exclusions);
+    (realms.map(|(column, name)| Unknown::Realm(column, name.into())))
+        .chain(resolvers.map(|name| Unknown::Resolver(name.into())))
+        .chain(exclusions.map(|name| Unknown::Exclusion(name.into())))
+        .collect()
 }
 
 /// Describes the names of a policy that are unknown after a change, unless its earlier version had that fault.
@@ -32,17 +48,21 @@ pub(super) fn unknown_names(
     policy: &Policy,
 ) -> Vec<(Column, String)> {
     let old = before.policies.get(&policy.name).map(|stored| missing(before, stored)).unwrap_or_default();
-    let describe = |(field, name): (Column, &str)| {
-        let reason = if field == Column::User {
-            let hint = did_you_mean(name, after.resolvers.keys().map(ResolverName::as_str));
-            format!("unknown resolver '{name}'{hint}")
-        } else if let Some(realm) = after.find_realm(name) {
-            format!("unknown realm '{name}'; use the name {realm} instead of an alias")
-        } else {
-            let hint = did_you_mean(name, after.realms.keys().map(RealmName::as_str));
-            format!("unknown realm '{name}'{hint}")
-        };
-        (field, reason)
+    let describe = |unknown| match unknown {
+        Unknown::Realm(column, name) => {
+            let hint = match after.find_realm(&name) {
+                Some(realm) => format!("; use the name {realm} instead of an alias"),
+                None => did_you_mean(&name, after.realms.keys().map(RealmName::as_str)),
+            };
+            (column, format!("unknown realm '{name}'{hint}"))
+        }
+        Unknown::Resolver(name) => {
+            let hint = did_you_mean(&name, after.resolvers.keys().map(ResolverName::as_str));
+            (Column::User, format!("unknown resolver '{name}'{hint}"))
+        }
+        Unknown::Exclusion(name) => {
+            (Column::User, format!("unknown user '{name}'; remove the space after the sign"))
+        }
     };
     missing(after, policy).into_iter().filter(|name| !old.contains(name)).map(describe).collect()
 }

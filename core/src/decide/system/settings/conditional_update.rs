@@ -1,17 +1,17 @@
 //! Settings for the admin UI. Changes are atomic and fail if a value has changed since the form was loaded.
 
-use super::{Entry, LegacyProviderKey, Origin, check_written_names, remove, setting_syntax, writable_key};
+use super::{
+    Entry, LegacyProviderKey, MANAGED_KEYS, Origin, check_written_names, remove, setting_syntax, writable_key,
+};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::SettingValue;
+use crate::settings::Settings;
 use crate::settings::branding::is_branding_key;
 use crate::settings::masking::mask;
-use crate::settings::{MODIFIED_KEY, Settings};
 
-/// Entries managed by other calls, in addition to those that [`writable_key`] rejects.
-pub(super) const MANAGED_KEYS: [&str; 4] = [MODIFIED_KEY, "DefaultRealm", "license", "license_duration"];
 const DEFAULT_PROVIDER_PREFIX: &str = "Provider.Default.";
 
 /// Lists the stored settings, excluding resolvers, realms, providers, policies, branding and the subscription.

@@ -1,7 +1,6 @@
 //! Finds the entries that a request stores although they will not work as written.
 
-use super::conditional_update::MANAGED_KEYS;
-use super::{LegacyProviderKey, public_url, writable_key};
+use super::{LegacyProviderKey, MANAGED_KEYS, public_url, writable_key};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decision::Refusal;

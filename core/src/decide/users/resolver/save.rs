@@ -10,7 +10,7 @@ use super::parameters::{
 };
 use super::{application_groups, is_valid_name, required};
 use crate::configuration::fields::secret_masking::resolver_syntax;
-use crate::configuration::transport::keep_sql_mode;
+use crate::configuration::fields::transport::keep_sql_mode;
 use crate::context::{Context, Request};
 use crate::decide::admins::roles;
 use crate::decide::directory::{resolver_history, subject};

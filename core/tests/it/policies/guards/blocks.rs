@@ -233,6 +233,26 @@ fn a_recreated_account_keeps_its_block() {
 }
 
 #[test]
+fn a_block_stays_with_its_login_whatever_happens_to_the_next_holder_of_the_id() {
+    for changes in [&[true][..], &[false], &[true, false]] {
+        let mut site = after_blocking_ida("900");
+        site.state.add_user("res1", "ida", "901");
+        site.state.add_user("res1", "joe", "900");
+        for &is_blocked in changes {
+            set_blocked(&mut site, "joe@r1", is_blocked);
+        }
+        site.check("joe", "joe-password", changes.last() == Some(&false)).check(
+            "joe@r12",
+            "joe-password",
+            true,
+        );
+        assert_reason(site.check("ida", "ida-password", false), Reason::UserBlocked);
+        assert!(set_blocked(&mut site, "ida", false).has_changed);
+        site.check("ida", "ida-password", true);
+    }
+}
+
+#[test]
 fn a_deleted_user_can_be_unblocked() {
     let mut site = after_blocking_ida("900");
     assert!(set_blocked(&mut site, "ida@r1", false).has_changed);

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use tessera_core::audit::reason::FailureReason as Reason;
 use tessera_core::decide::person::PersonState;
-use tessera_core::decide::tokens::lifecycle::Assign;
+use tessera_core::decide::tokens::lifecycle::{Assign, Remove};
 use tessera_core::decide::tokens::show::ShowTokens;
+use tessera_core::decide::users::block_user::SetBlocked;
 use tessera_core::decide::users::resolver::{ImportUsers, MigrateResolver};
 use tessera_core::import::managed_users::ManagedUser;
 use tessera_core::record::{RealmV1, ResolverKind, TokenTrustV1, TokenType};
@@ -214,6 +215,55 @@ fn a_recreated_account_stays_enrolled_although_its_old_id_is_reused() {
     let mut site = after_new_login("900", "hire");
     site.policy(policy_with_action("passthru")).state.add_user("res1", "idä", "901");
     site.check("idä", "idä-password", false);
+}
+
+#[test]
+fn lifting_the_new_holders_own_block_confirms_no_rename() {
+    let mut site = after_new_login("900", "hire");
+    set_blocked(&mut site, "hire", true);
+    for _ in 0..2 {
+        assert_eq!(set_blocked(&mut site, "hire", false).suspended, ["I1".into()]);
+    }
+    site.check("hire", &pin_and_otp(0), false);
+
+    let mut site = after_departure("ida");
+    site.state.add_user("res1", "ida", "ida");
+    set_blocked(&mut site, "ida", true);
+    assert_eq!(set_blocked(&mut site, "ida", false).suspended, ["I1".into()]);
+}
+
+#[test]
+fn resuming_a_token_needs_all_of_its_realms() {
+    let mut site = after_new_login("900", "hire");
+    site.state.change_token("I1", |token| token.realms = vec!["r1".into(), "r12".into()]);
+    let unblock = SetBlocked { user: UserParams::login("hire@r1"), is_blocked: false };
+    assert_eq!(site.by_desk("r1", &unblock).unwrap().suspended, ["I1".into()]);
+    assert_eq!(site.by_desk("r1, r12", &unblock).unwrap().resumed, ["I1".into()]);
+}
+
+#[test]
+fn nobody_was_renamed_from_a_login_that_still_exists() {
+    let mut site = after_new_login("900", "hire");
+    site.state.add_user("res1", "idä", "901");
+    assert_eq!(set_blocked(&mut site, "hire", false).suspended, ["I1".into()]);
+    site.check("hire", &pin_and_otp(0), false);
+}
+
+#[test]
+fn a_forward_tokens_target_does_not_pass_to_someone_else() {
+    let mut site = site();
+    site.state.add_user("res1", "joe", "7");
+    let forward = Init { forward_serial: Some("H1".to_owned()), ..init_request("F1", PIN, "eva", "") };
+    by_admin(&mut site, &Init { token_type: Some("forward".to_owned()), ..forward });
+    let assign = Assign { serials: vec!["H1".to_owned()], user: UserParams::login("joe"), pin: None };
+    assert!(site.state.run(&assign).unwrap_err().to_string().contains("forward token F1"));
+    by_admin(&mut site, &Remove { serials: vec!["H1".into()], ..Remove::default() });
+    for user in ["joe", ""] {
+        let refusal = site.state.run(&init_request("H1", PIN, user, "")).unwrap_err();
+        assert!(refusal.to_string().contains("forward token F1"), "{refusal}");
+    }
+    site.state.change_token("F1", |token| token.active = false);
+    site.enroll("H1", PIN, "joe", "");
 }
 
 #[test]

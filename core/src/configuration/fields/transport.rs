@@ -5,14 +5,13 @@
 //! does not mention it cuts nobody off.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
-use super::fields::ignored_settings::is_set;
-use super::fields::provider::{SMPP_TLS, fields, key_of};
-use super::fields::{Role, by_role};
+use super::provider::{SMPP_TLS, fields, key_of};
+use super::{Role, by_role, is_set};
+use crate::local_host::is_local;
 use crate::message::provider_class::ProviderClass;
 use crate::record::ResolverV1;
 use crate::resolver::resolver_name::plain_text;
@@ -23,20 +22,6 @@ use crate::text::url::Url;
 pub const SQL_OPTIONS: &str = "conParams";
 /// The mode that encrypts if the server offers it, and verifies nothing.
 pub const SQL_UNVERIFIED: &str = "sslmode=prefer";
-
-/// Returns true for a loopback address, with or without a port, and for the path of a Unix socket.
-#[must_use]
-pub fn is_local(server: &str) -> bool {
-    server.starts_with('/')
-        || server.parse().is_ok_and(|address: IpAddr| address.is_loopback())
-        || Url::with_default_scheme(server, "").is_loopback()
-}
-
-/// Returns true if a RADIUS server's replies need a Message-Authenticator.
-#[must_use]
-pub fn needs_signed_replies(server: &str, allows_unsigned: Option<bool>) -> bool {
-    !allows_unsigned.unwrap_or_else(|| is_local(server))
-}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Encryption {
@@ -161,16 +146,6 @@ mod tests {
 
     use super::*;
     use crate::record::{Parameter, ResolverKind};
-
-    #[test]
-    fn only_loopback_and_sockets_are_local() {
-        for server in ["localhost", "localhost:25", "127.0.0.2:5432", "::1", "[::1]:25", "/run/postgresql"] {
-            assert!(is_local(server) && !needs_signed_replies(server, None), "{server}");
-        }
-        for server in ["", "db", "localhost.example", "192.0.2.1:25", "2001:db8::1", "127.0.0.1.example"] {
-            assert!(!is_local(server) && needs_signed_replies(server, None), "{server}");
-        }
-    }
 
     #[test]
     fn providers_use_tls_unless_they_turn_it_off() {

@@ -1,8 +1,8 @@
 //! The enrollment link for someone who has just become an administrator.
 
-use super::roles::HolderParams;
-use super::session::find_account;
 use crate::context::{Context, Request};
+use crate::decide::admins::roles::HolderParams;
+use crate::decide::admins::session::find_account;
 use crate::decide::directory::user::UserParams;
 use crate::decide::login::admin_factors::Requirement;
 use crate::decide::tokens::enrollment_link::{Invitation, Invite};
