@@ -210,6 +210,8 @@ test("a rejected caller is listed, and the form admits it under LinOTP's rules",
   await admin.fill("Addresses", CLIENT);
   await checkPage("application-linotp-form");
   await admin.press("Save");
+  await admin.expectText("would gain access");
+  await admin.press("Save");
   await admin.expectText("plugins saved");
   assert.equal(await logIn(), true);
   assert.deepEqual(errors, []);

@@ -32,7 +32,7 @@ async function openAndPress(address, ...labels) {
 
 test("the navigation links to serious findings, and a finding links to its policy", async () => {
   await cluster.call("/system/setPolicy", { name: "until_friday", scope: "authentication", action: "passthru", realm: REALM, user: "*" });
-  await openAndPress("/manage/doctor", "[0-9]+ serious findings");
+  await openAndPress("/manage/doctor", "[0-9]+ serious finding");
   await page.getByRole("listitem").filter({ hasText: "Policy until_friday" }).getByRole("link", { name: "View details" }).click();
   await page.waitForURL("**/manage/policies/until_friday");
   await cluster.call("/system/delPolicy", { name: "until_friday" });

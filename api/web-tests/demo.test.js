@@ -38,7 +38,7 @@ test("the demo's page has all that its sign-in needs", async (context) => {
   await page.locator("[name=password]").fill("demo");
   await page.locator("[name=password]").press("Enter");
   await page.getByLabel(/^Code/).pressSequentially(code);
-  assert.match(await page.getByText("Welcome,").textContent(), /Carla Rossi.*staff, vpn/);
+  assert.match(await page.getByText("Welcome,").textContent(), /Carla Rossi.*groups: staff$/);
   await page.getByRole("link", { name: "Sign out" }).click();
   await page.getByText(/signed out/i).first().waitFor();
 });

@@ -80,7 +80,7 @@ test("a user's page says which applications reject them", async () => {
   await cluster.call("/system/setApplication", { name: "wiki", type: "api", realm: REALM });
   await cluster.call("/system/setApplication", { name: "ssh", type: "pam", realm: REALM, methods: "hmac" });
   await page.goto(`${site}/manage/users/${REALM}/alice`);
-  await admin.expectText("can log in to 1 of 2 applications");
+  await admin.expectText("can log in to 2 of 3 applications");
   assert.match(await page.getByRole("listitem").filter({ hasText: "wiki" }).innerText(), /with password and second factor/);
   assert.match(await page.getByRole("listitem").filter({ hasText: "ssh" }).innerText(), /Rejected/);
   assert.deepEqual(errors, []);

@@ -68,6 +68,7 @@ async function addApache(port) {
 async function addRelyingParty(port, name, algorithm, options = "") {
   const site = `https://127.0.0.1:${port}`;
   const added = shell(`tessera app add ${name} --type oidc --realm office --algorithm ${algorithm} ${options} \
+    --claim-email --claim-groups '*' \
     --redirect-uri ${site}/callback --logout-uri ${site}/goodbye`);
   servers.push(await startRelyingParty(cluster, port, { ...JSON.parse(added), algorithm }));
   return { name, site, logout: "/logout" };

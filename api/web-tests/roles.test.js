@@ -5,13 +5,13 @@ import { after, test } from "node:test";
 
 import { createContext, openBrowser, openPage } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
+import { nextCode, seedOf } from "./harness/code.js";
 import { ACCOUNT, BASE, startLdapServer } from "./harness/directory.js";
 import { Fixtures, REALM } from "./harness/fixtures.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
 import { ANY_SIZE } from "./harness/size.js";
 import { User } from "./harness/user.js";
 
-const ADMIN_CODE = "471147";
 const GROUP = "cn=owners,dc=corp,dc=example";
 
 const cluster = await Cluster.start(ANY_SIZE);
@@ -43,13 +43,12 @@ async function signIn(login, path) {
   await user.fill("Username", login);
   await user.fill("Password", `${login}-password`);
   await user.press("Sign in");
-  await user.fill(/code/i, ADMIN_CODE);
-  await user.page.keyboard.press("Enter");
+  await user.fill(/code/i, nextCode(seedOf(login)));
   await user.page.waitForURL((url) => url.pathname === new URL(path, site).pathname);
   return user;
 }
 
-const addToken = (user) => cluster.call("/admin/init", { type: "pw", otpkey: ADMIN_CODE, user, realm: "linotp_admins" });
+const addToken = (user) => cluster.call("/admin/init", { type: "totp", otpkey: seedOf(user).toString("hex"), user, realm: "linotp_admins" });
 
 test("a policy that takes the saver's permissions needs a confirmation", async () => {
   const admin = await open("/manage/policies/new", cluster.cookies);

@@ -157,7 +157,7 @@ async function enrollThreeUsers() {
     await user.expectText("This link is no longer valid");
   }
   const { resultset } = await cluster.call("/admin/show?page=1&pagesize=1", null, anyNode);
-  assert.equal(resultset.tokens, USERS.length, "each user should have exactly one token");
+  assert.equal(resultset.tokens, USERS.length + 1, "each user should have exactly one token, and the help desk its link's");
 }
 
 async function checkCoverage() {

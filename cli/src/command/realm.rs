@@ -59,7 +59,7 @@ pub(crate) struct Set {
     /// Resolver name or full specification; repeat the option for each resolver, in search order
     #[arg(long, required = true, value_name = "RESOLVER")]
     resolver: Vec<String>,
-    /// Take out a resolver even though a policy names it or tests its users' attributes
+    /// Change the resolvers even though a policy names one that goes, or tests the users' attributes
     #[arg(long)]
     enforce: bool,
     /// Show the impact on the last week's logins, but change nothing

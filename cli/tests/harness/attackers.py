@@ -88,6 +88,9 @@ class Site:
     def export(self) -> Any:
         return self.owner.get("/system/config/export")
 
+    def guards_portal(self) -> bool:
+        return bool(self.export()["policies"].get("self_enrollment_portal", {}).get("realm") == "*")
+
     def new_token(self, user: str, realm: str, pin: str = "") -> Token:
         self.serials += 1
         return Token(f"ATTACKED{self.serials}", user, realm, pin)
@@ -160,8 +163,12 @@ def password_thief(site: Site) -> Attempts:
     yield "a login as alice", site.log_in("password", PASSWORD, user="alice"), "wrong_password"
     yield "a login without a token", site.log_in("password", PASSWORD, user="carol"), "user_has_no_token"
     # The portal knows no administrators, and asks everyone else for a second factor.
-    accounts = [(f"{user}@{REALM}", PASSWORD, "/selfservice/confirm") for user in ("alice", "carol")]
-    for user, password, stop in [*accounts, (f"newcomer@{ADMIN_REALM}", STAFF_PASSWORD, "/selfservice/login")]:
+    # Only where no policy asks for one does a user without a token get in, to a portal that allows nothing.
+    for user, password, stop, refusal in [
+        (f"alice@{REALM}", PASSWORD, "/selfservice/confirm", "unauthenticated"),
+        (f"carol@{REALM}", PASSWORD, *(("/selfservice/confirm", "unauthenticated") if site.guards_portal() else ("/selfservice/", "denied"))),
+        (f"newcomer@{ADMIN_REALM}", STAFF_PASSWORD, "/selfservice/login", "unauthenticated"),
+    ]:
         browser = site.browser().visit("/selfservice/login").submit("password", username=user, password=password)
         yield f"the portal of {user}", urlsplit(browser.visit("/selfservice/").location).path, stop
         browser = site.browser()
@@ -169,7 +176,7 @@ def password_thief(site: Site) -> Attempts:
         session = browser.cookies.get("user_selfservice", "")
         assert session or ADMIN_REALM in user, "the password was not accepted"
         enrolled = outcome(browser, "/userservice/enroll", type="totp", genkey=1, session=session)
-        yield f"a token for {user}", enrolled, "unauthenticated"
+        yield f"a token for {user}", enrolled, refusal
     yield "the Owner's own sign-in", site.sign_in(site.login, site.password, site.owners_token.use()), SUCCESS
 
 
@@ -218,6 +225,8 @@ def delete_settings(site: Site) -> None:
 def prune(site: Site) -> None:
     export = site.export()
     file = {part: export[part] for part in ("resolvers", "realms", "applications")}
+    # A managed provider cannot be removed without its password.
+    file["sms_providers"] = export.get("sms_providers", {})
     file["settings"] = {"selfservice.url": export["settings"]["selfservice.url"]}
     site.owner.request("POST", "/system/config/apply?prune=true&enforce=true", *upload(json.dumps(file).encode()))
 
@@ -234,8 +243,8 @@ def roll_back(site: Site) -> None:
 def administrators_link_reader(site: Site) -> Attempts:
     code = site.follow(site.newcomers_link)
     for password in ("", PIN, PIN + code):
-        yield "a sign-in without the password", site.sign_in("newcomer", password, code), "?"
-    yield "the newcomer's own sign-in", site.sign_in("newcomer", STAFF_PASSWORD, code), SUCCESS
+        yield "a sign-in without the password", site.sign_in("newcomer", password, PIN + code), "bad_credentials"
+    yield "the newcomer's own sign-in", site.sign_in("newcomer", STAFF_PASSWORD, PIN + code), SUCCESS
 
 
 def attack(owner: Client, login: str, password: str) -> None:
@@ -247,7 +256,6 @@ def attack(owner: Client, login: str, password: str) -> None:
             for attempt, found, expected in attacker(site):
                 if found not in expected.split():
                     surprises.append(f"{attacker.__name__}, {when}: {attempt}: {found} instead of {expected}")
-                    print("SURPRISE", surprises[-1])
 
     for change in (None, delete_settings, prune, delete_portal_policy, roll_back):
         if change:

@@ -330,7 +330,7 @@ def test_a_wrong_password_counts_once(site, dc):
     add_resolver(site, "by_dn", "--set=UIDTYPE=DN")
     site.tessera("realm", "set", "office", "--resolver=directory", "--resolver=second")
     resolvers = [f"--resolver={name}" for name in ("LinOTP_local_admins", "directory", "second", "by_dn")]
-    site.tessera("admin", "role", "set", "admin", "--role=owner")
+    site.cluster.administrator().post("/admins/roles/set", username="admin", role="owner")
     site.tessera("realm", "set", "linotp_admins", *resolvers)
     attempts = [
         lambda: site.radius("will", "wrong" + site.otp("will")),

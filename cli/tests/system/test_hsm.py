@@ -102,6 +102,7 @@ class TracedNode(Node):
 
 class User:
     def __init__(self, node):
+        node.admin("app add plugins --type linotp --address 127.0.0.0/8")
         node.admin(f"token init --type hmac --serial T1 --otpkey {SEED} --pin 1234")
         self.otps = hotps(SEED)
 

@@ -3,12 +3,13 @@
 use super::common_passwords::is_common_password;
 use super::roles::{self, HolderParams, RoleParams, SetRole};
 use super::set_audit_user;
-use super::token_requirement::{end_exceptions, exempt};
+use super::token_requirement::{end_exceptions, exempt, exemption};
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::rights::grants::{local_account, local_admins};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::facts::{Administrator, Question};
 use crate::decision::{Refusal, Stop};
+use crate::policy::Subject;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
 use crate::record::{AdminV1, IndexKey, Key, Record};
@@ -229,8 +230,17 @@ impl Request for AddAdminWithRole {
             let problem = "choose a role; without one, the account would have every permission that no policy restricts";
             return Err(Refusal::Invalid(problem.to_owned()).about("role").into());
         }
-        if self.password_only {
-            exempt(cx, validate_admin_login(self.account.login.as_deref())?);
+        let login = validate_admin_login(self.account.login.as_deref())?;
+        match (exemption(&configuration.policies, login, Subject::default()), self.password_only) {
+            (None, true) => exempt(cx, login),
+            (Some(policy), false) => {
+                let problem = format!(
+                    "policy {policy} would let {login} sign in without a token; take the name out of it, or add the \
+                     account with `--password-only`"
+                );
+                return Err(Refusal::Conflict(problem).into());
+            }
+            (None, false) | (Some(_), true) => {}
         }
         Ok(())
     }

@@ -181,7 +181,8 @@ impl Replay<'_, '_, '_> {
             DryRun { user: UserParams::login(&person.login), client: client.clone(), method: None };
         let mut before = self.run(&login, &draft.before)?;
         let is_in_realm = matches!(&before.user, UserResolution::Known(user) if user.realm == person.realm);
-        if !is_in_realm && before.application.is_none() {
+        let application = before.application.as_ref().and_then(|name| draft.before.applications.get(name));
+        if !is_in_realm && application.is_none_or(|application| application.record.is_linotp()) {
             login.user.realm = Some(person.realm.to_string());
             before = self.run(&login, &draft.before)?;
         }

@@ -1,7 +1,8 @@
 //! Blocks keep a user out of a realm, whether or not they have tokens.
 //!
 //! A block belongs to the ID and, unless that is permanent, to the login. The ID's holder under another login is not
-//! rejected, but needs a second factor, because they may be the same person.
+//! rejected, but needs a second factor, because they may be the same person. Nothing that is done to that holder passes
+//! the block to them, or lifts it for its login.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -90,9 +91,8 @@ pub(crate) fn inherited(cx: &mut Context<'_>, account: &Owner, holder: &UserEntr
     stored(cx, account).filter(|blocks| has_changed_hands(cx, account, &blocks.login, holder))
 }
 
-/// Takes blocks off an ID that has passed to someone else. They stay in force for their login.
+/// Keeps blocks in force for their login, whatever happens to the record of the ID that has passed to someone else.
 pub(crate) fn set_aside(cx: &mut Context<'_>, blocks: &BlocksV1) {
-    cx.view.delete(Key::Blocks(blocks.owner.key_text()));
     let user_id = format!("{SET_ASIDE}{}", blocks.login).as_str().into();
     merge(cx, BlocksV1 { owner: Owner { user_id, ..blocks.owner.clone() }, ..blocks.clone() });
 }

@@ -3,6 +3,8 @@
 //! Only what a change adds is rejected, so that stored mistakes block nothing else. LinOTP's calls are checked only on
 //! request, because its clients store settings of their own and write policies before their realms.
 
+use std::sync::Arc;
+
 use super::policy::check_policies;
 use super::settings::check_written_names;
 use crate::configuration::Configuration;
@@ -37,30 +39,33 @@ impl<R: Request> Request for Checked<R> {
     }
 }
 
-/// Fails if a realm loses a resolver that a policy names, or whose users' attributes it tests. The same people may be in
-/// one that remains, whether it was added now or earlier.
+/// Fails if a realm loses a resolver that a policy names, or if its resolvers change at all while a policy tests attributes.
+/// The same people may be in another resolver, which lacks those attributes.
 pub(crate) fn check_swaps(before: &Configuration, after: &Configuration) -> Result<(), Refusal> {
     for (realm, new) in &after.realms {
-        let Some(old) = before.realms.get(realm) else { continue };
-        for removed in old.resolvers.iter().filter(|spec| !new.resolvers.contains(spec)).map(name_of) {
-            let depends = |policy: &Policy| {
-                let is_here = match policy.scope.is_some_and(Scope::applies_to_administrators) {
-                    true => realm.as_str() == ADMIN_REALM,
-                    false => policy.realm().specificity(realm.as_str()).is_some(),
-                };
-                is_here
-                    && policy.user().is_ok_and(|users| {
-                        users.attributes().next().is_some() || users.resolvers().any(|name| name == removed)
-                    })
+        let Some(old) = before.realms.get(realm).filter(|old| old.resolvers != new.resolvers) else {
+            continue;
+        };
+        let removed: Vec<_> =
+            old.resolvers.iter().filter(|spec| !new.resolvers.contains(spec)).map(name_of).collect();
+        let depends = |policy: &&Arc<Policy>| {
+            let is_here = match policy.scope.is_some_and(Scope::applies_to_administrators) {
+                true => realm.as_str() == ADMIN_REALM,
+                false => policy.realm().specificity(realm.as_str()).is_some(),
             };
-            if let Some(policy) = after.policies.iter().find(|policy| policy.fields.active && depends(policy))
-            {
-                return Err(Refusal::Conflict(format!(
-                    "policy {} depends on resolver {removed} of realm {realm}; if its users move, run `tessera resolver replace`, \
-                     and otherwise use `--enforce` on the command line",
-                    policy.name
-                )));
-            }
+            policy.fields.active
+                && is_here
+                && policy.user().is_ok_and(|users| {
+                    users.attributes().next().is_some()
+                        || users.resolvers().any(|name| removed.contains(&name))
+                })
+        };
+        if let Some(policy) = after.policies.iter().find(depends) {
+            return Err(Refusal::Conflict(format!(
+                "policy {} depends on the resolvers of realm {realm}; if its users move, run `tessera resolver replace`, \
+                 and otherwise use `--enforce` on the command line",
+                policy.name
+            )));
         }
     }
     Ok(())

@@ -1,32 +1,36 @@
 //! Keeps a forward token from following its target's serial to someone else's device.
 
-use std::collections::BTreeMap;
-
-use super::revocation::forwarding_tokens;
 use crate::context::view::TokenChange;
 use crate::context::{Context, TokenIntent};
+use crate::decide::rights::device_routes::ForwardTokens;
 use crate::decision::Refusal;
+use crate::user::Serial;
 
-/// Fails if the target of an enabled forward token is created again, or gets an owner other than that token's.
+/// Fails if a forward token's target is created again or gets a new owner, unless that is the forward token's own. It
+/// makes no difference whether the forward token is disabled, or was removed and comes back by an undo.
 pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Refusal> {
-    if matches!(cx.intent, TokenIntent::Undo | TokenIntent::Move) {
-        return Ok(());
-    }
-    let new_owner = |TokenChange { serial, before, after }| {
-        let owner = after?.owner.clone();
-        before.is_none_or(|before| owner.is_some() && before.owner != owner).then_some((serial, owner))
-    };
-    let owners: BTreeMap<_, _> = cx.view.token_changes().into_iter().filter_map(new_owner).collect();
-    for (serial, _) in forwarding_tokens(cx, &owners.keys().cloned().collect()) {
-        // The request may have changed the forward token too.
-        if let Some(token) = cx.view.token(&serial).filter(|token| token.active)
-            && let Some((target, _)) = cx.view.forward_target(&token)
-            && owners.get(&target).is_some_and(|owner| *owner != token.owner)
+    let forwards = ForwardTokens::default();
+    for TokenChange { serial, before, after } in cx.view.token_changes() {
+        let Some(token) = after else { continue };
+        if cx.intent == TokenIntent::Undo {
+            if let Some((name, target)) = cx.view.forward_target(&token).filter(|_| before.is_none())
+                && target.created_at > token.created_at
+            {
+                return Err(refusal(&serial, &name));
+            }
+        } else if cx.intent != TokenIntent::Move
+            && before.is_none_or(|before| token.owner.is_some() && before.owner != token.owner)
+            && let Some((name, _)) = forwards.to(cx, &serial).iter().find(|(_, own)| own.owner != token.owner)
         {
-            return Err(Refusal::Conflict(format!(
-                "the forward token {serial} would accept the OTPs of {target} for another user, so disable or remove it first"
-            )));
+            return Err(refusal(name, &serial));
         }
     }
     Ok(())
+}
+
+fn refusal(forward: &Serial, target: &Serial) -> Refusal {
+    Refusal::Conflict(format!(
+        "the forward token {forward} would accept the OTPs of {target} for another user; remove it, and enroll it again \
+         afterwards if that is meant"
+    ))
 }

@@ -137,7 +137,7 @@ impl RevokedTokens {
 
 /// Returns the active tokens that forward to any of `targets`. This read does not have to be recorded as a precondition
 /// of the transaction, because a token created concurrently has no sessions yet.
-pub(super) fn forwarding_tokens(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Serial, Arc<TokenV1>)> {
+fn forwarding_tokens(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Serial, Arc<TokenV1>)> {
     if targets.is_empty() {
         return Vec::new();
     }

@@ -15,7 +15,7 @@ use crate::decide::rights::{granted_realms, is_permitted, require_unprotected_us
 use crate::decide::tokens::revocation::user::{or_last_known, revoke_access};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{BlockV1, BlocksV1};
+use crate::record::{BlockV1, BlocksV1, Key};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::user::{RealmName, Serial};
 
@@ -68,7 +68,7 @@ impl Request for SetBlocked {
             true => (add_block(cx, &user)?, Default::default()),
             false => {
                 // Taking back the user's own block says nothing about whose tokens these are.
-                let is_confirmation = block::find(cx, &user)?.is_none();
+                let is_confirmation = block::blocked_accounts(cx, &user)?.is_empty();
                 let serials = if is_present { tokens_of(cx, &user) } else { Vec::new() };
                 (lift_block(cx, &user)?, resume_tokens(cx, &user, serials, is_confirmation)?)
             }
@@ -150,6 +150,7 @@ fn add_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     for owner in user.owners() {
         if let Some(blocks) = block::inherited(cx, owner, &user.entry) {
             block::set_aside(cx, &blocks);
+            cx.view.delete(Key::Blocks(owner.key_text()));
         }
         block::record_login(cx, owner, &user.login);
         let mut realms = block::stored(cx, owner).map(|blocks| blocks.realms.clone()).unwrap_or_default();
@@ -162,23 +163,21 @@ fn add_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
         }
     }
     // Otherwise, a repeated request to lift this block would confirm a rename.
-    for serial in tokens_of(cx, user) {
-        departure::rule_out_rename(cx, serial, &user.entry);
-    }
+    user.owners().for_each(|own| departure::rule_out_rename(cx, own, &user.entry));
     revoke_access(cx, user)?;
     Ok(has_changed)
 }
 
 fn lift_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     let mut has_changed = required::block_forwarding(cx, user, false)?;
+    let mut accounts = block::blocked_accounts(cx, user)?;
     for own in user.owners() {
-        match block::inherited(cx, own, &user.entry) {
-            Some(blocks) if !may_have_been(cx, user, &blocks.login)? => block::set_aside(cx, &blocks),
-            // This confirms a rename, after which the blocks in other realms apply again.
-            _ => block::record_login(cx, own, &user.login),
+        if let Some(blocks) = block::inherited(cx, own, &user.entry) {
+            block::set_aside(cx, &blocks);
+            accounts.push(own.clone());
         }
     }
-    for account in block::blocked_accounts(cx, user)? {
+    for account in accounts {
         if let Some(mut blocks) = block::stored(cx, &account).map(Arc::unwrap_or_clone)
             && blocks.realms.remove(&user.realm).is_some()
         {

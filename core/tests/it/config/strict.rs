@@ -89,9 +89,8 @@ fn a_resolver_that_a_policy_depends_on_is_neither_swapped_nor_deleted() {
             assert_rejected(&mut state, request(&file), "tessera resolver replace");
         }
         assert_eq!(state.run(&swap(&state)).is_err(), depends, "{realm} {user}");
-        state
-            .run(&request(&json!({ "realms": { "office": { "resolvers": ["staff", "directory"] } } })))
-            .unwrap();
+        let both = request(&json!({ "realms": { "office": { "resolvers": ["staff", "directory"] } } }));
+        assert_eq!(state.run(&both).is_err(), depends && user.starts_with('#'), "adding: {realm} {user}");
         assert_eq!(state.run(&swap(&state)).is_err(), depends, "in two steps: {realm} {user}");
     }
     let mut state = configured();

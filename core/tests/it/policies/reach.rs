@@ -111,16 +111,6 @@ fn changing_or_reading_a_device_needs_the_permission_on_every_route() {
 }
 
 #[test]
-fn reusing_the_serial_of_a_removed_target_needs_the_forward_tokens_realm() {
-    let prepare = |site: &mut Site| {
-        add_forward_token(site);
-        site.state.run(&remove("H1")).unwrap();
-        site.state.change_token("F", |token| token.active = false);
-    };
-    assert_needs_r2(prepare, &init_request("H1", "0", "eva", "r1"));
-}
-
-#[test]
 fn a_loss_revokes_every_route_to_the_device() {
     for (serial, by_link) in [("H1", false), ("H1", true), ("F", false), ("COPY", true)] {
         let mut site = Site::new();

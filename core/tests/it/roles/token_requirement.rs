@@ -150,3 +150,12 @@ fn a_session_ends_when_its_exemption_is_withdrawn_or_narrowed() {
         assert_eq!(is_signed_out(&state, &session), has_ended, "{users} {client}");
     }
 }
+
+#[test]
+fn a_new_account_inherits_no_exemption_unless_it_asks_for_one() {
+    let mut state = prepared();
+    state.run(&exemption("plugin, other", "linotp_admins")).unwrap();
+    let refusal = add(&mut state, "plugin", role("owner", "*")).unwrap_err();
+    assert!(refusal.to_string().contains("would let plugin sign in without a token"), "{refusal}");
+    add_plugin(&mut state, "plugin");
+}

@@ -213,12 +213,13 @@ fn a_block_belongs_to_a_reusable_id_only_with_its_login() {
 }
 
 #[test]
-fn confirming_a_rename_keeps_the_blocks_of_other_realms() {
+fn unblocking_a_new_login_changes_neither_other_realms_nor_the_old_login() {
     let mut site = after_blocking_ida("900");
     site.state.add_user("res1", "ida.new", "900");
     assert!(set_blocked(&mut site, "ida.new@r1", false).has_changed);
     site.check("ida.new", "ida.new-password", true);
-    assert_reason(site.check("ida.new@r12", "ida.new-password", false), Reason::UserBlocked);
+    site.check("ida.new@r12", "ida.new-password", false).state.add_user("res1", "ida", "901");
+    assert_reason(site.check("ida", "ida-password", false), Reason::UserBlocked);
 }
 
 #[test]
@@ -241,11 +242,8 @@ fn a_block_stays_with_its_login_whatever_happens_to_the_next_holder_of_the_id() 
         for &is_blocked in changes {
             set_blocked(&mut site, "joe@r1", is_blocked);
         }
-        site.check("joe", "joe-password", changes.last() == Some(&false)).check(
-            "joe@r12",
-            "joe-password",
-            true,
-        );
+        site.check("joe", "joe-password", changes.last() == Some(&false));
+        assert!(set_blocked(&mut site, "joe@r12", true).has_changed, "joe was blocked in another realm");
         assert_reason(site.check("ida", "ida-password", false), Reason::UserBlocked);
         assert!(set_blocked(&mut site, "ida", false).has_changed);
         site.check("ida", "ida-password", true);

@@ -219,12 +219,15 @@ fn a_recreated_account_stays_enrolled_although_its_old_id_is_reused() {
 
 #[test]
 fn lifting_the_new_holders_own_block_confirms_no_rename() {
-    let mut site = after_new_login("900", "hire");
-    set_blocked(&mut site, "hire", true);
-    for _ in 0..2 {
-        assert_eq!(set_blocked(&mut site, "hire", false).suspended, ["I1".into()]);
+    for blocked in ["hire", "hire@r12"] {
+        let mut site = after_new_login("900", "hire");
+        site.state.add_realm("r12", &["res1", "res2"]);
+        set_blocked(&mut site, blocked, true);
+        for _ in 0..2 {
+            assert_eq!(set_blocked(&mut site, "hire", false).suspended, ["I1".into()]);
+        }
+        site.check("hire", &pin_and_otp(0), false);
     }
-    site.check("hire", &pin_and_otp(0), false);
 
     let mut site = after_departure("ida");
     site.state.add_user("res1", "ida", "ida");
@@ -263,6 +266,8 @@ fn a_forward_tokens_target_does_not_pass_to_someone_else() {
         assert!(refusal.to_string().contains("forward token F1"), "{refusal}");
     }
     site.state.change_token("F1", |token| token.active = false);
+    assert!(site.state.run(&init_request("H1", PIN, "joe", "")).is_err());
+    by_admin(&mut site, &Remove { serials: vec!["F1".into()], ..Remove::default() });
     site.enroll("H1", PIN, "joe", "");
 }
 
