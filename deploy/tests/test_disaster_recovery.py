@@ -239,6 +239,8 @@ def test_cluster_is_rebuilt_from_a_backup(site):
     assert "no_recent_backup" in output and "backup_node_lost" not in output, output
     first.fails(RESTORE, "already exists")
     first.run("cmp ca.pem /etc/tessera/ca.pem; grep 192.0.2.99 /etc/tessera/node.toml")
+    # The Owner has not enrolled a token since being recovered, and a restore ends that grace period.
+    first.answer(RECOVER_OWNER, [("assword", site.password), ("repeat", site.password), *login_dialogue(site.password)])
     first.answer(SCHEDULE_AGAIN, login_dialogue(site.password))
     token.check_used_otps(first)
     grow(first, output, [second, third])

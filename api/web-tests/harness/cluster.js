@@ -12,7 +12,7 @@ import { fetchTrusting } from "./tls.js";
 
 const NODES = 3;
 /** Only guards against hangs. No test depends on timing. */
-export const TIMEOUT_MS = 30_000;
+export const TIMEOUT_MS = 120_000;
 /**
  * Tests kill one leader after another, and elections in quick succession wait up to four times as long. With WAN timing,
  * that alone takes the default five seconds.

@@ -224,9 +224,8 @@ def delete_settings(site: Site) -> None:
 
 def prune(site: Site) -> None:
     export = site.export()
-    file = {part: export[part] for part in ("resolvers", "realms", "applications")}
-    # A managed provider cannot be removed without its password.
-    file["sms_providers"] = export.get("sms_providers", {})
+    # The providers stay, because a managed one cannot be removed without its password.
+    file = {part: export.get(part, {}) for part in ("resolvers", "realms", "applications", "radius_clients", "sms_providers")}
     file["settings"] = {"selfservice.url": export["settings"]["selfservice.url"]}
     site.owner.request("POST", "/system/config/apply?prune=true&enforce=true", *upload(json.dumps(file).encode()))
 
@@ -244,7 +243,9 @@ def administrators_link_reader(site: Site) -> Attempts:
     code = site.follow(site.newcomers_link)
     for password in ("", PIN, PIN + code):
         yield "a sign-in without the password", site.sign_in("newcomer", password, PIN + code), "bad_credentials"
-    yield "the newcomer's own sign-in", site.sign_in("newcomer", STAFF_PASSWORD, PIN + code), SUCCESS
+    # The link asks for a PIN only on some sites.
+    own = [site.sign_in("newcomer", STAFF_PASSWORD, typed) for typed in (code, PIN + code)]
+    yield "the newcomer's own sign-in", SUCCESS if SUCCESS in own else own[0], SUCCESS
 
 
 def attack(owner: Client, login: str, password: str) -> None:

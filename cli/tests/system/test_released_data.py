@@ -14,7 +14,7 @@ from released.repairs import ALWAYS, WITH_AUDIT_LOG, repaired
 from released.servers import Servers
 from released.services import Services
 from released.tokens import SEED
-from released.view import differences, view
+from released.view import after_restore, differences, view
 
 # The data of the two releases named 0.2.0 has another layout, and its own tests.
 RELEASES = sorted(path.name for path in archive.FROZEN.iterdir() if not path.name.startswith("0.2.0-"))
@@ -26,10 +26,11 @@ BACKUPS = {
 }
 # A cluster restored from a backup has its own audit log, reports and nodes.
 NOT_IN_BACKUPS = {"audit trail", "reports", "nodes"}
-# A restore moves their counters to the present.
-TIME_BASED = ["token TOTP", "token TOTP-256", "token DRIFT", "token MOTP"]
 # A restore forgets the first OTP of its resynchronization.
 HALF_RESYNCED = "token HALF-RESYNCED"
+# A token proves identity only in its own realms.
+NOW_REJECTED = {"a trusted token in another realm's portal": {"accepted": False}}
+RENAMED_KINDS = {"recovered administrators": "Owners without a token"}
 
 
 class DataSet:
@@ -37,7 +38,7 @@ class DataSet:
         self.directory, self.expected = directory, archive.unpack(release, directory)
         self.release, self.cluster_key = self.expected["version"], directory / "cluster/cluster.key"
         self.view = repaired(self.expected["view"], ALWAYS, self.release)
-        self.logins = [Login(**login) for login in self.expected["logins"]]
+        self.logins = [Login(**login | NOW_REJECTED.get(login["about"], {})) for login in self.expected["logins"]]
 
     def backup(self, name):
         option, secret = BACKUPS[name]
@@ -47,10 +48,8 @@ class DataSet:
         """Returns a stopped cluster with its expected view and logins. `source` is "nodes" or the name of a backup."""
         if source == "nodes":
             return archive.stored_cluster(self.directory), repaired(self.view, WITH_AUDIT_LOG, self.release), self.logins
-        expected = {section: value for section, value in self.view.items() if section not in NOT_IN_BACKUPS}
+        expected = {section: value for section, value in after_restore(self.view).items() if section not in NOT_IN_BACKUPS}
         expected["API keys"] = {name: key | {"invalidated": True} for name, key in expected["API keys"].items()}
-        for section in TIME_BASED:
-            expected[section] = {name: value for name, value in expected[section].items() if name != "LinOtp.Count"}
         info = json.loads(expected[HALF_RESYNCED]["LinOtp.TokenInfo"])
         del info["otp1c"], info["dueDate"]
         expected[HALF_RESYNCED] = expected[HALF_RESYNCED] | {"LinOtp.TokenInfo": json.dumps(info)}
@@ -104,7 +103,8 @@ def test_stored_cluster_opens_and_restarts(data, servers):
 @pytest.mark.parametrize("name", BACKUPS)
 def test_backup_is_complete_and_starts_a_new_cluster(data, servers, name):
     assert data.expected["counts"].keys() == BACKUPS.keys()
-    assert archive.verify_backup(data.backup(name), data.cluster_key)["counts"] == data.expected["counts"][name]
+    counts = {RENAMED_KINDS.get(kind, kind): count for kind, count in data.expected["counts"][name].items()}
+    assert archive.verify_backup(data.backup(name), data.cluster_key)["counts"] == counts
     cluster, expected, logins = data.open(name)
     with cluster:
         check_state(cluster.start(), servers, expected, logins)

@@ -13,7 +13,7 @@ from released.archive import FROZEN, check_consistency, restored_cluster, stored
 from released.clients import OLD_SECRET, SECRET, Browser, admin_login_status, challenge, code, log_in, radius, use_token
 from released.devices import LinotpApp, Passkey, U2fKey, approve_in_privacyidea_app
 from released.servers import TcpServer, WebServer, serving
-from released.view import assert_unchanged, audit_rows, tokens
+from released.view import after_restore, assert_unchanged, audit_rows, tokens
 
 HTTP, CLUSTER, RADIUS, PUSH = 27950, 27960, 27970, 27975
 CLASS, SESSION_TIMEOUT = 25, 27
@@ -151,7 +151,7 @@ def test_backup_is_complete_and_starts_a_new_cluster(expected, tmp_path):
     backup = [tmp_path / "tessera.backup", "--backup-key", tmp_path / "backup.key"]
     with restored_cluster(backup, tmp_path / "cluster/cluster.key", RADIUS) as cluster:
         admin = cluster.start().administrator()
-        assert_unchanged(expected["view"], view(admin), ignored={"audit"})
+        assert_unchanged(after_restore(expected["view"]), view(admin), ignored={"audit"})
         assert not open_sessions(cluster, expected)
         check_logins(admin, cluster.nodes[0], expected)
         cluster.stop()

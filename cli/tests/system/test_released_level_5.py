@@ -16,7 +16,7 @@ from released.archive import FROZEN, check_consistency, restored_cluster, unpack
 from released.clients import ABROAD, BLOCKED, HOME, WATCHED, Browser, code, error_of, log_in, radius, use_token
 from released.configuration import ADMIN_PASSWORD
 from released.services import LDAP_PASSWORD, Services
-from released.view import assert_unchanged, audit_rows, history, tokens
+from released.view import after_restore, assert_unchanged, audit_rows, history, tokens
 
 HTTP, CLUSTER, RADIUS = 28010, 28020, 28030
 NAS_IDENTIFIER = 32
@@ -151,6 +151,8 @@ def test_stored_cluster_opens_and_grows(expected, services, tmp_path, has_crashe
             conversions.crash_in_each(cluster)
         conversions.start(cluster)
         admin, node = cluster.administrator(), cluster.nodes[1]
+        # The time of the last login is now recorded by default.
+        del expected["view"]["leavers"]["recording_since"]
         assert_unchanged(expected["view"], view(admin))
         check_sinks_resume(admin, services)
         check_challenges_and_blocks(admin, node.client(), expected, services)
@@ -172,7 +174,7 @@ def test_backup_is_complete_and_starts_a_new_cluster(expected, services, tmp_pat
     backup = [tmp_path / "tessera.backup", "--backup-key", tmp_path / "backup.key"]
     with restored_cluster(backup, tmp_path / "node-1/cluster.key", RADIUS) as cluster:
         admin, node = cluster.start().administrator(), cluster.nodes[0]
-        assert_unchanged(expected["view"], view(admin), ignored={"invitations", "blocks", "leavers", "audit"})
+        assert_unchanged(after_restore(expected["view"]), view(admin), ignored={"invitations", "blocks", "leavers", "audit"})
         check_logins(node.client())
         check_migration(admin, node, expected)
         check_administration(admin, node, expected)

@@ -84,5 +84,7 @@ class Browser(browser.Browser):
 
     def opens_portal(self, user, password):
         """Returns True if the portal accepts this OTP as the user's second factor."""
-        self.visit("/selfservice/login").submit("password", username=user, password="geheim").submit("otp", otp=password)
+        self.visit("/selfservice/login").submit("password", username=user, password="geheim")
+        if "None of your sign-in methods is available" not in self.page:
+            self.submit("otp", otp=password)
         return self.send("GET", "/selfservice/history")[0] == 200

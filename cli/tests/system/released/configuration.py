@@ -16,7 +16,7 @@ CENTURY = "3000000000"
 SETTINGS = {
     "AutoResync": "True",
     "AutoResyncTimeout": CENTURY,
-    "DefaultLockEnds": "0",
+    "DefaultLockEnds": "36500d",
     "DefaultMaxFailCount": "12",
     "HmacChallengeValidityTime": CENTURY,
     "Ocra2ChallengeValidityTime": CENTURY,
@@ -30,7 +30,7 @@ SETTINGS = {
     "yubico.url": f"http://127.0.0.1:{WEB}/wsapi/2.0/verify",
 }
 # Deleted, so that the data set relies on their defaults.
-UNSET = ("security.userservice_factor", "QRMaxChallenges", "user_lookup_cache.expiration")
+UNSET = ("QRMaxChallenges", "user_lookup_cache.expiration")
 GATEWAY = {
     "URL": f"http://127.0.0.1:{WEB}/sms",
     "USERNAME": "otp",

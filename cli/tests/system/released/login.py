@@ -44,13 +44,21 @@ class Login:
         """Returns the login for a restored backup, in which the current time step is used up and no resynchronization is pending."""
         if self.who.get("serial") == "HALF-RESYNCED":
             return dataclasses.replace(self, accepted=False)
-        arguments = self.arguments
-        if self.way in ("totp", "motp") and "at" not in arguments:
-            arguments = arguments | {"ahead": arguments.get("ahead", 0) + arguments.get("step", 30)}
-        return dataclasses.replace(self, accepted=self.accepted if self.restored is None else self.restored, arguments=arguments)
+        login = self.one_step_later() if self.way in ("totp", "motp") and "at" not in self.arguments else self
+        return dataclasses.replace(login, accepted=self.accepted if self.restored is None else self.restored)
 
     def is_accepted(self, url: str, servers: Servers) -> bool:
         """Attempts the login on the node at `url`."""
+        if self.accepted and self.way == "totp" and "at" not in self.arguments:
+            # The data was made with codes of a minute before, so the clock now looks corrected, which may take two codes.
+            return self.attempt(url, servers) or self.one_step_later().attempt(url, servers)
+        return self.attempt(url, servers)
+
+    def one_step_later(self) -> "Login":
+        ahead = self.arguments.get("ahead", 0) + self.arguments.get("step", 30)
+        return dataclasses.replace(self, arguments=self.arguments | {"ahead": ahead})
+
+    def attempt(self, url: str, servers: Servers) -> bool:
         client, who, password = Client(url), self.who, self.pin
         if self.way == "sent":
             client.accepted(**who, **{"pass": self.pin})

@@ -60,6 +60,14 @@ def history(admin: Client) -> dict[str, Any]:
     return {str(change["version"]): change for change in admin.get("/system/config/history", limit=200)["changes"]}
 
 
+def after_restore(expected: dict[str, Any]) -> dict[str, Any]:
+    """Leaves out the counters of time-based tokens, which a restore moves to the present."""
+    time_based = {name: token for name, token in expected.items() if name.startswith(("token TOTP", "token DRIFT", "token MOTP"))}
+    return expected | {
+        name: {field: value for field, value in token.items() if field != "LinOtp.Count"} for name, token in time_based.items()
+    }
+
+
 def assert_unchanged(expected: dict[str, Any], found: Any, ignored: Container[str] = ()) -> None:
     changes = list(differences({name: value for name, value in expected.items() if name not in ignored}, found))
     assert not changes, "\n".join(changes)
