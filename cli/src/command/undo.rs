@@ -46,8 +46,8 @@ pub(crate) enum Undo {
     ///
     /// A token is also skipped if you lack a permission (`not_allowed`), its owner has more permissions than you
     /// (`protected_account`), `maxtoken` or `tokencount` would be exceeded (`token_limit`) or cannot be checked
-    /// (`resolver_unavailable`), its realm or resolver was deleted (`realm_missing`), or another token has the same
-    /// passkey (`duplicate_passkey`).
+    /// (`resolver_unavailable`), its realm or resolver was deleted (`realm_missing`), another token has the same
+    /// passkey (`duplicate_passkey`), or it is a removed forward token (`forward_token`).
     ///
     /// Sessions are not restored, nor are open invitations, which only cause a warning. A locked token comes back
     /// locked, but deleting it or changing its owner resets its count of failures from unfamiliar networks. Tokens

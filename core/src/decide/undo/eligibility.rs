@@ -69,6 +69,8 @@ impl<'a> Eligibility<'a> {
         }) || !restored.owner.as_ref().is_none_or(has_resolver)
         {
             SkipReason::RealmMissing
+        } else if current.is_none() && restored.token_type == TokenType::Forward {
+            SkipReason::ForwardToken
         } else if current.is_none() && self.is_registered(cx, restored) {
             SkipReason::DuplicatePasskey
         } else {

@@ -30,6 +30,8 @@ pub enum SkipReason {
     ResolverUnavailable,
     #[error("the passkey is registered to another token")]
     DuplicatePasskey,
+    #[error("the forward token's target may be someone else's by now; enroll the forward token again")]
+    ForwardToken,
     #[error("the token is back but disabled, because its owner has been blocked since")]
     OwnerBlocked,
     #[error("the token was already disabled before this change")]
@@ -51,6 +53,7 @@ impl SkipReason {
             Self::RealmMissing => "realm_missing",
             Self::ResolverUnavailable => "resolver_unavailable",
             Self::DuplicatePasskey => "duplicate_passkey",
+            Self::ForwardToken => "forward_token",
             Self::OwnerBlocked => "owner_blocked",
             Self::AlreadyDisabled => "already_disabled",
             Self::InvitationRevoked => "invitation_revoked",

@@ -172,6 +172,9 @@ fn reason_text(language: Language, reason: SkipReason) -> &'static str {
         SkipReason::DuplicatePasskey => {
             ("The passkey is registered to another token", "Der Passkey gehört zu einem anderen Token")
         }
+        SkipReason::ForwardToken => {
+            ("Enroll this forward token again", "Dieses Forward-Token bitte neu ausrollen")
+        }
         SkipReason::OwnerBlocked => (
             "Comes back disabled: the owner was blocked",
             "Kommt deaktiviert zurück: Der Besitzer wurde gesperrt",

@@ -103,6 +103,12 @@ cases! {
         assert_eq!(site.undo("a"), ["realm_missing"]);
     }
 
+    a_removed_forward_token_stays_removed(site) {
+        site.state.change_token("H1", |token| token.token_type = TokenType::Forward);
+        site.run_in("a", &remove("H1"));
+        assert_eq!(site.undo("a"), ["forward_token"]);
+    }
+
     a_passkey_is_not_registered_twice(site) {
         site.enroll("H2", "1234", "eva", "");
         for serial in ["H1", "H2"] {
