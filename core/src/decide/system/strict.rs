@@ -40,20 +40,22 @@ impl<R: Request> Request for Checked<R> {
 }
 
 /// Fails if a realm loses a resolver that a policy names, or if its resolvers change at all while a policy tests attributes.
-/// The same people may be in another resolver, which lacks those attributes.
+/// The same people may be in another resolver, which lacks those attributes. A new realm counts, because it may have just
+/// been deleted, and so does an inactive policy.
 pub(crate) fn check_swaps(before: &Configuration, after: &Configuration) -> Result<(), Refusal> {
     for (realm, new) in &after.realms {
-        let Some(old) = before.realms.get(realm).filter(|old| old.resolvers != new.resolvers) else {
+        let old = before.realms.get(realm).map(|old| &old.resolvers);
+        if old == Some(&new.resolvers) {
             continue;
-        };
+        }
         let removed: Vec<_> =
-            old.resolvers.iter().filter(|spec| !new.resolvers.contains(spec)).map(name_of).collect();
+            old.into_iter().flatten().filter(|spec| !new.resolvers.contains(spec)).map(name_of).collect();
         let depends = |policy: &&Arc<Policy>| {
             let is_here = match policy.scope.is_some_and(Scope::applies_to_administrators) {
                 true => realm.as_str() == ADMIN_REALM,
                 false => policy.realm().specificity(realm.as_str()).is_some(),
             };
-            policy.fields.active
+            (old.is_some() || before.policies.get(&policy.name).is_some())
                 && is_here
                 && policy.user().is_ok_and(|users| {
                     users.attributes().next().is_some()

@@ -2,7 +2,7 @@
 
 use tessera_core::decide::system::policy::{ImportPolicy, SetPolicy};
 use tessera_core::decide::system::strict::Checked;
-use tessera_core::decide::users::realm::SetRealm;
+use tessera_core::decide::users::realm::{DelRealm, SetRealm};
 use tessera_core::decide::users::resolver::DelResolver;
 
 use super::*;
@@ -92,6 +92,12 @@ fn a_resolver_that_a_policy_depends_on_is_neither_swapped_nor_deleted() {
         let both = request(&json!({ "realms": { "office": { "resolvers": ["staff", "directory"] } } }));
         assert_eq!(state.run(&both).is_err(), depends && user.starts_with('#'), "adding: {realm} {user}");
         assert_eq!(state.run(&swap(&state)).is_err(), depends, "in two steps: {realm} {user}");
+        state.run(&DelRealm { realm: Some("office".into()) }).unwrap();
+        assert_eq!(
+            state.run(&swap(&state)).is_err(),
+            depends && user.starts_with('#'),
+            "anew: {realm} {user}"
+        );
     }
     let mut state = configured();
     state.run(&prohibition("office", "cloud:")).unwrap();
