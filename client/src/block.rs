@@ -32,8 +32,14 @@ impl Client {
         self.post("/admin/block", &user.parameters()).await?.into_value()
     }
 
-    /// Lifts a block, and resumes the tokens of a user who has returned (Tessera only).
-    pub async fn unblock_user(&self, user: &UserRef) -> Result<UserBlock, ClientError> {
-        self.post("/admin/unblock", &user.parameters()).await?.into_value()
+    /// Lifts a block, and resumes the tokens that the user had under the login `same_as` (Tessera only).
+    pub async fn unblock_user(
+        &self,
+        user: &UserRef,
+        same_as: Option<&str>,
+    ) -> Result<UserBlock, ClientError> {
+        let mut parameters = user.parameters();
+        parameters.extend(same_as.map(|login| ("same_as", login)));
+        self.post("/admin/unblock", &parameters).await?.into_value()
     }
 }

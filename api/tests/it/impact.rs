@@ -153,7 +153,7 @@ async fn accounts_are_followed_across_names_and_realms() {
         .post("/system/config/apply", &format!("file={}", json!({ "resolvers": file["resolvers"] })))
         .await
         .value();
-    admin.post("/admin/unblock", "user=rob").await.value();
+    admin.post("/admin/unblock", "user=rob&same_as=ben").await.value();
 
     let impact = preview(&admin, &format!("{POLICY}&scope=authorization&action=tokentype=totp")).await;
     assert_eq!(effects(&impact), "rejected rob unknown anna");

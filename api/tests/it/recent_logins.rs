@@ -145,7 +145,7 @@ async fn logins_follow_people_through_swaps_renames_and_reused_names() {
         [["bob", "alice", "carol"], ["alicia", "robert", "bob"], ["alicia", "robert", "alice"]]
     {
         set_users(&server, &admin, &[(with_token, 1001), (without_token, 1002), (newcomer, 7777)]).await;
-        admin.post("/admin/unblock", &format!("user={with_token}")).await.value();
+        admin.post("/admin/unblock", &format!("user={with_token}&same_as=alice")).await.value();
         for viewer in [&admin, &desk] {
             assert_eq!(last_login(viewer, with_token).await, "wrong_otp");
             assert_eq!(last_login(viewer, without_token).await, "user_has_no_token");

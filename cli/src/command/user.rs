@@ -97,10 +97,16 @@ pub(crate) enum User {
     Block(block::BlockArgs),
     /// Lift a user's block.
     ///
-    /// Also resumes the tokens that were suspended when the user left the directory or was renamed, so make sure that
-    /// it is the same person. Requires the `enable` permission in the realm.
+    /// Requires the `enable` permission in the realm.
     #[command(after_help = "Example:\n  tessera user unblock alice --realm demo")]
-    Unblock(block::BlockArgs),
+    Unblock {
+        #[command(flatten)]
+        user: block::BlockArgs,
+        /// Confirm that the user is the person who had this login, and resume the tokens that were suspended when they left
+        /// or were renamed
+        #[arg(long, value_name = "LOGIN")]
+        same_as: Option<String>,
+    },
 }
 
 #[derive(Args, Debug)]
@@ -360,7 +366,7 @@ impl User {
             Self::Invitations(invitations) => return invitations.run(client, format).await,
             Self::EndSessions(end) => return end.run(client, format).await,
             Self::Block(user) => return user.block(client, format).await,
-            Self::Unblock(user) => return user.unblock(client, format).await,
+            Self::Unblock { user, same_as } => return user.unblock(client, format, same_as.as_deref()).await,
             Self::Import(import) => return import.run(client, format).await,
         };
         let fields = [("username".to_owned(), list.name)].into_iter().chain(list.matching).collect();

@@ -304,7 +304,7 @@ fn summary(diagnosis: &Diagnosis) -> String {
         Reason::UserBlocked => "the user is blocked; lift that with `tessera user unblock`",
         Reason::Suspended => {
             "the token's owner has left or was renamed, or it forwards to a stopped token; enroll a new one, or run \
-             `tessera user unblock` if this is the same person"
+             `tessera user unblock --same-as` if this is the same person"
         }
         Reason::AccountDisabled => "the account is disabled in the directory",
         Reason::GuestAccount => "the account is a guest, and the resolver lacks --include-guests",

@@ -22,7 +22,9 @@ REALM, ADMIN_REALM = "attacked", "linotp_admins"
 PASSWORD, PASSWORD_HASH = "geheim", "$5$salt$6fJMAXmC4lPG9k9rwrM8yzXczDaxp7mD.bY7UH4/Hl2"
 STAFF_PASSWORD, PIN = "password-of-the-staff", "pin-4711"
 # The applications are named after their first factor or type.
-APPLICATIONS = {factor: {"type": "api", "realm": REALM, "first_factor": factor} for factor in ("password", "pin", "application")}
+APPLICATIONS = {
+    factor: {"type": "api", "realm": REALM, "first_factor": factor} for factor in ("password", "pin", "application")
+}
 APPLICATIONS["linotp"] = {"type": "linotp"}
 SUCCESS = "success"
 
@@ -75,7 +77,9 @@ class Site:
         self.early_version = self.version()
         self.owners_token = self.enroll(owner, login, ADMIN_REALM)
         self.desk = self.browser()
-        self.desk.post("/admin/login", username="desk", password=STAFF_PASSWORD, otp=self.enroll(owner, "desk", ADMIN_REALM).use())
+        self.desk.post(
+            "/admin/login", username="desk", password=STAFF_PASSWORD, otp=self.enroll(owner, "desk", ADMIN_REALM).use()
+        )
 
     def import_users(self, **more: int) -> None:
         ids = {"alice": 1, "bob": 2, "carol": 3, "dave": 4} | more
@@ -152,7 +156,11 @@ def stranger(site: Site) -> Attempts:
         yield "a code by serial", site.log_in(None, alices.code, serial=alices.serial), refused
     yield "alice's own login", site.log_in("password", PASSWORD + alices.use(), user="alice"), SUCCESS
     for typed in (owners.code, site.password + owners.code):
-        yield "an Owner's code at an application", site.log_in("linotp", typed, user=site.login, realm=ADMIN_REALM), "not_in_realm"
+        yield (
+            "an Owner's code at an application",
+            site.log_in("linotp", typed, user=site.login, realm=ADMIN_REALM),
+            "not_in_realm",
+        )
     yield "an Owner's code by serial", site.log_in("linotp", owners.code, serial=owners.serial), "not_in_realm"
 
 
@@ -166,7 +174,11 @@ def password_thief(site: Site) -> Attempts:
     # Only where no policy asks for one does a user without a token get in, to a portal that allows nothing.
     for user, password, stop, refusal in [
         (f"alice@{REALM}", PASSWORD, "/selfservice/confirm", "unauthenticated"),
-        (f"carol@{REALM}", PASSWORD, *(("/selfservice/confirm", "unauthenticated") if site.guards_portal() else ("/selfservice/", "denied"))),
+        (
+            f"carol@{REALM}",
+            PASSWORD,
+            *(("/selfservice/confirm", "unauthenticated") if site.guards_portal() else ("/selfservice/", "denied")),
+        ),
         (f"newcomer@{ADMIN_REALM}", STAFF_PASSWORD, "/selfservice/login", "unauthenticated"),
     ]:
         browser = site.browser().visit("/selfservice/login").submit("password", username=user, password=password)

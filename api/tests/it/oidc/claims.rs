@@ -91,7 +91,7 @@ async fn the_subject_follows_the_person_and_not_the_login(site: &Site<'_>) {
     site.admin.enroll("replacement", "user=alice").await;
     assert_eq!(subject("alice").await, first, "a new token");
     site.sql("UPDATE users SET login = 'alicia' WHERE login = 'alice'").await;
-    site.configure("/admin/unblock", "user=alicia").await;
+    site.configure("/admin/unblock", "user=alicia&same_as=alice").await;
     assert_eq!(subject("alicia").await, first, "a new login");
 
     site.sql("DELETE FROM users WHERE id = '1001'; UPDATE users SET login = 'alicia' WHERE id = '1003'")

@@ -45,11 +45,11 @@ async fn survives_renames_migration_and_restores(site: &Site<'_>) {
     assert_eq!(subject(site, "alice").await, first);
     site.configure("/system/setResolver", "name=people&previous_name=list&type=sqlresolver").await;
     import(site, "people", &["alicia,alice"]).await;
-    site.configure("/admin/unblock", "user=alicia").await;
+    site.configure("/admin/unblock", "user=alicia&same_as=alice").await;
     assert_eq!(subject(site, "alicia").await, first);
     restore_records(site.node(), &backup).await;
     site.sql("UPDATE users SET login = 'alicia' WHERE id = '1001'").await;
-    site.configure("/admin/unblock", "user=alicia").await;
+    site.configure("/admin/unblock", "user=alicia&same_as=alice").await;
     assert_eq!(subject(site, "alicia").await, first);
 }
 

@@ -36,8 +36,13 @@ impl BlockArgs {
         output::result(format, &text, &serde_json::to_value(&result)?)
     }
 
-    pub(super) async fn unblock(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let result = client.unblock_user(&self.into_user()).await?;
+    pub(super) async fn unblock(
+        self,
+        client: &Client,
+        format: Format,
+        same_as: Option<&str>,
+    ) -> anyhow::Result<()> {
+        let result = client.unblock_user(&self.into_user(), same_as).await?;
         let UserBlock { user, changed, other_realms, resumed_tokens, suspended_tokens, .. } = &result;
         let realm = realms(&result);
         if !other_realms.is_empty() {
@@ -46,7 +51,7 @@ impl BlockArgs {
         if !suspended_tokens.is_empty() {
             output::note(&format!(
                 "these tokens stay suspended, because they may be an earlier user's or also work outside your realms; \
-                 remove them, or hand them over with `tessera token assign`: {}",
+                 remove them, hand them over with `tessera token assign`, or confirm a rename with `--same-as`: {}",
                 suspended_tokens.join(", ")
             ));
         }

@@ -196,7 +196,9 @@ class Records:
         self.logins.append(Login("the password of a blocked user", False, {"user": "noah@yard"}, "geheim"))
 
     def administrators(self) -> None:
-        self.admin.post("/admins/add", username="helen", password=ADMIN_PASSWORD, role="helpdesk", realms="works", password_only="1")
+        self.admin.post(
+            "/admins/add", username="helen", password=ADMIN_PASSWORD, role="helpdesk", realms="works", password_only="1"
+        )
         self.admin.post("/admin/endsessions", user="helen", realm="linotp_admins")
         config = self.cluster.nodes[0].config
         self.cluster.tessera("admin", "recover", "otto", "--config", config, "--new-password", ADMIN_PASSWORD)
@@ -206,7 +208,9 @@ class Records:
         for realm in ("annex", "intranet"):
             self.cluster.tessera("realm", "set", realm, "--resolver=workers")
         set_policy(self.admin, "intranet", "selfservice", "mfa_login, mfa_passOnNoToken, history", realm="intranet")
-        self.admin.post("/admins/add", username="hugo", password=ADMIN_PASSWORD, role="helpdesk", realms="annex", password_only="1")
+        self.admin.post(
+            "/admins/add", username="hugo", password=ADMIN_PASSWORD, role="helpdesk", realms="annex", password_only="1"
+        )
         helpdesk, seed = Client(self.cluster.url, "hugo", ADMIN_PASSWORD), "ab" * 20
         helpdesk.post("/admin/init", type="hmac", serial="UNTRUSTED", otpkey=seed, pin="p", user="olga", realm="annex")
         who, via = {"user": "olga@intranet"}, {"portal": True}

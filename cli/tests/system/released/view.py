@@ -62,7 +62,9 @@ def history(admin: Client) -> dict[str, Any]:
 
 def after_restore(expected: dict[str, Any]) -> dict[str, Any]:
     """Leaves out the counters of time-based tokens, which a restore moves to the present."""
-    time_based = {name: token for name, token in expected.items() if name.startswith(("token TOTP", "token DRIFT", "token MOTP"))}
+    time_based = {
+        name: token for name, token in expected.items() if name.startswith(("token TOTP", "token DRIFT", "token MOTP"))
+    }
     return expected | {
         name: {field: value for field, value in token.items() if field != "LinOtp.Count"} for name, token in time_based.items()
     }

@@ -111,16 +111,6 @@ pub(crate) fn prepare_move(cx: &mut Context<'_>, account: &Owner, holder: &UserE
     }
 }
 
-/// Keeps the account's tokens that were recorded under another login from ever resuming for `holder`.
-pub(crate) fn rule_out_rename(cx: &mut Context<'_>, account: &Owner, holder: &UserEntry) {
-    for serial in serials(cx.view.index(&IndexKey::TokensOfOwner(account.clone()))) {
-        let suspension = find(cx, &serial, Some(holder));
-        if let Some(found) = suspension.filter(|found| found.may_resume && !holder.has_login(&found.login)) {
-            suspend(cx, serial, found.login, Recognition::Login);
-        }
-    }
-}
-
 pub(crate) fn is_back(departure: &DepartureV1, holder: &UserEntry) -> bool {
     let has_login = holder.has_login(&departure.login);
     match departure.recognized_by {

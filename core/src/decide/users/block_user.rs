@@ -25,6 +25,8 @@ use crate::user::{RealmName, Serial};
 pub struct SetBlocked {
     pub user: UserParams,
     pub is_blocked: bool,
+    /// When unblocking, confirms that the user is the person who had this login, which resumes that person's tokens.
+    pub same_as: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,10 +69,8 @@ impl Request for SetBlocked {
         let (has_changed, (resumed, suspended)) = match self.is_blocked {
             true => (add_block(cx, &user)?, Default::default()),
             false => {
-                // Taking back the user's own block says nothing about whose tokens these are.
-                let is_confirmation = block::blocked_accounts(cx, &user)?.is_empty();
                 let serials = if is_present { tokens_of(cx, &user) } else { Vec::new() };
-                (lift_block(cx, &user)?, resume_tokens(cx, &user, serials, is_confirmation)?)
+                (lift_block(cx, &user)?, resume_tokens(cx, &user, serials, self.same_as.as_deref())?)
             }
         };
         let mut other_realms: Vec<_> = user.owners().flat_map(|own| realms_of(cx, own)).collect();
@@ -145,7 +145,7 @@ fn add_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     }) {
         return Err(Refusal::Conflict("you cannot block yourself".to_owned()).into());
     }
-    let has_changed = block::find(cx, user)?.is_none();
+    let mut has_changed = block::find(cx, user)?.is_none();
     let new = BlockV1 { at: cx.facts.now, by: caller.map_or("", |caller| &caller.login).into() };
     for owner in user.owners() {
         if let Some(blocks) = block::inherited(cx, owner, &user.entry) {
@@ -155,6 +155,7 @@ fn add_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
         block::record_login(cx, owner, &user.login);
         let mut realms = block::stored(cx, owner).map(|blocks| blocks.realms.clone()).unwrap_or_default();
         if !realms.contains_key(&user.realm) {
+            has_changed = true;
             realms.insert(user.realm.clone(), new.clone());
             block::store(
                 cx,
@@ -162,8 +163,6 @@ fn add_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
             );
         }
     }
-    // Otherwise, a repeated request to lift this block would confirm a rename.
-    user.owners().for_each(|own| departure::rule_out_rename(cx, own, &user.entry));
     revoke_access(cx, user)?;
     Ok(has_changed)
 }
@@ -199,13 +198,13 @@ fn resume_tokens(
     cx: &mut Context<'_>,
     user: &KnownUser,
     serials: Vec<Serial>,
-    is_confirmation: bool,
+    same_as: Option<&str>,
 ) -> Result<(Vec<Serial>, Vec<Serial>), Stop> {
     let (mut resumed, mut suspended) = (Vec::new(), Vec::new());
     for serial in serials {
         let Some(found) = departure::find(cx, &serial, Some(&user.entry)) else { continue };
         let Some(token) = cx.view.token(&serial) else { continue };
-        if is_confirmation
+        if same_as.is_some_and(|login| login.to_lowercase() == *found.login)
             && found.may_resume
             && may_have_been(cx, user, &found.login)?
             && is_permitted(require_wherever_accepted(cx, &admin::ENABLE, &serial, &token))?

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, USER, value};
+use tessera_api_http::endpoint_doc::{Doc, ParamType, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::users::block_user::SetBlocked;
@@ -36,21 +36,27 @@ pub(crate) const BLOCK: Doc = Doc::new("Blocks a user, with or without tokens.",
 pub(crate) const UNBLOCK: Doc = Doc::new("Lifts a user's block.", &[value::<UserBlock>()])
     .notes(
         "Covers the named realm, or else all of the user's realms in which the caller has the `enable` permission. \
-         Also confirms that the user has returned or was renamed, which resumes their suspended tokens. The user may \
-         have been deleted. Tessera extension.",
+         The user may have been deleted. Tessera extension.",
     )
-    .with_params(&[USER]);
+    .with_params(&[
+        USER,
+        &[optional(
+            "same_as",
+            ParamType::Text,
+            "the login that the user had before they left or were renamed; resumes its suspended tokens",
+        )],
+    ]);
 
 pub(crate) async fn block(call: Call) -> Result<Reply, Failure> {
-    set_blocked(&call, true).await
+    set_blocked(&call, true, None).await
 }
 
 pub(crate) async fn unblock(call: Call) -> Result<Reply, Failure> {
-    set_blocked(&call, false).await
+    set_blocked(&call, false, call.params.get_owned("same_as")).await
 }
 
-async fn set_blocked(call: &Call, is_blocked: bool) -> Result<Reply, Failure> {
-    let summary = call.run(SetBlocked { user: call.user(), is_blocked }).await?;
+async fn set_blocked(call: &Call, is_blocked: bool, same_as: Option<String>) -> Result<Reply, Failure> {
+    let summary = call.run(SetBlocked { user: call.user(), is_blocked, same_as }).await?;
     Ok(reply::value(UserBlock {
         user: summary.login,
         realm: summary.realm.to_string(),

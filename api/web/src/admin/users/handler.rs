@@ -142,6 +142,10 @@ fn page_or_dialog(call: &Call, language: Language, page: &UserPage<'_>) -> Marku
 
 async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) -> Result<Reply, Failure> {
     let selection = Selection { user: user.clone(), ..Selection::default() };
+    let (action, same_as) =
+        action.split_once(' ').map_or((action, None), |(action, login)| (action, Some(login)));
+    let set_blocked =
+        |is_blocked| SetBlocked { user: user.clone(), is_blocked, same_as: same_as.map(str::to_owned) };
     match action {
         "unlock" => call.run_as_action("admin/reset", Reset { selection }).await.map(drop)?,
         "enable" => {
@@ -150,14 +154,12 @@ async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) ->
         "block" => {
             call.run_as_action("admin/disable", SetActive { selection, active: false }).await.map(drop)?;
         }
-        "block-user" => call
-            .run_as_action("admin/block", SetBlocked { user: selection.user, is_blocked: true })
-            .await
-            .map(drop)?,
-        "unblock-user" => call
-            .run_as_action("admin/unblock", SetBlocked { user: selection.user, is_blocked: false })
-            .await
-            .map(drop)?,
+        "block-user" => {
+            call.run_as_action("admin/block", set_blocked(true)).await?;
+        }
+        "unblock-user" => {
+            call.run_as_action("admin/unblock", set_blocked(false)).await?;
+        }
         "sign-out" => {
             call.run_as_action("admin/endsessions", EndSessions { user: selection.user }).await?;
         }

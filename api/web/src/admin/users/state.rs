@@ -1,5 +1,7 @@
 //! A person's state on their page, and the dialog that blocks them.
 
+use std::collections::BTreeSet;
+
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
@@ -50,12 +52,15 @@ impl UserPage<'_> {
     /// Offers to lift a block, or to resume the tokens of a user who has returned or was renamed.
     pub(super) fn unblock_button(&self, language: Language) -> Markup {
         let suspended = self.person.into_iter().flat_map(|person| &person.suspended);
-        let is_back = suspended.into_iter().any(|(_, suspension)| suspension.may_resume);
+        let logins: BTreeSet<_> =
+            suspended.filter(|(_, found)| found.may_resume).map(|(_, found)| &found.login).collect();
         html! {
             @if self.permissions.enable && self.is_blocked() {
                 (self.action_button("main", "unblock-user", language.say("Unblock", "Freigeben")))
-            } @else if self.permissions.enable && is_back {
-                (self.action_button("", "unblock-user", language.say("Same person: resume the tokens", "Dieselbe Person: Token wieder zulassen")))
+            } @else if self.permissions.enable {
+                @for login in logins {
+                    (self.action_button("", &format!("unblock-user {login}"), &say!(language, "Same person as {0}: resume the tokens", "Dieselbe Person wie {0}: Token wieder zulassen", login)))
+                }
             }
         }
     }

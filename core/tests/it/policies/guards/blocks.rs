@@ -16,7 +16,7 @@ use super::*;
 use crate::policies::site::{HOTP_CODES, answer, enrollment_policy, pin_and_otp, request};
 
 fn block_request(user: &str, is_blocked: bool) -> SetBlocked {
-    SetBlocked { user: UserParams::login(user), is_blocked }
+    SetBlocked { user: UserParams::login(user), is_blocked, same_as: None }
 }
 
 pub(super) fn set_blocked(site: &mut Site, user: &str, is_blocked: bool) -> BlockSummary {
@@ -231,6 +231,16 @@ fn a_recreated_account_keeps_its_block() {
         assert!(set_blocked(&mut site, "ida", false).has_changed);
         site.check("ida", "ida-password", true);
     }
+}
+
+#[test]
+fn blocking_a_recreated_account_again_covers_its_new_id() {
+    let mut site = after_blocking_ida("900");
+    site.state.add_user("res1", "ida", "901");
+    assert!(set_blocked(&mut site, "ida", true).has_changed);
+    site.leave_directory("ida");
+    site.state.add_user("res1", "ida2", "901");
+    site.check("ida2", "ida2-password", false);
 }
 
 #[test]

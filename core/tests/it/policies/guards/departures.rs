@@ -26,6 +26,10 @@ pub(super) fn record_departures(site: &mut Site) {
     }
 }
 
+pub(super) fn same_as(user: &str, former: &str) -> SetBlocked {
+    SetBlocked { user: UserParams::login(user), is_blocked: false, same_as: Some(former.to_owned()) }
+}
+
 /// Ida had token `I1`, and the job has seen that she is gone.
 fn after_departure(id: &str) -> Site {
     let mut site = site();
@@ -43,7 +47,7 @@ fn the_next_holder_of_the_id_gets_no_token() {
     site.state.add_user("res1", "joe", "7");
     assert_reason(site.check("joe", &pin_and_otp(0), false), Reason::TokenSuspended);
     assert_eq!(site.check_s("I1", &pin_and_otp(0)), Ok(false));
-    assert_eq!(set_blocked(&mut site, "joe", false).suspended, ["I1".into()]);
+    assert_eq!(by_admin(&mut site, &same_as("joe", "ida")).suspended, ["I1".into()]);
     site.enroll("J1", "5678", "joe", "");
     site.check("joe", &pin_and_otp(0), false).check("joe", "5678755224", true);
 }
@@ -60,7 +64,7 @@ fn a_user_who_returns_is_recognized_unless_the_id_is_a_name() {
         let mut site = after_departure(id);
         site.state.add_user("res1", login, id);
         site.check(login, &pin_and_otp(0), is_back);
-        assert_eq!(set_blocked(&mut site, login, false).resumed.is_empty(), is_back, "{id}");
+        assert_eq!(by_admin(&mut site, &same_as(login, "ida")).resumed.is_empty(), is_back, "{id}");
         site.check(login, &pin_and_otp(1), true);
     }
 }
@@ -163,7 +167,7 @@ fn a_new_login_suspends_the_tokens_until_the_rename_is_confirmed() {
     site.check("hire", "hire-password", false);
     assert_eq!(state_of(&mut site, "hire"), PersonState::Departed);
     assert_eq!(suspended(&mut site), ["I1"]);
-    assert_eq!(set_blocked(&mut site, "hire", false).resumed, ["I1".into()]);
+    assert_eq!(by_admin(&mut site, &same_as("hire", "Idä")).resumed, ["I1".into()]);
     site.check("hire", &pin_and_otp(0), true);
     assert_eq!(suspended(&mut site), [""; 0]);
 }
@@ -205,7 +209,7 @@ fn a_move_neither_ends_nor_starts_a_suspension() {
         by_admin(&mut site, &MigrateResolver { from: Some("res1".to_owned()), to: Some("res2".to_owned()) });
         site.state.add_realm("r1", &["res2"]);
         site.check("hire", &pin_and_otp(0), works);
-        set_blocked(&mut site, "hire", false);
+        by_admin(&mut site, &same_as("hire", "idä"));
         site.check("hire", &pin_and_otp(1), true);
     }
 }
@@ -218,20 +222,16 @@ fn a_recreated_account_stays_enrolled_although_its_old_id_is_reused() {
 }
 
 #[test]
-fn lifting_the_new_holders_own_block_confirms_no_rename() {
-    for blocked in ["hire", "hire@r12"] {
-        let mut site = after_new_login("900", "hire");
-        site.state.add_realm("r12", &["res1", "res2"]);
-        set_blocked(&mut site, blocked, true);
-        for _ in 0..2 {
-            assert_eq!(set_blocked(&mut site, "hire", false).suspended, ["I1".into()]);
-        }
-        site.check("hire", &pin_and_otp(0), false);
+fn only_naming_the_former_login_confirms_a_rename() {
+    let mut site = after_new_login("900", "hire");
+    for is_blocked in [false, true, false, false] {
+        assert_eq!(set_blocked(&mut site, "hire", is_blocked).resumed, []);
     }
+    assert_eq!(by_admin(&mut site, &same_as("hire", "hire")).suspended, ["I1".into()]);
+    site.check("hire", &pin_and_otp(0), false);
 
     let mut site = after_departure("ida");
     site.state.add_user("res1", "ida", "ida");
-    set_blocked(&mut site, "ida", true);
     assert_eq!(set_blocked(&mut site, "ida", false).suspended, ["I1".into()]);
 }
 
@@ -239,7 +239,7 @@ fn lifting_the_new_holders_own_block_confirms_no_rename() {
 fn resuming_a_token_needs_all_of_its_realms() {
     let mut site = after_new_login("900", "hire");
     site.state.change_token("I1", |token| token.realms = vec!["r1".into(), "r12".into()]);
-    let unblock = SetBlocked { user: UserParams::login("hire@r1"), is_blocked: false };
+    let unblock = same_as("hire@r1", "idä");
     assert_eq!(site.by_desk("r1", &unblock).unwrap().suspended, ["I1".into()]);
     assert_eq!(site.by_desk("r1, r12", &unblock).unwrap().resumed, ["I1".into()]);
 }
@@ -248,7 +248,7 @@ fn resuming_a_token_needs_all_of_its_realms() {
 fn nobody_was_renamed_from_a_login_that_still_exists() {
     let mut site = after_new_login("900", "hire");
     site.state.add_user("res1", "idä", "901");
-    assert_eq!(set_blocked(&mut site, "hire", false).suspended, ["I1".into()]);
+    assert_eq!(by_admin(&mut site, &same_as("hire", "idä")).suspended, ["I1".into()]);
     site.check("hire", &pin_and_otp(0), false);
 }
 
@@ -265,8 +265,8 @@ fn a_forward_tokens_target_does_not_pass_to_someone_else() {
         let refusal = site.state.run(&init_request("H1", PIN, user, "")).unwrap_err();
         assert!(refusal.to_string().contains("forward token F1"), "{refusal}");
     }
-    site.state.change_token("F1", |token| token.active = false);
-    assert!(site.state.run(&init_request("H1", PIN, "joe", "")).is_err());
+    site.state.change_token("F1", |token| (token.active, token.owner) = (false, None));
+    assert!(["joe", ""].iter().all(|user| site.state.run(&init_request("H1", PIN, user, "")).is_err()));
     by_admin(&mut site, &Remove { serials: vec!["F1".into()], ..Remove::default() });
     site.enroll("H1", PIN, "joe", "");
 }

@@ -6,7 +6,7 @@ use tessera_core::decide::users::realm::{DelRealm, SetRealm};
 use tessera_core::decide::users::resolver::{DelResolver, MigrateResolver, SetResolver};
 use tessera_core::settings::organizations::organization_key;
 
-use super::blocks::set_blocked;
+use super::departures::same_as;
 use super::trust::{by_admin, remove};
 use super::*;
 use crate::policies::site::pin_and_otp;
@@ -83,7 +83,7 @@ fn the_steps_are_safe_in_any_order() {
             delete(&mut site, "old");
             assert_only_anna_needs_a_token(&mut site);
             // These IDs are reusable, so the rename has to be confirmed.
-            set_blocked(&mut site, "anne@office", false);
+            by_admin(&mut site, &same_as("anne@office", "anna"));
             site.check("anne@office", &pin_and_otp(0), true).check("anne@wifi", &pin_and_otp(1), !has_realm);
         }
     }
